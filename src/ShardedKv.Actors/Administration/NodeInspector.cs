@@ -60,7 +60,8 @@ internal sealed class NodeInspector
         {
             try
             {
-                var answer = await _calls.CallAsync(node, NodeCallKind.HotKeys, question, Wait, cancellation)
+                var wait = _calls.TimeoutAmongAll(node, Wait);
+                var answer = await _calls.CallAsync(node, NodeCallKind.HotKeys, question, wait, cancellation)
                     .ConfigureAwait(false);
                 return JsonSerializer.Deserialize<HotKey[]>(answer.Span);
             }

@@ -126,7 +126,8 @@ internal sealed class ReplicatedAccess
         {
             try
             {
-                await _calls.CallAsync(node, NodeCallKind.AwaitAccess, question, SpreadTimeMax, CancellationToken.None)
+                var wait = _calls.TimeoutAmongAll(node, SpreadTimeMax);
+                await _calls.CallAsync(node, NodeCallKind.AwaitAccess, question, wait, CancellationToken.None)
                     .ConfigureAwait(false);
                 return null;
             }
@@ -137,10 +138,10 @@ internal sealed class ReplicatedAccess
         }
     }
 
-    /// <returns>The time of day on each node; null for a node that does not answer, or is too old to know the call.
-    /// </returns>
+    /// <returns>The time of day on each voting node; null for a node that does not answer, or is too old to know the
+    /// call.</returns>
     public Task<DateTimeOffset?[]> ReadClocksAsync() =>
-        Task.WhenAll((Known.State?.Nodes.Keys ?? []).Select(ReadClockAsync));
+        Task.WhenAll((Known.State?.VotingNodes.Keys ?? []).Select(ReadClockAsync));
 
     private async Task<DateTimeOffset?> ReadClockAsync(NodeName node)
     {

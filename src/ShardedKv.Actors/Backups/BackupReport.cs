@@ -49,8 +49,8 @@ internal sealed class BackupReport
             return null;
         }
 
-        // Any node may have led the meta group, and so have made the last attempt.
-        var asking = Task.WhenAll(meta.Nodes.Keys.Select(node => AskAsync(node, cancellation)));
+        // Any voting node may have led the meta group, and so have made the last attempt.
+        var asking = Task.WhenAll(meta.VotingNodes.Keys.Select(node => AskAsync(node, cancellation)));
         var listing = await ListAsync(meta.Cluster.Value, cancellation).ConfigureAwait(false);
         var answers = await asking.ConfigureAwait(false);
         return new BackupsDocument

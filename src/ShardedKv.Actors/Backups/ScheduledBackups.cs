@@ -159,9 +159,10 @@ internal sealed class ScheduledBackups(
     {
         try
         {
+            var wait = calls.TimeoutAmongAll(other, TimeSpan.FromSeconds(2));
             var answer = await calls.CallAsync(
-                other, NodeCallKind.BackupSchedule, BackupJson.Encode(scheduler.Schedule), TimeSpan.FromSeconds(2),
-                cancellation).ConfigureAwait(false);
+                other, NodeCallKind.BackupSchedule, BackupJson.Encode(scheduler.Schedule), wait, cancellation)
+                .ConfigureAwait(false);
             scheduler.Learn(BackupJson.Decode<BackupSchedule>(answer));
         }
         catch (NodeCallException)

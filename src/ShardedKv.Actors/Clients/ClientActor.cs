@@ -214,7 +214,7 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
     private void ReportLoad()
     {
         if (_meta?.FeatureLevel >= FeatureLevels.Operators && _requests.Load() is { Requests: > 0 } load
-            && _peers.There.Where(_meta.Nodes.ContainsKey).Order().ToList() is [var node, ..])
+            && _peers.There.Where(_meta.VotingNodes.ContainsKey).Order().ToList() is [var node, ..])
         {
             var report = new ClientLoad(load, _requests.BusiestKeys(KeyRange.All, ClientLoad.KeysMax));
             _peers.Tell(node, new PeerMessage(node, PeerMessageKind.ClientLoad, report.Encode()));

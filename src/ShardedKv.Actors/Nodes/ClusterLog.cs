@@ -21,7 +21,7 @@ internal sealed class ClusterLog
     private readonly ILoggingAdapter _log;
     private readonly ClusterChanges _changes;
 
-    // Null without leader leases.
+    // Null without leader leases, and on a node that never leads.
     private readonly DistanceWarning? _leaseDistance;
 
     // The meter reads them from other threads.
@@ -32,7 +32,7 @@ internal sealed class ClusterLog
     {
         (_spec, _peers, _log) = (spec, peers, log);
         _changes = new ClusterChanges(StartWait);
-        if (spec.Settings.Raft.Lease is { } lease)
+        if (spec.Settings is { IsReadOnly: false, Raft.Lease: { } lease })
         {
             // A lease runs from the sending of a heartbeat, and has to last until the next one is answered.
             var heartbeat = spec.Settings.TickInterval * spec.Settings.Raft.HeartbeatTicks;

@@ -205,7 +205,6 @@ internal sealed class NodeParts : IDisposable
         Connections.Follow(meta, Self, Replicas.Hosted(), Entry.Entry.Drained is not null);
         _pace.Changed(_spec.Clock.Now);
         CompareSettingsOnce(meta);
-        Peers.Network.Change(map => map.WithReadOnly([.. meta.Nodes.Keys.Where(meta.IsReadOnly)]));
         Replicas.Take(meta);
         Route();
         _placements.Take(meta);

@@ -73,6 +73,8 @@ internal sealed class PeerConnections(
     /// then.</summary>
     public void Follow(MetaState meta, PeerIdentity self, HostedReplicas hosted, bool isDrained)
     {
+        var voting = meta.VotingNodes.Count;
+        peers.Network.Change(map => map.WithReadOnly(meta.Nodes.Keys.Where(meta.IsReadOnly)));
         foreach (var node in meta.Nodes.Values.Where(n => n.Name != settings.Node))
         {
             if (!peers.Contains(node.Name))
@@ -82,7 +84,7 @@ internal sealed class PeerConnections(
 
             _addresses.Register(node.Name, node.Address);
             var named = _addresses.Named(node.Name);
-            peers.Tell(node.Name, new ExpectPeer(KnownPeer.Of(node, named, meta.Nodes.Count))
+            peers.Tell(node.Name, new ExpectPeer(KnownPeer.Of(node, named, voting))
             {
                 LinkAddress = node.LinkAddress,
                 Address = node.Address,

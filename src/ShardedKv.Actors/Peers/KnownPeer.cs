@@ -11,7 +11,7 @@ internal sealed record KnownPeer(IncarnationId Incarnation, ImmutableArray<strin
     /// another address than g0 or the settings name is no member before g0 has its new address, which takes a majority without it.</summary>
     /// <param name="registered">By g0.</param>
     /// <param name="named">In this node's settings; null: it is not.</param>
-    /// <param name="nodes">Of the cluster. Of two, nobody is left who could go on with the original.</param>
+    /// <param name="nodes">The voting nodes. Of two, nobody is left who could go on with the original.</param>
     public static KnownPeer Of(NodeRecord registered, string? named, int nodes) =>
         new(registered.Incarnation, nodes <= 2 ? [] : named is null ? [registered.Address] : [registered.Address, named]);
 

@@ -44,6 +44,9 @@ internal sealed class NodeCalls(NodeName self)
     private const byte Succeeded = 0;
     private const byte Failed = 1;
 
+    /// <summary>How long a question to all nodes waits for a read-only node, beyond the round trip to it.</summary>
+    private static readonly TimeSpan ReadOnlyWaitMax = TimeSpan.FromMilliseconds(500);
+
     private readonly ConcurrentDictionary<NodeCallKind, Func<ReadOnlyMemory<byte>, Task<byte[]>>> _handlers = new();
     private readonly ConcurrentDictionary<(NodeName, long), TaskCompletionSource<ReadOnlyMemory<byte>>> _waiting =
         new();
@@ -55,6 +58,21 @@ internal sealed class NodeCalls(NodeName self)
 
     /// <summary>Whether the direct link to the node is broken, so that other nodes carry the calls to it.</summary>
     public bool IsRelayed(NodeName node) => _peers?.Network.Now.Own.GetValueOrDefault(node) is { Via: not null };
+
+    /// <summary>The timeout for one node when all nodes are called. It is short for a read-only node, and zero if that
+    /// node is not connected, so that it does not hold up the answers of the others.</summary>
+    public TimeSpan TimeoutAmongAll(NodeName node, TimeSpan usual)
+    {
+        if (_peers?.Network.Now is not { } map || !map.ReadOnly.Contains(node))
+        {
+            return usual;
+        }
+
+        var wait = map.Own.TryGetValue(node, out var link)
+            ? ReadOnlyWaitMax + link.RoundTrip.GetValueOrDefault()
+            : TimeSpan.Zero;
+        return wait < usual ? wait : usual;
+    }
 
     /// <param name="handler">The message of an exception that it throws goes to the caller.</param>
     public void Handle(NodeCallKind kind, Func<ReadOnlyMemory<byte>, Task<byte[]>> handler) =>

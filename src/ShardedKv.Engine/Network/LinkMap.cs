@@ -27,11 +27,12 @@ internal sealed record LinkMap(NodeName Self)
     /// <summary>The longest round trip from this node to a node that it reaches; zero if none is measured.</summary>
     public TimeSpan RoundTripMax => Own.Values.Max(link => link.RoundTrip) ?? TimeSpan.Zero;
 
-    /// <summary>The same between any two nodes, as far as they have reported their links. No node waits for a
-    /// read-only node, so the links of one count only in its own map.</summary>
-    public TimeSpan LongestRoundTrip { get; private init; }
+    /// <summary>The other nodes that are read-only. They may be far away, and nothing is to depend on them.</summary>
+    public ImmutableSortedSet<NodeName> ReadOnly { get; private init; } = [];
 
-    private ImmutableHashSet<NodeName> ReadOnlyNodes { get; init; } = [];
+    /// <summary>The longest round trip between any two nodes that are not in <see cref="ReadOnly"/>, as far as they
+    /// have reported their links.</summary>
+    public TimeSpan LongestRoundTrip { get; private init; }
 
     private ImmutableSortedDictionary<NodeName, Report> Reports { get; init; } =
         ImmutableSortedDictionary<NodeName, Report>.Empty;
@@ -70,20 +71,27 @@ internal sealed record LinkMap(NodeName Self)
         ImmutableSortedDictionary<NodeName, Route>? detours = null) =>
         Followed(this with { Reports = Reports.SetItem(peer, new Report(links, detours ?? Detours.Clear())) });
 
-    /// <param name="nodes">All read-only nodes of the cluster.</param>
-    /// <returns>This very map if that is no news.</returns>
-    public LinkMap WithReadOnly(IReadOnlyCollection<NodeName> nodes) =>
-        ReadOnlyNodes.SetEquals(nodes) ? this : Followed(this with { ReadOnlyNodes = [.. nodes] });
+    /// <returns>This very map if the change is no news.</returns>
+    public LinkMap WithReadOnly(IEnumerable<NodeName> nodes)
+    {
+        ImmutableSortedSet<NodeName> others = [.. nodes.Where(node => node != Self)];
+        return others.SetEquals(ReadOnly) ? this : Followed(this with { ReadOnly = others });
+    }
 
-    /// <summary>The best relayed route through each neighbour: fewest relays first, then by round trip.</summary>
+    public bool PassesReadOnly(Route route) => route.Relays.Any(ReadOnly.Contains);
+
+    /// <summary>The best relayed route through each neighbour: fewest relays first, then by round trip. Routes through
+    /// read-only nodes come after all others.</summary>
     public IReadOnlyList<Route> RoutesTo(NodeName peer) =>
     [
         .. from first in Neighbours
            where first != peer
            let onward = Reports.GetValueOrDefault(first)?.RouteTo(peer)
            where onward is not null && onward.Relays.Length < Route.RelaysMax && !onward.Relays.Contains(Self)
-           orderby onward.Relays.Length, TimeOf(Self, first) + TimeOf(first, onward.Relays.FirstOrDefault(peer))
-           select new Route(onward.Relays.Insert(0, first)),
+           let route = new Route(onward.Relays.Insert(0, first))
+           let time = TimeOf(Self, first) + TimeOf(first, onward.Relays.FirstOrDefault(peer))
+           orderby PassesReadOnly(route), onward.Relays.Length, time
+           select route,
     ];
 
     /// <summary>Whether a node on the route is known to have lost the next one.</summary>
@@ -104,10 +112,10 @@ internal sealed record LinkMap(NodeName Self)
             Detours = detours,
             Version = hasNews ? Version + 1 : next.Version,
             RoutesVersion = hasNews ? RoutesVersion + 1 : RoutesVersion,
-            LongestRoundTrip = next.Reports.Where(report => !next.ReadOnlyNodes.Contains(report.Key))
-                .SelectMany(report => report.Value.Links).Concat(next.Own)
-                .Where(link => !next.ReadOnlyNodes.Contains(link.Key))
-                .Max(link => link.Value.RoundTrip) ?? TimeSpan.Zero,
+            LongestRoundTrip = next.Reports.RemoveRange(next.ReadOnly).Values.Select(report => report.Links)
+                .Append(next.Own)
+                .SelectMany(links => links.RemoveRange(next.ReadOnly).Values)
+                .Max(link => link.RoundTrip) ?? TimeSpan.Zero,
         };
     }
 

@@ -44,6 +44,9 @@ internal sealed class WayChoice(NodeName peer, TimeSpan interval, TimeSpan silen
     private int _routesTried;
     private bool _isSearching;
 
+    // The route in use works but passes a read-only node, and the map has one that does not.
+    private bool _seeksVoters;
+
     /// <summary>Null unless a relayed route is in use.</summary>
     public Route? Relayed => _relayed?.Route;
 
@@ -75,7 +78,11 @@ internal sealed class WayChoice(NodeName peer, TimeSpan interval, TimeSpan silen
         var isDirectUrgent = isUrgent && _relayed is null;
         var isDirectOverdue = _direct?.Check(now, directHeardAt!.Value.Milliseconds, isDirectUrgent) ?? true;
         _isSearching = _relayed?.Check(now, relayHeardAt.Milliseconds, isUrgent) ?? isDirectOverdue;
-        _found = _isSearching ? _found : null;
+        List<Route> better = !_isSearching && Relayed is { } current && map.PassesReadOnly(current)
+            ? [.. map.RoutesTo(peer).Where(route => !map.PassesReadOnly(route))]
+            : [];
+        _seeksVoters = better.Count > 0;
+        _found = _isSearching || _seeksVoters ? _found : null;
         if (_relayed is not null && _direct?.SoundSince is { } since && (_isSearching || now - since >= _trial))
         {
             return new WayStep([]) { SwitchTo = Route.Direct };
@@ -102,9 +109,13 @@ internal sealed class WayChoice(NodeName peer, TimeSpan interval, TimeSpan silen
         if (_isSearching && _found is null && now >= _dialsUntil)
         {
             var routes = map.RoutesTo(peer);
-            searches = SearchIfDue([.. routes.Where(route => route != Relayed)], now, probes);
+            searches = SearchIfDue([.. routes.Where(route => route != Relayed)], map, now, probes);
             isLost = searches && routes.Count == 0 && _direct is null
                 && Relayed is { } used && map.IsBroken(used, peer);
+        }
+        else if (_seeksVoters && _found is null)
+        {
+            SearchIfDue(better, map, now, probes);
         }
 
         var isDirectDead = _relayed is not null && _direct?.WaitedFor(now) > silenceMax.TotalMilliseconds;
@@ -125,9 +136,9 @@ internal sealed class WayChoice(NodeName peer, TimeSpan interval, TimeSpan silen
         way?.Echoed(stamp.Milliseconds, now.Milliseconds);
         if (way is not null && way == (_relayed ?? _direct))
         {
-            (_found, _isSearching, _routesTried) = (null, false, 0);
+            (_found, _isSearching, _routesTried) = _seeksVoters ? (_found, false, _routesTried) : (null, false, 0);
         }
-        else if (!route.IsDirect && _isSearching && _found is null)
+        else if (!route.IsDirect && (_isSearching || _seeksVoters) && _found is null)
         {
             _found = (route, stamp.Milliseconds, now.Milliseconds);
             return true;
@@ -159,7 +170,7 @@ internal sealed class WayChoice(NodeName peer, TimeSpan interval, TimeSpan silen
             }
         }
 
-        (_found, _isSearching, _routesTried) = (null, false, 0);
+        (_found, _isSearching, _seeksVoters, _routesTried) = (null, false, false, 0);
     }
 
     /// <summary>It was not the peer that answered on the route that was found.</summary>
@@ -170,6 +181,7 @@ internal sealed class WayChoice(NodeName peer, TimeSpan interval, TimeSpan silen
     public void Reset(MonotonicTime now)
     {
         (_direct, _relayed, _found, _isSearching, _routesTried) = (null, null, null, false, 0);
+        _seeksVoters = false;
         _dialsUntil = now.Milliseconds + ProbedWay.Patience;
     }
 
@@ -186,8 +198,9 @@ internal sealed class WayChoice(NodeName peer, TimeSpan interval, TimeSpan silen
     }
 
     /// <summary>Probes the best routes first, and the others in turn if those do not answer. A new best route does not
-    /// wait for its turn.</summary>
-    private bool SearchIfDue(List<Route> routes, long now, List<Route> probes)
+    /// wait for its turn. Routes through read-only nodes get a later turn, so that they cannot win by answering first.
+    /// </summary>
+    private bool SearchIfDue(List<Route> routes, LinkMap map, long now, List<Route> probes)
     {
         var isNew = routes.Count > 0 && routes[0] != _bestSearched;
         if (!isNew && now < _searchAt)
@@ -197,8 +210,10 @@ internal sealed class WayChoice(NodeName peer, TimeSpan interval, TimeSpan silen
 
         _bestSearched = routes.FirstOrDefault();
         _routesTried = !isNew && _routesTried < routes.Count ? _routesTried : 0;
-        probes.AddRange(routes.Skip(_routesTried).Take(RoutesProbedMax));
-        _routesTried += RoutesProbedMax;
+        var turn = routes.Skip(_routesTried).Take(RoutesProbedMax).ToList();
+        var postponed = turn.TrueForAll(map.PassesReadOnly) ? 0 : turn.RemoveAll(map.PassesReadOnly);
+        probes.AddRange(turn);
+        _routesTried += postponed == 0 ? RoutesProbedMax : turn.Count;
         _searchAt = now + ProbedWay.Patience;
         return true;
     }

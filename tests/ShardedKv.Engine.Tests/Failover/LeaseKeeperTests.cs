@@ -163,6 +163,19 @@ public sealed class LeaseKeeperTests
         Assert.Equal(("b", true), change.Next.Latest.Select(verdict => (verdict.Address, verdict.WasCutOff)).Single());
     }
 
+    [Theory, InlineData("a"), InlineData("b")]
+    public void Of_two_members_that_cannot_reach_each_other_that_on_a_read_only_node_is_given_up(string readOnly)
+    {
+        var members = new CutOffMembers();
+        List<RenewalMessage> renewals = [Renewal("a", Suspect("b", isCutOff: true))];
+        var later = new MonotonicTime(now + FailoverTimes.CutOffHearing);
+
+        members.Hear(renewals, _ => true, member => member == Id(readOnly), new MonotonicTime(now));
+        members.Hear(renewals, _ => true, member => member == Id(readOnly), later);
+
+        Assert.True(members.IsRefused(Id(readOnly), later));
+    }
+
     private static MemberId Id(string name) => MemberId.Of(name, uid: 1);
 
     private static SuspectMessage Suspect(string name, bool isCutOff = false) =>

@@ -129,6 +129,21 @@ public sealed class WayChoiceTests
     }
 
     [Fact]
+    public void A_read_only_node_relays_only_while_no_other_node_can()
+    {
+        _map = _map.WithReadOnly([new NodeName("x")]);
+        RunUntil(10_000);
+        _roundTrips.Remove(Route.Direct);
+        RunUntil(20_000);
+        _roundTrips.Remove(ViaY);
+        RunUntil(30_000);
+        _roundTrips[ViaY] = 30;
+        RunUntil(40_000);
+
+        Assert.Equal([ViaY, ViaX, ViaY], _switches.Select(change => change.Route));
+    }
+
+    [Fact]
     public void Routes_with_fewer_relays_come_first_and_a_dead_node_has_none()
     {
         var map = MapOf("a-p", "p-q", "q-b", "a-x", "x-b");

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Network;
@@ -175,7 +176,7 @@ internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest
             }
         }
 
-        cutOff.Hear(granted, member => IsFresh(member, now) && record.On(member) is null, now);
+        cutOff.Hear(granted, member => IsFresh(member, now) && record.On(member) is null, IsOnReadOnlyNode, now);
         return proposed ??= Change(record, granted, now, wall);
     }
 
@@ -241,6 +242,9 @@ internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest
     private IEnumerable<HolderMessage> Holders(MonotonicTime now) => heard
         .Where(member => IsFresh(member.Key, now))
         .Select(member => new HolderMessage { Member = member.Key.Write(), TimeoutMs = member.Value.Timeout });
+
+    private bool IsOnReadOnlyNode(MemberId member) =>
+        heard.TryGetValue(member, out var last) && last.Sender is NodeName node && Links.ReadOnly.Contains(node);
 
     private bool IsFresh(MemberId member, MonotonicTime now) =>
         heard.TryGetValue(member, out var last) && now.Milliseconds - last.At.Milliseconds <= FailoverTimes.Fresh;
