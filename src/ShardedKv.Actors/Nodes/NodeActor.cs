@@ -87,7 +87,12 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
             case LeaderIs:
                 break;
             case MetaState meta:
-                _node.Follow(meta);
+                // A voter has left the meta group before its drain ends, but a read-only node may apply that end.
+                if (!spec.Settings.IsReadOnly || _node.Entry.Take(meta))
+                {
+                    _node.Follow(meta);
+                }
+
                 break;
             case PeerSeen { Peer.IsClient: true } client:
                 _node.SeeClient(client.Peer);

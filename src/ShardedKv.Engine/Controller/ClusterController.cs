@@ -59,7 +59,7 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
             || meta.Placements.Values.Any(placement => placement.Replicas.Any(replica => replica.IsLeaving)));
 
     /// <inheritdoc cref="PreferredZone.Warning"/>
-    public string? ZoneWarning(MetaState meta) => PreferredZone.Warning(meta, [.. reports.Of(there)]);
+    public string? ZoneWarning(MetaState meta) => PreferredZone.Warning(meta, [.. reports.Of(Voting(meta, there))]);
 
     public void Heard(NodeFacts report)
     {
@@ -75,6 +75,12 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
     /// <summary>As <see cref="GroupReports.IsElsewhere"/>; for where g0 is led.</summary>
     public bool IsElsewhere(NodeRecord node, IEnumerable<NodeName> others) => reports.IsElsewhere(node, others.Append(self));
 
+    /// <summary>Whether a read-only node asks to become a voter only because its program may not know the setting.
+    /// </summary>
+    public bool MayIgnoreReadOnly(MetaState meta, NodeRecord node) =>
+        !node.IsReadOnly && meta.IsReadOnly(node.Name)
+        && reports.FeatureLevels(there).GetValueOrDefault(node.Name) < FeatureLevels.ReadOnlyNodes;
+
     /// <summary>Time has passed, or g0's state has changed.</summary>
     /// <param name="leadership">The term in which g0 is led here.</param>
     /// <param name="others">That can be heard now.</param>
@@ -86,7 +92,8 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
         now = at;
         there = [.. others, self];
         stopping = [.. aboutToStop ?? []];
-        steadySince = term == leadership && there.SetEquals(before) && stopping.Count == 0 ? steadySince : now;
+        var isSteady = Voting(meta, there).SetEquals(Voting(meta, before)) && Voting(meta, stopping).Count == 0;
+        steadySince = term == leadership && isSteady ? steadySince : now;
 
         // A recovery founds a new meta group, whose terms begin again.
         if (term != leadership || recovery != meta?.Recovery?.Number)
@@ -107,8 +114,9 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
         // Each leadership counts from its own beginning: nobody here saw what was before.
         absences.Look(now, meta.Nodes.Keys.Where(node => !there.Contains(node)));
         drains.Look(meta, absences.GoneFor.Keys);
-        reports.Keep(node => there.Contains(node) || meta.Nodes.ContainsKey(node));
-        if (version != meta.Version || IsBusy(meta) || !absences.GoneFor.IsEmpty || balance?.IsWatching == true)
+        reports.Keep(node => there.Contains(node) || (meta.Nodes.ContainsKey(node) && !meta.IsReadOnly(node)));
+        var isVoterGone = Voting(meta, absences.GoneFor.Keys).Count > 0;
+        if (version != meta.Version || IsBusy(meta) || isVoterGone || balance?.IsWatching == true)
         {
             version = meta.Version;
             pace.Changed(now);
@@ -171,8 +179,14 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
         SteadyFor = Since(steadySince)!.Value,
         ImpossibleDrains = drains.Impossible,
         FeatureLevels = reports.FeatureLevels(there),
-        Preference = spreadsLeaders ? new LeaderPreference(PreferredZone.Of(reports.Of(there)), Distances) : null,
+        Preference = spreadsLeaders
+            ? new LeaderPreference(PreferredZone.Of(reports.Of(Voting(meta, there))), Distances)
+            : null,
     };
+
+    /// <summary>These nodes without the read-only ones.</summary>
+    private static HashSet<NodeName> Voting(MetaState? meta, IEnumerable<NodeName> nodes) =>
+        [.. nodes.Where(node => meta?.IsReadOnly(node) != true)];
 
     private ControllerStep? Decide(MetaState? meta, BootstrapRecord bootstrap)
     {

@@ -44,7 +44,7 @@ internal sealed class ClusterNode<TAsker>
         controller = new ClusterController(self.Name, settings, spreadsLeaders);
         preference = new LeaderPreference(settings.PreferredLeaderZone, Distances);
         Links = new LinkMap(self.Name);
-        proposals = new MetaProposals(effects, node => controller.IsElsewhere(node, view.There));
+        proposals = new MetaProposals(effects, MustWaitToRegister);
         follower = new MetaFollower(self, effects, proposals, newRequest);
         confirmations = new MetaConfirmations(effects, firstQuestion);
         operations = new OperationAskers<TAsker>(effects, proposals, confirmations);
@@ -91,12 +91,16 @@ internal sealed class ClusterNode<TAsker>
     public string? BalanceState => view.Local is { Leads: not null } ? controller.BalanceState : null;
 
     /// <summary>Before every other input.</summary>
-    public void See(ClusterView now) => view = now;
+    /// <remarks>A read-only node has the voters confirm the meta group's state, because its own copy may be far behind.
+    /// </remarks>
+    public void See(ClusterView now) => view = now.Local is { } local && Meta?.IsReadOnly(name) == true
+        ? now with { Local = local with { MayConfirm = false } }
+        : now;
 
     /// <summary>Once a second.</summary>
     public void Tick()
     {
-        Distances.Look(view.Now, Meta?.Nodes.Keys ?? [], Links);
+        Distances.Look(view.Now, Meta?.VotingNodes.Keys ?? [], Links);
         follower.Tick(Meta, view);
     }
 
@@ -272,6 +276,10 @@ internal sealed class ClusterNode<TAsker>
     }
 
     public bool TryNextEffect([NotNullWhen(true)] out ClusterEffect? effect) => effects.TryDequeue(out effect);
+
+    private bool MustWaitToRegister(NodeRecord node) =>
+        controller.IsElsewhere(node, view.There.Where(other => Meta?.IsReadOnly(other) != true))
+        || (Meta is not null && controller.MayIgnoreReadOnly(Meta, node));
 
     private MonotonicTime After(TimeSpan wait) => new(view.Now.Milliseconds + (long)wait.TotalMilliseconds);
 

@@ -61,12 +61,15 @@ public static class ControllerDirector
     }
 
     /// <summary>A node that is away may come back with the program that it had: nothing rises without its word, unless it
-    /// has left for good.</summary>
+    /// has left for good, or is read-only. No group depends on a read-only node that returns too old to take part.
+    /// </summary>
     private static RaiseLevel? Raise(MetaState state, DirectorSettings settings, ControllerFacts facts)
     {
-        var level = state.Nodes.Keys.Min(node => DrainDirector.HasLeftForGood(state, settings, facts, node)
-            ? int.MaxValue
-            : facts.FeatureLevels.GetValueOrDefault(node));
+        var level = state.Nodes.Keys.Min(node =>
+            DrainDirector.HasLeftForGood(state, settings, facts, node)
+            || (state.IsReadOnly(node) && facts.GoneFor.ContainsKey(node))
+                ? int.MaxValue
+                : facts.FeatureLevels.GetValueOrDefault(node));
         return level > state.FeatureLevel ? new RaiseLevel(StepId.Of(state, settings, "level", level), state.Epoch, level) : null;
     }
 

@@ -31,10 +31,11 @@ internal static class Founding
     public static MetaCommand Next(MetaState state, DirectorSettings settings)
     {
         var groups = state.DataGroups();
-        if (groups.Length < (settings.GroupsAuto ? state.Nodes.Count : settings.Groups))
+        if (groups.Length < (settings.GroupsAuto ? state.VotingNodes.Count : settings.Groups))
         {
             var loads = new NodeLoads(state, settings, ControllerFacts.None);
-            var nodes = GroupPlanner.NodesOf(loads, Math.Min(settings.ReplicationFactor, state.Nodes.Count))!.Value;
+            var replicas = Math.Min(settings.ReplicationFactor, state.VotingNodes.Count);
+            var nodes = GroupPlanner.NodesOf(loads, replicas)!.Value;
             return new FormGroup(StepId.Of(state, settings, "group", groups.Length), state.Epoch, nodes);
         }
 

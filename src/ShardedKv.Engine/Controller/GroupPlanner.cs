@@ -40,7 +40,7 @@ public static class GroupPlanner
     /// </summary>
     private static JoinAuto? Missing(MetaState state, int replicationFactor, ControllerFacts facts)
     {
-        var remaining = state.Nodes.Keys.Except(state.Draining()).ToList();
+        var remaining = state.VotingNodes.Keys.Except(state.Draining()).ToList();
         var nodes = remaining.Count;
         var missing = remaining.Count(facts.IsRunning) - (state.NextGroup - 1 - GivenUp(state));
         return missing > 0

@@ -49,7 +49,7 @@ internal sealed class LeaderPreference(string zone, NodeDistances distances)
             return ImmutableDictionary<NodeName, int>.Empty;
         }
 
-        var others = state.Nodes.Keys.Where(node => node != leader).ToList();
+        var others = state.VotingNodes.Keys.Where(node => node != leader).ToList();
         var nearest = others.Min(node => distances.Between(leader, node));
         return others.ToImmutableDictionary(
             node => node,

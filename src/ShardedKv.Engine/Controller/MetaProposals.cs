@@ -7,8 +7,9 @@ namespace ShardedKv.Engine.Controller;
 
 /// <summary>Takes a node's own commands to where g0 is led. They may get lost on the way; whoever wants one sees in g0's state whether it was applied, and
 /// proposes it again.</summary>
-/// <param name="isElsewhere">Where g0 is led: another process is there under the node's name.</param>
-internal sealed class MetaProposals(Queue<ClusterEffect> effects, Func<NodeRecord, bool> isElsewhere)
+/// <param name="mustWait">Where g0 is led: the node is not to be registered now, for example because another process
+/// is there under its name.</param>
+internal sealed class MetaProposals(Queue<ClusterEffect> effects, Func<NodeRecord, bool> mustWait)
 {
     // To where g0 is led by one step at most: two nodes that each think that the other leads would pass it on for ever.
     private const byte FirstHand = 0;
@@ -42,7 +43,7 @@ internal sealed class MetaProposals(Queue<ClusterEffect> effects, Func<NodeRecor
         if (local is { Leads: not null })
         {
             // Registered, a second process under a node's name would take the first one's place. It asks again, and the first may have ended by then.
-            if (command is not RegisterNode { Node: var node } || !isElsewhere(node))
+            if (command is not RegisterNode { Node: var node } || !mustWait(node))
             {
                 effects.Enqueue(new ClusterEffect.Propose(bytes));
             }

@@ -42,7 +42,7 @@ internal static class PreferredZone
 
     private static string? Misspelling(MetaState state, string zone)
     {
-        var nodes = state.Nodes.Values;
+        var nodes = state.VotingNodes.Values;
         var alike = nodes.FirstOrDefault(
             node => node.Zone != zone && node.Zone.Equals(zone, StringComparison.OrdinalIgnoreCase));
         if (alike is not null)
@@ -51,8 +51,9 @@ internal static class PreferredZone
                 + "that node is not preferred.";
         }
 
-        return nodes.Any(node => node.Zone == zone)
-            ? null
+        return nodes.Any(node => node.Zone == zone) ? null
+            : state.Nodes.Values.Any(node => node.Zone == zone)
+                ? $"{Setting} is '{zone}', but that zone has only read-only nodes, which never lead."
             : $"{Setting} is '{zone}', but no node has that sharded-kv.node.zone, so no zone is preferred.";
     }
 

@@ -40,7 +40,9 @@ internal static class DrainRules
             [.. Pending(state).Where(other => other.Drain.Retirement is null).SelectMany(other => other.Drain.Nodes)];
         return OperationRules.Twice(drain.Nodes)
             ?? drain.Nodes.Select(node => Fault(state, asked, node)).FirstOrDefault(fault => fault is not null)
-            ?? TooFew(state, [.. state.Nodes.Keys.Except(draining).Except(drain.Nodes)]);
+            ?? (drain.Nodes.All(state.IsReadOnly)
+                ? null
+                : TooFew(state, [.. state.VotingNodes.Keys.Except(draining).Except(drain.Nodes)]));
     }
 
     public static IEnumerable<(Operation Operation, Drain Drain)> Pending(MetaState state) => state.Operations
@@ -50,7 +52,7 @@ internal static class DrainRules
     /// <summary>Why the drains cannot end without the nodes that are down. Null if they can.</summary>
     public static string? TooFewRunning(MetaState state, IEnumerable<NodeName> down)
     {
-        var remaining = state.Nodes.Keys.Except(state.Draining()).ToList();
+        var remaining = state.VotingNodes.Keys.Except(state.Draining()).ToList();
         var missing = remaining.Intersect(down).ToList();
         return missing.Count > 0 && TooFew(state, [.. remaining.Except(missing)]) is { } fault
             ? $"{fault}; {string.Join(", ", missing)} cannot be reached, so start or replace "

@@ -112,6 +112,9 @@ public static class OperationRules
             ?? nodes.Where(node => !state.Nodes.ContainsKey(node)).Select(node => $"{node} is not a node of this cluster").FirstOrDefault()
             ?? nodes.Where(node => state.Nodes[node].Incarnation == RecoveryRecord.NoDirectory)
                 .Select(node => $"{node} was lost, and has not joined again").FirstOrDefault()
+            ?? nodes.Where(state.IsReadOnly)
+                .Select(node => $"{node} is a read-only node, which copies every group and votes in none")
+                .FirstOrDefault()
             ?? nodes.Where(draining.Contains).Select(node => $"{node} is being drained").FirstOrDefault();
     }
 
@@ -122,11 +125,10 @@ public static class OperationRules
             return $"a group has 1 to {MetaRules.ReplicasMax} replicas, not {replicas}";
         }
 
-        var nodes = state.Nodes.Values.ExceptBy(state.Draining(), node => node.Name)
+        var nodes = state.VotingNodes.Values.ExceptBy(state.Draining(), node => node.Name)
             .Count(node => node.Incarnation != RecoveryRecord.NoDirectory);
-        return replicas > nodes
-            ? $"{replicas} replicas need as many nodes; the cluster has {nodes}"
-            : null;
+        var besides = state.VotingNodes.Count < state.Nodes.Count ? ", not counting read-only nodes" : "";
+        return replicas > nodes ? $"{replicas} replicas need as many nodes; the cluster has {nodes}{besides}" : null;
     }
 
     internal static string? Twice<T>(ImmutableArray<T> items)

@@ -88,5 +88,6 @@ internal sealed class LocalReplica<TActor>(HostedReplica hosted, ImmutableSorted
 
     /// <summary>The group is led here, or by nobody that is known, and another node would lead it better by the word of a majority.</summary>
     public bool IsHandingOver(ImmutableDictionary<NodeName, DiskReport> disks) =>
-        (Leads || Leader is null) && Members is { } members && GroupDisks.Of(Nodes, disks).HoldsUp(hosted.Replica, members);
+        (Leads || (Leader is null && Members?.HasVoter(hosted.Replica) == true))
+        && Members is { } members && GroupDisks.Of(Nodes, disks).HoldsUp(hosted.Replica, members);
 }

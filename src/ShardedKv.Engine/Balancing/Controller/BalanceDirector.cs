@@ -43,7 +43,7 @@ internal sealed class BalanceDirector(BalanceSettings settings, bool movesLeader
         }
 
         var obstacle = state.FeatureLevel < FeatureLevels.Operators ? "Waiting until all nodes are upgraded."
-            : facts.GoneFor.Count > 0 ? "Waiting until all nodes are up."
+            : !facts.GoneFor.Keys.All(state.IsReadOnly) ? "Waiting until all nodes are up."
             : ClusterController.IsBusy(state) ? "Waiting until the cluster's operations have finished."
             : cluster is null ? "Waiting until every group has a leader and all of its replicas."
             : null;

@@ -33,7 +33,8 @@ internal sealed class Arrival(
 
     private readonly Dictionary<NodeName, (NodeFacts Facts, MonotonicTime At)> reports = [];
     private readonly NodeAbsences absences = new();
-    private string? shortfall = host.IsNew ? "the cluster to admit this node" : null;
+    private readonly ReadOnlyArrival? readOnly = self.IsReadOnly ? new(self, host.IsNew, effects) : null;
+    private string? shortfall = host.IsNew && !self.IsReadOnly ? "the cluster to admit this node" : null;
     private MonotonicTime? readyAt;
     private MonotonicTime? askedAt;
     private MonotonicTime now;
@@ -42,11 +43,13 @@ internal sealed class Arrival(
 
     /// <summary>The node has come back although its host was not meant to, and does not know yet whether its replicas
     /// still count.</summary>
-    public bool MayHaveBeenReplaced { get; private set; } = host is { IsTemporary: true, IsRestarted: true };
+    public bool MayHaveBeenReplaced { get; private set; } =
+        host is { IsTemporary: true, IsRestarted: true } && !self.IsReadOnly;
 
     /// <summary>What the node's first readiness waits for. Null once it waits for nothing.</summary>
-    public string? WaitingFor =>
-        MayHaveBeenReplaced ? "the meta group (g0) to confirm that this node's data is still current" : shortfall;
+    public string? WaitingFor => MayHaveBeenReplaced
+        ? "the meta group (g0) to confirm that this node's data is still current"
+        : readOnly?.WaitingFor ?? shortfall;
 
     /// <summary>The node is new, or has joined so lately that a rollout may not have stopped its predecessor yet.
     /// </summary>
@@ -65,6 +68,7 @@ internal sealed class Arrival(
     public void Look(MetaState? meta, ClusterView view, Func<NodeFacts> own)
     {
         now = view.Now;
+        readOnly?.Look(meta, view, own);
         Confirm(meta);
         ForgetOldReports(view);
         if (shortfall is not null && view.Bootstrap?.Find(self.Name)?.Incarnation == self.Incarnation)
@@ -98,7 +102,7 @@ internal sealed class Arrival(
     private void Succeed(MetaState meta, ClusterView view, Func<NodeFacts> own)
     {
         // The nodes that a recovery has given up stay, so that the operator sees what is missing.
-        var others = meta.Nodes.Values
+        var others = meta.VotingNodes.Values
             .Where(node => node.Name != self.Name && node.Incarnation != RecoveryRecord.NoDirectory)
             .Select(node => node.Name).Except(meta.Draining()).ToList();
         absences.Look(now, others.Except(view.There));

@@ -103,7 +103,7 @@ internal sealed class Departure(NodeRecord self, HostTraits host, Retirements re
             draining = [.. meta.Draining()];
             reached = [.. view.There, self];
             running = [.. view.There.Except(view.Stopping)];
-            open = [.. running.Where(node => meta.Nodes.ContainsKey(node) && !draining.Contains(node))];
+            open = [.. running.Intersect(meta.VotingNodes.Keys).Except(draining)];
         }
 
         public bool CanDecide => open.Count > 0 && HasMajority(meta.Placements[MetaState.MetaGroup], reached);

@@ -58,10 +58,12 @@ internal static class DrainDirector
     public static bool HasLeftForGood(MetaState state, DirectorSettings settings, ControllerFacts facts, NodeName node) =>
         IsLongGone(state, settings, facts, node) && DrainRules.IsDone(state, new Drain([node]));
 
-    /// <summary>The nodes that a recovery has given up stay, so that the operator sees what is missing.</summary>
+    /// <summary>The nodes that a recovery has given up stay, so that the operator sees what is missing. A read-only
+    /// node may be away for any time, unless its host is temporary.</summary>
     private static bool IsLongGone(MetaState state, DirectorSettings settings, ControllerFacts facts, NodeName node) =>
         facts.GoneFor.TryGetValue(node, out var gone) && gone >= settings.ReplaceAfter
-        && state.Nodes.TryGetValue(node, out var record) && record.Incarnation != RecoveryRecord.NoDirectory;
+        && state.Nodes.TryGetValue(node, out var record) && record.Incarnation != RecoveryRecord.NoDirectory
+        && (!record.IsReadOnly || record.IsTemporary);
 
     private static bool Holds(NodeName node, Placement placement) =>
         placement.Replicas.Any(replica => replica.Node == node);

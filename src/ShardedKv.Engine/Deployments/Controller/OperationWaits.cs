@@ -33,7 +33,7 @@ internal sealed class OperationWaits
         groups = status.Groups.ToDictionary(group => group.Group);
         staying =
         [
-            .. meta.Nodes.Values.Where(node => node.Incarnation != RecoveryRecord.NoDirectory)
+            .. meta.VotingNodes.Values.Where(node => node.Incarnation != RecoveryRecord.NoDirectory)
                 .Select(node => node.Name).Except(meta.Draining()),
         ];
     }

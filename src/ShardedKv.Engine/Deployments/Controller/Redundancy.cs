@@ -68,7 +68,7 @@ internal static class Redundancy
 
     private static string? Describe(MetaState meta, HashSet<NodeName> running, Func<Placement, bool> isFragile)
     {
-        if (meta.Nodes.Values.Count(node => node.Incarnation != RecoveryRecord.NoDirectory) < SizeMin)
+        if (meta.VotingNodes.Values.Count(node => node.Incarnation != RecoveryRecord.NoDirectory) < SizeMin)
         {
             return null;
         }

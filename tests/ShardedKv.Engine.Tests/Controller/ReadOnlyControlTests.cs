@@ -1,0 +1,176 @@
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Controller;
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Deployments;
+using ShardedKv.Engine.Tests.Deployments;
+using ShardedKv.Engine.Tests.Members;
+using ShardedKv.Engine.Tests.Meta;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Tests.Controller;
+
+/// <summary>How the voters n1 to n3 and their controller treat the read-only node n4.</summary>
+public sealed class ReadOnlyControlTests
+{
+    private static readonly NodeRecord Reader = MetaUnderTest.Node(4) with { IsReadOnly = true };
+    private static readonly NodeName First = new("n1");
+    private static readonly NodeName[] Voters = [new("n2"), new("n3")];
+
+    private readonly Fleet fleet = new(nodes: 3, groups: 3, auto: true);
+
+    public ReadOnlyNodeTests() => Register(Reader);
+
+    [Fact]
+    public void It_gets_no_group_and_replaces_no_lost_voter()
+    {
+        Assert.Empty(fleet.Run());
+
+        fleet.Die(3);
+        fleet.Run();
+
+        Assert.Equal([3, 3, 3, 0], fleet.Held());
+    }
+
+    [Fact]
+    public void A_cluster_that_it_joins_before_the_first_configuration_is_laid_out_without_it()
+    {
+        var meta = MetaUnderTest.Initialized(nodes: 1);
+        var settings = MetaUnderTest.Settings(nodes: 1) with { GroupsAuto = true };
+        meta.Apply(new RegisterNode(meta.NewRequest(), Reader));
+        meta.Acquire();
+
+        meta.Apply(Founding.Next(meta.State, settings));
+
+        Assert.IsType<PutConfiguration>(Founding.Next(meta.State, settings));
+        Assert.Equal([First], meta.State.Placements[new GroupId(1)].Replicas.Select(replica => replica.Node));
+    }
+
+    [Fact]
+    public void Operations_that_would_need_it_as_a_voter_are_refused_with_the_reason()
+    {
+        Assert.Equal(
+            "n4 is a read-only node, which copies every group and votes in none",
+            OperationRules.FaultOnSubmission(fleet.State, new Join([[First, Reader.Name]])));
+        Assert.Equal(
+            "4 replicas need as many nodes; the cluster has 3, not counting read-only nodes",
+            OperationRules.FaultOnSubmission(fleet.State, new JoinAuto(1, 4)));
+        Assert.Equal(
+            "g0 has 3 replicas, which need as many nodes, and only 2 would be left: n2, n3",
+            OperationRules.FaultOnSubmission(fleet.State, new Drain([First])));
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public void Its_drain_ends_even_while_a_voter_has_no_successor(bool isDead)
+    {
+        fleet.Die(isDead ? [3, 4] : [3]);
+        fleet.Submit(Retirements.DrainOf(new NodeName("n3"), Retirement.IsReplaced, fleet.State)!);
+
+        var drain = fleet.Submit(new Drain([Reader.Name]));
+        fleet.Run();
+
+        Assert.IsType<OperationDone>(fleet.State.OperationOf(drain)!.Outcome);
+        Assert.DoesNotContain(Reader.Name, fleet.State.Nodes.Keys);
+        Assert.All(fleet.State.Placements.Values, placement => Assert.Empty(placement.ReadOnly));
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public void It_is_retired_after_a_long_absence_only_if_its_host_is_temporary(bool isTemporary)
+    {
+        Register(Reader with { IsTemporary = isTemporary });
+
+        fleet.Die(4);
+        fleet.Run();
+
+        Assert.Equal(!isTemporary, fleet.State.Nodes.ContainsKey(Reader.Name));
+    }
+
+    [Fact]
+    public void A_new_voter_neither_waits_for_it_nor_takes_its_place()
+    {
+        fleet.Away("n4", TimeSpan.FromSeconds(1));
+        fleet.Add(5);
+        var added = new NodeInFleet(fleet, 5, new HostTraits { IsNew = true });
+
+        added.Pass(60);
+
+        Assert.Null(added.Node.WaitingFor);
+        Assert.Empty(fleet.State.Draining());
+    }
+
+    [Fact]
+    public void A_temporary_voter_does_not_wait_to_hand_its_replicas_to_it()
+    {
+        var stopping = new NodeInFleet(fleet, 1, new HostTraits { IsTemporary = true });
+        stopping.Stopping.Add(First);
+
+        stopping.Pass();
+
+        Assert.False(stopping.Node.Departure.MustWait);
+    }
+
+    [Fact]
+    public void It_holds_the_feature_level_back_only_while_it_runs_an_older_program()
+    {
+        var older = fleet.State with { FeatureLevel = FeatureLevels.Known - 1, EpochHolder = "n1/t1" };
+        var levels = older.Nodes.Keys.ToDictionary(node => node, _ => FeatureLevels.Known);
+        levels[Reader.Name] = older.FeatureLevel;
+        Assert.Null(ControllerDirector.Next(older, fleet.Settings(), fleet.Facts with { FeatureLevels = levels }));
+
+        levels.Remove(Reader.Name);
+        fleet.Away("n4", TimeSpan.Zero);
+
+        Assert.IsType<RaiseLevel>(
+            ControllerDirector.Next(older, fleet.Settings(), fleet.Facts with { FeatureLevels = levels }));
+    }
+
+    [Fact]
+    public void The_cluster_is_steady_while_it_comes_and_goes()
+    {
+        var controller = new ClusterController(First, fleet.Settings(), spreadsLeaders: true);
+
+        controller.Look(new MonotonicTime(0), new Term(1), fleet.State, Voters);
+        controller.Look(new MonotonicTime(1_000), new Term(1), fleet.State, [.. Voters, Reader.Name], [Reader.Name]);
+        controller.Look(new MonotonicTime(2_000), new Term(1), fleet.State, Voters);
+
+        Assert.Equal(TimeSpan.FromSeconds(2), controller.Facts(fleet.State).SteadyFor);
+    }
+
+    [Fact]
+    public void Its_own_preferred_zone_does_not_count_and_leaders_cannot_be_preferred_in_its_zone()
+    {
+        Register(Reader with { Zone = "far" });
+        var controller = new ClusterController(First, fleet.Settings(), spreadsLeaders: true);
+        controller.Look(default, new Term(1), fleet.State, [.. Voters, Reader.Name]);
+
+        controller.Heard(new NodeFacts(Reader.Name) { PreferredLeaderZone = "other" });
+        controller.Heard(new NodeFacts(First) { PreferredLeaderZone = "far" });
+
+        Assert.Equal(
+            "sharded-kv.preferred-leader-zone is 'far', but that zone has only read-only nodes, which never lead.",
+            controller.ZoneWarning(fleet.State));
+    }
+
+    [Theory, InlineData(FeatureLevels.ReadOnlyNodes - 1, false), InlineData(FeatureLevels.ReadOnlyNodes, true)]
+    public void It_becomes_a_voter_only_with_a_program_that_knows_the_setting(int level, bool isRegistered)
+    {
+        var leader = new ClusterNode<object>(MetaUnderTest.Node(1), fleet.Settings(), false, fleet.Meta.NewRequest, 0);
+        var local = new MetaReplica(new Term(1), First, MayConfirm: true);
+        leader.See(new ClusterView(default, [Reader.Name], [Reader.Name], [], local, MetaUnderTest.Bootstrap(3)));
+        leader.Follow(fleet.State);
+        leader.Direct(() => new NodeFacts(First));
+        leader.Heard(new NodeFacts(Reader.Name) { FeatureLevel = level });
+        while (leader.TryNextEffect(out _))
+        {
+            // Only the answer to the registration matters.
+        }
+
+        var register = MetaCommandCodec.Encode(new RegisterNode(fleet.Meta.NewRequest(), MetaUnderTest.Node(4)));
+        leader.Receive(Reader.Name, ClusterMessageKind.Propose, (byte[])[0, .. register]);
+
+        Assert.Equal(isRegistered, leader.TryNextEffect(out var effect) && effect is ClusterEffect.Propose);
+    }
+
+    private void Register(NodeRecord node) => fleet.Apply(new RegisterNode(fleet.Meta.NewRequest(), node));
+}
