@@ -54,6 +54,9 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>What the links of client nodes add to that.</summary>
     public TimeSpan ClientRoundTrip { get; init; }
 
+    /// <summary>The nodes that start with <c>sharded-kv.node.read-only</c>.</summary>
+    public int[] ReadOnlyNodes { get; init; } = [];
+
     public string DirectoryOf(int node) => Path.Combine(_root, $"n{node + 1}");
 
     public ShardedKvExtension this[int node] => ShardedKvExtension.Get(_systems[node]!);
@@ -114,7 +117,8 @@ internal sealed class TestCluster : IAsyncDisposable
 
     private ActorSystem Run(int node, string directory, int port)
     {
-        var system = Create($$"""node { name = n{{node + 1}}, data-directory = "{{directory}}" }""", port);
+        var role = ReadOnlyNodes.Contains(node) ? ", read-only = on" : "";
+        var system = Create($$"""node { name = n{{node + 1}}, data-directory = "{{directory}}"{{role}} }""", port);
         ShardedKvExtension.Get(system);
         return system;
     }
