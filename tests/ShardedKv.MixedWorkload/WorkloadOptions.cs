@@ -50,6 +50,9 @@ public sealed record WorkloadOptions(int Seed, string Prefix, Func<Key, ShardId>
     /// </summary>
     public bool Inspects { get; init; }
 
+    /// <summary>Whether clients send many more session, bounded and eventual reads and listings.</summary>
+    public bool FavoursWeakReads { get; init; }
+
     /// <summary>How long the start and the end of a round wait for the store before they call it stuck.</summary>
     public TimeSpan Patience { get; init; } = TimeSpan.FromMinutes(2);
 

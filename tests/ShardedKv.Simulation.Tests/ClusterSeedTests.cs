@@ -55,7 +55,7 @@ public sealed class ClusterSeedTests(ITestOutputHelper output)
     private void Run(ulong first, long seeds)
     {
         using var text = new StringWriter(CultureInfo.InvariantCulture);
-        var options = Options.Parse(["--cluster", "--seed", $"{first}", "--seeds", $"{seeds}"]);
+        var options = Options.Parse(["--cluster", "--read-only", "0", "--seed", $"{first}", "--seeds", $"{seeds}"]);
 
         var totals = new Campaign(options, text).Run();
 

@@ -20,7 +20,8 @@ public sealed class MixedSeedTests(ITestOutputHelper output)
 
     [Trait("Category", "Long")]
     [Fact]
-    public void Fresh_seeds_are_clean() => Run((ulong)Random.Shared.NextInt64(1_000_000, long.MaxValue), seeds: 100);
+    public void Fresh_seeds_are_clean() =>
+        Run((ulong)Random.Shared.NextInt64(1_000_000, long.MaxValue), seeds: 100, ReadOnlyWorlds.UsualPercent);
 
     /// <summary>As with <see cref="FoundSeeds"/>, a test of the engine tells each story itself.</summary>
     [Theory]
@@ -59,13 +60,14 @@ public sealed class MixedSeedTests(ITestOutputHelper output)
         return text.ToString();
     }
 
-    private void Run(ulong first, long seeds)
+    private void Run(ulong first, long seeds, int readOnlyPercent = 0)
     {
         using var text = new StringWriter(CultureInfo.InvariantCulture);
         var options = new Options(
             first, seeds, null, Jobs: 1, Trace: false, KeepGoing: false, Path.GetTempPath(), Help: false)
         {
             Worlds = WorldKind.Mixed,
+            ReadOnlyPercent = readOnlyPercent,
         };
 
         var totals = new Campaign(options, text).Run();

@@ -25,7 +25,8 @@ if (options.Help)
 
 if (options.Trace)
 {
-    return SeedRun.Run(options.Seed, Console.Out, options.Worlds).Violation is null ? 0 : 1;
+    var result = SeedRun.Run(options.Seed, Console.Out, options.Worlds, options.ReadOnlyPercent);
+    return result.Violation is null ? 0 : 1;
 }
 
 return new Campaign(options, Console.Out).Run().Failed == 0 ? 0 : 1;

@@ -44,12 +44,18 @@ internal sealed class Settling(World world)
         }
     }
 
-    private IEnumerable<ReplicaShell> Shells(GroupId group) => world.Nodes.Select(node => node.Find(group)).OfType<ReplicaShell>();
+    /// <summary>The cluster must settle without the read-only nodes that are away.</summary>
+    private IEnumerable<ReplicaShell> Shells(GroupId group) =>
+        world.Nodes.Where(node => !node.IsAway).Select(node => node.Find(group)).OfType<ReplicaShell>();
+
+    /// <summary>The read-only nodes that must have a replica of every group now.</summary>
+    private int ReadOnlyNodes() =>
+        world.Nodes.Count(node => node is { IsReadOnly: true, IsAway: false } && world.Meta.IsReadOnly(node.Name));
 
     /// <summary>A repeated upload leaves a row that expires minutes later. Waiting for it is no lack of progress, and
     /// the last bound still catches a row that never goes.</summary>
     private bool AwaitsEndOfUpload() => world.Scenario.Mixed is not null
-        && world.Nodes.SelectMany(node => node.Shells).Any(shell => shell.HoldsShards
+        && world.Nodes.Where(node => !node.IsAway).SelectMany(node => node.Shells).Any(shell => shell.HoldsShards
             && shell.Machine.FirstExpiry
                 <= shell.Machine.LogTime.After((long)ObjectCleaner.ForUploader.TotalMilliseconds));
 
@@ -67,9 +73,9 @@ internal sealed class Settling(World world)
     {
         var group = keeper.Group;
         ReplicaShell[] shells = [.. Shells(group)];
-        if (!keeper.IsDone || shells.Length != keeper.Placed.Length)
+        if (!keeper.IsDone || shells.Length != keeper.Placed.Length + ReadOnlyNodes())
         {
-            return $"{group} has the members {keeper.Committed}, is placed at {string.Join(",", keeper.Placed.Select(placed => placed.Replica))}, "
+            return $"{group} has the members {keeper.Committed}, is placed at {string.Join(",", keeper.Hosted.Select(placed => placed.Replica))}, "
                 + $"and {string.Join(",", shells.Select(shell => shell.Disk.Replica))} run";
         }
 

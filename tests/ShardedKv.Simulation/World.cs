@@ -37,6 +37,7 @@ internal sealed class World
     private readonly GroupId[] _firstGroups;
     private readonly Placements? _standIn;
     private readonly ShardMover? _mover;
+    private readonly ReadOnlyOperator? _readOnly;
     private FailoverRun? _failover;
 
     public World(Scenario scenario, TextWriter? trace)
@@ -48,12 +49,13 @@ internal sealed class World
         Disks = new DiskRegistry();
         DiskNews = new DiskNews(this);
         Nodes = [.. Enumerable.Range(0, scenario.Nodes).Select(number => new SimulatedNode(this, number))];
+        VotingNodes = [.. Nodes.Where(node => !node.IsReadOnly)];
         _byName = Nodes.ToDictionary(node => node.Name);
         _firstGroups = [.. Enumerable.Range(1, scenario.Groups).Select(number => new GroupId(number))];
         FaultsEndAt = scenario.Duration;
         if (scenario.Cluster is null)
         {
-            _standIn = new Placements(_firstGroups, scenario.Shards, scenario.Limits, FirstReplicas(_firstGroups));
+            _standIn = new Placements(_firstGroups, scenario, VotingNodes);
             _mover = new ShardMover(this, Source("moves"));
             if (scenario.Mixed?.RaiseAt is not null)
             {
@@ -66,6 +68,7 @@ internal sealed class World
         Checks = new Checks.Checks(Time, Disks, shards, 1000 + scenario.DriftPerMille)
         {
             FollowsRequests = scenario.Mixed is null,
+            ReadOnly = new(Nodes.Except(VotingNodes).Select(node => node.Name).ToHashSet()),
         };
         Network = new SimulatedNetwork(Time, Source("network"), scenario.Nodes + scenario.Load.Regions, Deliver) { Profile = scenario.Network };
         Links = scenario.Links is { } links ? new LinkMesh(this, links, Deliver) : null;
@@ -82,6 +85,7 @@ internal sealed class World
         Watchers = [.. Enumerable.Range(0, 4).Select(number => new WatchingClient(this, number))];
         Mixed = scenario.Mixed is { } mixed ? new MixedLoad(this, mixed) : null;
         Skew = scenario.Cluster?.Balance is null ? null : new SkewedLoad(this, Source("skew"));
+        _readOnly = scenario.ReadOnly is { } readOnly ? new ReadOnlyOperator(this, readOnly) : null;
     }
 
     public Scenario Scenario { get; }
@@ -101,6 +105,8 @@ internal sealed class World
     public IReadOnlyList<GroupId> Groups => Cluster?.Groups ?? _firstGroups;
 
     public IReadOnlyList<SimulatedNode> Nodes { get; }
+
+    public IReadOnlyList<SimulatedNode> VotingNodes { get; }
 
     public IReadOnlyList<SimulatedRegion> Regions { get; }
 
@@ -150,6 +156,9 @@ internal sealed class World
     public SeededRandom Source(string part) => Chance.Source(Scenario.Seed, part);
 
     public SimulatedNode NodeOf(NodeName name) => _byName[name];
+
+    /// <summary>The node at an endpoint, or the node whose replicas are the nearest for the region there.</summary>
+    public SimulatedNode NodeAt(int endpoint) => Nodes[Scenario.NodeAt(endpoint)];
 
     public void Send(SimulatedNode from, int endpoint, Packet packet) => Network.Send(from.Number, endpoint, packet);
 
@@ -310,6 +319,7 @@ internal sealed class World
         Cluster?.Begin();
         Operator.Begin();
         Director?.Begin();
+        _readOnly?.Begin();
         _mover?.Begin();
     }
 
@@ -320,9 +330,11 @@ internal sealed class World
         TakesLoad = false;
         DiskNews.End();
         SetCalm(true);
+        _readOnly?.EndFaults();
         _mover?.End();
         Mixed?.End();
         new Settling(this).Run();
+        _readOnly?.Finish();
         foreach (var watcher in Watchers)
         {
             watcher.End();
@@ -391,20 +403,6 @@ internal sealed class World
         else
         {
             Regions[endpoint - Nodes.Count].Receive(packet);
-        }
-    }
-
-    private IEnumerable<ReplicaPlacement[]> FirstReplicas(GroupId[] groups)
-    {
-        var next = 1L;
-        foreach (var group in groups)
-        {
-            yield return
-            [
-                .. Enumerable.Range(0, Scenario.Replicas)
-                    .Select(place => Nodes[((Scenario.GroupsApart ? (group.Value - 1) * Scenario.Replicas : group.Value) + place) % Nodes.Count])
-                    .Select(node => new ReplicaPlacement(new ReplicaId(next++), node.Name, node.Directory.Incarnation)),
-            ];
         }
     }
 }

@@ -45,6 +45,7 @@ internal sealed class RequestGenerator
             (1, () => WithOptions(new DeleteRange(NextRange()))),
             (2, () => _identified.Count > 0 ? _random.Pick(_identified) : new Get(NextKey())),
             (options.Inspects ? 1 : 0, NextInspection),
+            (options.FavoursWeakReads ? 20 : 0, NextWeakRead),
         ];
         var favour = new Random(plan.WeightSeed);
         _kinds = [.. kinds.Select(kind => (kind.Weight * favour.Pick([1, 3, 9]), kind.Draw))];
@@ -157,6 +158,13 @@ internal sealed class RequestGenerator
         3 => ReadTier.Eventual,
         _ => ReadTier.Linearizable,
     };
+
+    private KvRequest NextWeakRead()
+    {
+        var (session, bounded) = (ReadTier.Session(_session), ReadTier.Bounded(_random.UpTo(TimeSpan.FromSeconds(1))));
+        var tier = _random.Pick([session, session, bounded, ReadTier.Eventual]);
+        return _random.Percent(30) ? NextScan() with { Tier = tier } : new Get(NextKey()) { Tier = tier };
+    }
 
     private KvRequest NextLockRequest() => _random.Next(8) switch
     {

@@ -69,6 +69,8 @@ internal sealed class Checks
     /// <summary>Only used where the meta group is real.</summary>
     public MetaCheck Meta { get; }
 
+    public required ReadOnlyCheck ReadOnly { get; init; }
+
     public ScanCheck Scans { get; }
 
     public CutCheck Cuts { get; }
@@ -138,6 +140,7 @@ internal sealed class Checks
         LogStartCheck.Written(disk, replicaEvent, Log(disk.Group));
         _logs.Written(disk, replicaEvent);
         _memberships.Written(disk, replicaEvent);
+        ReadOnly.Written(disk, replicaEvent);
     }
 
     public void Sent(ReplicaDisk disk, Message message)
@@ -152,6 +155,7 @@ internal sealed class Checks
         _preVotes.Sent(disk, message);
         _sleep.Sent(disk, message);
         _transfers.Sent(disk, message);
+        ReadOnly.Sent(disk, message);
     }
 
     /// <summary>A message has arrived, and nothing is done with it yet.</summary>
@@ -190,6 +194,7 @@ internal sealed class Checks
         }
 
         Elections++;
+        ReadOnly.Led(disk);
         PersistenceCheck.Led(disk, term);
         _elections.Led(disk, term);
         _leases.Led(disk.Group, term, disk.Replica);
@@ -215,7 +220,7 @@ internal sealed class Checks
     /// <summary>A region sends a write, for the first time or again.</summary>
     public void Asked(SessionStamp stamp) => _once.Asked(stamp, _time.Now);
 
-    public void Slept(ReplicaDisk leader, Term term) => _sleep.Slept(leader, term);
+    public void Slept(ReplicaDisk leader, Term term) => _sleep.Slept(leader, term, ReadOnly.Has);
 
     /// <param name="machine">After the entry.</param>
     public void Applied(ReplicaDisk disk, Entry entry, ImmutableArray<ApplyResult> results, IGroupMachine machine)
@@ -253,6 +258,7 @@ internal sealed class Checks
             if (machine is MetaGroupMachine { State: { } state })
             {
                 Meta.Committed(state);
+                ReadOnly.Placed(state);
             }
         }
         else

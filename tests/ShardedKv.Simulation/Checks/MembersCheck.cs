@@ -43,7 +43,7 @@ internal static class MembersCheck
         foreach (var placement in state.Placements.Values)
         {
             var nodes = new HashSet<(NodeName, IncarnationId)>();
-            foreach (var replica in placement.Replicas)
+            foreach (var replica in placement.Hosted)
             {
                 Must(seen.Add(replica.Replica.Value), $"{replica.Replica} is placed twice");
                 Must(nodes.Add((replica.Node, replica.Incarnation)), $"{placement.Group} is twice on {replica.Node}");

@@ -71,7 +71,7 @@ internal sealed class OperationCheck
             Join or JoinAuto => operation.Formed.Length == operation.Body.GroupsToForm,
             Cancel cancel => state.OperationOf(cancel.Operation)?.Outcome is OperationRefused,
             Drain drain => !state.Placements.Values
-                .SelectMany(placement => placement.Replicas)
+                .SelectMany(placement => placement.Hosted)
                 .Any(replica => drain.Nodes.Contains(replica.Node)),
             _ => throw new InvalidOperationException($"no case for {operation.Body.GetType().Name}"),
         };

@@ -63,6 +63,12 @@ internal static class Property
 
     public const string FarLeader = "far leader";
 
+    /// <summary>A read-only node has had a vote, or has not ended with the voters' state.</summary>
+    public const string ReadOnly = "read-only node";
+
+    /// <summary>A leader has kept more of its log than its limits allow.</summary>
+    public const string LogBound = "log bound";
+
     /// <summary>A core threw: an invariant of its own is broken, or it cannot read what it wrote.</summary>
     public const string Invariant = "invariant";
 }

@@ -77,7 +77,7 @@ internal static class RestCheck
         var groupsSleep = world.Scenario is { Raft.QuiesceAfterTicks: > 0, SleepTickPercent: 0 };
         var heartbeats = (Calm(world) / (world.Scenario.Tick * world.Scenario.Raft.HeartbeatTicks) * 1.2) + 2;
         return world.Operator.Keepers.Where(keeper => !groupsSleep || StaysAwake(world, keeper.Group))
-            .Sum(keeper => (long)(2 * (keeper.Placed.Length - 1) * heartbeats));
+            .Sum(keeper => (long)(2 * (keeper.Hosted.Length - 1) * heartbeats));
     }
 
     /// <summary>Real nodes keep the meta group awake, and every group in which something has yet to expire or that

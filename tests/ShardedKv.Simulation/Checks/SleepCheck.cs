@@ -41,11 +41,12 @@ internal sealed class SleepCheck(DiskRegistry disks)
     }
 
     /// <summary>A leader has fallen asleep.</summary>
-    public void Slept(ReplicaDisk leader, Term term)
+    /// <param name="isReadOnly">Tells the members that a leader need not wait for.</param>
+    public void Slept(ReplicaDisk leader, Term term, Func<ReplicaId, bool>? isReadOnly = null)
     {
         var log = leader.Journal.Written;
         var attempt = _asked.GetValueOrDefault((leader.Group, term));
-        foreach (var member in log.Membership.Members)
+        foreach (var member in log.Membership.Members.Where(member => isReadOnly?.Invoke(member) != true))
         {
             if (disks.Of(leader.Group).FirstOrDefault(disk => disk.Replica == member) is not { } held || !held.Journal.Durable.Covers(log.Last))
             {

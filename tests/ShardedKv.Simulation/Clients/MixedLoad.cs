@@ -92,6 +92,7 @@ internal sealed class MixedLoad(World world, MixedProfile profile)
         LockTime = (profile.Pace * 20) + (profile.ThinkMax * 3),
         LargePercent = profile.LargePercent,
         Inspects = true,
+        FavoursWeakReads = world.Scenario.ReadOnly is not null,
         ClockRateMax = 1000.0 / (1000 - world.Scenario.DriftPerMille),
         StalenessSlack = world.Scenario.Tick * 2,
     };

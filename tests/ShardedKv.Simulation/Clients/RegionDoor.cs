@@ -18,11 +18,24 @@ internal sealed class RegionDoor(World world, VirtualTasks tasks, SeededRandom r
         KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default) =>
         tasks.Begin<KvReply>(answer => Ask(request, deadline ?? world.Scenario.Load.Deadline, answer));
 
+    /// <summary>Most reads that any replica may serve go to read-only nodes, if the world has some.</summary>
+    private SimulatedRegion RegionFor(KvRequest request)
+    {
+        if (world.Scenario.ReadOnly is not { Regions: > 0 })
+        {
+            return random.Pick(world.Regions);
+        }
+
+        var tier = (request as Get)?.Tier ?? (request as GetMany)?.Tier ?? (request as Scan)?.Tier;
+        var isReadOnly = random.Chance(tier is { AnyReplica: true } ? 80 : 15);
+        return random.Pick([.. world.Regions.Where(region => region.IsOnReadOnlyNode == isReadOnly)]);
+    }
+
     private void Ask(KvRequest request, TimeSpan deadline, Action<KvReply> answer)
     {
         var (number, isAnswered) = (++_requests, false);
         world.Trace.Line("mixed", $"asks #{number} within {deadline.TotalMilliseconds}ms: {MessageText.Of(request)}");
-        var region = random.Pick(world.Regions);
+        var region = RegionFor(request);
         var check = world.Links?.Progress.Asked(region, request, deadline);
         region.Accept(new ClientCall(new Call(0, request, 0, world.Time.Now), Told), deadline);
         world.Time.After(deadline + LatenessMax, () =>

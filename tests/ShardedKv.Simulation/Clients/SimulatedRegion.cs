@@ -58,7 +58,7 @@ internal sealed class SimulatedRegion
             SessionSpanMax = Math.Min(2048, world.Scenario.Limits.SessionRepliesMax),
         };
         _router = new Router<ClientCall>(
-            options, () => new SessionId(new Guid(endpoint, 0, 0, BitConverter.GetBytes((long)++_sessions))), local: world.Nodes[endpoint % world.Nodes.Count].Name);
+            options, () => new SessionId(new Guid(endpoint, 0, 0, BitConverter.GetBytes((long)++_sessions))), local: world.NodeAt(endpoint).Name);
         if (world.Scenario.Cluster is null)
         {
             Learn(world.Placements.State);
@@ -74,6 +74,8 @@ internal sealed class SimulatedRegion
     public DirectReads Reads { get; }
 
     public AdmissionCheck Check { get; }
+
+    public bool IsOnReadOnlyNode => _world.NodeAt(_endpoint).IsReadOnly;
 
     private MonotonicTime Now => new(_clock.Now.Milliseconds + _leaptMilliseconds);
 

@@ -102,7 +102,7 @@ internal sealed class ClusterOperator(World world, ClusterProfile profile, Seede
             return;
         }
 
-        var node = random.Pick(world.Nodes);
+        var node = random.Pick(world.VotingNodes);
         if (node.IsGone || Registration.IsDrained(world.Meta, node.Record))
         {
             // An old version could join just before the level rises, and the simulator cannot run it above its level.
@@ -122,7 +122,7 @@ internal sealed class ClusterOperator(World world, ClusterProfile profile, Seede
     /// <summary>Drains the node if the cluster can spare it. Its machine may be lost first.</summary>
     private void Remove(SimulatedNode node)
     {
-        if (!world.TakesLoad || !world.Checks.AreOn || !world.Meta.Nodes.ContainsKey(node.Name)
+        if (!world.TakesLoad || !world.Checks.AreOn || !world.Meta.VotingNodes.ContainsKey(node.Name)
             || !world.Operator.CanSpare(node)
             || _open.Any(operation => operation.Body is Drain))
         {

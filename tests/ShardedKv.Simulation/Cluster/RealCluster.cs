@@ -90,7 +90,7 @@ internal sealed class RealCluster
     /// Whether one more disk may be lost. The controller can form a group on a node that is lost without its
     /// knowledge, and a group on two such nodes would never have a quorum.
     /// </summary>
-    public bool BearsLoss => State is { Configurations.IsEmpty: false } state && _world.Nodes.All(node =>
+    public bool BearsLoss => State is { Configurations.IsEmpty: false } state && _world.VotingNodes.All(node =>
         state.Nodes.TryGetValue(node.Name, out var known)
             ? known.Incarnation == node.Directory.Incarnation && node.Directory.Bootstrap is not null
             : node.IsGone || Registration.IsDrained(state, node.Record));
@@ -201,7 +201,8 @@ internal sealed class RealCluster
         }
 
         return _operator.Missing()
-            ?? _world.Nodes.Where(node => !node.IsGone).Select(MissingAt).FirstOrDefault(text => text is not null)
+            ?? _world.Nodes.Where(node => node is { IsGone: false, IsAway: false }).Select(MissingAt)
+                .FirstOrDefault(text => text is not null)
             ?? NextStep(state);
     }
 
@@ -228,7 +229,8 @@ internal sealed class RealCluster
         }
 
         ImmutableArray<NodeName> members =
-            [.. (State?.Nodes.Keys ?? _founders).Where(name => name != node.Name && !_world.NodeOf(name).IsGone)];
+            [.. (State?.VotingNodes.Keys ?? _founders)
+                .Where(name => name != node.Name && !_world.NodeOf(name).IsGone)];
         return members.Count(_founders.Contains) >= 2 ? _founders : members;
     }
 
@@ -247,14 +249,14 @@ internal sealed class RealCluster
         }
 
         var unplaced = node.Directory.Replicas.FirstOrDefault(disk =>
-            state.Placements.GetValueOrDefault(disk.Group)?.Find(disk.Replica) is null);
+            state.Placements.GetValueOrDefault(disk.Group)?.Hosted.Any(one => one.Replica == disk.Replica) != true);
         return unplaced is null ? null : $"{node.Name} keeps {unplaced}, which is not placed";
     }
 
     /// <summary>What a controller would do that had fresh reports from all nodes.</summary>
     private string? NextStep(MetaState state)
     {
-        SimulatedNode[] running = [.. _world.Nodes.Where(node => node.IsUp)];
+        SimulatedNode[] running = [.. _world.Nodes.Where(node => node is { IsUp: true, IsAway: false })];
         var controller = new ClusterController(running[0].Name, Settings, spreadsLeaders: true);
         controller.Look(default, new Term(1), state, running.Select(node => node.Name));
         foreach (var node in running)

@@ -25,6 +25,8 @@ internal sealed record CampaignTotals
 
     public long DirectReads { get; init; }
 
+    public long ReadOnlyReads { get; init; }
+
     public long Changes { get; init; }
 
     public long Wipes { get; init; }
@@ -57,6 +59,7 @@ internal sealed record CampaignTotals
         Operations = Operations + result.Operations,
         Changes = Changes + result.Changes,
         DirectReads = DirectReads + result.DirectReads,
+        ReadOnlyReads = ReadOnlyReads + result.ReadOnlyReads,
         Cuts = Cuts + result.Cuts,
         Installs = Installs + result.Installs,
     };
@@ -65,5 +68,6 @@ internal sealed record CampaignTotals
         $"{Seeds} seeds, {Failed} failed, in {wall.TotalSeconds:F1}s: {Seeds / wall.TotalMinutes:F0} seeds a minute, "
         + $"{Simulated.TotalHours / wall.TotalHours:F0} simulated hours an hour; "
         + $"{Steps} steps, {Packets} packets, {Elections} elections, {Committed} entries, {Answered} requests answered, {DirectReads} direct reads, {Installs} snapshots, {Changes} changes of members, {Wipes} lost disks, {HandOffs} shards handed over, {Replaced} replicas replaced, {Drained} nodes drained"
-        + $", {Operations} cluster operations, {Cuts} cuts, {Recovered} recovered";
+        + $", {Operations} cluster operations, {Cuts} cuts, {Recovered} recovered"
+        + $", {ReadOnlyReads} reads at read-only nodes";
 }

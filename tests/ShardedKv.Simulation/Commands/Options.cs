@@ -13,6 +13,9 @@ internal sealed record Options(ulong Seed, long Seeds, double? Minutes, int Jobs
 {
     public WorldKind Worlds { get; init; }
 
+    /// <summary>The share of mixed worlds and cluster worlds that get read-only nodes.</summary>
+    public int ReadOnlyPercent { get; init; }
+
     public const string Usage =
         """
         Runs simulated clusters, one a seed, and checks what they promise.
@@ -32,6 +35,7 @@ internal sealed record Options(ulong Seed, long Seeds, double? Minutes, int Jobs
           --deployments such clusters, whose hosts are replaced as soon as their health allows
           --overload    mixed and cluster worlds whose regions have tiny limits
           --links       clusters in distant zones, whose links fail one by one and are relayed
+          --read-only P with --mixed or --cluster: the percentage of seeds with read-only nodes (default 20)
           --trace       write what happens to the console (with one seed)
           --keep-going  go on after a seed that failed
           --output DIR  where a failing seed's trace and page go (default: the folder of temporary files)
@@ -53,7 +57,8 @@ internal sealed record Options(ulong Seed, long Seeds, double? Minutes, int Jobs
                     or "--recovery" or "--failover" or "--deployments" or "--overload" or "--links" or "--help":
                     given[name] = "";
                     break;
-                case "--seed" or "--seeds" or "--minutes" or "--jobs" or "--output" when place + 1 < arguments.Length:
+                case "--seed" or "--seeds" or "--minutes" or "--jobs" or "--output" or "--read-only"
+                    when place + 1 < arguments.Length:
                     given[name] = arguments[++place];
                     break;
                 default:
@@ -74,7 +79,14 @@ internal sealed record Options(ulong Seed, long Seeds, double? Minutes, int Jobs
             given.ContainsKey("--help"))
         {
             Worlds = Enum.GetValues<WorldKind>().LastOrDefault(kind => given.ContainsKey($"--{kind}".ToLowerInvariant())),
+            ReadOnlyPercent = Number<int>(given, "--read-only") ?? ReadOnlyWorlds.UsualPercent,
         };
+        if (given.ContainsKey("--read-only")
+            && options is not { Worlds: WorldKind.Mixed or WorldKind.Cluster, ReadOnlyPercent: >= 0 and <= 100 })
+        {
+            throw new FormatException("--read-only takes 0 to 100, and needs --mixed or --cluster; see --help");
+        }
+
         if (options.Seeds < 1 || options.Jobs < 1 || options.Minutes <= 0)
         {
             throw new FormatException("--seeds, --jobs and --minutes are positive; see --help");

@@ -9,7 +9,9 @@ namespace ShardedKv.Simulation.Commands;
 /// <summary>One seed's world, from its drawing to its verdict.</summary>
 internal static class SeedRun
 {
-    public static SeedResult Run(ulong seed, TextWriter? trace = null, WorldKind worlds = WorldKind.Any) => Run(
+    /// <param name="readOnlyPercent">The share of mixed worlds and cluster worlds that get read-only nodes.</param>
+    public static SeedResult Run(
+        ulong seed, TextWriter? trace = null, WorldKind worlds = WorldKind.Any, int readOnlyPercent = 0) => Run(
         worlds switch
         {
             WorldKind.Links => LinkWorlds.Of(seed),
@@ -17,8 +19,8 @@ internal static class SeedRun
             WorldKind.Deployments => DeploymentWorlds.Of(seed),
             WorldKind.Failover => FailoverWorlds.Of(seed),
             WorldKind.Recovery => RecoveryWorlds.Of(seed),
-            WorldKind.Cluster => ClusterWorlds.Of(seed),
-            WorldKind.Mixed => MixedWorlds.Of(seed),
+            WorldKind.Cluster => ReadOnlyWorlds.Add(ClusterWorlds.Of(seed), readOnlyPercent),
+            WorldKind.Mixed => ReadOnlyWorlds.Add(MixedWorlds.Of(seed), readOnlyPercent),
             WorldKind.Members => MemberWorlds.Of(seed),
             WorldKind.Moves => MoveWorlds.Of(seed),
             _ => ScenarioDraw.Of(seed),
@@ -59,6 +61,7 @@ internal static class SeedRun
             world?.Mixed?.Answered ?? world?.History.Calls.Count(call => call.Reply is not null) ?? 0)
         {
             DirectReads = world?.Checks.DirectReads ?? 0,
+            ReadOnlyReads = world?.Checks.ReadOnly.Reads ?? 0,
             Cuts = world?.Checks.Cuts.Count ?? 0,
             Installs = world?.Checks.Installs ?? 0,
             Changes = world?.Checks.Changes ?? 0,
@@ -77,6 +80,9 @@ internal sealed record SeedResult(
     Scenario Scenario, PropertyViolation? Violation, TimeSpan Simulated, long Steps, long Packets, long Committed, long Elections, long Answered)
 {
     public long DirectReads { get; init; }
+
+    /// <summary>Reads that replicas on read-only nodes have answered.</summary>
+    public long ReadOnlyReads { get; init; }
 
     public long Cuts { get; init; }
 

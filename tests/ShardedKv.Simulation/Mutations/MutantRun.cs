@@ -14,8 +14,11 @@ internal static partial class MutantRun
     /// <summary>Beyond what the campaign was given: one seed that does not end.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(60);
 
-    public static MutantVerdict Run(string programFolder, string outputFolder, WorldKind worlds, ulong seed, long seeds, TimeSpan time)
+    public static MutantVerdict Run(string programFolder, string outputFolder, Mutation mutation, ulong seed, long seeds, TimeSpan time)
     {
+        var worlds = mutation.Worlds;
+        string[] readOnly =
+            worlds is WorldKind.Mixed or WorldKind.Cluster ? ["--read-only", $"{mutation.ReadOnlyPercent}"] : [];
         var start = new ProcessStartInfo("dotnet")
         {
             RedirectStandardOutput = true,
@@ -26,6 +29,7 @@ internal static partial class MutantRun
         [
             Path.Combine(programFolder, "ShardedKv.Simulation.dll"), "--seed", $"{seed}", "--seeds", $"{seeds}",
             "--minutes", time.TotalMinutes.ToString(CultureInfo.InvariantCulture), "--output", outputFolder, .. worlds == WorldKind.Any ? [] : new[] { $"--{worlds.ToString().ToLowerInvariant()}" },
+            .. readOnly,
         ])
         {
             start.ArgumentList.Add(argument);

@@ -11,6 +11,9 @@ internal sealed record Mutation(string Name, string File, string Breaks, string 
     /// <summary>Shown by these; other worlds have nothing to do with it.</summary>
     public WorldKind Worlds { get; init; }
 
+    /// <summary>100 if the file has the line "with read-only nodes", and else 0.</summary>
+    public int ReadOnlyPercent { get; init; }
+
     /// <summary>Part of the names of the unit tests that fail on it, where other parts of a whole cluster make up for it; null: the simulator finds it.</summary>
     public string? FoundBy { get; init; }
 
@@ -40,6 +43,7 @@ internal sealed record Mutation(string Name, string File, string Breaks, string 
             text[Math.Min(replace + ReplaceMark.Length, text.Length)..^1])
         {
             Worlds = Enum.GetValues<WorldKind>().LastOrDefault(kind => head.Contains($"worlds: {kind}".ToLowerInvariant())),
+            ReadOnlyPercent = head.Contains("with read-only nodes") ? 100 : 0,
             FoundBy = head.FirstOrDefault(line => line.StartsWith(FoundByName, StringComparison.Ordinal))?[FoundByName.Length..],
         };
     }

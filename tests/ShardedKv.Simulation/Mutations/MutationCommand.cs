@@ -1,6 +1,5 @@
 using System.Globalization;
 using ShardedKv.Simulation.Commands;
-using ShardedKv.Simulation.Scenarios;
 
 namespace ShardedKv.Simulation.Mutations;
 
@@ -50,7 +49,7 @@ internal static class MutationCommand
         foreach (var mutation in mutations)
         {
             workshop.Plant(mutation);
-            var verdict = mutation.FoundBy is { } tests ? MutantTests.Run(workshop.UnitTests(mutation), tests) : Hunt(workshop, mutation.Worlds, seed, seeds, time);
+            var verdict = mutation.FoundBy is { } tests ? MutantTests.Run(workshop.UnitTests(mutation), tests) : Hunt(workshop, mutation, seed, seeds, time);
             found += verdict is MutantVerdict.Found ? 1 : 0;
             output.WriteLine($"| {mutation.Name} | {mutation.Breaks} | {Tell(verdict)} |");
         }
@@ -60,16 +59,17 @@ internal static class MutationCommand
     }
 
     /// <summary>A seed on which the sound cores fail too says nothing about the bug: the hunt goes on after it.</summary>
-    private static MutantVerdict Hunt(MutantWorkshop workshop, WorldKind worlds, ulong seed, long seeds, TimeSpan time)
+    private static MutantVerdict Hunt(MutantWorkshop workshop, Mutation mutation, ulong seed, long seeds, TimeSpan time)
     {
         var passed = 0L;
         while (true)
         {
-            var verdict = MutantRun.Run(workshop.ProgramFolder, workshop.OutputFolder, worlds, seed + (ulong)passed, seeds - passed, time);
+            var verdict = MutantRun.Run(workshop.ProgramFolder, workshop.OutputFolder, mutation, seed + (ulong)passed, seeds - passed, time);
             switch (verdict)
             {
                 case MutantVerdict.Found { Seeds: { } taken } found:
-                    if (SeedRun.Run(seed + (ulong)(passed + taken - 1), worlds: worlds).Violation is null)
+                    var failing = seed + (ulong)(passed + taken - 1);
+                    if (SeedRun.Run(failing, null, mutation.Worlds, mutation.ReadOnlyPercent).Violation is null)
                     {
                         return found with { Seeds = passed + taken };
                     }

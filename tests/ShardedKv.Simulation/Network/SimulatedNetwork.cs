@@ -18,6 +18,9 @@ internal sealed class SimulatedNetwork(VirtualTime time, SeededRandom random, in
     /// <summary>Not null: it takes every packet with its two endpoints, and profile and cuts do not apply.</summary>
     public Action<int, int, Packet>? Carrier { get; set; }
 
+    /// <summary>Says which further links are cut. <see cref="Heal"/> does not repair those.</summary>
+    public Func<int, int, bool>? Separates { get; set; }
+
     public long Sent { get; private set; }
 
     /// <param name="chances">Not null for a packet that must not change the fate of any other.</param>
@@ -43,7 +46,7 @@ internal sealed class SimulatedNetwork(VirtualTime time, SeededRandom random, in
         }
     }
 
-    public bool IsCut(int from, int to) => _cut[(from * endpoints) + to];
+    public bool IsCut(int from, int to) => _cut[(from * endpoints) + to] || Separates?.Invoke(from, to) == true;
 
     /// <summary>Also what is on its way does not arrive.</summary>
     public void Cut(int from, int to, bool isCut) => _cut[(from * endpoints) + to] = isCut && from != to;
@@ -64,7 +67,7 @@ internal sealed class SimulatedNetwork(VirtualTime time, SeededRandom random, in
 
         time.At(arrival, () =>
         {
-            if (!_cut[link])
+            if (!IsCut(from, to))
             {
                 deliver(to, packet);
             }

@@ -6,6 +6,7 @@ using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Engine.Transactions;
 using ShardedKv.Raft;
+using ShardedKv.Simulation.Checks;
 using ShardedKv.Simulation.Network;
 using ShardedKv.Simulation.Reports;
 using ShardedKv.Simulation.Time;
@@ -113,11 +114,23 @@ internal sealed class Applier(ReplicaContext context, KeyReader reads)
         {
             store.Sync(1 + context.Random.Next(store.Unsynced));
             context.Replica.StoreDurable(store.Durable.Index);
+            CheckLogBound();
         }
 
         if (store.Unsynced > 0)
         {
             ScheduleSync();
+        }
+    }
+
+    private void CheckLogBound()
+    {
+        var (disk, status) = (context.Disk, context.Replica.Status);
+        if (context.World.Scenario is { ReadOnly: not null, Life.Compaction: { } limits }
+            && status.Role == ReplicaRole.Leader && !_hasFailed)
+        {
+            var durable = LogIndex.Min(disk.Store.Durable.Index, status.Applied);
+            ReadOnlyCheck.Compacted(disk, status.LogStart.Index, durable, limits, context.Checks.Log(disk.Group));
         }
     }
 }

@@ -135,7 +135,9 @@ internal sealed class HostedShells(World world, SimulatedNode node, SeededRandom
             case HostingEffect.RemoveJournal { Hosted: var hosted }:
                 var disk = node.Directory.Find(hosted.Group)!;
                 world.Trace.Line($"{node.Name}", $"removes {disk}");
-                if (world.Checks.AreOn)
+
+                // A read-only replica may go while it is still a learner, because nothing rests on what it holds.
+                if (world.Checks.AreOn && !node.IsReadOnly)
                 {
                     MembersCheck.Removes(world, disk);
                 }

@@ -188,6 +188,7 @@ internal sealed class KeyReader(ReplicaContext context)
                 context.Checks.Served(context.Disk, value, NodeDrift());
             }
 
+            context.Checks.ReadOnly.Reads += context.Node.IsReadOnly && value.Reply is not TooStale ? 1 : 0;
             Send(read.Origin.Packet, value.Reply, isRefusal: false);
         }
 

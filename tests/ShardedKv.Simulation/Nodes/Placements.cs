@@ -4,6 +4,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
+using ShardedKv.Simulation.Scenarios;
 using ShardedKv.Simulation.Time;
 
 namespace ShardedKv.Simulation.Nodes;
@@ -17,8 +18,9 @@ internal sealed class Placements
 
     private readonly List<MetaState> _versions = [];
 
-    public Placements(IReadOnlyList<GroupId> groups, int shards, StoreLimits limits, IEnumerable<ReplicaPlacement[]> replicas)
+    public Placements(IReadOnlyList<GroupId> groups, Scenario scenario, IReadOnlyList<SimulatedNode> nodes)
     {
+        var (shards, limits, replicas) = (scenario.Shards, scenario.Limits, FirstReplicas(groups, scenario, nodes));
         var placements = groups.Zip(replicas, (group, placed) => new Placement(group, 1, [.. placed])).ToArray();
         var first = new Configuration(new ConfigNumber(1), 1, InitialPlan.Spread(shards, groups));
         State = new MetaState(
@@ -75,6 +77,22 @@ internal sealed class Placements
     public void Place(GroupId group, ImmutableArray<ReplicaPlacement> replicas)
     {
         Keep(State with { Placements = State.Placements.SetItem(group, State.Placements[group].Next(replicas)) });
+    }
+
+    private static IEnumerable<ReplicaPlacement[]> FirstReplicas(
+        IReadOnlyList<GroupId> groups, Scenario scenario, IReadOnlyList<SimulatedNode> nodes)
+    {
+        var next = 1L;
+        foreach (var group in groups)
+        {
+            var first = scenario.GroupsApart ? (group.Value - 1) * scenario.Replicas : group.Value;
+            yield return
+            [
+                .. Enumerable.Range(first, scenario.Replicas)
+                    .Select(place => nodes[place % nodes.Count])
+                    .Select(node => new ReplicaPlacement(new ReplicaId(next++), node.Name, node.Directory.Incarnation)),
+            ];
+        }
     }
 
     private void Keep(MetaState next)

@@ -118,7 +118,7 @@ internal sealed class ReplicaContext
         else if (Node.Meta!.Placements[Disk.Group] is var placement && placement != _placement)
         {
             _placement = placement;
-            _nodes = placement.Replicas.ToImmutableSortedDictionary(placed => placed.Replica, placed => placed.Node);
+            _nodes = placement.Hosted.ToImmutableSortedDictionary(placed => placed.Replica, placed => placed.Node);
         }
 
         return _nodes;
@@ -133,7 +133,8 @@ internal sealed class ReplicaContext
     /// <summary>Only the incarnation that the cluster knows may speak for a replica.</summary>
     public bool Trusts(ReplicaId replica, RaftPacket packet) => Node.Cluster is { } cluster
         ? cluster.Links.Trusts(packet.From, packet.Sender)
-        : Node.Meta!.Placements[Disk.Group].Find(replica)?.Incarnation == packet.Sender;
+        : Node.Meta!.Placements[Disk.Group].Hosted
+            .Any(placed => placed.Replica == replica && placed.Incarnation == packet.Sender);
 
     private IGroupMachine LoadMachine() => Disk.Group == MetaState.MetaGroup
         ? new MetaGroupMachine(Disk.Store)

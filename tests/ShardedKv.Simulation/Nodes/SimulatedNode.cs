@@ -33,6 +33,7 @@ internal sealed class SimulatedNode
         Clock = new NodeClock(world.Time, world.Scenario.ClockRate(_random), 1000 + world.Source($"clock {number}").Next(world.Scenario.ClockStepMax + 1));
         Directory = NewDirectory();
         _replicas = new HostedShells(world, this, _random);
+        Absence = number >= world.Scenario.Nodes - world.Scenario.ReadOnly?.Late ? Absence.Down : Absence.None;
     }
 
     public int Number { get; }
@@ -57,9 +58,17 @@ internal sealed class SimulatedNode
     /// <summary>Nobody starts it any more, until an operator brings it or another machine of its name.</summary>
     public bool IsGone { get; set; }
 
+    public bool IsReadOnly => Number >= _world.Scenario.VotingNodes;
+
+    /// <summary>Only read-only nodes have absences. One that joins late begins with an absence.</summary>
+    public Absence Absence { get; set; }
+
+    public bool IsAway => Absence != Absence.None;
+
     public NodeRecord Record => new(Name, Directory.Incarnation, $"{Name}", "")
     {
         Zone = _world.Scenario.Members is { Zones: > 0 and var zones } ? $"z{Number % zones}" : "",
+        IsReadOnly = IsReadOnly,
     };
 
     /// <summary>Since its start it has told g0 of itself, which may place replicas here from then on.</summary>
@@ -95,7 +104,7 @@ internal sealed class SimulatedNode
 
     public void Start()
     {
-        if (IsUp || IsGone)
+        if (IsUp || IsGone || Absence == Absence.Down)
         {
             return;
         }
@@ -150,7 +159,7 @@ internal sealed class SimulatedNode
 
     public void Resume()
     {
-        if (!IsPaused)
+        if (!IsPaused || Absence == Absence.Paused)
         {
             return;
         }
@@ -241,7 +250,7 @@ internal sealed class SimulatedNode
         foreach (var shell in Shells.ToArray())
         {
             // A founder runs its replica of the meta group before it knows any state.
-            var replicas = Meta?.Placements[shell.Disk.Group].Replicas ?? [];
+            var replicas = Meta?.Placements[shell.Disk.Group].Hosted ?? [];
             foreach (var placed in replicas.Where(placed => placed.Node == node))
             {
                 shell.Suspect(placed.Replica);

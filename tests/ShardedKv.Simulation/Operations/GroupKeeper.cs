@@ -23,9 +23,12 @@ internal sealed class GroupKeeper(World world, GroupId group, SeededRandom rando
 
     public ImmutableArray<ReplicaPlacement> Placed => world.Meta.Placements[group].Replicas;
 
+    /// <summary>The same with the read-only replicas.</summary>
+    public ImmutableArray<ReplicaPlacement> Hosted => world.Meta.Placements[group].Hosted;
+
     /// <summary>Nothing is left to do: the members are those that are placed, on disks that are there.</summary>
     public bool IsDone =>
-        !Committed.IsJoint && _candidates.Count == 0 && (world.Scenario.Members is null || IsWhole) && Committed.Members.SequenceEqual(Placed.Select(placed => placed.Replica).Order())
+        !Committed.IsJoint && _candidates.Count == 0 && (world.Scenario.Members is null || IsWhole) && Committed.Members.SequenceEqual(Hosted.Select(placed => placed.Replica).Order())
         && !Placed.Any(IsLost);
 
     /// <summary>A member's disk may be lost only while all others are there: two losses may take what was acknowledged with them.</summary>
@@ -44,7 +47,8 @@ internal sealed class GroupKeeper(World world, GroupId group, SeededRandom rando
         : null;
 
     /// <summary>Where the product directs members: as many voters as there are to be, and none of them on its way out.</summary>
-    private bool IsWhole => Committed.Learners.IsEmpty && Committed.Voters.Length >= world.Scenario.Replicas && !Placed.Any(placed => placed.IsLeaving);
+    private bool IsWhole => Committed.Learners.All(world.Checks.ReadOnly.Has)
+        && Committed.Voters.Length >= world.Scenario.Replicas && !Placed.Any(placed => placed.IsLeaving);
 
     /// <summary>The next step towards members that are placed and whole.</summary>
     public void Tend()

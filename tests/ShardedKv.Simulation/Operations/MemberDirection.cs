@@ -46,7 +46,7 @@ internal sealed class MemberDirection
             GroupsAuto = profile.Even,
         };
         _controller = new ClusterController(new NodeName("controller"), _settings, spreadsLeaders: true);
-        foreach (var node in world.Nodes)
+        foreach (var node in world.Nodes.Where(node => !node.IsAway))
         {
             Register(node);
         }
@@ -65,7 +65,7 @@ internal sealed class MemberDirection
     public string? Missing()
     {
         // By what is true now: the controller's own news may be seconds old.
-        foreach (var node in _world.Nodes.Where(node => node.IsUp))
+        foreach (var node in _world.Nodes.Where(node => node is { IsUp: true, IsAway: false }))
         {
             _controller.Heard(FactsOf(node));
         }
@@ -92,6 +92,8 @@ internal sealed class MemberDirection
         _heard[node.Name] = _world.Time.Now;
         Apply(new RegisterNode(NewRequest(), node.Record));
     }
+
+    public void Drain(SimulatedNode node) => Apply(new SubmitOperation(NewRequest(), new Drain([node.Name])));
 
     private bool Direct()
     {
@@ -135,6 +137,7 @@ internal sealed class MemberDirection
         if (State.Version != version)
         {
             MembersCheck.Placed(State);
+            _world.Checks.ReadOnly.Placed(State);
             _world.Tell();
         }
 
@@ -144,9 +147,12 @@ internal sealed class MemberDirection
     // In the end nothing is missed: whom nobody hears for long is replaced, and a world would never come to rest.
     private int HeardPercent => _world.TakesLoad ? 70 : 100;
 
+    private IEnumerable<SimulatedNode> Audible() => _world.Nodes.Where(node =>
+        node is { IsUp: true, IsPaused: false, IsAway: false } && _random.Chance(HeardPercent));
+
     private void Hear()
     {
-        foreach (var node in _world.Nodes.Where(node => node is { IsUp: true, IsPaused: false } && _random.Chance(HeardPercent)))
+        foreach (var node in Audible())
         {
             _heard[node.Name] = _world.Time.Now;
         }
@@ -154,7 +160,7 @@ internal sealed class MemberDirection
 
     private void Ask()
     {
-        foreach (var node in _world.Nodes.Where(node => node is { IsUp: true, IsPaused: false } && _random.Chance(HeardPercent)))
+        foreach (var node in Audible())
         {
             var facts = FactsOf(node);
             _world.Time.After(_random.UpTo(ReportDelay), () => _controller.Heard(facts));
@@ -183,14 +189,14 @@ internal sealed class MemberDirection
         }
 
         _world.Time.After(_random.UpTo(_profile.Pause), Wish);
-        var node = _random.Pick(_world.Nodes);
+        var node = _random.Pick(_world.VotingNodes);
         switch (_random.Next(4))
         {
             case 0 when _world.Operator.CanSpare(node) && _world.Operator.BearsLossOf(node):
                 node.BeGone();
                 break;
             case 1 when _world.Operator.CanSpare(node) || node.IsGone:
-                Apply(new SubmitOperation(NewRequest(), new Drain([node.Name])));
+                Drain(node);
                 break;
             case 2 or 3 when node.IsGone || !State.Nodes.ContainsKey(node.Name):
                 node.BeReplaced();

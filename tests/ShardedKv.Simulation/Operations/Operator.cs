@@ -32,7 +32,7 @@ internal sealed class Operator
     /// </summary>
     public bool CanSpare(SimulatedNode node)
     {
-        var staying = _world.Meta.Nodes.Keys.Except(_world.Meta.Draining()).Select(_world.NodeOf);
+        var staying = _world.Meta.VotingNodes.Keys.Except(_world.Meta.Draining()).Select(_world.NodeOf);
         return staying.Count(other => other != node && !other.IsGone) > _world.Scenario.Replicas;
     }
 

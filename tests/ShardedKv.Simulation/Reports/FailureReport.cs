@@ -11,6 +11,11 @@ internal static class FailureReport
     {
         var seed = result.Scenario.Seed;
         var worlds = result.Scenario.Worlds is not WorldKind.Any and var kind ? $"--{kind} ".ToLowerInvariant() : "";
+        if (result.Scenario.Worlds is WorldKind.Mixed or WorldKind.Cluster)
+        {
+            worlds += result.Scenario.ReadOnly is null ? "--read-only 0 " : "--read-only 100 ";
+        }
+
         var violation = result.Violation!;
         var trace = Path.Combine(folder, $"seed-{seed}.trace");
         var page = Path.Combine(folder, $"seed-{seed}.html");

@@ -85,6 +85,9 @@ internal sealed record Scenario
     /// <summary>Not null: links fail one by one, and are relayed.</summary>
     public LinkProfile? Links { get; init; }
 
+    /// <summary>Null: the world has no read-only nodes.</summary>
+    public ReadOnlyProfile? ReadOnly { get; init; }
+
     /// <summary>Of the ticks of a replica that sleeps; the others are left out.</summary>
     public int SleepTickPercent { get; init; } = 100;
 
@@ -128,10 +131,17 @@ internal sealed record Scenario
     /// </summary>
     public int Backups => Links is not null ? 0 : (Seed % 8) switch { 1 => 1, 5 => 2, _ => 0 };
 
-    public int Nodes => Replicas + Spares;
+    public int Nodes => VotingNodes + (ReadOnly?.Nodes ?? 0);
+
+    public int VotingNodes => Replicas + Spares;
 
     /// <summary>How many nodes found the cluster, where the meta group is real.</summary>
     public int Founders => Deployments?.Founders ?? Replicas;
+
+    /// <summary>The number of the node that an endpoint belongs to. The last regions belong to the last nodes if those
+    /// are read-only.</summary>
+    public int NodeAt(int endpoint) =>
+        endpoint >= Nodes + Load.Regions - (ReadOnly?.Regions ?? 0) ? endpoint - Load.Regions : endpoint % Nodes;
 
     /// <summary>One of those that a monotonic clock may run at, in per mille of true time.</summary>
     public int ClockRate(SeededRandom random) =>
@@ -151,7 +161,7 @@ internal sealed record Scenario
           faults every {FaultPause.TotalMilliseconds}ms at most: {string.Join(", ", Faults)}
           operations every {OperationPause.TotalMilliseconds}ms at most: {string.Join(", ", Operations)}
           moves: {Moves?.ToString() ?? "none"}, {HandOffs}
-          members: {Members?.ToString() ?? "tended"}{(Cluster is null ? "" : $", {Cluster}")}
+          members: {Members?.ToString() ?? "tended"}{(Cluster is null ? "" : $", {Cluster}")}{(ReadOnly is null ? "" : $", {ReadOnly}")}
           deployments: {Deployments?.ToString() ?? "none"}{(Admission is null ? "" : $"\n  admission: {Admission}")}
         """;
 }

@@ -1,0 +1,108 @@
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Life;
+using ShardedKv.Core.Meta;
+using ShardedKv.Raft;
+using ShardedKv.Simulation.Disks;
+
+namespace ShardedKv.Simulation.Checks;
+
+/// <summary>A read-only node never gets a voting replica, and its replicas never vote, campaign or lead. They keep no
+/// leader from compacting its log, and in the end they have the state of the voters.</summary>
+/// <param name="nodes">The nodes that were started as read-only, whatever the meta group has recorded.</param>
+internal sealed class ReadOnlyCheck(IReadOnlySet<NodeName> nodes)
+{
+    // A replica's number is unique in the cluster, and is never given twice.
+    private readonly HashSet<ReplicaId> _replicas = [];
+
+    /// <summary>The gets and listings that read-only replicas have answered from their own stores.</summary>
+    public long Reads { get; set; }
+
+    /// <summary>Whether the replica is or was placed on a read-only node.</summary>
+    public bool Has(ReplicaId replica) => _replicas.Contains(replica);
+
+    /// <summary>Called for every committed state of the meta group or its stand-in.</summary>
+    public void Placed(MetaState state)
+    {
+        foreach (var placement in state.Placements.Values)
+        {
+            Placed(placement);
+        }
+    }
+
+    public void Placed(Placement placement)
+    {
+        if (placement.Replicas.FirstOrDefault(replica => nodes.Contains(replica.Node)) is { } voting)
+        {
+            throw Violation($"{placement.Group} has the voting replica {voting.Replica} on {voting.Node}");
+        }
+
+        if (placement.ReadOnly.FirstOrDefault(replica => !nodes.Contains(replica.Node)) is { } stray)
+        {
+            throw Violation($"{placement.Group} has a read-only replica on the voting node {stray.Node}");
+        }
+
+        _replicas.UnionWith(placement.ReadOnly.Select(replica => replica.Replica));
+    }
+
+    public void Written(ReplicaDisk disk, ReplicaEvent replicaEvent)
+    {
+        foreach (var entry in replicaEvent.Entries.Where(entry => entry.Kind == EntryKind.Membership))
+        {
+            var members = MembershipCodec.Decode(entry.Payload);
+            if (_replicas.Any(members.HasVoter))
+            {
+                throw Violation($"{disk} writes the members {members}, which give a read-only replica a vote");
+            }
+        }
+    }
+
+    public void Sent(ReplicaDisk disk, Message message)
+    {
+        if (message is RequestPreVote or RequestVote or PreVoteReply { Granted: true } or VoteReply { Granted: true }
+            && Has(disk.Replica))
+        {
+            throw Violation($"{disk} is read-only, and takes part in an election with {message.GetType().Name}");
+        }
+    }
+
+    public void Led(ReplicaDisk disk)
+    {
+        if (Has(disk.Replica))
+        {
+            throw Violation($"{disk} is read-only, and leads its group");
+        }
+    }
+
+    /// <summary>A leader has just had the chance to compact its log. Apart from the tail, and from entries that are too
+    /// few to be worth a compaction, it may keep only as many bytes as a snapshot or a copy may hold back.</summary>
+    /// <param name="start">The log begins after this index.</param>
+    /// <param name="durable">The leader's store is durable up to this index.</param>
+    public static void Compacted(
+        ReplicaDisk leader, LogIndex start, LogIndex durable, CompactionOptions limits, CommittedLog committed)
+    {
+        var heldBytes = 0L;
+        for (var index = start.Value + limits.EntriesMin + 1; index <= durable.Value - limits.TailEntriesMax; index++)
+        {
+            heldBytes += committed.At(new LogIndex(index))!.Entry.Payload.Length;
+        }
+
+        if (heldBytes > limits.HeldBytesMax)
+        {
+            throw new PropertyViolation(
+                Property.LogBound,
+                $"{leader} leads and keeps its log from {start} on, although its store is durable up to {durable}");
+        }
+    }
+
+    /// <summary>Called when the group has settled.</summary>
+    public static void CaughtUp(ReplicaDisk readOnly, ReplicaDisk voter)
+    {
+        if (readOnly.Store.Applied != voter.Store.Applied || readOnly.Store.Hash != voter.Store.Hash)
+        {
+            throw Violation(
+                $"{readOnly} ends at {readOnly.Store.Applied} with another state than {voter} at {voter.Store.Applied}");
+        }
+    }
+
+    private static PropertyViolation Violation(string sentence) => new(Property.ReadOnly, sentence);
+}
