@@ -26,6 +26,8 @@ public sealed class OptionsTests
     [InlineData("--seeds", "0")]
     [InlineData("--sed", "1")]
     [InlineData("--seeds", "2", "--trace")]
+    [InlineData("--mixed", "--read-only", "101")]
+    [InlineData("--moves", "--read-only", "20")]
     public void A_wrong_command_line_is_refused_in_words(params string[] arguments)
     {
         Assert.Contains("--help", Assert.Throws<FormatException>(() => Options.Parse(arguments)).Message, StringComparison.Ordinal);

@@ -25,23 +25,23 @@ internal sealed class ReadOnlyCheck(IReadOnlySet<NodeName> nodes)
     {
         foreach (var placement in state.Placements.Values)
         {
-            Placed(placement);
+            Placed(placement.Group, placement.Replicas, placement.ReadOnly);
         }
     }
 
-    public void Placed(Placement placement)
+    public void Placed(GroupId group, IReadOnlyList<ReplicaPlacement> voters, IReadOnlyList<ReplicaPlacement> readOnly)
     {
-        if (placement.Replicas.FirstOrDefault(replica => nodes.Contains(replica.Node)) is { } voting)
+        if (voters.FirstOrDefault(replica => nodes.Contains(replica.Node)) is { } voting)
         {
-            throw Violation($"{placement.Group} has the voting replica {voting.Replica} on {voting.Node}");
+            throw Violation($"{group} has the voting replica {voting.Replica} on {voting.Node}");
         }
 
-        if (placement.ReadOnly.FirstOrDefault(replica => !nodes.Contains(replica.Node)) is { } stray)
+        if (readOnly.FirstOrDefault(replica => !nodes.Contains(replica.Node)) is { } stray)
         {
-            throw Violation($"{placement.Group} has a read-only replica on the voting node {stray.Node}");
+            throw Violation($"{group} has a read-only replica on the voting node {stray.Node}");
         }
 
-        _replicas.UnionWith(placement.ReadOnly.Select(replica => replica.Replica));
+        _replicas.UnionWith(readOnly.Select(replica => replica.Replica));
     }
 
     public void Written(ReplicaDisk disk, ReplicaEvent replicaEvent)
@@ -56,9 +56,10 @@ internal sealed class ReadOnlyCheck(IReadOnlySet<NodeName> nodes)
         }
     }
 
+    /// <remarks>A learner may request pre-votes, because that is how it looks for its leader.</remarks>
     public void Sent(ReplicaDisk disk, Message message)
     {
-        if (message is RequestPreVote or RequestVote or PreVoteReply { Granted: true } or VoteReply { Granted: true }
+        if (message is RequestVote or PreVoteReply { Granted: true } or VoteReply { Granted: true }
             && Has(disk.Replica))
         {
             throw Violation($"{disk} is read-only, and takes part in an election with {message.GetType().Name}");
@@ -100,7 +101,7 @@ internal sealed class ReadOnlyCheck(IReadOnlySet<NodeName> nodes)
         if (readOnly.Store.Applied != voter.Store.Applied || readOnly.Store.Hash != voter.Store.Hash)
         {
             throw Violation(
-                $"{readOnly} ends at {readOnly.Store.Applied} with another state than {voter} at {voter.Store.Applied}");
+                $"{readOnly} ends at {readOnly.Store.Applied}, and differs from {voter} at {voter.Store.Applied}");
         }
     }
 

@@ -14,6 +14,8 @@ namespace ShardedKv.Simulation.Cluster;
 internal sealed class EntryShell(
     World world, SimulatedNode node, NodeSetup setup, NodeLinks links, Action<BootstrapRecord> entered)
 {
+    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
+
     // The disk has refused this record. Later effects wait until it is saved.
     private BootstrapRecord? _unsaved;
 
@@ -98,6 +100,12 @@ internal sealed class EntryShell(
                 case NodeIsCopied when !world.Checks.AreOn:
                     // A recovery has barred it. The product's process stays, with no replica and no link.
                     node.Crash();
+                    break;
+                case RefuseBootstrap refusal when node.IsReadOnly && world.Scenario.Mixed?.RaiseAt is not null
+                    && refusal.Reason.Contains("feature level", StringComparison.Ordinal):
+                    // It has come before the upgrade has ended, and its operator tries again.
+                    node.Crash();
+                    world.Time.After(RetryPause, node.Start);
                     break;
                 default:
                     throw new PropertyViolation(
