@@ -5,8 +5,7 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.EndToEnd.Tests;
 
-/// <summary>All voters are lost, and an operator rebuilds the cluster from a read-only node as the manual says.
-/// </summary>
+/// <summary>Voters are lost for good, and the cluster is rebuilt from what a read-only node has.</summary>
 [Trait("Category", "Long")]
 public sealed class MainSiteLossTests : IDisposable
 {
@@ -57,6 +56,7 @@ public sealed class MainSiteLossTests : IDisposable
         await RestartAsync(survivor);
         await WriteAsync(survivor, Key.FromText("after a restart"));
         Assert.Contains("A recovery has made this node a voter", survivor.Output[before..], StringComparison.Ordinal);
+        await IsReadyAsync(survivor);
         await IsBarredAsync(absent);
         Assert.Equal(0, (await SkvProcess.RunAsync("drain", "n5", "--wait", "-a", survivor.Address.Authority)).Code);
 
@@ -77,6 +77,32 @@ public sealed class MainSiteLossTests : IDisposable
         await survivor.KillAsync();
         await WriteAsync(first, Key.FromText("without the survivor"));
         await ReadAllKeysAsync(second);
+    }
+
+    [Fact]
+    public async Task A_surviving_voter_gets_the_writes_that_only_a_read_only_node_has()
+    {
+        await using var nodes = await TestNodes.StartAsync(
+            _folder.Sub("nodes"), 4, Cluster, number => number > 3 ? ReadOnly : "", first: 3);
+        var (voter, copy) = (nodes[2], nodes[3]);
+        copy.Start();
+        await IsReadyAsync(copy);
+        await voter.KillAsync();
+        await WriteAsync(nodes[0], Keys);
+        await HoldsAllKeysAsync(copy);
+        await Task.WhenAll(nodes[0].KillAsync(), nodes[1].KillAsync());
+        voter.Start();
+        await AnswersAsync(voter);
+
+        var (code, result, plan) = await SkvProcess.RunAsync("recover", "--yes", "-a", voter.Address.Authority);
+
+        Succeeded((code, plan + result), "Rebuilt on n4: g1, g2, g3\n\nRead-only nodes that become voters: none");
+        await ReadAllKeysAsync(voter);
+        await nodes.Status.WaitForAsync(voter.Address, "the voter leads every group", status =>
+            status.Groups.All(group => group is { LeaderNode: "n3", Replicas.Length: 1 }));
+        await HoldsAllKeysAsync(voter);
+        await HoldsAllKeysAsync(copy);
+        Assert.DoesNotContain("has made this node a voter", copy.Output, StringComparison.Ordinal);
     }
 
     private static void Succeeded((int Code, string Text) result, string expected) =>
@@ -124,6 +150,20 @@ public sealed class MainSiteLossTests : IDisposable
         Assert.True(code == 0, error);
         var listed = JsonSerializer.Deserialize<JsonElement>(plan).GetProperty("readOnlyNodes");
         return Assert.Single(listed.EnumerateArray());
+    }
+
+    private static async Task IsReadyAsync(TestNode node)
+    {
+        await AnswersAsync(node);
+        using var http = new HttpClient();
+        await Eventually.HoldsAsync(
+            $"{node.Name} is ready",
+            async () =>
+            {
+                using var answer = await http.GetAsync(new Uri(node.Address, "/healthz/ready"));
+                return answer.IsSuccessStatusCode;
+            },
+            () => node.Output);
     }
 
     private static async Task IsBarredAsync(TestNode absent)

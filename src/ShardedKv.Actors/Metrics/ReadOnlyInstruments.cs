@@ -6,11 +6,11 @@ namespace ShardedKv.Actors.Metrics;
 /// <summary>The instruments that say whether a node is read-only, and how far such nodes are behind it.</summary>
 internal static class ReadOnlyInstruments
 {
-    public static void Create(Meter meter, bool isReadOnly, ReadOnlyLags lags)
+    public static void Create(Meter meter, Func<bool> isReadOnly, ReadOnlyLags lags)
     {
         var node = NodeMeter.TagOf(meter);
         meter.CreateObservableGauge(
-            "shardedkv.node.readonly", () => new Measurement<int>(isReadOnly ? 1 : 0, node), "{node}",
+            "shardedkv.node.readonly", () => new Measurement<int>(isReadOnly() ? 1 : 0, node), "{node}",
             "1 if this node is read-only, otherwise 0");
         meter.CreateObservableGauge(
             "shardedkv.readonly.lag", () => Measure(lag => lag.Milliseconds / 1000.0), "s",

@@ -50,7 +50,7 @@ internal sealed class ClusterLog
             () => Missing(areReadOnly: true),
             "{node}",
             "1 if this node is not connected to the given read-only node, otherwise 0");
-        ReadOnlyInstruments.Create(spec.Meter.Meter, spec.Settings.IsReadOnly, lags);
+        ReadOnlyInstruments.Create(spec.Meter.Meter, IsReadOnly, lags);
         spec.Meter.Meter.CreateObservableGauge(
             "shardedkv.peer.relayed",
             () => _isUp.Keys.Select(peer =>
@@ -60,7 +60,7 @@ internal sealed class ClusterLog
 
         // A read-only node reports nobody: if it is cut off, that must not look like the loss of the voters.
         IEnumerable<Measurement<int>> Missing(bool areReadOnly) => _isUp
-            .Where(peer => !spec.Settings.IsReadOnly && (_meta?.IsReadOnly(peer.Key) ?? false) == areReadOnly)
+            .Where(peer => !IsReadOnly() && (_meta?.IsReadOnly(peer.Key) ?? false) == areReadOnly)
             .Select(peer => new Measurement<int>(peer.Value ? 0 : 1, new("peer", peer.Key.Value), node));
     }
 
@@ -97,6 +97,10 @@ internal sealed class ClusterLog
 
     /// <summary>This node is stopping or has left the cluster, so it misses nobody.</summary>
     public void Leave() => _isUp = [];
+
+    /// <summary>The meta group's record decides, because a recovery can make a read-only node a voter.</summary>
+    private bool IsReadOnly() =>
+        _meta?.Nodes.GetValueOrDefault(_spec.Settings.Node)?.IsReadOnly ?? _spec.Settings.IsReadOnly;
 
     private bool IsReached(NodeName? leader) => leader is { } node && (node == _spec.Settings.Node || IsUp(node));
 

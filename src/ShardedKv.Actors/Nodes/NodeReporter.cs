@@ -31,7 +31,7 @@ internal sealed class NodeReporter(NodeSpec spec)
             Load = spec.Meter.Requests.Load(),
             ClientLoad = spec.Clients.Load,
             Vitals = NodeVitals.Measure(_startedAt, disks.Space?.Free, disks.Space?.Total),
-            IsReadOnly = spec.Settings.IsReadOnly,
+            IsReadOnly = node.Self.IsReadOnly,
             ReadOnlyLags = node.Status.Lags.Current,
             BalanceState = node.Cluster.BalanceState,
             BalanceMoves = node.Cluster.BalanceMoves,

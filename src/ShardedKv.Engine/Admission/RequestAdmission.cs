@@ -1,3 +1,4 @@
+using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Routing;
 using ShardedKv.Engine.Locks;
@@ -61,6 +62,9 @@ internal sealed class RequestAdmission<TClient>(
     private long _large;
     private KvReply? _closed;
 
+    /// <summary>The node at which the requests arrive; null on a client node.</summary>
+    public NodeName? Local { get; init; }
+
     public LinkMap Links
     {
         get => _queue.Links;
@@ -89,10 +93,11 @@ internal sealed class RequestAdmission<TClient>(
             return new Unavailable(reason);
         }
 
-        // A write is also refused here if the node's settings say so.
-        if (options.RefusesWrites && RequestRules.ChangesKeysOrLocks(request))
+        // A write is also refused here if the node's settings say so, unless a recovery has made it a voter. A node
+        // that is starting cannot tell yet, so its caller is to try again.
+        if (options.RefusesWrites && RequestRules.ChangesKeysOrLocks(request) && !routes.IsPromoted(Local))
         {
-            return RequestRules.WritesRefused;
+            return routes.IsKnown ? RequestRules.WritesRefused : _busy;
         }
 
         // Step 4. A request is refused if the node has too many. Overload must not cost a holder its lock, or keep the

@@ -38,7 +38,7 @@ public sealed class Router<TClient>
         _caller = new(options, _routes, _table, _outbox, new(options, newSession), new(local));
         Watches = new(options, _caller, _outbox.Answer);
         _coordinators = new(options, _routes, _table, _outbox, _caller, newSession);
-        Admission = new(options, _routes, _table, _outbox, _caller, _coordinators, Watches);
+        Admission = new(options, _routes, _table, _outbox, _caller, _coordinators, Watches) { Local = local };
     }
 
     /// <summary>Where a node offers its requests, so that all of its limits apply.</summary>

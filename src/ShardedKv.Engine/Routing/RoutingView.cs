@@ -50,6 +50,10 @@ internal sealed class RoutingView
         return true;
     }
 
+    /// <summary>Whether a recovery has made this read-only node a voter.</summary>
+    public bool IsPromoted(NodeName? node) => node is { } name && _meta is { Recovery: { } recovery }
+        && _meta.Nodes.TryGetValue(name, out var record) && recovery.HasPromoted(record);
+
     /// <summary>A view that later updates do not change, for other threads.</summary>
     public RoutingView Copy() => (RoutingView)MemberwiseClone();
 

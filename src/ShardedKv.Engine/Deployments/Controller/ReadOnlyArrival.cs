@@ -40,7 +40,7 @@ internal sealed class ReadOnlyArrival(NodeRecord self, bool isNew, Queue<Cluster
         {
             Refuse(refusal);
         }
-        else if (!meta.Placements[MetaState.MetaGroup].ReadOnly.Any(IsOwn))
+        else if (!meta.Placements[MetaState.MetaGroup].ReadOnly.Any(IsOwn) && !Registration.IsPromoted(meta, self))
         {
             WaitingFor = Admission;
         }
