@@ -37,7 +37,7 @@ public sealed class ReadOnlyLifeTests : IDisposable
     public async Task It_follows_the_cluster_holds_nothing_up_while_it_is_away_and_is_drained()
     {
         var backup = $$"""backup { target = "{{_target.Replace('\\', '/')}}", interval = 36500d }""";
-        await using var cluster = new TestCluster(5, groups: 2, $"{MemberCluster.Impatient}, {backup}", first: 3)
+        await using var cluster = new TestCluster(5, groups: 2, $"{MemberCluster.Impatient}\n{backup}", first: 3)
         {
             ReadOnlyNodes = [Reader],
         };
