@@ -20,7 +20,7 @@ public sealed class ReadOnlyControlTests
 
     private readonly Fleet fleet = new(nodes: 3, groups: 3, auto: true);
 
-    public ReadOnlyNodeTests() => Register(Reader);
+    public ReadOnlyControlTests() => Register(Reader);
 
     [Fact]
     public void It_gets_no_group_and_replaces_no_lost_voter()
