@@ -135,6 +135,10 @@ public sealed class Replica
         }
     }
 
+    /// <summary>This replica does not vote, and has not yet applied the entry that made it a member. Its store can lack
+    /// anything that the group had before then.</summary>
+    public bool IsJoining => _state.IsJoining;
+
     /// <summary>Names the learners that will never vote. The group sleeps without waiting for them, and they catch up
     /// without waking it. Every replica should be told, and safety does not depend on it.</summary>
     public void SetReadOnlyLearners(ImmutableArray<ReplicaId> learners)

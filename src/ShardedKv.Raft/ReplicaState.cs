@@ -101,6 +101,10 @@ internal sealed class ReplicaState
     /// <summary>Until then a new leader does not know which entries are committed (Raft §8; thesis §6.4, step 1).</summary>
     public bool HasCommittedInTerm => Log.TermAt(Cursor.Commit) == Term;
 
+    /// <summary>As in <see cref="Replica.IsJoining"/>.</summary>
+    public bool IsJoining => !Members.Current.HasVoter(Self)
+        && !(Cursor.Applied >= Log.Start.Index && Members.At(Cursor.Applied).HasMember(Self));
+
     /// <summary>The log decides who votes, so a voter is never read-only, whatever the caller has said.</summary>
     public bool IsReadOnly(ReplicaId replica) =>
         ReadOnlyLearners.Contains(replica) && !Members.Current.HasVoter(replica);

@@ -36,10 +36,6 @@ public sealed record ReplicaStatus(
     /// (<see cref="Replica.ReportSilenceInVotes"/>).</summary>
     public long LeaderGapMilliseconds { get; init; }
 
-    /// <summary>This replica does not vote, and has not yet applied the entry that made it a member. Its store can lack
-    /// anything that the group had before then.</summary>
-    public bool IsJoining { get; init; }
-
     /// <param name="last">Is returned if it still says the same.</param>
     internal static ReplicaStatus Of(ReplicaState state, ReplicaStatus? last)
     {
@@ -59,10 +55,6 @@ public sealed record ReplicaStatus(
             TransferTo = transferTo,
             OfferedSnapshot = offered,
             LeaderGapMilliseconds = state.Leadership?.Gap ?? 0,
-            IsJoining = !state.Members.Current.HasVoter(state.Self) && !HasAppliedMembership(state),
         };
     }
-
-    private static bool HasAppliedMembership(ReplicaState state) =>
-        state.Cursor.Applied >= state.Log.Start.Index && state.Members.At(state.Cursor.Applied).HasMember(state.Self);
 }

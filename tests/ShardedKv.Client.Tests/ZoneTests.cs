@@ -49,12 +49,14 @@ public sealed class ZoneTests : IDisposable
     }
 
     [Fact]
-    public async Task A_node_that_is_too_stale_still_gets_the_eventual_reads()
+    public async Task A_node_that_is_too_stale_still_gets_the_reads_that_ask_for_less()
     {
         using var client = await ConnectAsync("ab", "west");
 
         _hosts.IsStale = true;
         Assert.Equal("ra a r", await AskAsync(client, Bounded, Bounded, Eventual));
+        Assert.Equal("r", await AskAsync(client, Eventual with { Tier = ReadTier.Session(SessionToken.Empty) }));
+        Assert.Equal("ra", await AskAsync(client, Eventual with { Tier = ReadTier.Bounded(TimeSpan.FromHours(1)) }));
 
         _hosts.Running = "r";
         Assert.IsType<TooStale>(await ReplyAsync(client, Bounded));

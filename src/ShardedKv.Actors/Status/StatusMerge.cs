@@ -142,7 +142,7 @@ internal static class StatusMerge
 
     private static RecoveryRow? RecoveryOf(MetaState meta, IReadOnlyDictionary<NodeName, NodeReport> reports)
     {
-        var lost = meta.Nodes.Values.Where(node => node.Incarnation == RecoveryRecord.NoDirectory);
+        var lost = meta.VotingNodes.Values.Where(node => node.Incarnation == RecoveryRecord.NoDirectory);
         var tooSmall = meta.Placements.Values.Where(placement => !meta.Left.ContainsKey(placement.Group)
             && placement.Staying.Count()
                 < Math.Min(meta.VotingNodes.Count, meta.Recovery?.Sizes.GetValueOrDefault(placement.Group) ?? 0));

@@ -59,8 +59,8 @@ internal sealed class ZoneNodes(NodeHttp http, KnownNodes known, Shortcuts short
                 }
 
                 // A node that has answered is alive, and may well serve other keys and other reads.
-                var failed = new Failure(answer, In(PassOverTime));
-                node.Stale = IsTooStale(answer) ? failed : node.Stale;
+                var failed = new Failure(answer, In(PassOverTime), (read.WeakTier as ReadTier.BoundedTier)?.StalenessMax);
+                node.Stale = failed.Bound is not null && IsTooStale(answer) ? failed : node.Stale;
                 node.Down = answer is NodeAnswer.Answered ? node.Down : failed;
                 failure = answer is NodeAnswer.Answered ? answer : failure;
             }
@@ -126,7 +126,8 @@ internal sealed class ZoneNodes(NodeHttp http, KnownNodes known, Shortcuts short
 
     private long In(TimeSpan pause) => time.GetTimestamp() + (long)(pause.TotalSeconds * time.TimestampFrequency);
 
-    private sealed record Failure(NodeAnswer Answer, long Until);
+    /// <param name="Bound">That of the read which failed; null unless it was a bounded read.</param>
+    private sealed record Failure(NodeAnswer Answer, long Until, TimeSpan? Bound);
 
     private sealed class Nearby(Uri address)
     {
@@ -134,12 +135,14 @@ internal sealed class ZoneNodes(NodeHttp http, KnownNodes known, Shortcuts short
 
         public Failure? Down { get; set; }
 
+        /// <summary>A node that missed one bound may still meet a longer one, or a session's token.</summary>
         public Failure? Stale { get; set; }
 
         /// <returns>The recent answer for which this read passes the node over; null if it does not.</returns>
         public NodeAnswer? FailureFor(NodeRequest read, long now) =>
             Down is { } down && now < down.Until ? down.Answer
-            : read.WeakTier is not ReadTier.EventualTier && Stale is { } stale && now < stale.Until ? stale.Answer
+            : Stale is { } stale && now < stale.Until
+                && (read.WeakTier as ReadTier.BoundedTier)?.StalenessMax <= stale.Bound ? stale.Answer
             : null;
     }
 }

@@ -73,6 +73,9 @@ public abstract record KvRequest
     /// <inheritdoc cref="Restore.IsOfStart"/>
     internal virtual bool FillsNewCluster => false;
 
+    /// <summary>The store sends this write for its own purposes, and no application has asked for it.</summary>
+    internal virtual bool IsInternalWrite => RevokedWriter is not null || FillsNewCluster;
+
     /// <summary>A replica may keep it until there is something to tell.</summary>
     internal virtual bool MayBeHeld => false;
 

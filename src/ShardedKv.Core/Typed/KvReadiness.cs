@@ -76,7 +76,7 @@ public static class KvReadiness
         }
 
         var probe = new Get(ProbeKey);
-        var reply = await store.AskAsync(probe, wait, cancellation).ConfigureAwait(false);
+        var reply = await KvStore.LinearizableOf(store).AskAsync(probe, wait, cancellation).ConfigureAwait(false);
         if (reply.IsResult)
         {
             return null;

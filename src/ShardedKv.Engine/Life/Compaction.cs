@@ -10,6 +10,10 @@ internal static class Compaction
     /// <summary>A sleeping group compacts its log as soon as this much would go.</summary>
     private const long AtRestBytesMin = 4096;
 
+    /// <summary>What a sleeping group keeps for a read-only replica that is away, so that a restart of its node does not
+    /// cost a snapshot.</summary>
+    private const long AtRestTailBytesMax = 256 << 10;
+
     /// <summary>A follower that lacks less is not far behind, however short the tail is.</summary>
     private const long FarBehindBytesMin = 1 << 20;
 
@@ -22,10 +26,14 @@ internal static class Compaction
             && log.Between(match, last) > Math.Max(FarBehindBytesMin, options.TailBytesMax / 4);
     }
 
-    /// <summary>The limits for a sleeping group. Its replicas have all caught up, so none of them needs a tail, and a
+    /// <summary>The limits for a sleeping group. Its voters have all caught up, so none of them needs a tail, and a
     /// node may hold the logs of a thousand such groups.</summary>
-    public static CompactionOptions AtRest(CompactionOptions options) =>
-        options with { BytesMin = Math.Min(options.BytesMin, AtRestBytesMin), TailBytesMin = 0 };
+    public static CompactionOptions AtRest(CompactionOptions options) => options with
+    {
+        BytesMin = Math.Min(options.BytesMin, AtRestBytesMin),
+        TailBytesMin = 0,
+        TailBytesMax = Math.Min(options.TailBytesMax, AtRestTailBytesMax),
+    };
 
     /// <param name="durable">The store holds all up to there durably, and the replica knows it as applied.</param>
     /// <param name="heldFrom">What follows each of them is needed, by a snapshot that is being made or fetched, or by a copy of a shard.</param>

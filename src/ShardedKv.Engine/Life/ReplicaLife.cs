@@ -115,6 +115,8 @@ public sealed class ReplicaLife
     /// <summary>As <see cref="Replica.AllowSleep"/>. A tick has to follow.</summary>
     internal void AllowSleep(bool isAllowed) => replica.AllowSleep(isAllowed);
 
+    internal bool IsJoining => replica.IsJoining;
+
     internal void SetReadOnlyLearners(ImmutableArray<ReplicaId> learners) => replica.SetReadOnlyLearners(learners);
 
     internal void ReportSilenceInVotes() => replica.ReportSilenceInVotes();

@@ -66,9 +66,9 @@ internal sealed class ClientRequests<TOrigin>
     public void Read(TOrigin origin, KvRequest read, MonotonicTime now)
     {
         // A new replica replays its group's history, and would say that keys are absent which have existed for long.
-        if (read is { ReadAt.AnyReplica: true, MayBeHeld: false } && life.Status is { IsJoining: true } status)
+        if (read is { ReadAt.AnyReplica: true, MayBeHeld: false } && life.IsJoining)
         {
-            Refuse(origin, Refusals.Reply(RefusalKind.NotLeader, nodes.NodeOf(status.Leader)));
+            Refuse(origin, Refusals.Reply(RefusalKind.NotLeader, nodes.NodeOf(life.Status.Leader)));
         }
         else
         {

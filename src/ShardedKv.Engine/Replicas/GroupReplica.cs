@@ -109,7 +109,7 @@ internal sealed class GroupReplica<TOrigin>
     /// <summary>To be published before each effect is carried out, and after the last one.</summary>
     /// <returns>Null if all reads have to come to the replica.</returns>
     public ReadPermit? RenewPermit() => permit = life is { ReadStanding: { } standing, LogTime: { } time }
-        && (standing.Leads is not null || !life.Status.IsJoining)
+        && (standing.Leads is not null || !life.IsJoining)
             ? ReadPermit.Renew(permit, standing, now, time) : null;
 
     /// <summary>Clients have read under a permit.</summary>

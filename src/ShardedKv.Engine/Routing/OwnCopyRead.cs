@@ -19,12 +19,22 @@ internal sealed class OwnCopyRead(NodeName self, ReadTier tier)
 
     public NodeName Self => self;
 
+    /// <summary>The attempts that went to other nodes. The voters take turns by this number.</summary>
+    public int VoterAttempts { get; private set; }
+
     /// <summary>If no replica serves the read, then the reason is that this node's copy is too old for it.</summary>
     public bool NeedsRecentData => tier is not ReadTier.EventualTier;
 
     public bool IsOwnTurn(NodeName? lastTarget, int redirects) => lastTarget != self && redirects == 0;
 
-    public void SentTo(NodeName target) => _unansweredAttempts += target == self ? 0 : 1;
+    public void SentTo(NodeName target)
+    {
+        if (target != self)
+        {
+            VoterAttempts++;
+            _unansweredAttempts++;
+        }
+    }
 
     public void Heard(NodeName? target, KvReply reply)
     {

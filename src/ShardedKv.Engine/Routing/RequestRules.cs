@@ -19,10 +19,8 @@ internal static class RequestRules
     /// <summary>Whether a node that refuses writes refuses this request. It passes on batches and transactions that
     /// only read, and the writes that the store needs for itself.</summary>
     /// <param name="request">Need not be valid.</param>
-    public static bool ChangesKeysOrLocks(KvRequest? request) => request is Batch or Transaction
-        ? request.Parts.Any(ChangesKeysOrLocks)
-        : request is { IsWrite: true, RevokedWriter: null, FillsNewCluster: false }
-            && request.Type != RequestTypes.FinishTransaction;
+    public static bool ChangesKeysOrLocks(KvRequest? request) => request is { IsWrite: true, IsInternalWrite: false }
+        && (request.Type.Subject != Subject.Operations || request.Parts.Any(ChangesKeysOrLocks));
 
     /// <summary>As soon as it comes.</summary>
     /// <param name="limits">Null: the cluster's are not known yet, and replicas judge by them.</param>

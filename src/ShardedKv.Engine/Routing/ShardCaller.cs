@@ -227,7 +227,7 @@ internal sealed class ShardCaller<TClient>(
         request.OwnCopy ??= new OwnCopyRead(self, request.Request.ReadAt!);
         return request.OwnCopy.IsOwnTurn(request.Target, request.Redirects)
             ? self
-            : leaders.Candidate(request.Group, placement, anyReplica: false, request.Attempts / 2);
+            : leaders.Candidate(request.Group, placement, anyReplica: false, request.OwnCopy.VoterAttempts);
     }
 
     private void Send(PendingRequest<TClient> request, NodeName target, MonotonicTime now)
@@ -299,6 +299,12 @@ internal sealed class ShardCaller<TClient>(
     private void QuestionSessionToken(PendingRequest<TClient> read, MonotonicTime now)
     {
         if (read.InFlight || read.IsTokenQuestioned || read.Request.ReadAt is not ReadTier.SessionTier session)
+        {
+            return;
+        }
+
+        // A read-only node that is cut off ends the read early, and its questions would pile up until their deadlines.
+        if (read.OwnCopy is { } own && read.Target == own.Self)
         {
             return;
         }

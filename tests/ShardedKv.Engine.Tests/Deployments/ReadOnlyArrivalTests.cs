@@ -38,11 +38,11 @@ public sealed class ReadOnlyArrivalTests
         Assert.Empty(fleet.State.Operations);
     }
 
-    [Theory, InlineData(false, false), InlineData(true, false), InlineData(true, true)]
-    public void A_restarted_node_waits_for_its_copies_unless_it_is_cut_off(bool isCutOff, bool isTemporary)
+    [Theory, InlineData(false), InlineData(true)]
+    public void A_restarted_node_waits_for_its_copies_unless_it_is_cut_off(bool isCutOff)
     {
         fleet.Apply(new RegisterNode(fleet.Meta.NewRequest(), self));
-        var node = Start(new HostTraits { IsRestarted = true, IsTemporary = isTemporary });
+        var node = Start(new HostTraits { IsRestarted = true });
         there = isCutOff ? [] : there;
         Pass(node, seconds: 3);
         Assert.Equal(CatchingUp, node.WaitingFor);
@@ -52,6 +52,18 @@ public sealed class ReadOnlyArrivalTests
         Assert.Equal(isCutOff ? null : CatchingUp, node.WaitingFor);
         Assert.False(node.MayHaveBeenReplaced);
         Assert.Contains(effects, effect => effect is ClusterEffect.Save);
+    }
+
+    [Fact]
+    public void A_temporary_node_that_restarts_waits_for_the_cluster_because_a_recovery_may_have_made_it_a_voter()
+    {
+        fleet.Apply(new RegisterNode(fleet.Meta.NewRequest(), self));
+        var node = Start(new HostTraits { IsRestarted = true, IsTemporary = true });
+        there = [];
+
+        Pass(node, seconds: 4);
+
+        Assert.True(node.MayHaveBeenReplaced);
     }
 
     [Fact]

@@ -176,6 +176,21 @@ public sealed class LeaseKeeperTests
         Assert.True(members.IsRefused(Id(readOnly), later));
     }
 
+    [Fact]
+    public void A_member_that_two_read_only_members_cannot_reach_keeps_its_lease()
+    {
+        var members = new CutOffMembers();
+        List<RenewalMessage> renewals =
+            [Renewal("b", Suspect("a", isCutOff: true)), Renewal("c", Suspect("a", isCutOff: true))];
+        var later = new MonotonicTime(now + FailoverTimes.CutOffHearing);
+
+        members.Hear(renewals, _ => true, member => member != Id("a"), new MonotonicTime(now));
+        members.Hear(renewals, _ => true, member => member != Id("a"), later);
+
+        Assert.False(members.IsRefused(Id("a"), later));
+        Assert.NotEqual(members.IsRefused(Id("b"), later), members.IsRefused(Id("c"), later));
+    }
+
     private static MemberId Id(string name) => MemberId.Of(name, uid: 1);
 
     private static SuspectMessage Suspect(string name, bool isCutOff = false) =>

@@ -43,8 +43,7 @@ internal sealed class Arrival(
 
     /// <summary>The node has come back although its host was not meant to, and does not know yet whether its replicas
     /// still count.</summary>
-    public bool MayHaveBeenReplaced { get; private set; } =
-        host is { IsTemporary: true, IsRestarted: true } && !self.IsReadOnly;
+    public bool MayHaveBeenReplaced { get; private set; } = host is { IsTemporary: true, IsRestarted: true };
 
     /// <summary>What the node's first readiness waits for. Null once it waits for nothing.</summary>
     public string? WaitingFor => MayHaveBeenReplaced

@@ -20,8 +20,10 @@ internal sealed class ReplicaDrops(MetaState state, DirectorSettings settings, C
     {
         var coming = group.Placement.Staying.FirstOrDefault(replica => group.IsComing(replica)
             && (loads.IsLost(replica) || (loads.IsDraining(replica.Node) && !IsUp(replica))));
+
+        // After a recovery, a read-only node may be handing a group over. It must not keep its vote.
         var kept = group.Placement.Replicas.FirstOrDefault(replica =>
-            replica.IsLeaving && !group.IsComing(replica) && IsUp(replica));
+            replica.IsLeaving && !group.IsComing(replica) && IsUp(replica) && !state.IsReadOnly(replica.Node));
         return coming is null || kept is null ? null : Drop(group.Placement, coming, kept);
     }
 

@@ -24,7 +24,7 @@ internal sealed class CutOffMembers
         refused = refused is var (member, _) && record.On(member) is null ? refused : null;
 
     /// <param name="isHolder">Whether a member is renewing its lease.</param>
-    /// <param name="isReadOnly">Whether a member is on a read-only node. Among equals, that one is given up.</param>
+    /// <param name="isReadOnly">Whether a member is on a read-only node. Such members are given up first.</param>
     public void Hear(
         List<RenewalMessage> granted, Func<MemberId, bool> isHolder, Func<MemberId, bool> isReadOnly, MonotonicTime now)
     {
@@ -51,7 +51,7 @@ internal sealed class CutOffMembers
                 reports => now.Milliseconds - reports.First.Milliseconds >= FailoverTimes.CutOffHearing))
         {
             var ends = broken.Keys.SelectMany(link => new[] { link.From, link.To }).CountBy(end => end);
-            refused = (ends.MaxBy(end => (end.Value, isReadOnly(end.Key), end.Key.Value)).Key, now);
+            refused = (ends.MaxBy(end => (isReadOnly(end.Key), end.Value, end.Key.Value)).Key, now);
         }
     }
 }

@@ -61,9 +61,10 @@ internal sealed class RecoveredPlacements(Survivors survivors)
         var (members, readOnly) = (group.Leader!.State!.Members, ReadOnlyOf(group));
 
         // A learner that nobody knows may be a read-only node's, and must not be replaced by a voter.
+        var allVote = !survivors.Meta.Nodes.Values.Any(node => node.IsReadOnly);
         var replicas = members.Members
             .Except(placed.Concat(readOnly).Select(replica => replica.Replica))
-            .Where(member => readOnly.IsEmpty || members.HasVoter(member) || HostOf(member) is not null)
+            .Where(member => allVote || members.HasVoter(member) || HostOf(member) is not null)
             .Select(member => HostOf(member) is { } hosted ? PlaceOf(hosted) : Unknown(member))
             .ToList();
         var hasNewer = replicas.Select(replica => replica.Node).ToHashSet();

@@ -13,4 +13,6 @@ internal sealed record UnfinishedTransaction(Key Key, Guid Transaction, Key? Dec
     public override bool IsWrite => true;
 
     internal override RequestType Type => RequestTypes.FinishTransaction;
+
+    internal override bool IsInternalWrite => true;
 }
