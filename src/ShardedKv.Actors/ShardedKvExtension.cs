@@ -67,9 +67,10 @@ public sealed class ShardedKvExtension : IExtension
                 + "Start the node before any code requests a client, or start it in a separate actor system.");
         }
 
-        Settings = ShardedKvSettings.From(DecidedSettings.Of(system), system.Provider.DefaultAddress);
+        var search = DecidedSettings.GatheringOf(system);
+        Settings = ShardedKvSettings.From(DecidedSettings.Of(system), system.Provider.DefaultAddress, search is not null);
         OrderlyEnd.CheckTimeFor(system, Settings);
-        var search = DecidedSettings.GatheringOf(system) ?? DnsContacts.ForNode(system, Settings.Dns);
+        search ??= DnsContacts.ForNode(system, Settings.Dns);
         Preloading.Run(Settings.Journal);
         var directory = DataDirectory.Open(Settings.DataDirectory, Settings.Node);
         NodeMeter? made = null;

@@ -26,6 +26,17 @@ public sealed class IsolatedNodeTests
     }
 
     [Fact]
+    public async Task A_write_leaves_a_read_only_node_that_is_ready_but_cut_off()
+    {
+        using var nodes = new Nodes(ready: ["first", "second"]) { CutOff = "first" };
+        using var client = nodes.Client();
+
+        Assert.IsType<Done>((await client.AskAsync(new Put(Key, default))).Reply);
+
+        Assert.Equal(["first", "second"], nodes.Asked.Select(asked => asked.Node));
+    }
+
+    [Fact]
     public async Task A_request_stays_at_a_node_that_is_ready_and_also_if_no_node_is()
     {
         await Task.WhenAll(StaysAsync("first", "second"), StaysAsync());
@@ -47,6 +58,8 @@ public sealed class IsolatedNodeTests
         private int _checks;
 
         public ConcurrentQueue<(string Node, string? Key)> Asked { get; } = new();
+
+        public string? CutOff { get; init; }
 
         public KvClient Client() => new(
             new KvClientOptions([new Uri("http://first"), new Uri("http://second")])
@@ -71,7 +84,10 @@ public sealed class IsolatedNodeTests
                     return new HttpResponseMessage(HttpStatusCode.OK);
                 case "/healthz/ready":
                     return new HttpResponseMessage(
-                        ready.Contains(node) ? HttpStatusCode.OK : HttpStatusCode.ServiceUnavailable);
+                        ready.Contains(node) ? HttpStatusCode.OK : HttpStatusCode.ServiceUnavailable)
+                    {
+                        Content = new StringContent(node == CutOff ? "ready\nwarning: no leader\n" : "ready\n"),
+                    };
                 case "/v1/kv":
                     request.Headers.TryGetValues(StoreHeaders.IdempotencyKey, out var keys);
                     Asked.Enqueue((node, keys?.Single()));

@@ -62,6 +62,10 @@ public sealed class ZoneTests : IDisposable
         Assert.IsType<TooStale>(await ReplyAsync(client, Bounded));
     }
 
+    [Fact]
+    public void A_zone_that_no_node_can_have_is_refused() => Assert.Throws<ArgumentException>(
+        () => new KvClient(new KvClientOptions([new Uri("http://127.0.0.1:1")]) { Zone = "west " }));
+
     [Theory, InlineData(null), InlineData("north")]
     public async Task A_client_of_no_such_zone_does_not_learn_of_the_read_only_node(string? zone)
     {

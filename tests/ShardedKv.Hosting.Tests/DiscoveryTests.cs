@@ -20,7 +20,7 @@ public sealed class DiscoveryTests
     {
         using var folder = new TestFolder();
         Address? seed = null;
-        async Task<TestHost> StartAsync(int node)
+        async Task<TestHost> StartAsync(int node, bool isReadOnly = false)
         {
             var host = await TestHost.StartAsync(akka => akka
                 .AddHocon(Loopback + """
@@ -34,6 +34,7 @@ public sealed class DiscoveryTests
                 {
                     options.DataDirectory = folder[$"{node}"];
                     options.Bootstrap = KvBootstrap.FromCluster(nodes: 3, role: "store");
+                    options.ReadOnly = isReadOnly;
                 }));
             var cluster = Akka.Cluster.Cluster.Get(host.System);
             cluster.Join(seed ??= cluster.SelfAddress);
@@ -42,9 +43,10 @@ public sealed class DiscoveryTests
 
         await using var first = await StartAsync(1);
         var alone = await first.HealthAsync();
+        await using var reader = await StartAsync(5, isReadOnly: true);
         await using var second = await StartAsync(2);
         await using var third = await StartAsync(3);
-        await Task.WhenAll(first.HealthyAsync(), second.HealthyAsync(), third.HealthyAsync());
+        await Task.WhenAll(first.HealthyAsync(), second.HealthyAsync(), third.HealthyAsync(), reader.HealthyAsync());
         Assert.IsType<Done>(await first.AskAsync(new Put(Owner, "dave"u8.ToArray())));
         await using var late = await StartAsync(4);
         await using var web = await TestHost.StartAsync(akka => akka
@@ -56,6 +58,7 @@ public sealed class DiscoveryTests
         Assert.Matches("^waiting for (the first result|more nodes)", alone.Description);
         Assert.Equal("dave"u8.ToArray(), Assert.IsType<Found>(await late.AskAsync(new Get(Owner))).Value.ToArray());
         Assert.Equal(await ClusterOf(first), await ClusterOf(late));
+        Assert.Equal(await ClusterOf(first), await ClusterOf(reader));
         Assert.IsType<Found>(await web.Services.GetRequiredService<IKvStore>().AskAsync(new Get(Owner)));
     }
 

@@ -20,6 +20,10 @@ public sealed class ReadOnlySeedTests
     [Fact]
     public void Fixed_cluster_seeds_are_clean() => Run("--cluster", first: 4, seeds: 8);
 
+    [Trait("Category", "Long")]
+    [Fact]
+    public void A_sleeping_leader_catches_up_a_replica_that_does_not_know_it() => Run("--cluster", 500003, seeds: 1);
+
     [Fact]
     public void About_a_fifth_of_the_seeds_get_read_only_nodes_and_the_others_keep_their_worlds()
     {

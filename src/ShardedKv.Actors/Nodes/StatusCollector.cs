@@ -17,9 +17,6 @@ namespace ShardedKv.Actors.Nodes;
 /// </summary>
 internal sealed class StatusCollector(NodeName self, PeerTable peers, ITimerScheduler timers, ILoggingAdapter log)
 {
-    /// <summary>Once the other nodes have answered, read-only nodes get this long beyond their round trip.</summary>
-    private static readonly TimeSpan ReadOnlyWaitMax = TimeSpan.FromMilliseconds(500);
-
     private readonly FrozenShards _frozen = new();
     private StatusRound? _round;
 
@@ -119,9 +116,9 @@ internal sealed class StatusCollector(NodeName self, PeerTable peers, ITimerSche
             round.IsShortened = true;
             var links = peers.Network.Now.Own;
             var roundTrip = round.Missing.Max(node => links.GetValueOrDefault(node)?.RoundTrip ?? TimeSpan.Zero);
-            if (ReadOnlyWaitMax + roundTrip < round.TimeLeft)
+            if (NodeCalls.ReadOnlyWaitMax + roundTrip < round.TimeLeft)
             {
-                timers.StartSingleTimer(nameof(Due), Due.Instance, ReadOnlyWaitMax + roundTrip);
+                timers.StartSingleTimer(nameof(Due), Due.Instance, NodeCalls.ReadOnlyWaitMax + roundTrip);
             }
         }
     }

@@ -45,7 +45,7 @@ internal sealed class NodeCalls(NodeName self)
     private const byte Failed = 1;
 
     /// <summary>How long a question to all nodes waits for a read-only node, beyond the round trip to it.</summary>
-    private static readonly TimeSpan ReadOnlyWaitMax = TimeSpan.FromMilliseconds(500);
+    public static readonly TimeSpan ReadOnlyWaitMax = TimeSpan.FromMilliseconds(500);
 
     private readonly ConcurrentDictionary<NodeCallKind, Func<ReadOnlyMemory<byte>, Task<byte[]>>> _handlers = new();
     private readonly ConcurrentDictionary<(NodeName, long), TaskCompletionSource<ReadOnlyMemory<byte>>> _waiting =

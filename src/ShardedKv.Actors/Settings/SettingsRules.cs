@@ -27,7 +27,7 @@ internal static class SettingsRules
             throw new SettingsException(read.Path("bootstrap.nodes"), "names a node twice");
         }
 
-        if (settings.IsReadOnly && settings.BootstrapNodes.Any(node => node.Name == settings.Node))
+        if (settings.IsReadOnly && !mayNameNoNode && settings.BootstrapNodes.Any(node => node.Name == settings.Node))
         {
             throw new SettingsException(
                 read.Path("bootstrap.nodes"),

@@ -131,9 +131,10 @@ internal sealed record ShardedKvSettings
     public static Config Defaults { get; } = ReadDefaults();
 
     /// <param name="running">The actor system's address, if it is running.</param>
+    /// <param name="discovers">The host finds the other nodes, so <c>bootstrap.nodes</c> has no meaning.</param>
     /// <exception cref="SettingsException">A value is missing or out of range; names the full path.</exception>
-    public static ShardedKvSettings From(Config system, Address? running = null) =>
-        Read(system, mayNameNoNode: false, running) with
+    public static ShardedKvSettings From(Config system, Address? running = null, bool discovers = false) =>
+        Read(system, mayNameNoNode: discovers, running) with
         {
             Backup = BackupSettings.Read(new SettingsReader(system.WithFallback(ReadDefaults()), Root)),
         };

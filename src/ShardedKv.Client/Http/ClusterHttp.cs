@@ -12,15 +12,21 @@ internal sealed class ClusterHttp : IDisposable
     private volatile bool _waitsForConnection;
 
     /// <param name="time">Decides when the list of nodes is updated. Null is the system's clock.</param>
-    /// <exception cref="ArgumentException">A header or the handler cannot be used.</exception>
+    /// <exception cref="ArgumentException">A header, the handler or the zone cannot be used.</exception>
     public ClusterHttp(KvClientOptions options, TimeProvider? time = null)
     {
+        if (options.Zone?.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_') == false)
+        {
+            throw new ArgumentException(
+                $"No node can have the zone '{options.Zone}'. Use only letters, digits, '-' and '_'.", nameof(options));
+        }
+
         _waitsForConnection = options.WaitsForFirstConnection;
         Http = new NodeHttp(options);
         Nodes = new KnownNodes(Http, options.Nodes, asksForStatus: options.LearnsLeaders || !options.IdentifiesUser);
         Updates = new NodeUpdates(Http, Nodes, time ?? TimeProvider.System);
         _shortcuts = new Shortcuts(Http, Nodes.Given, options, TimeProvider.System);
-        Zone = string.IsNullOrWhiteSpace(options.Zone)
+        Zone = string.IsNullOrEmpty(options.Zone)
             ? null
             : new ZoneNodes(Http, Nodes, _shortcuts, options.Zone, time ?? TimeProvider.System);
     }

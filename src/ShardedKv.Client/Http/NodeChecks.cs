@@ -102,7 +102,11 @@ internal sealed class NodeChecks(Func<HttpRequestMessage, CancellationToken, Tas
         {
             using var check = new HttpRequestMessage(HttpMethod.Get, NodeAddress.Resolve(node, route.Path));
             using var answer = await transmit(check, time.Token).ConfigureAwait(false);
-            return answer.StatusCode;
+
+            // A read-only node that is cut off stays ready for eventual reads, and adds a warning to its answer.
+            var isCutOff = route == NodeRoutes.Ready && answer.IsSuccessStatusCode
+                && answer.Content.Headers.ContentLength > "ready\n".Length;
+            return isCutOff ? HttpStatusCode.ServiceUnavailable : answer.StatusCode;
         }
         catch (Exception failure)
             when (failure is OperationCanceledException or HttpRequestException or IOException or SocketException)

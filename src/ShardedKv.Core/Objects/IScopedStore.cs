@@ -14,6 +14,9 @@ internal interface IScopedStore
     /// <summary>The fencing token that the view adds to writes, if any.</summary>
     LockToken? Fence { get; }
 
+    /// <summary>How long each request is tried; null if the view does not say.</summary>
+    TimeSpan? Timeout { get; }
+
     Key WholeKeyOf(Key key);
 
     /// <summary>Adds a reply that has gone around the view to the view's session, if it has one.</summary>

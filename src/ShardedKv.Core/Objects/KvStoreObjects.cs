@@ -73,10 +73,12 @@ public static class KvStoreObjects
     /// <exception cref="ObjectException">The store did not answer, or rejected the read.</exception>
     /// <exception cref="OperationCanceledException"><paramref name="cancellation"/> was cancelled.</exception>
     public static async Task<Stream?> OpenObjectAsync(this IKvStore store, Key key, CancellationToken cancellation = default) =>
-        await new ObjectRequests(store).AskAsync(new Get(key), cancellation).ConfigureAwait(false) switch
+        await new ObjectRequests(store, (store as IScopedStore)?.Timeout).AskAsync(new Get(key), cancellation)
+            .ConfigureAwait(false) switch
         {
             NotFound => null,
             Found found => store.Open(found.Value),
+            TooStale stale => throw new ObjectException($"Cannot read {key}: no replica is recent enough", stale),
             var reply => throw new ObjectException(
                 $"Cannot read {key}: {(reply as Rejected)?.Detail ?? reply.ToString()}", reply),
         };

@@ -79,10 +79,12 @@ public sealed class SessionToken : IEquatable<SessionToken>
         var seen = reply.ReceivedToken is { } received && TryParse(received, out var parsed)
             ? parsed
             : reply.SeenInShards;
-        return seen is { } shards
-            ? shards.Marks.Aggregate(this, (token, mark) => token.With(mark with { Cluster = shards.Cluster }))
-            : With(reply.Mark);
+        return seen is null ? With(reply.Mark) : Including(seen);
     }
+
+    /// <summary>Returns a token that also covers all that <paramref name="other"/> has seen.</summary>
+    internal SessionToken Including(SessionToken other) =>
+        other.Marks.Aggregate(this, (token, mark) => token.With(mark with { Cluster = other.Cluster }));
 
     /// <summary>Returns a token that also covers <paramref name="mark"/>.</summary>
     /// <param name="mark">

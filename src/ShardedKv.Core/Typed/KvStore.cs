@@ -33,6 +33,8 @@ public sealed class KvStore : IKvStore, IScopedStore, IServesBlockingCalls
 
     LockToken? IScopedStore.Fence => Options.Fence;
 
+    TimeSpan? IScopedStore.Timeout => Options.Timeout;
+
     internal IKvStore Whole { get; }
 
     internal ViewOptions Options { get; }

@@ -63,13 +63,18 @@ public static class KvViews
     /// Updates, transactions, locks and elections still read the newest data, and so does a view with a fencing token.
     /// </para>
     /// <para>
-    /// <see cref="ReadTier.Session"/> starts a session at the given token. The view, and the views that you make from
-    /// it, add every reply to <see cref="KvStore.SessionToken"/>, so they read their own writes.
+    /// <see cref="ReadTier.Session"/> starts a new session at the given token. The view, and the other views that you
+    /// make from it, add every reply to <see cref="KvStore.SessionToken"/>, so they read their own writes.
     /// </para>
     /// </remarks>
     public static KvStore WithReadTier(this IKvStore store, ReadTier tier)
     {
         ArgumentNullException.ThrowIfNull(tier);
+        if (tier is ReadTier.SessionTier { Token: null })
+        {
+            throw new ArgumentException("A session needs a token. Start one with SessionToken.Empty.", nameof(tier));
+        }
+
         return Change(store, options => options with
         {
             Tier = tier is ReadTier.LinearizableTier ? null : tier,

@@ -14,7 +14,8 @@ internal sealed class ViewSession(SessionToken start)
     {
         lock (_lock)
         {
-            _token = _token.After(reply);
+            // A change that a watch has reported must not be missing from a later read.
+            _token = reply is Watched watched ? _token.Including(watched.Next) : _token.After(reply);
         }
     }
 }

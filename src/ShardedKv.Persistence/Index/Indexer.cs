@@ -35,6 +35,11 @@ internal static class Indexer
             {
                 log.Debug("This process has stopped updating the index of the journal '{0}'.", settings.Name);
             }
+            catch (LockException refused) when (refused.Reply is ReadOnly { NodeRefusesWrites: true })
+            {
+                // Another process updates the index, unless a recovery makes this node a voter.
+                pause = FailurePause;
+            }
             catch (Exception failure)
             {
                 log.Warning(failure, "Cannot update the index of the journal '{0}'. Trying again.", settings.Name);

@@ -1,4 +1,5 @@
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Core.Tests.Typed;
@@ -43,6 +44,14 @@ public sealed class ReadTierViewTests
     }
 
     [Fact]
+    public async Task A_view_is_ready_only_when_a_leader_answers()
+    {
+        await _store.WithReadTier(ReadTier.Eventual).WaitUntilReadyAsync();
+
+        Assert.Equal([ReadTier.Linearizable], _store.Tiers);
+    }
+
+    [Fact]
     public async Task A_session_covers_what_any_view_made_from_it_has_written()
     {
         var view = _store.WithReadTier(ReadTier.Session(SessionToken.Empty));
@@ -59,9 +68,37 @@ public sealed class ReadTierViewTests
     }
 
     [Fact]
+    public async Task A_session_covers_what_a_watch_has_reported()
+    {
+        var view = _store.WithReadTier(ReadTier.Session(SessionToken.Empty));
+        var seen = SessionToken.Empty.With(Written);
+        _store.Reply = new Watched([], seen);
+
+        await view.AskAsync(new Watch(KeyRange.All));
+
+        Assert.Equal(seen, view.SessionToken);
+    }
+
+    [Fact]
+    public void A_session_without_a_token_is_refused_at_once() =>
+        Assert.Throws<ArgumentException>(() => _store.WithReadTier(ReadTier.Session(null!)));
+
+    [Fact]
+    public async Task A_large_value_that_is_too_stale_fails_within_the_timeout_of_the_view()
+    {
+        _store.Reply = new TooStale(null);
+        var view = _store.WithReadTier(ReadTier.Session(SessionToken.Empty)).WithTimeout(TimeSpan.FromMilliseconds(50));
+
+        var failure = await Assert.ThrowsAsync<ObjectException>(
+            () => view.OpenObjectAsync(K).WaitAsync(TimeSpan.FromSeconds(30)));
+
+        Assert.Equal("Cannot read k: no replica is recent enough", failure.Message);
+    }
+
+    [Fact]
     public async Task A_write_or_a_lock_that_the_node_refuses_is_not_retried()
     {
-        _store.Refusal = new ReadOnly("this node refuses writes") { NodeRefusesWrites = true };
+        _store.Reply = new ReadOnly("this node refuses writes") { NodeRefusesWrites = true };
 
         var put = await Assert.ThrowsAsync<KvUnavailableException>(() => _store.PutAsync("k", 1));
         var acquire = await Assert.ThrowsAsync<LockException>(() => _store.LockAsync(K));
@@ -75,7 +112,7 @@ public sealed class ReadTierViewTests
     {
         public List<KvRequest> Requests { get; } = [];
 
-        public KvReply? Refusal { get; set; }
+        public KvReply? Reply { get; set; }
 
         public IEnumerable<ReadTier> Tiers => Requests.Select(request => request.ReadAt).OfType<ReadTier>();
 
@@ -83,7 +120,7 @@ public sealed class ReadTierViewTests
             KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default)
         {
             Requests.Add(request);
-            return Task.FromResult<KvReply>(Refusal ?? request switch
+            return Task.FromResult<KvReply>(Reply ?? request switch
             {
                 Scan => new Scanned([], 0, null),
                 { IsWrite: true } => new Done(Written.Revision) { Mark = Written },

@@ -175,6 +175,19 @@ public sealed class CompactionTests
         Assert.Equal(new LogIndex(start), Compaction.Due(options, log, durable: new LogIndex(100), heldFrom: [], [.. followers]));
     }
 
+    [Fact]
+    public void A_sleeping_group_keeps_only_a_short_tail_for_a_read_only_replica_that_is_away()
+    {
+        var entries = Enumerable.Range(1, 100)
+            .Select(index => new Entry(new LogIndex(index), new Term(1), EntryKind.Normal, new byte[100_000]));
+        var log = new LogSizes(LogIndex.Zero, [.. entries]);
+        FollowerStatus away = new(Second, LogIndex.Zero) { IsReadOnly = true };
+
+        var start = Compaction.Due(Compaction.AtRest(new CompactionOptions()), log, log.Last, heldFrom: [], [away]);
+
+        Assert.Equal(new LogIndex(98), start);
+    }
+
     private static void CommitUpTo(ReplicaLife life, long index)
     {
         while (life.Status.LastLog.Index.Value < index)

@@ -130,6 +130,21 @@ public sealed class ReadOnlySurvivorTests
         Assert.Equal(Meta.Placements[G1].Newest, placement.Newest);
     }
 
+    [Fact]
+    public void A_repeated_recovery_makes_no_voter_of_a_learner_that_the_first_one_has_given_up()
+    {
+        var placements = Meta.Placements.SetItem(G1, Meta.Placements[G1].Next(Meta.Placements[G1].Replicas) with
+        {
+            ReadOnly = [],
+        });
+        var leader = Changed(TookOver(Survey(1), G2), G1, state => state with { Leads = true });
+        var given = Meta with { Placements = placements };
+
+        var state = Recovered(leader with { Meta = given }, Survey(2) with { Meta = given });
+
+        Assert.Equal("n1 n2 n3", Text(state.Placements[G1]));
+    }
+
     [Theory]
     [InlineData(ShardState.Serving, ShardState.Serving, 2)]
     [InlineData(ShardState.Serving, ShardState.Staging, 1)]

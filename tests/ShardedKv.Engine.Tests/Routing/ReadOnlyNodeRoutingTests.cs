@@ -64,6 +64,17 @@ public sealed class ReadOnlyNodeRoutingTests
     }
 
     [Fact]
+    public void A_session_read_that_ends_too_stale_leaves_nothing_behind_in_the_router()
+    {
+        var bench = At(R);
+
+        var (_, reply) = Run(bench, Session, sent => sent.Target == R ? new TooStale(null) : NotConnected);
+
+        Assert.Equal(new TooStale(null), reply);
+        Assert.Equal(0, bench.Router.Waiting);
+    }
+
+    [Fact]
     public void A_bounded_read_that_the_own_replica_holds_until_the_deadline_is_too_stale()
     {
         var bench = At(R);

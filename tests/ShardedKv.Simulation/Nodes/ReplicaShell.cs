@@ -87,11 +87,14 @@ internal sealed class ReplicaShell
         }
     });
 
-    /// <summary>A replica that sleeps may be left out.</summary>
+    /// <summary>A replica that sleeps may be left out. A leader needs the rare ticks that a real node gives it while a
+    /// read-only replica is behind, because that replica may not know whom to ask.</summary>
     public void Tick()
     {
         _context.Replica.Links = _context.World.Links?.MapAt(_context.Node.Number) ?? _context.Replica.Links;
-        var isLeftOut = _context.Replica.IsResting && !_context.Random.Chance(_context.World.Scenario.SleepTickPercent);
+        var isLeftOut = _context.Replica.IsResting && !_context.Random.Chance(_context.World.Scenario.SleepTickPercent)
+            && !(_context.Replica.Status is var status
+                && status.Followers.Any(follower => follower.IsReadOnly && follower.Match < status.LastLog.Index));
         Input(() =>
         {
             Locate();

@@ -42,7 +42,7 @@ internal static class UnfinishedCopies
         return copy;
     }
 
-    private static Revision HighestRevision(ShardGeneration copy, IStoreSnapshot store)
+    private static Revision HighestRevision(ShardGeneration copy, ReadRows store)
     {
         var highest = default(Revision);
         foreach (var (_, row) in store.Scan(copy.ValuePrefix, StoreKeys.EndOf(copy.ValuePrefix)))
@@ -55,7 +55,7 @@ internal static class UnfinishedCopies
 
     /// <summary>Sessions are copied before values, and are sorted by the shard's time at which they were opened. Going
     /// on from the last of those times lets keys and locks expire late rather than early.</summary>
-    private static LogTime? NewestTime(ShardGeneration copy, IStoreSnapshot store)
+    private static LogTime? NewestTime(ShardGeneration copy, ReadRows store)
     {
         var prefix = StoreKeys.SessionPrefix(KeyspaceId.Default, copy.Shard, copy.Generation);
         LogTime? newest = null;
