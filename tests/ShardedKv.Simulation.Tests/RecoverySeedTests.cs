@@ -26,12 +26,26 @@ public sealed class RecoverySeedTests
         Assert.True(result.Violation is null, $"{result.Violation?.Message}; this seed once found that {found}");
     }
 
+    [Theory]
+    [InlineData(8, 1, "only a read-only node survives, and it has only a part of a moving shard")]
+    [InlineData(9, 0, "one read-only node is absent, and the other hands a group over to the surviving voter")]
+    [InlineData(38, 2, "only two read-only nodes survive")]
+    public void A_cluster_is_recovered_from_the_copies_on_read_only_nodes(int seed, int promoted, string disaster)
+    {
+        var result = SeedRun.Run((ulong)seed, worlds: WorldKind.Recovery, readOnlyPercent: 100);
+
+        Assert.True(result.Violation is null, $"{result.Violation?.Message}; in this seed, {disaster}");
+        Assert.True(result.IsRecovered);
+        Assert.Equal(promoted, result.Promoted);
+        Assert.NotEqual(0, result.TakeOvers);
+    }
+
     private static void Run(ulong first, long seeds)
     {
         using var text = new StringWriter(CultureInfo.InvariantCulture);
+        var options = Options.Parse(["--recovery", "--read-only", "0", "--seed", $"{first}", "--seeds", $"{seeds}"]);
 
-        var totals = new Campaign(Options.Parse(["--recovery", "--seed", $"{first}", "--seeds", $"{seeds}"]), text)
-            .Run();
+        var totals = new Campaign(options, text).Run();
 
         Assert.True(totals.Failed == 0, text.ToString());
         Assert.True(totals.Recovered > seeds / 2, $"too few clusters are recovered: {text}");

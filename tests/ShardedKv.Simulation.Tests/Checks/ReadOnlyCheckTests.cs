@@ -56,6 +56,19 @@ public sealed class ReadOnlyCheckTests
     }
 
     [Fact]
+    public void A_read_only_replica_may_lead_only_to_hand_over_a_group_that_it_was_told_to_take_over()
+    {
+        var leaving = Learner with { IsLeaving = true };
+        Violates(() => _check.Placed(GroupOfThree.Group, [Voter, leaving], []));
+
+        _check.TakesOver(Learner.Replica);
+
+        _check.Led(GroupOfThree.Of(4));
+        _check.Placed(GroupOfThree.Group, [Voter, leaving], []);
+        Violates(() => _check.Placed(GroupOfThree.Group, [Voter, Learner], []));
+    }
+
+    [Fact]
     public void A_log_that_is_longer_than_its_limits_allow_is_reported()
     {
         var committed = new CommittedLog();

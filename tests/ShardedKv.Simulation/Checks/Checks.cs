@@ -98,6 +98,17 @@ internal sealed class Checks
         _committed.Clear();
     }
 
+    /// <summary>A node follows a state of the meta group. After the loss of a majority, no other call shows new states.
+    /// </summary>
+    public void Followed(NodeName node, MetaState state)
+    {
+        Meta.Followed(node, state);
+        if (!AreOn)
+        {
+            ReadOnly.Placed(state);
+        }
+    }
+
     public void Started(ReplicaDisk disk)
     {
         if (AreOn)
@@ -131,6 +142,7 @@ internal sealed class Checks
 
     public void Written(ReplicaDisk disk, ReplicaEvent replicaEvent)
     {
+        ReadOnly.Written(disk, replicaEvent);
         if (!AreOn)
         {
             return;
@@ -140,11 +152,11 @@ internal sealed class Checks
         LogStartCheck.Written(disk, replicaEvent, Log(disk.Group));
         _logs.Written(disk, replicaEvent);
         _memberships.Written(disk, replicaEvent);
-        ReadOnly.Written(disk, replicaEvent);
     }
 
     public void Sent(ReplicaDisk disk, Message message)
     {
+        ReadOnly.Sent(disk, message);
         if (!AreOn)
         {
             return;
@@ -155,7 +167,6 @@ internal sealed class Checks
         _preVotes.Sent(disk, message);
         _sleep.Sent(disk, message);
         _transfers.Sent(disk, message);
-        ReadOnly.Sent(disk, message);
     }
 
     /// <summary>A message has arrived, and nothing is done with it yet.</summary>
@@ -188,13 +199,13 @@ internal sealed class Checks
 
     public void Led(ReplicaDisk disk, Term term)
     {
+        ReadOnly.Led(disk);
         if (!AreOn)
         {
             return;
         }
 
         Elections++;
-        ReadOnly.Led(disk);
         PersistenceCheck.Led(disk, term);
         _elections.Led(disk, term);
         _leases.Led(disk.Group, term, disk.Replica);

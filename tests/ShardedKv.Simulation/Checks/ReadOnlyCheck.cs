@@ -8,40 +8,59 @@ namespace ShardedKv.Simulation.Checks;
 
 /// <summary>A read-only node never gets a voting replica, and its replicas never vote, campaign or lead. They keep no
 /// leader from compacting its log, and in the end they have the state of the voters.</summary>
-/// <param name="nodes">The nodes that were started as read-only, whatever the meta group has recorded.</param>
+/// <remarks>A recovery makes two exceptions. It can make the node a voter, and it can tell a read-only replica to lead
+/// its group until a voter has copied it.</remarks>
+/// <param name="nodes">The nodes that were started as read-only. After a recovery, the meta group's record counts.
+/// </param>
 internal sealed class ReadOnlyCheck(IReadOnlySet<NodeName> nodes)
 {
     // A replica's number is unique in the cluster, and is never given twice.
     private readonly HashSet<ReplicaId> _replicas = [];
+    private readonly HashSet<ReplicaId> _takingOver = [];
 
     /// <summary>The gets and listings that read-only replicas have answered from their own stores.</summary>
     public long Reads { get; set; }
 
-    /// <summary>Whether the replica is or was placed on a read-only node.</summary>
-    public bool Has(ReplicaId replica) => _replicas.Contains(replica);
+    /// <summary>The read-only replicas that a recovery has told to take over their groups.</summary>
+    public int TakeOvers => _takingOver.Count(_replicas.Contains);
+
+    /// <summary>Whether the replica is or was placed as a read-only one, and was not told to take over.</summary>
+    public bool Has(ReplicaId replica) => _replicas.Contains(replica) && !_takingOver.Contains(replica);
+
+    /// <summary>A recovery tells the replica to become the only member of its group.</summary>
+    public void TakesOver(ReplicaId replica) => _takingOver.Add(replica);
 
     /// <summary>Called for every committed state of the meta group or its stand-in.</summary>
     public void Placed(MetaState state)
     {
         foreach (var placement in state.Placements.Values)
         {
-            Placed(placement.Group, placement.Replicas, placement.ReadOnly);
+            Placed(placement.Group, placement.Replicas, placement.ReadOnly, state.Recovery is null ? null : IsReadOnly);
         }
+
+        bool IsReadOnly(ReplicaPlacement replica) =>
+            state.IsReadOnly(replica.Node) && state.Nodes[replica.Node].Incarnation == replica.Incarnation;
     }
 
-    public void Placed(GroupId group, IReadOnlyList<ReplicaPlacement> voters, IReadOnlyList<ReplicaPlacement> readOnly)
+    /// <param name="isReadOnly">Whether a replica is on a read-only node. Null goes by the nodes' settings.</param>
+    public void Placed(
+        GroupId group, IReadOnlyList<ReplicaPlacement> voters, IReadOnlyList<ReplicaPlacement> readOnly,
+        Func<ReplicaPlacement, bool>? isReadOnly = null)
     {
-        if (voters.FirstOrDefault(replica => nodes.Contains(replica.Node)) is { } voting)
+        isReadOnly ??= replica => nodes.Contains(replica.Node);
+        if (voters.FirstOrDefault(replica => isReadOnly(replica) && !IsHandingOver(replica)) is { } voting)
         {
             throw Violation($"{group} has the voting replica {voting.Replica} on {voting.Node}");
         }
 
-        if (readOnly.FirstOrDefault(replica => !nodes.Contains(replica.Node)) is { } stray)
+        if (readOnly.FirstOrDefault(replica => !isReadOnly(replica)) is { } stray)
         {
             throw Violation($"{group} has a read-only replica on the voting node {stray.Node}");
         }
 
         _replicas.UnionWith(readOnly.Select(replica => replica.Replica));
+
+        bool IsHandingOver(ReplicaPlacement replica) => replica.IsLeaving && _takingOver.Contains(replica.Replica);
     }
 
     public void Written(ReplicaDisk disk, ReplicaEvent replicaEvent)
@@ -49,7 +68,7 @@ internal sealed class ReadOnlyCheck(IReadOnlySet<NodeName> nodes)
         foreach (var entry in replicaEvent.Entries.Where(entry => entry.Kind == EntryKind.Membership))
         {
             var members = MembershipCodec.Decode(entry.Payload);
-            if (_replicas.Any(members.HasVoter))
+            if (_replicas.Any(replica => members.HasVoter(replica) && Has(replica)))
             {
                 throw Violation($"{disk} writes the members {members}, which give a read-only replica a vote");
             }

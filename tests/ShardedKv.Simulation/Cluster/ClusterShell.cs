@@ -150,7 +150,7 @@ internal sealed class ClusterShell
         }
 
         _world.Trace.Line($"{_node.Name}", $"follows state {meta.Version}");
-        _world.Checks.Meta.Followed(_node.Name, meta);
+        _world.Checks.Followed(_node.Name, meta);
         Links.Follow(meta, _entry.Entry.Drained is not null);
         _shells.Follow(meta);
         Keeper?.Follow(meta);
@@ -188,7 +188,7 @@ internal sealed class ClusterShell
 
     /// <summary>What this node tells a recovery, without the findings of its replicas.</summary>
     public NodeSurvey Survey() => new(
-        _node.Record,
+        _node.Identity,
         _entry.Entry.IsOver is null ? _node.Directory.Bootstrap?.Cluster : null,
         Meta,
         [.. Links.There],

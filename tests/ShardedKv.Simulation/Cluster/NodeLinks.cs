@@ -148,7 +148,7 @@ internal sealed class NodeLinks(World world, SimulatedNode node)
     }
 
     private void Greet(NodeName peer) =>
-        Send(peer, new NodePacket.Hello(new NodeHello(node.Record, _cluster), IsClient: false)
+        Send(peer, new NodePacket.Hello(new NodeHello(node.Identity, _cluster), IsClient: false)
         {
             IsStopping = node.IsStopping,
             SentAt = world.Time.Now,

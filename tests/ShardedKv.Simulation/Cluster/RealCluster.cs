@@ -223,9 +223,15 @@ internal sealed class RealCluster
     /// <summary>An operator gives an empty node other bootstrap nodes once the founders begin to leave.</summary>
     private ImmutableArray<NodeName> BootstrapNodesFor(SimulatedNode node)
     {
-        if (!Survivors.IsEmpty)
+        if (Survivors.Any(_founders.Contains))
         {
-            return Survivors.Any(_founders.Contains) ? _founders : Survivors.Remove(node.Name);
+            return _founders;
+        }
+
+        // The only survivor may be drained later, and must then find the nodes that have joined it.
+        if (Survivors.Remove(node.Name) is [_, ..] others)
+        {
+            return others;
         }
 
         ImmutableArray<NodeName> members =

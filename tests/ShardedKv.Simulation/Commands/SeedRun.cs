@@ -9,7 +9,7 @@ namespace ShardedKv.Simulation.Commands;
 /// <summary>One seed's world, from its drawing to its verdict.</summary>
 internal static class SeedRun
 {
-    /// <param name="readOnlyPercent">The share of mixed worlds and cluster worlds that get read-only nodes.</param>
+    /// <param name="readOnlyPercent">The share of mixed, cluster and recovery worlds that get read-only nodes.</param>
     public static SeedResult Run(
         ulong seed, TextWriter? trace = null, WorldKind worlds = WorldKind.Any, int readOnlyPercent = 0) => Run(
         worlds switch
@@ -18,7 +18,7 @@ internal static class SeedRun
             WorldKind.Overload => OverloadWorlds.Of(seed),
             WorldKind.Deployments => DeploymentWorlds.Of(seed),
             WorldKind.Failover => FailoverWorlds.Of(seed),
-            WorldKind.Recovery => RecoveryWorlds.Of(seed),
+            WorldKind.Recovery => ReadOnlyWorlds.Add(RecoveryWorlds.Of(seed), readOnlyPercent),
             WorldKind.Cluster => ReadOnlyWorlds.Add(ClusterWorlds.Of(seed), readOnlyPercent),
             WorldKind.Mixed => ReadOnlyWorlds.Add(MixedWorlds.Of(seed), readOnlyPercent),
             WorldKind.Members => MemberWorlds.Of(seed),
@@ -69,6 +69,8 @@ internal static class SeedRun
             HandOffs = world?.Checks.HandOffs.Installs ?? 0,
             Replaced = world?.Director?.Removed ?? world?.Checks.Meta.Replaced ?? 0,
             IsRecovered = meta?.Recovery is not null,
+            Promoted = meta?.Recovery?.Promoted.Length ?? 0,
+            TakeOvers = world?.Checks.ReadOnly.TakeOvers ?? 0,
             Drained = meta?.Drained.Length ?? 0,
             Operations = meta?.Operations.Count(operation => operation.Outcome is OperationDone) ?? 0,
         };
@@ -100,6 +102,12 @@ internal sealed record SeedResult(
     public long Drained { get; init; }
 
     public bool IsRecovered { get; init; }
+
+    /// <summary>Read-only nodes that a recovery has made voters.</summary>
+    public int Promoted { get; init; }
+
+    /// <summary>Read-only replicas that a recovery has told to take over their groups.</summary>
+    public int TakeOvers { get; init; }
 
     /// <summary>Cluster operations that were carried out.</summary>
     public long Operations { get; init; }

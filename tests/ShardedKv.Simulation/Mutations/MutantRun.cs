@@ -17,8 +17,7 @@ internal static partial class MutantRun
     public static MutantVerdict Run(string programFolder, string outputFolder, Mutation mutation, ulong seed, long seeds, TimeSpan time)
     {
         var worlds = mutation.Worlds;
-        string[] readOnly =
-            worlds is WorldKind.Mixed or WorldKind.Cluster ? ["--read-only", $"{mutation.ReadOnlyPercent}"] : [];
+        string[] readOnly = ReadOnlyWorlds.Suit(worlds) ? ["--read-only", $"{mutation.ReadOnlyPercent}"] : [];
         var start = new ProcessStartInfo("dotnet")
         {
             RedirectStandardOutput = true,

@@ -127,7 +127,7 @@ internal sealed class Applier(ReplicaContext context, KeyReader reads)
     {
         var (disk, status) = (context.Disk, context.Replica.Status);
         if (context.World.Scenario is { ReadOnly: not null, Life.Compaction: { } limits }
-            && status.Role == ReplicaRole.Leader && !_hasFailed)
+            && status.Role == ReplicaRole.Leader && !_hasFailed && context.Checks.AreOn)
         {
             var durable = LogIndex.Min(disk.Store.Durable.Index, status.Applied);
             ReadOnlyCheck.Compacted(disk, status.LogStart.Index, durable, limits, context.Checks.Log(disk.Group));

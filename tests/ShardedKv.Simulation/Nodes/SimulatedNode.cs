@@ -1,3 +1,4 @@
+using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Meta;
@@ -58,6 +59,7 @@ internal sealed class SimulatedNode
     /// <summary>Nobody starts it any more, until an operator brings it or another machine of its name.</summary>
     public bool IsGone { get; set; }
 
+    /// <summary>What its settings say, even if a recovery has made it a voter.</summary>
     public bool IsReadOnly => Number >= _world.Scenario.VotingNodes;
 
     /// <summary>Only read-only nodes have absences. One that joins late begins with an absence.</summary>
@@ -70,6 +72,11 @@ internal sealed class SimulatedNode
         Zone = _world.Scenario.Members is { Zones: > 0 and var zones } ? $"z{Number % zones}" : "",
         IsReadOnly = IsReadOnly,
     };
+
+    /// <summary>What it tells its peers. A node that knows of its promotion no longer calls itself read-only.</summary>
+    public NodeRecord Identity => IsReadOnly && Meta is { } meta && Registration.IsPromoted(meta, Record)
+        ? Record with { IsReadOnly = false }
+        : Record;
 
     /// <summary>Since its start it has told g0 of itself, which may place replicas here from then on.</summary>
     public bool HasRegistered { get; private set; }

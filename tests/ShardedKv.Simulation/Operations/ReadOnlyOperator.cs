@@ -62,7 +62,8 @@ internal sealed class ReadOnlyOperator(World world, ReadOnlyProfile profile)
     private void Schedule(SimulatedNode node) =>
         world.Time.After(_random.UpTo(node.IsAway ? profile.AbsenceMax : PresenceMax), () =>
         {
-            if (world.TakesLoad)
+            // Once a majority is lost, the disaster decides which nodes run.
+            if (world.TakesLoad && world.Checks.AreOn)
             {
                 Step(node);
                 Schedule(node);

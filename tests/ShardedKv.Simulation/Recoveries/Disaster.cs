@@ -27,7 +27,7 @@ internal sealed class Disaster(World world)
         nemesis.Begin();
         Pass(world.Scenario.Duration);
         var members = world.Nodes.Where(IsMember).ToList();
-        var lost = _random.Shuffled(members).Take(_random.Next(Math.Min(2, members.Count - 1), members.Count)).ToList();
+        var lost = ChooseLost(members);
         var survivors = members.Except(lost).ToList();
         nemesis.End();
         Strike(lost, survivors);
@@ -36,6 +36,7 @@ internal sealed class Disaster(World world)
             return;
         }
 
+        CheckRoles(survivors);
         _ledger.IsRecovered = true;
         BringBack(lost);
         Pass(TimeSpan.FromSeconds(2));
@@ -48,6 +49,36 @@ internal sealed class Disaster(World world)
     private bool IsMember(SimulatedNode node) =>
         node.Directory.Bootstrap is not null && !Registration.IsDue(world.Meta, node.Record)
         && world.Meta.Draining().Contains(node.Name) is false;
+
+    /// <summary>If there are read-only nodes, half of the disasters take all voters, and a quarter take all but one.
+    /// That one often lacks a group, which leaves a read-only node with the only copy.</summary>
+    private List<SimulatedNode> ChooseLost(List<SimulatedNode> members)
+    {
+        var voters = _random.Shuffled(members.FindAll(node => !node.IsReadOnly));
+        var count = _random.Next(Math.Min(2, voters.Count - 1), voters.Count);
+        if (voters.Count == members.Count)
+        {
+            return [.. voters.Take(count)];
+        }
+
+        count = _random.Pick([voters.Count, voters.Count, voters.Count - 1, count]);
+        var absent = _random.Shuffled(members.FindAll(node => node.IsReadOnly))
+            .Skip(count == voters.Count ? 1 : 0).Where(_ => _random.Chance(30));
+        return _random.Shuffled(voters.Take(count).Concat(absent));
+    }
+
+    /// <summary>Read-only survivors become voters if no voter survives, and only then.</summary>
+    private void CheckRoles(List<SimulatedNode> survivors)
+    {
+        var hasVoter = survivors.Exists(node => !node.IsReadOnly);
+        if (survivors.Find(node => node.IsReadOnly && Registration.IsPromoted(world.Meta, node.Record) == hasVoter)
+            is { } wrong)
+        {
+            throw new PropertyViolation(
+                Property.ReadOnly,
+                hasVoter ? $"{wrong.Name} is promoted beside a voter" : $"{wrong.Name} is not promoted");
+        }
+    }
 
     private void Pass(TimeSpan time) => world.Time.RunUntil(world.Time.Now + time, () => false);
 
@@ -69,6 +100,17 @@ internal sealed class Disaster(World world)
         foreach (var node in world.Nodes.Except(survivors))
         {
             node.Crash();
+        }
+
+        // A read-only survivor that was away returns too late to catch up.
+        foreach (var node in world.Nodes.Where(node => node.IsAway))
+        {
+            node.Absence = Absence.None;
+            if (survivors.Contains(node))
+            {
+                node.Resume();
+                node.Start();
+            }
         }
 
         world.Network.Heal();
@@ -125,10 +167,19 @@ internal sealed class Disaster(World world)
 
     private Rescuer Begin(List<SimulatedNode> survivors)
     {
-        var rescuer = new Rescuer(
-            world, _random, [.. survivors.Select(node => node.Name)], plan => _atRisk.UnionWith(plan.ShardsAtRisk));
+        var rescuer = new Rescuer(world, _random, [.. survivors.Select(node => node.Name)], Confirm);
         rescuer.Round();
         return rescuer;
+    }
+
+    private void Confirm(RecoveryPlan plan)
+    {
+        if (plan.IncompleteShards.Concat(plan.EmptyShards).Except(plan.ShardsAtRisk).Any())
+        {
+            throw new PropertyViolation(Property.Recovery, $"a shard loses keys, and is not at risk in {plan}");
+        }
+
+        _atRisk.UnionWith(plan.ShardsAtRisk);
     }
 
     /// <summary>One lost node first returns with its data, and must stop by itself without deleting anything.</summary>
@@ -167,8 +218,17 @@ internal sealed class Disaster(World world)
     private string? MissingOf(GroupId group)
     {
         var (meta, shells) = (world.Meta, world.Nodes.Select(node => node.Find(group)).OfType<ReplicaShell>().ToList());
-        var placed = Membership.Of(meta.Placements[group].Replicas.Select(replica => replica.Replica));
-        if (shells.Count < Math.Max(placed.Voters.Length, world.Scenario.Replicas)
+        var placement = meta.Placements[group];
+        var placed = Membership.Of(placement.Replicas.Select(replica => replica.Replica))
+            .WithLearners(placement.ReadOnly.Select(replica => replica.Replica));
+        var readOnly = world.Nodes.Where(node => meta.IsReadOnly(node.Name)).ToList();
+        if (readOnly.Find(node => node.Find(group) is not { } own || !placed.Learners.Contains(own.Disk.Replica))
+            is { } lacking)
+        {
+            return $"{lacking.Name} is read-only, and has no learner of {group}, which is placed at {placed}";
+        }
+
+        if (shells.Count < Math.Max(placed.Voters.Length, world.Scenario.Replicas) + readOnly.Count
             || shells.Any(shell => shell.Status.Membership != placed))
         {
             var members = string.Join("; ", shells.Select(shell => shell.Status.Membership));

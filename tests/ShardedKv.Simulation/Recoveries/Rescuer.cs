@@ -74,6 +74,11 @@ internal sealed class Rescuer(
 
         foreach (var orders in _run.Next(surveys))
         {
+            foreach (var halt in orders.Halts.Where(halt => halt.TakeOverIn is not null))
+            {
+                world.Checks.ReadOnly.TakesOver(halt.Replica);
+            }
+
             for (var copies = random.Pick([0, 1, 1, 1, 2]); copies > 0; copies--)
             {
                 var node = world.NodeOf(orders.Node);

@@ -11,7 +11,7 @@ internal static class FailureReport
     {
         var seed = result.Scenario.Seed;
         var worlds = result.Scenario.Worlds is not WorldKind.Any and var kind ? $"--{kind} ".ToLowerInvariant() : "";
-        if (result.Scenario.Worlds is WorldKind.Mixed or WorldKind.Cluster)
+        if (ReadOnlyWorlds.Suit(result.Scenario.Worlds))
         {
             worlds += result.Scenario.ReadOnly is null ? "--read-only 0 " : "--read-only 100 ";
         }

@@ -5,7 +5,7 @@ using ShardedKv.Simulation.Time;
 
 namespace ShardedKv.Simulation.Scenarios;
 
-/// <summary>Adds read-only nodes to a mixed world or a cluster world.</summary>
+/// <summary>Adds read-only nodes to a mixed, cluster or recovery world.</summary>
 internal static class ReadOnlyWorlds
 {
     /// <summary>The share of seeds that get read-only nodes when the command line names none.</summary>
@@ -13,6 +13,9 @@ internal static class ReadOnlyWorlds
 
     /// <summary>A pause that is so long that the step never comes.</summary>
     private static readonly TimeSpan Never = TimeSpan.FromDays(10_000);
+
+    /// <summary>Whether worlds of this kind can have read-only nodes.</summary>
+    public static bool Suit(WorldKind kind) => kind is WorldKind.Mixed or WorldKind.Cluster or WorldKind.Recovery;
 
     /// <summary>The draws have a random source of their own, so a seed without read-only nodes keeps its trace. A seed
     /// that has them at one percentage has the same ones at every higher percentage.</summary>
