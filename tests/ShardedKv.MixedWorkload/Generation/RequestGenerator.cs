@@ -163,7 +163,8 @@ internal sealed class RequestGenerator
     {
         var (session, bounded) = (ReadTier.Session(_session), ReadTier.Bounded(_random.UpTo(TimeSpan.FromSeconds(1))));
         var tier = _random.Pick([session, session, bounded, ReadTier.Eventual]);
-        return _random.Percent(30) ? NextScan() with { Tier = tier } : new Get(NextKey()) { Tier = tier };
+        KvRequest read = _random.Percent(30) ? NextScan() : new Get(NextKey());
+        return read.WithTier(tier);
     }
 
     private KvRequest NextLockRequest() => _random.Next(8) switch
