@@ -18,7 +18,7 @@ internal sealed class ReadOnlyRounds(DistantCluster cluster, ReadOnlyNode far, N
     /// </summary>
     private const int Nice = 19;
 
-    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(12);
+    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan WarmUpAfterJoin = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan LagTime = TimeSpan.FromSeconds(4);
 
@@ -55,20 +55,22 @@ internal sealed class ReadOnlyRounds(DistantCluster cluster, ReadOnlyNode far, N
     {
         await far.JoinAsync();
         await _load.AtFullSpeedAsync(After(WarmUp));
-        var lag = far.MeasureLagAsync(LagTime);
-        var rate = await _load.AtFullSpeedAsync(lag);
-        cluster.Story.Say($"Lag with {PutLoad.Writers} writers at full speed, {rate:0} puts/s: {await lag}");
-
         await _load.AtFixedRateAsync(far.MeasureReadsAsync());
-        lag = far.MeasureLagAsync(LagTime);
+        var lag = far.MeasureLagAsync(LagTime);
         await _load.AtFixedRateAsync(lag);
         cluster.Story.Say($"Lag at {PutLoad.PerSecond} puts/s: {await lag}");
+
+        lag = far.MeasureLagAsync(LagTime);
+        var rate = await _load.AtFullSpeedAsync(lag);
+        cluster.Story.Say($"Lag with {PutLoad.Writers} writers at full speed, {rate:0} puts/s: {await lag}");
 
         far.Node.Signal(Signals.Kill);
         var missed = await _load.AtFixedRateAsync(After(options.PhaseTime));
         await CatchUpAsync("restart", missed.Length, far.Node.Start);
         far.Node.Signal(Signals.Kill);
         await far.RemoveAsync();
+        rate = await _load.AtFullSpeedAsync(After(LagTime));
+        cluster.Story.Say($"Without the node, which shares the voters' cores, these writers make {rate:0} puts/s.");
     }
 
     private async Task MeasureTheVotersAsync()
