@@ -128,7 +128,8 @@ internal sealed class LinkEnd
     public void LookAround()
     {
         var silence = _options.Settings.SilenceMax.TotalMilliseconds;
-        var isStuck = !_remoting.LookAround() || Ways.BusyFor > silence;
+        var isMoving = _options.Clock() - Routing.ReceiptAt <= silence;
+        var isStuck = !_remoting.LookAround() || (Ways.BusyFor > silence && !isMoving);
         if (_options.Clock() - HeardAt > silence)
         {
             Lose();

@@ -120,6 +120,8 @@ internal sealed class PeerAdmission(
 
             Meet(hello);
             ways.Add(connection);
+            connection.MayBeSlow = (options.Self.IsReadOnly || hello.Identity.IsReadOnly)
+                && !options.Self.IsClient && !options.IsClient;
             connection.Admit(context.Self, delivery);
             if (!connection.IsOwn)
             {

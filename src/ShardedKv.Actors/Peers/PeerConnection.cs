@@ -20,6 +20,14 @@ internal sealed class PeerConnection(LinkPipe pipe, bool isOwn, PeerSettings set
     // Probes and echoes that wait while the connection is busy. Further ones are dropped.
     private const int UnsentItemsMax = 16;
 
+    // On a connection that may be slow, the link is told when so many more bytes have arrived, but not more often than
+    // once in so many milliseconds.
+    private const int ReportedBytesMin = 8 * 1024;
+    private const long ReportPause = 200;
+
+    // There, bulk goes in batches of about this size, so that heartbeats and probes can go between them.
+    private const int SlowBulkBytes = 32 * 1024;
+
     // From its making until a link lets it in.
     private static readonly TimeSpan GreetingMax = TimeSpan.FromSeconds(5);
 
@@ -31,8 +39,14 @@ internal sealed class PeerConnection(LinkPipe pipe, bool isOwn, PeerSettings set
     private long _busySince;
     private volatile bool _isBusy;
     private bool _hasThread;
+    private long _unreportedBytes;
+    private long _reportedAt;
 
     public bool IsOwn => isOwn;
+
+    /// <summary>One end is a read-only node, so a frame may take longer than any timeout. Set it before
+    /// <see cref="Admit"/>.</summary>
+    public bool MayBeSlow { get; set; }
 
     /// <summary>Where the other end is, for texts.</summary>
     public string Peer => pipe.Peer;
@@ -48,7 +62,7 @@ internal sealed class PeerConnection(LinkPipe pipe, bool isOwn, PeerSettings set
     // While the peer takes what is written there is no more to wait for: the socket holds little that was not sent.
     public long Room => long.MaxValue;
 
-    public long BulkRoom => long.MaxValue;
+    public long BulkRoom => MayBeSlow ? SlowBulkBytes : long.MaxValue;
 
     /// <summary>Begins to read, once. Says the opening, and the hello of a connection that this node made.</summary>
     /// <param name="greeter">Gets <see cref="ConnectionSpeaks"/> and, unless a link has let it in by then, <see cref="ConnectionOver"/>.</param>
@@ -211,17 +225,33 @@ internal sealed class PeerConnection(LinkPipe pipe, bool isOwn, PeerSettings set
         }
     }
 
+    private void Report(long newBytes, IActorRef link)
+    {
+        _unreportedBytes += newBytes;
+        if (_unreportedBytes >= ReportedBytesMin && HeardAt - _reportedAt >= ReportPause)
+        {
+            (_unreportedBytes, _reportedAt) = (0, HeardAt);
+            link.Tell(BytesArrived.Instance);
+        }
+    }
+
     private async Task ReadAllAsync()
     {
         var input = pipe.Input;
         var isOpen = false;
         Delivery? delivery = null;
         IActorRef? link = null;
+        var heldBytes = 0L;
         while (true)
         {
             var read = await input.ReadAsync().ConfigureAwait(false);
             var buffer = read.Buffer;
             Volatile.Write(ref _heardAt, clock());
+            if (link is not null && MayBeSlow)
+            {
+                Report(buffer.Length - heldBytes, link);
+            }
+
             isOpen = isOpen || LinkFrames.TryReadOpening(ref buffer);
             while (isOpen && LinkFrames.TryRead(ref buffer, delivery is null ? HelloBytesMax : settings.BatchBytesMax, out var kind, out var body))
             {
@@ -248,6 +278,7 @@ internal sealed class PeerConnection(LinkPipe pipe, bool isOwn, PeerSettings set
                 }
             }
 
+            heldBytes = buffer.Length;
             input.AdvanceTo(buffer.Start, buffer.End);
             if (read.IsCompleted)
             {

@@ -101,6 +101,9 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
                 _end.Receive(arrived.Item);
                 _end.Post.Send();
                 break;
+            case BytesArrived:
+                _end.Routing.ConfirmArrival();
+                break;
             case Due.Route or RoutesChanged:
                 _end.Routing.Look();
                 _end.Post.Send();

@@ -35,6 +35,9 @@ internal sealed class PeerRouting(
     /// <summary>When something last came through relays; monotonic milliseconds.</summary>
     public long HeardAt { get; set; }
 
+    /// <summary>When the peer last confirmed that this end's bytes arrive; monotonic milliseconds.</summary>
+    public long? ReceiptAt { get; private set; }
+
     private MonotonicTime Now => new(options.Clock());
 
     public void Heard(PeerWire.Hello hello, PeerTrust trust) =>
@@ -116,6 +119,14 @@ internal sealed class PeerRouting(
         Publish(_choice.State);
     }
 
+    /// <summary>The peer's probes and echoes may wait behind the bytes that are arriving. So both ends take those bytes
+    /// as proof that the direct way works.</summary>
+    public void ConfirmArrival()
+    {
+        _choice.Progressed(Now);
+        ways.SendDirectly(new LinkItem { Kind = LinkItemKind.Receipt });
+    }
+
     public void Take(LinkItem item)
     {
         var route = LinkItems.RouteBack(item);
@@ -130,6 +141,10 @@ internal sealed class PeerRouting(
                 break;
             case LinkItemKind.Traffic or LinkItemKind.Chosen when !route.IsDirect:
                 TakeTraffic(item, route);
+                break;
+            case LinkItemKind.Receipt when route.IsDirect:
+                ReceiptAt = options.Clock();
+                _choice.Progressed(Now);
                 break;
             case LinkItemKind.Credit when ways.Relayed is { } way && way.Route == route:
                 way.Credit(item.Number);

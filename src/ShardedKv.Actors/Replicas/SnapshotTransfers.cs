@@ -140,8 +140,11 @@ internal sealed class SnapshotTransfers
         if (_spec.ReplicaLocations.LinkTo(snapshot.Source) is { } link)
         {
             var (spec, path, wanted) = (_spec, _store.Files.Stage(snapshot.Id), WantedSnapshot.Of(snapshot));
-            _fetcher = _context.ActorOf(
-                Props.Create(() => new SnapshotFetcher(spec.Group, spec.Replica, wanted, link, path, spec.Settings.Snapshot, spec.Settings.Store, spec.Room)).OnDiskThreads(), $"fetch-{++_fetches}");
+            var isReadOnly = spec.ReplicaLocations.ReadOnly.Contains(spec.Replica);
+            var settings = spec.Settings.Snapshot with { SharesSlowLink = isReadOnly };
+            var fetcher = Props.Create(() => new SnapshotFetcher(
+                spec.Group, spec.Replica, wanted, link, path, settings, spec.Settings.Store, spec.Room));
+            _fetcher = _context.ActorOf(fetcher.OnDiskThreads(), $"fetch-{++_fetches}");
         }
         else
         {

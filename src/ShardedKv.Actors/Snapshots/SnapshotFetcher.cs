@@ -28,12 +28,14 @@ internal sealed class SnapshotFetcher(
     private readonly RunningFetches _running = RunningFetches.Of(Context.System);
     private ISnapshotStaging? _staging;
     private DiskRoom.Claimed? _claim;
+    private long _chunksWhenDue;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
     protected override void PreStart()
     {
         _running.Began();
+        _chunksWhenDue = _running.Chunks;
         CarryOut(_fetch.Start());
         Timers.StartPeriodicTimer(nameof(RetryDue), RetryDue.Instance, settings.Retry);
     }
@@ -58,7 +60,9 @@ internal sealed class SnapshotFetcher(
                 case SendSnapshot:
                     break;
                 case RetryDue:
-                    CarryOut(_fetch.Due());
+                    var chunks = _running.Chunks;
+                    CarryOut(_fetch.Due(mayBeQueued: settings.SharesSlowLink && chunks != _chunksWhenDue));
+                    _chunksWhenDue = chunks;
                     break;
                 default:
                     Unhandled(message);
@@ -98,6 +102,7 @@ internal sealed class SnapshotFetcher(
             case FetchEffect.Begin begin:
                 return Begin(begin.Manifest);
             case FetchEffect.Add add:
+                _running.TookChunk();
                 _claim!.Take(add.Record.Length);
                 return _staging!.TryAdd(add.Record) ? _fetch.Added() : Damaged($"chunk {add.Number}");
             case FetchEffect.Finish:

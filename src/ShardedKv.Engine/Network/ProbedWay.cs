@@ -15,6 +15,7 @@ internal sealed class ProbedWay(Route route)
     private const long Window = 30_000;
 
     private long? _waitingSince;
+    private long? _progressedAt;
     private bool _isOverdue;
     private long _windowStart;
     private long? _least;
@@ -50,6 +51,10 @@ internal sealed class ProbedWay(Route route)
         _least = Math.Min(_least ?? long.MaxValue, Math.Max(0, now - stamp));
     }
 
+    /// <summary>A probe or its echo may wait behind bytes that are still moving, so the wait begins anew.</summary>
+    public void Progressed(long now) =>
+        (_progressedAt, _waitingSince, _isOverdue) = (now, _waitingSince is null ? null : now, false);
+
     /// <summary>Earlier echoes no longer show that the way works.</summary>
     public void Doubt() => SoundSince = null;
 
@@ -57,10 +62,11 @@ internal sealed class ProbedWay(Route route)
 
     /// <param name="heardAt">When anything last arrived on this way.</param>
     /// <param name="isUrgent">A lease depends on this way.</param>
-    /// <returns>Whether an echo is overdue. Only an echo ends that.</returns>
+    /// <returns>Whether an echo is overdue. Only an echo or progress ends that.</returns>
     public bool Check(long now, long heardAt, bool isUrgent)
     {
-        var usual = now - heardAt >= Patience ? Patience : BusyPatience;
+        var isBusy = now - heardAt < Patience || now - _progressedAt < BusyPatience;
+        var usual = isBusy ? BusyPatience : Patience;
         _isOverdue |= WaitedFor(now) - (RoundTrip ?? 0) >= (isUrgent ? UrgentPatience : usual);
         SoundSince = _isOverdue ? null : SoundSince;
         return _isOverdue;

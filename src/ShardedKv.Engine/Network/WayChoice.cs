@@ -147,6 +147,9 @@ internal sealed class WayChoice(NodeName peer, TimeSpan interval, TimeSpan silen
         return false;
     }
 
+    /// <summary>Many bytes have crossed the direct way, in either direction.</summary>
+    public void Progressed(MonotonicTime now) => _direct?.Progressed(now.Milliseconds);
+
     /// <summary>This end or the peer's has chosen the route.</summary>
     public void Use(Route route, MonotonicTime time)
     {

@@ -17,6 +17,7 @@ internal sealed class FetchPlan(FetchOptions options)
     private int damaged;
     private int silent;
     private bool heard;
+    private bool isBeingMade;
 
     // The next chunk at the last call of Due, and how many were taken between that call and the one before.
     private int nextWhenDue;
@@ -42,7 +43,11 @@ internal sealed class FetchPlan(FetchOptions options)
     }
 
     /// <summary>The source is at it: it is asked again, for as long as it says so.</summary>
-    public void NotYet() => Heard();
+    public void NotYet()
+    {
+        Heard();
+        isBeingMade = true;
+    }
 
     /// <summary>The next chunk was taken.</summary>
     /// <returns>Null: enough is on its way.</returns>
@@ -74,18 +79,21 @@ internal sealed class FetchPlan(FetchOptions options)
     }
 
     /// <summary>Every <see cref="FetchOptions.Retry"/>.</summary>
+    /// <param name="question">What to ask again, if anything.</param>
+    /// <param name="mayBeQueued">The answer may be waiting behind the chunks of other fetches.</param>
     /// <returns>False: the source has been silent for too long.</returns>
-    public bool Due(out SnapshotStep? question)
+    public bool Due(out SnapshotStep? question, bool mayBeQueued = false)
     {
         question = null;
         (takenBefore, nextWhenDue) = (next - nextWhenDue, next);
-        if (heard)
+        if (heard || (mayBeQueued && !isBeingMade))
         {
             heard = false;
             return true;
         }
 
         silent++;
+        isBeingMade = false;
         var goesOn = silent <= options.TriesMax;
         question = goesOn ? Again() : null;
         return goesOn;
@@ -118,6 +126,7 @@ internal sealed class FetchPlan(FetchOptions options)
     private void Heard()
     {
         heard = true;
+        isBeingMade = false;
         silent = 0;
     }
 }

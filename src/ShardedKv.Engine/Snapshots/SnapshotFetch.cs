@@ -55,7 +55,8 @@ internal sealed class SnapshotFetch(FetchOptions options)
         : new FetchEffect.Fail($"more than {options.DamagedMax} chunks failed their checksums, most recently {what}");
 
     /// <summary>Every <see cref="FetchOptions.Retry"/>.</summary>
-    public FetchEffect? Due() => plan.Due(out var question)
+    /// <param name="mayBeQueued">As in <see cref="FetchPlan.Due"/>.</param>
+    public FetchEffect? Due(bool mayBeQueued = false) => plan.Due(out var question, mayBeQueued)
         ? AskFor(question)
         : new FetchEffect.Fail(
             $"the source replica did not answer {options.TriesMax} requests, sent at intervals of {options.Retry}");

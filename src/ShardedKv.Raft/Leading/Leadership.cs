@@ -13,6 +13,10 @@ internal sealed class Leadership
     /// <summary>The least time between a sleeping leader's heartbeats to an absent read-only learner.</summary>
     private const long ReminderMilliseconds = 5_000;
 
+    /// <summary>For so many election timeouts a silent read-only learner keeps its snapshot. Its heartbeats may wait
+    /// behind the chunks on a slow link.</summary>
+    private const long ReadOnlySilentTimeouts = 10;
+
     private readonly ReplicaState _state;
     private readonly Term _term;
     private readonly Action<RoundRead, LogIndex> _confirmed;
@@ -83,9 +87,10 @@ internal sealed class Leadership
         var installs = false;
         foreach (var follower in Followers.Span)
         {
-            if (_state.Ticks - follower.HeardTick >= _state.Options.ElectionTicksMax)
+            var timeouts = follower.IsReadOnly ? ReadOnlySilentTimeouts : 1;
+            if (_state.Ticks - follower.HeardTick >= timeouts * _state.Options.ElectionTicksMax)
             {
-                follower.GiveUp(First);
+                follower.GiveUpSilent(First);
             }
 
             follower.GiveUpLateSnapshot(_state.Options.SnapshotTicksMax, First, _state.Ticks);
@@ -136,7 +141,7 @@ internal sealed class Leadership
             {
                 if (follower.IsReminded)
                 {
-                    follower.GiveUp(First);
+                    follower.GiveUpSilent(First);
                 }
 
                 (follower.IsReminded, follower.HeartbeatDue) = (true, true);

@@ -159,6 +159,14 @@ internal sealed class Sender(ReplicaState state, Leadership leadership)
 
         while (follower.MaySend(state.Log.LastIndex))
         {
+            if (follower is { IsReadOnly: true, State: ProgressState.Probe })
+            {
+                // A probe is repeated with each heartbeat, and copies of its entries would fill a slow link.
+                Append(follower, Known(follower.Next.Before()), []);
+                follower.Sent(follower.Next.Before(), payloadBytes: 0);
+                return;
+            }
+
             var entries = state.Log.Batch(follower.Next, state.Options.AppendEntriesMax, state.Options.AppendBytesMax, out var payloadBytes);
             var previous = follower.Next.Before();
             Invariant.Holds(previous >= state.Log.Start.Index, "entries are sent from the log's start on");

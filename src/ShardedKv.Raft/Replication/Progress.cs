@@ -7,11 +7,19 @@ internal sealed class Progress(ReplicaId replica, LogIndex next, InFlight inFlig
     // With the default of two minutes that is more than a day.
     private const int SnapshotDoublingsMax = 10;
 
+    // Repeated probes may have been lost, and then as many rejections of later appends are passed over.
+    private const int RepeatedProbesMax = 4;
+
     private bool _probeSent;
     private bool _askedSinceHeartbeat;
     private LogIndex _first;
     private long _snapshotTick;
     private int _snapshotDoublings;
+
+    // The index of the last probe and how often it was sent, and the repetitions that a read-only learner has yet to
+    // reject.
+    private (LogIndex Previous, int Count) _probes;
+    private (LogIndex Previous, int Count) _repeatedProbes;
 
     public ReplicaId Replica => replica;
 
@@ -70,6 +78,7 @@ internal sealed class Progress(ReplicaId replica, LogIndex next, InFlight inFlig
         else
         {
             _probeSent = true;
+            _probes = (Next.Before(), _probes.Previous == Next.Before() ? _probes.Count + 1 : 1);
         }
     }
 
@@ -118,6 +127,13 @@ internal sealed class Progress(ReplicaId replica, LogIndex next, InFlight inFlig
     /// <param name="now">The tick.</param>
     public void Rejected(LogIndex previous, LogIndex hint, LogIndex first, long now)
     {
+        if (_repeatedProbes.Count > 0 && previous == _repeatedProbes.Previous)
+        {
+            // The entries that are on their way by now would be sent once more for each repetition of the probe.
+            _repeatedProbes.Count--;
+            return;
+        }
+
         var late = State switch
         {
             ProgressState.Replicate => previous <= Match,
@@ -129,6 +145,10 @@ internal sealed class Progress(ReplicaId replica, LogIndex next, InFlight inFlig
             return;
         }
 
+        _repeatedProbes = IsReadOnly && State == ProgressState.Probe
+            ? (previous, Math.Min(_probes.Count - 1, RepeatedProbesMax))
+            : default;
+        _probes = default;
         var next = LogIndex.Max(LogIndex.Min(hint, previous), Match.Next());
         Probe(LogIndex.Max(next, first));
         if (next < first)
@@ -137,6 +157,16 @@ internal sealed class Progress(ReplicaId replica, LogIndex next, InFlight inFlig
             OfferDue = true;
             _first = first;
             _snapshotTick = now;
+        }
+    }
+
+    /// <summary>Entries for a read-only learner may be on a slow link for any length of time, so its silence does not
+    /// have them sent again. If they are lost, the check for a gap shows that when it answers a heartbeat.</summary>
+    public void GiveUpSilent(LogIndex first)
+    {
+        if (!IsReadOnly || State == ProgressState.Snapshot)
+        {
+            GiveUp(first);
         }
     }
 

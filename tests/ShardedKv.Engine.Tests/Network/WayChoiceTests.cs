@@ -34,6 +34,22 @@ public sealed class WayChoiceTests
         Assert.Equal([(ViaX, 11_220), (Route.Direct, 18_000)], _switches);
     }
 
+    [Fact]
+    public void A_link_whose_echoes_wait_behind_moving_bytes_is_relayed_only_after_the_bytes_have_stopped()
+    {
+        RunUntil(10_000);
+        _roundTrips.Remove(Route.Direct);
+        while (_now < 30_000)
+        {
+            RunUntil(_now + 1_000);
+            _choice.Progressed(new MonotonicTime(_now));
+        }
+
+        RunUntil(35_000);
+
+        Assert.Equal([(ViaX, 32_220)], _switches);
+    }
+
     /// <summary>By default a member renews every 200 ms and stops serving after 2,250 ms.</summary>
     [Fact]
     public void A_link_that_carries_renewals_is_relayed_well_within_a_lease_also_between_distant_sites()

@@ -76,6 +76,22 @@ public sealed class FetchPlanTests
     }
 
     [Fact]
+    public void An_answer_that_may_wait_behind_other_fetches_is_not_asked_for_again()
+    {
+        _plan.Start();
+        for (var due = 0; due < 10; due++)
+        {
+            Assert.True(_plan.Due(out var none, mayBeQueued: true));
+            Assert.Null(none);
+        }
+
+        _plan.NotYet();
+        Assert.True(_plan.Due(out _, mayBeQueued: true));
+        Assert.True(_plan.Due(out var again, mayBeQueued: true));
+        Assert.IsType<SnapshotStep.AskManifest>(again);
+    }
+
+    [Fact]
     public void A_damaged_chunk_is_asked_for_again_and_one_too_many_ends_it()
     {
         _plan.Start();

@@ -40,6 +40,25 @@ public sealed class ProgressTests
     }
 
     [Fact]
+    public void The_rejection_of_a_repeated_probe_does_not_have_a_read_only_learner_sent_everything_again()
+    {
+        var progress = Probed(next: 11);
+        progress.IsReadOnly = true;
+        progress.Sent(I(10), 0);
+        progress.Accepted(I(0));
+        progress.Sent(I(10), 0);
+        progress.Rejected(previous: I(10), hint: I(1), first: I(1), now: 0);
+        progress.Accepted(I(0));
+        progress.Sent(I(10), 50);
+
+        progress.Rejected(previous: I(10), hint: I(1), first: I(1), now: 0);
+        Assert.Equal(I(11), progress.Next);
+
+        progress.Rejected(previous: I(10), hint: I(1), first: I(1), now: 0);
+        Assert.Equal(I(1), progress.Next);
+    }
+
+    [Fact]
     public void A_new_follower_is_probed_one_append_at_a_time()
     {
         var progress = Probed(next: 5);

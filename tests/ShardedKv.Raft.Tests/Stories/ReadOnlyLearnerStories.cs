@@ -182,6 +182,41 @@ public sealed class ReadOnlyLearnerStories
     }
 
     [Fact]
+    public void A_learner_whose_answers_take_long_is_sent_an_entry_only_once()
+    {
+        var cluster = Led();
+        var sent = 0;
+        cluster.Watch = message => sent += EntriesForLearner(message);
+        cluster.Lose = message => message.From.Value == Learner;
+
+        cluster.Agree("v2", Voters);
+        cluster.Run(3 * ReminderTicks);
+        cluster.Lose = _ => false;
+        cluster.Run(ReminderTicks);
+
+        Assert.Equal(["v1", "v2"], cluster.ValuesOf(Learner));
+        Assert.Equal(1, sent);
+    }
+
+    [Fact]
+    public void A_new_leader_sends_a_learner_no_entries_until_it_knows_where_the_learner_stands()
+    {
+        var cluster = Led();
+        var sent = 0;
+        cluster.Watch = message => sent += EntriesForLearner(message);
+        cluster.Lose = message => message.From.Value == Learner;
+
+        cluster.Transfer(1, target: 2);
+        cluster.Run(2);
+        cluster.Agree("v2", Voters);
+        Assert.Equal(0, sent);
+
+        cluster.Lose = _ => false;
+        cluster.Run(ReminderTicks);
+        Assert.Equal(["v1", "v2"], cluster.ValuesOf(Learner));
+    }
+
+    [Fact]
     public void A_learner_never_leads()
     {
         var cluster = Led();
@@ -203,6 +238,9 @@ public sealed class ReadOnlyLearnerStories
 
         Assert.Equal([false, false, true], cluster.StatusOf(1)!.Followers.Select(follower => follower.IsReadOnly));
     }
+
+    private static int EntriesForLearner(Message message) =>
+        message is AppendEntries { To.Value: Learner } append ? append.Entries.Length : 0;
 
     private static Membership Members(params int[] voters) => Membership.Of(voters.Select(id => new ReplicaId(id)));
 
