@@ -139,6 +139,14 @@ public sealed class Replica
     /// anything that the group had before then.</summary>
     public bool IsJoining => _state.IsJoining;
 
+    /// <summary>The last entry that is both committed and durable here, or else the start of the log.</summary>
+    public LogPosition DurableCommit => _state.DurableCommit;
+
+    /// <summary>Takes an earlier life's <see cref="DurableCommit"/> as committed if the log has that entry. Logs that
+    /// share an entry are equal up to it, so this is safe however old the position is.</summary>
+    public void RestoreCommit(LogPosition committed) =>
+        _state.Cursor.CommitTo(_state.Log.Holds(committed) ? committed.Index : LogIndex.Zero);
+
     /// <summary>Names the learners that will never vote. The group sleeps without waiting for them, and they catch up
     /// without waking it. Every replica should be told, and safety does not depend on it.</summary>
     public void SetReadOnlyLearners(ImmutableArray<ReplicaId> learners)

@@ -105,6 +105,12 @@ internal sealed class ReplicaState
     public bool IsJoining => !Members.Current.HasVoter(Self)
         && !(Cursor.Applied >= Log.Start.Index && Members.At(Cursor.Applied).HasMember(Self));
 
+    /// <summary>As in <see cref="Replica.DurableCommit"/>.</summary>
+    public LogPosition DurableCommit =>
+        LogIndex.Min(Cursor.Commit, Disk.Persisted) is var index && Log.TermAt(index) is { } term
+            ? new LogPosition(index, term)
+            : Log.Start;
+
     /// <summary>The log decides who votes, so a voter is never read-only, whatever the caller has said.</summary>
     public bool IsReadOnly(ReplicaId replica) =>
         ReadOnlyLearners.Contains(replica) && !Members.Current.HasVoter(replica);

@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Text;
+using ShardedKv.Client.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Http.Routes;
@@ -34,6 +36,19 @@ public sealed class IsolatedNodeTests
         Assert.IsType<Done>((await client.AskAsync(new Put(Key, default))).Reply);
 
         Assert.Equal(["first", "second"], nodes.Asked.Select(asked => asked.Node));
+    }
+
+    [Theory]
+    [InlineData("ready\n", true)]
+    [InlineData("ready\nwarning: no leader\n", true)]
+    [InlineData("ready\n<html>", false)]
+    public void A_ready_answer_with_a_warning_comes_from_the_store(string body, bool isFromStore)
+    {
+        var answer = new NodeAnswer.Answered(200, Encoding.UTF8.GetBytes(body));
+
+        var judged = ForeignAnswers.Judge(new Uri("http://first"), NodeRoutes.Ready.Path, answer);
+
+        Assert.Equal(isFromStore, judged is NodeAnswer.Answered);
     }
 
     [Fact]

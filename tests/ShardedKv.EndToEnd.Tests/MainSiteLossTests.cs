@@ -41,14 +41,23 @@ public sealed class MainSiteLossTests : IDisposable
         Assert.True(planned.GetProperty("becomesVoter").GetBoolean());
         var lastContact = planned.GetProperty("lastContact").GetDateTimeOffset();
         Assert.InRange(lastContact, lostAt.AddSeconds(-10), lostAt.AddSeconds(2));
+        Assert.InRange(planned.GetProperty("lastCaughtUp").GetDateTimeOffset(), lostAt.AddSeconds(-15), lastContact);
+
+        // The stores had flushed nothing, so the node has applied its log again without any leader.
+        await HoldsAllKeysAsync(survivor);
+        await IsReadyAsync(survivor);
+        var read = await SkvProcess.RunAsync("get", "key-59", "--read", "eventual", "-a", survivor.Address.Authority);
+        Succeeded((read.Code, read.Output + read.Error), "key-59");
 
         var runbook = new Runbook(_folder.Path, survivor.Address, "The main site is lost");
         Assert.NotEqual(0, (await runbook.NextAsync()).Code);
-        Succeeded(await runbook.NextAsync(), "Read-only nodes that become voters: n4\nn4 last heard from");
-
-        // After the restart, any shard may be only in the node's log, and the command then names it and fails.
-        Assert.Contains("keys in 6 shards", (await runbook.NextAsync()).Text, StringComparison.Ordinal);
-        Succeeded(await runbook.NextAsync(typed: "recover\n"), "Voters from now on: n4");
+        var plan = await runbook.NextAsync();
+        Succeeded(plan, "Read-only nodes that become voters: n4\nn4 last heard from");
+        Succeeded(plan, "n4 last had everything that its leaders had reported at 2");
+        Succeeded(await runbook.NextAsync(), "60 keys in 6 shards");
+        var recovered = await runbook.NextAsync(typed: "recover\n");
+        Succeeded(recovered, "Voters from now on: n4");
+        Succeeded(recovered, "bootstrap.nodes must name only survivors: n4.");
         await WriteAsync(survivor, Key.FromText("after the recovery"));
         Succeeded(await runbook.NextAsync(), "61 keys in 6 shards");
 

@@ -69,9 +69,7 @@ internal sealed class Availability(IActorRef region, SharedFence fence, ClusterE
         var health = known.Behind(fence.Now);
         if (health is NodeHealth.Serving serving && meta?.IsReadOnly(status.Self) == true)
         {
-            var cutOff = replicas.All.Where(replica => replica is { IsLeaving: false }
-                && (replica.Leader is not { } leader || peers.LinkThatIsUp(leader) is null));
-            Tell(HealthRules.OfReadOnly(serving, [.. cutOff.Select(replica => replica.Group)]));
+            Tell(HealthRules.OfReadOnly(serving, meta, replicas, node => peers.LinkThatIsUp(node) is not null));
         }
         else if (health is NodeHealth.Serving && !replicas.KnowsLeader)
         {

@@ -8,6 +8,7 @@ using ShardedKv.Actors.Placements;
 using ShardedKv.Actors.Recoveries;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Stores;
+using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Failures;
@@ -68,10 +69,12 @@ internal sealed class NodeParts : IDisposable
             record, settings, directory, Peers, clock, _log, group => Replicas!.Replicas.Find(group)?.Actor, Keep, () => Replicas!.Disks.Stopping);
         _isRouting = !Cluster.MayHaveBeenReplaced;
         Status = new StatusCollector(settings.Node, Peers, timers, _log);
-        Replicas = new ReplicaHost(context, settings, directory, clock, region, Peers, timers, _log, spec.Meter, spec.Condition);
+        Standby = new Standby(record, directory.Path, clock, DiskThreads.Of(context.System), _log);
+        Replicas = new ReplicaHost(
+            context, settings, directory, clock, region, Peers, timers, _log, spec.Meter, spec.Condition,
+            Standby.Record);
         Availability = new Availability(region, spec.Fence, Entry.Entry, Peers, Replicas.Replicas, Status);
         _reporter = new NodeReporter(spec);
-        Standby = new Standby(record, directory.Path, clock, _log);
         _rehearsal = new Rehearsal(settings, _log);
         _clusterLog = new ClusterLog(spec, Peers, Status.Lags, _log);
         Stop = new NodeStop(Replicas, Connections, Availability, timers, spec.End, Peers.Network);
@@ -132,7 +135,7 @@ internal sealed class NodeParts : IDisposable
     {
         Greet(seen.Peer, seen.Detour);
         _clusterLog.Hear(seen);
-        Standby.Hear(seen.Peer, Meta);
+        Standby.Hear(seen.Peer, Meta, Replicas.Replicas);
         LookAtNodes();
         _placements.Hear(seen.Leads);
         Entry.See(seen.Peer);
@@ -172,7 +175,7 @@ internal sealed class NodeParts : IDisposable
         }
 
         Entry.Tick();
-        Standby.Tick();
+        Standby.Tick(Meta, Replicas.Replicas);
         Founding.Look();
         Cluster.Tick(MetaReplica);
         Replicas.Disks.Rank(Cluster.SuccessorRanks);
@@ -299,6 +302,7 @@ internal sealed class NodeParts : IDisposable
 
     public void Dispose()
     {
+        Standby.Close();
         Replicas.Dispose();
         _spec.Directory.Dispose();
     }

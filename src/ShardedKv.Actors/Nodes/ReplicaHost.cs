@@ -16,6 +16,7 @@ using ShardedKv.Core.Integrity;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Integrity;
 using ShardedKv.Engine.Nodes;
+using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
 using ShardedKv.Storage;
 using ShardedKv.Storage.Snapshots;
@@ -43,7 +44,7 @@ internal sealed class ReplicaHost : IDisposable
 
     public ReplicaHost(
         IActorContext context, ShardedKvSettings settings, DataDirectory directory, NodeClock clock, IActorRef region, PeerTable peers, ITimerScheduler timers, ILoggingAdapter log,
-        NodeMeter meter, NodeCondition condition)
+        NodeMeter meter, NodeCondition condition, StandbyRecord? saved = null)
     {
         (_context, _settings, _clock, _region, _peers, _timers, _log, _meter) = (context, settings, clock, region, peers, timers, log, meter);
         _records = new ReplicaRecords(directory, settings.Journal, log);
@@ -53,7 +54,7 @@ internal sealed class ReplicaHost : IDisposable
             settings.Node, directory.Incarnation, _records, UnsyncedJournal.IsMarked(directory.Path), hasServer: settings.Journal == JournalKind.PostgreSql);
         var room = Room = new DiskRoom(settings.Node.Value, settings.DiskFreeBytesMin);
         var engines = new StoreEngines(settings.Engine, directory, room, log);
-        _starter = new ReplicaStarter(context, settings, _records, clock, region, peers, meter, room, engines);
+        _starter = new ReplicaStarter(context, settings, _records, clock, region, peers, meter, room, engines, saved);
         _liveness = new LivenessWatch(
             settings.Liveness, condition, log);
         var logDirectory = Journals.NodeJournal.LogDirectory((ExtendedActorSystem)context.System, settings.Journal);

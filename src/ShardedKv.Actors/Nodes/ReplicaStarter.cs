@@ -9,6 +9,7 @@ using ShardedKv.Actors.Threads;
 using ShardedKv.Actors.Time;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Nodes;
+using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
 using ShardedKv.Storage.RocksDb;
 using ShardedKv.Storage.Snapshots;
@@ -18,7 +19,7 @@ namespace ShardedKv.Actors.Nodes;
 /// <summary>Starts the actors of replicas, or what fetches a store for one, with all that they need.</summary>
 internal sealed class ReplicaStarter(
     IActorContext context, ShardedKvSettings settings, ReplicaRecords records, NodeClock clock, IActorRef region,
-    PeerTable peers, NodeMeter meter, DiskRoom room, StoreEngines engines)
+    PeerTable peers, NodeMeter meter, DiskRoom room, StoreEngines engines, StandbyRecord? saved)
 {
     /// <summary>Of the node's few disk threads the others are left to keys.</summary>
     private const int ScansAtOnce = 2;
@@ -68,6 +69,7 @@ internal sealed class ReplicaStarter(
             Engines = engines,
             Awake = _awake,
             JournalPace = meter.Journal,
+            Committed = settings.IsReadOnly ? replica.Report?.Standing?.Committed ?? saved?.CommitOf(group, id) : null,
         };
         if (replica.Restarts > 0)
         {

@@ -267,6 +267,11 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
         _replica.TimeIs(_spec.Clock.Now);
         _replica.LocatedAt(_spec.ReplicaLocations.Nodes);
         _replica.Tick(store.Machine.LogTime);
+        if (_spec.Committed is { } committed)
+        {
+            _replica.RestoreCommit(committed);
+        }
+
         if (_spec.CampaignsFirst && _replica.Status is { LastLog.Index.Value: 0, Term.Value: 0 })
         {
             _replica.Campaign();

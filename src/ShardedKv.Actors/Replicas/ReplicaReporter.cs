@@ -4,6 +4,7 @@ using Akka.Event;
 using ShardedKv.Actors.Messages;
 using ShardedKv.Core.HandOff;
 using ShardedKv.Engine.Nodes;
+using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Replicas;
@@ -17,7 +18,10 @@ internal sealed class ReplicaReporter(ReplicaSpec spec, GroupStore store, IActor
 
     /// <param name="placementVersion">As in <see cref="ReplicaReport"/>.</param>
     /// <param name="isLevel">As in <see cref="ReplicaReport"/>.</param>
-    public void Report(ReplicaStatus status, ImmutableArray<CopyProgress> copies, long placementVersion, bool isLevel)
+    /// <param name="standing">As in <see cref="ReplicaReport"/>.</param>
+    public void Report(
+        ReplicaStatus status, ImmutableArray<CopyProgress> copies, long placementVersion, bool isLevel,
+        CopyStanding? standing)
     {
         var changed = _reported is null || _reported.MissesUrgentChange(status, isLevel);
         if (changed)
@@ -37,13 +41,15 @@ internal sealed class ReplicaReporter(ReplicaSpec spec, GroupStore store, IActor
         }
 
         var sizes = _sizes.Sizes;
-        var hasMoved = _reported is null || _reported.MissesProgress(status, copies, sizes, placementVersion);
+        var hasMoved = _reported is null || _reported.MissesProgress(status, copies, sizes, placementVersion)
+            || _reported.Standing != standing;
         if (changed || (hasMoved && !timers.IsTimerActive(nameof(ReportDue))))
         {
             _reported = new ReplicaReport(spec.Group, status, store.Shards?.HandOffs, copies, sizes)
             {
                 PlacementVersion = placementVersion,
                 IsLevel = isLevel,
+                Standing = standing,
             };
             timers.StartSingleTimer(nameof(ReportDue), ReportDue.Instance, ReplicaReport.Interval);
             context.Parent.Tell(new ReplicaReported(_reported));

@@ -48,6 +48,10 @@ internal sealed record ReplicaSpec(
     /// <summary>The node's links; null if nothing is measured.</summary>
     public SharedLinkMap? Network { get; init; }
 
+    /// <summary>How far an earlier life of this replica knew its log to be committed. Only read-only nodes record it.
+    /// </summary>
+    public LogPosition? Committed { get; init; }
+
     public GroupReplicaOptions Options => OptionsOf(Settings);
 
     /// <summary>The persistence id: one journal stream per replica number, which is never given twice.</summary>

@@ -164,7 +164,8 @@ internal sealed class ReplicaWork(ReplicaSpec spec, StoreOpened opened, IActorCo
             _backlog.Flush();
         }
 
-        _reporter.Report(replica.Status, replica.Copies, replica.PlacementVersion, replica.HasCaughtUp);
+        CopyStanding? standing = spec.Settings.IsReadOnly ? replica.Standing : null;
+        _reporter.Report(replica.Status, replica.Copies, replica.PlacementVersion, replica.HasCaughtUp, standing);
     }
 
     /// <summary>After each tick: what is measured, and logged, of the replica.</summary>

@@ -73,9 +73,18 @@ internal static class RecoveryText
                 .AppendLine("Remove sharded-kv.node.read-only and refuse-writes from their settings.");
         }
 
-        return done.LostNodes.IsEmpty ? text.ToString() : text
-            .AppendLine($"Next, start {List(done.LostNodes)} with empty data directories, so that they join again.")
-            .ToString();
+        if (!done.LostNodes.IsEmpty)
+        {
+            var lost = List(done.LostNodes);
+            text.AppendLine($"Next, start {lost} with empty data directories, so that they join again.");
+            if (!Promoted(done).IsEmpty)
+            {
+                text.AppendLine($"Their sharded-kv.bootstrap.nodes must name only survivors: {List(done.Survivors)}.")
+                    .AppendLine("With the old list, they could create a second cluster.");
+            }
+        }
+
+        return text.ToString();
     }
 
     private static void AppendReadOnlyNodes(StringBuilder text, RecoveryPlan plan)
@@ -88,16 +97,22 @@ internal static class RecoveryText
         text.AppendLine().AppendLine($"Read-only nodes that become voters: {List(Promoted(plan))}");
         foreach (var node in plan.ReadOnlyNodes)
         {
-            var time = node.LastContact?.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture);
+            var (time, caughtUp) = (Utc(node.LastContact), Utc(node.LastCaughtUp));
             text.AppendLine(time is null
                     ? $"{node.Node} has no record of when it last heard from the lost voters."
                     : $"{node.Node} last heard from the lost voters at {time} UTC, and has nothing newer from them.")
+                .AppendLine(caughtUp is null
+                    ? $"{node.Node} has no record of when it last had everything that its leaders had reported."
+                    : $"{node.Node} last had everything that its leaders had reported at {caughtUp} UTC.")
                 .AppendLine($"Log entries that {node.Node} is known to lack: {node.MissingEntries}");
         }
 
         text.AppendLine("More may be missing. A node cannot count what it has not heard of since its last start.")
             .AppendLine("Its groups lag independently, so a transaction across shards can remain applied in part.");
     }
+
+    private static string? Utc(DateTimeOffset? time) =>
+        time?.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture);
 
     private static ImmutableArray<NodeName> Promoted(RecoveryPlan plan) =>
         [.. plan.ReadOnlyNodes.Where(node => node.BecomesVoter).Select(node => node.Node)];

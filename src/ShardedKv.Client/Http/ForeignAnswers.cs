@@ -61,7 +61,8 @@ internal static class ForeignAnswers
         return Routes.Find(target.Split('?')[0], out _)?.Resource switch
         {
             Resource.Live => answer.Body.Span.SequenceEqual("live\n"u8),
-            Resource.Ready => answer.Body.Span.SequenceEqual("ready\n"u8),
+            Resource.Ready => answer.Body.Span.SequenceEqual("ready\n"u8)
+                || answer.Body.Span.StartsWith("ready\nwarning: "u8),
             Resource.Status => Has(answer, "configurationNumber", "nodes", "groups", "shards"),
             Resource.Configuration => Has(answer, "featureLevel", "limits", "shards"),
             Resource.Query => Has(answer, "number", "shards", "groups"),

@@ -19,6 +19,12 @@ public sealed record ReadOnlySurvivor
     public DateTimeOffset? LastContact { get; init; }
 
     /// <summary>
+    /// When it last had everything that its leaders had reported as committed, by its own clock. If this is well before
+    /// <see cref="LastContact"/>, it was lagging by that much. Null if it has no record of such a time.
+    /// </summary>
+    public DateTimeOffset? LastCaughtUp { get; init; }
+
+    /// <summary>
     /// The committed log entries that it is known to lack, in all data groups. One entry can hold many writes. This is
     /// a lower bound, and a node that restarts forgets which entries it has heard of.
     /// </summary>

@@ -117,6 +117,18 @@ public sealed class ReplicaLife
 
     internal bool IsJoining => replica.IsJoining;
 
+    internal LogPosition DurableCommit => replica.DurableCommit;
+
+    /// <summary>As <see cref="Replica.RestoreCommit"/>. A voter learns what is committed only from its group.</summary>
+    internal void RestoreCommit(LogPosition committed)
+    {
+        if (!Status.Membership.HasVoter(parts.Self))
+        {
+            replica.RestoreCommit(committed);
+            Pump();
+        }
+    }
+
     internal void SetReadOnlyLearners(ImmutableArray<ReplicaId> learners) => replica.SetReadOnlyLearners(learners);
 
     internal void ReportSilenceInVotes() => replica.ReportSilenceInVotes();

@@ -1,4 +1,5 @@
 using ShardedKv.Actors.Status;
+using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Deployments;
 using ShardedKv.Engine.Routing;
@@ -49,16 +50,48 @@ internal static class HealthRules
             : new NodeHealth.NotServing("no group has a leader that this node can reach");
     }
 
-    /// <summary>A read-only node stays ready without the leaders, because it still serves eventual reads.</summary>
-    /// <param name="cutOff">The groups whose leader it does not know or does not reach.</param>
-    public static NodeHealth OfReadOnly(NodeHealth.Serving serving, List<GroupId> cutOff) => cutOff.Count == 0
-        ? serving
-        : serving with
+    /// <summary>A read-only node stays ready without the leaders, as long as it can answer eventual reads, either from
+    /// its own copies or by passing them on.</summary>
+    /// <param name="reaches">Whether the link to a node is up.</param>
+    public static NodeHealth OfReadOnly<TActor>(
+        NodeHealth.Serving serving, MetaState meta, LocalReplicas<TActor> replicas, Func<NodeName, bool> reaches)
+        where TActor : class
+    {
+        var owners = meta.LastConfiguration().Shards.Select(shard => shard.Group).ToHashSet();
+        List<GroupId> cutOff = [], passedOn = [], unserved = [];
+        foreach (var (group, placement) in meta.Placements)
+        {
+            var replica = replicas.Find(group);
+            var reachesVoter = placement.Replicas.Any(voter => reaches(voter.Node));
+            var hasCopy = replica?.CurrentReport is { Standing: not { IsJoining: true } };
+            if (!hasCopy && owners.Contains(group))
+            {
+                (reachesVoter ? passedOn : unserved).Add(group);
+            }
+
+            // A replica that is down or new knows no leader even if the network works.
+            if (hasCopy ? replica!.Leader is not { } leader || !reaches(leader) : !reachesVoter)
+            {
+                cutOff.Add(group);
+            }
+        }
+
+        if (unserved.Count > 0)
+        {
+            return new NodeHealth.NotServing($"{Unusable(unserved)}, and it reaches no voter of those groups");
+        }
+
+        var passing = passedOn.Count == 0 ? null : $"{Unusable(passedOn)}, so it passes their reads on to the voters";
+        return cutOff.Count == 0 ? serving with { Warning = passing ?? serving.Warning } : serving with
         {
             IsCutOff = true,
             Warning = $"this read-only node reaches no leader of {Redundancy.Named(cutOff)}, so its copies may be out "
-                + "of date; it still serves eventual reads",
+                + $"of date; {passing ?? "it still serves eventual reads"}",
         };
+
+        static string Unusable(List<GroupId> groups) =>
+            $"this read-only node's replicas of {Redundancy.Named(groups)} are down or still joining";
+    }
 
     /// <summary>Adds what a rollout needs to know before it stops the next node.</summary>
     /// <param name="waitingFor">As <see cref="Engine.Controller.ClusterNode{TAsker}.WaitingFor"/>.</param>

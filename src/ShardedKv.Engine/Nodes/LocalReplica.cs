@@ -33,6 +33,12 @@ internal sealed class LocalReplica<TActor>(HostedReplica hosted, ImmutableSorted
     /// <summary>Null until it has recovered.</summary>
     public ReplicaReport? Report { get; set; }
 
+    /// <summary>The value of <see cref="Lives"/> when <see cref="Report"/> came.</summary>
+    public int ReportedInLife { get; set; }
+
+    /// <summary>The report of the life that runs now. It is null while the replica is down or starts.</summary>
+    public ReplicaReport? CurrentReport => IsWhole && ReportedInLife == Lives ? Report : null;
+
     /// <summary>Why its last life ended; null while that is not known.</summary>
     public ReplicaStopped? Stopped { get; set; }
 

@@ -122,7 +122,7 @@ internal sealed class NodeReplicas<TActor>(NodeName self, IncarnationId incarnat
         }
 
         var (led, hasBegun) = (replica.Leads, replica.Report is null);
-        replica.Report = report;
+        (replica.Report, replica.ReportedInLife) = (report, replica.Lives);
         if (hasBegun)
         {
             effects.Enqueue(new HostingEffect.TellHosted());

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Nodes;
@@ -25,6 +26,9 @@ internal sealed record ReplicaReport(
 
     /// <summary>As in <see cref="Engine.Replicas.CatchUp"/>.</summary>
     public bool IsLevel { get; init; }
+
+    /// <summary>It is null unless the node's settings make it read-only.</summary>
+    public CopyStanding? Standing { get; init; }
 
     /// <summary>Whether the node must get a new report at once.</summary>
     public bool MissesUrgentChange(ReplicaStatus status, bool isLevel) =>

@@ -269,6 +269,12 @@ internal sealed class GroupReplica<TOrigin>
     /// <inheritdoc cref="GroupRecovery.KnownCommit"/>
     public LogIndex KnownCommit => recovery.KnownCommit;
 
+    /// <summary>What a read-only node needs to know about this replica.</summary>
+    public CopyStanding Standing => new(life.DurableCommit, life.IsJoining, KnownCommit > life.Status.LastLog.Index);
+
+    /// <inheritdoc cref="ReplicaLife.RestoreCommit"/>
+    public void RestoreCommit(LogPosition committed) => life.RestoreCommit(committed);
+
     /// <summary>Starts an election now, without waiting for the timeout.</summary>
     public void Campaign() => life.Campaign();
 

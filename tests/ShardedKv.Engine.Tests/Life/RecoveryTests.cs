@@ -55,6 +55,26 @@ public sealed class RecoveryTests
         Assert.Equal([3, 4], Drive.AllOf(life).OfType<Apply>().Select(apply => apply.Entry.Index.Value));
     }
 
+    [Theory]
+    [InlineData(false, 2, 1, 2)]
+    [InlineData(false, 3, 1, 1)]
+    [InlineData(false, 4, 2, 1)]
+    [InlineData(false, 0, 0, 1)]
+    [InlineData(true, 2, 1, 1)]
+    public void Only_a_learner_whose_log_has_the_recorded_position_applies_up_to_it(
+        bool isVoter, long index, long term, int applied)
+    {
+        var recovery = new Recovery(Self, isVoter ? Three : Membership.Of(new ReplicaId(2)).WithLearners(Self));
+        Add(recovery, Event(2, At(1, 1), At(2, 1), At(3, 2)));
+        var life = Finish(recovery, Position(1, 1));
+
+        life.RestoreCommit(Position(index, term));
+
+        var indexes = Drive.AllOf(life).OfType<Apply>().Select(apply => (int)apply.Entry.Index.Value);
+        Assert.Equal(Enumerable.Range(2, applied - 1), indexes);
+        Assert.Equal(Position(applied, 1), life.DurableCommit);
+    }
+
     [Fact]
     public void Events_that_do_not_follow_from_each_other_are_a_damaged_journal()
     {

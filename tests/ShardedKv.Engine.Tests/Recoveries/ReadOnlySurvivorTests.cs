@@ -29,6 +29,7 @@ public sealed class ReadOnlySurvivorTests
         var survey = Changed(Survey(4), G1, state => state with { KnownCommit = new LogIndex(25) }) with
         {
             Contacts = new Dictionary<string, long> { ["n1"] = 5_000, ["n2"] = 7_000 },
+            CaughtUpAt = 3_000,
         };
 
         var plan = PlanOf(survey);
@@ -38,6 +39,7 @@ public sealed class ReadOnlySurvivorTests
             Node = Node(4).Name,
             BecomesVoter = true,
             LastContact = DateTimeOffset.FromUnixTimeMilliseconds(7_000),
+            LastCaughtUp = DateTimeOffset.FromUnixTimeMilliseconds(3_000),
             MissingEntries = 15,
         };
         Assert.Equal(expected, Assert.Single(plan.ReadOnlyNodes));

@@ -30,12 +30,16 @@ public sealed class JoiningReplicaTests
         Receive(LifeUnderTest.Append(1, LogPosition.Zero, 1, Noop(1, 1), added));
         Assert.IsType<NotLeader>(Assert.IsType<AnswerRequests<string>>(Read()).Reply);
         Assert.Null(replica.RenewPermit());
+        Assert.Equal(new CopyStanding(Position(1, 1), IsJoining: true, LacksEntries: false), replica.Standing);
 
         // A later change that is not committed must not stop the reads of a learner that is then cut off.
         var later = LifeUnderTest.Change(3, 1, founders.WithLearners(Self, new ReplicaId(4)));
         Receive(LifeUnderTest.Append(1, Position(2, 1), 2, later));
         Assert.IsType<ReadKeys<string>>(Read());
         Assert.NotNull(replica.RenewPermit());
+
+        Receive(LifeUnderTest.Append(1, Position(3, 1), 9));
+        Assert.Equal(new CopyStanding(Position(3, 1), IsJoining: false, LacksEntries: true), replica.Standing);
 
         void Receive(Message message)
         {

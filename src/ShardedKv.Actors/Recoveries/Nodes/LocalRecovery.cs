@@ -35,7 +35,8 @@ internal static class LocalRecovery
             [.. heard],
             [.. replicas.Select(replica => ReplicaSurvey.Of(self.Node, replica))])
         {
-            Contacts = node.Standby.Contacts,
+            Contacts = node.Standby.Record.Contacts,
+            CaughtUpAt = node.Standby.Record.CaughtUpAt,
         };
         return new SurveyDraft(
             survey,

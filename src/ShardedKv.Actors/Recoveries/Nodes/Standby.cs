@@ -1,62 +1,76 @@
-using System.Collections.Immutable;
+using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Time;
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Nodes;
+using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
 using ShardedKv.Storage.Directories;
 
 namespace ShardedKv.Actors.Recoveries;
 
-/// <summary>What a read-only node does in case the voters are lost. It records when it last heard from each of them,
-/// and notices when a recovery has made it a voter. One caller, the node actor.</summary>
+/// <summary>What a read-only node does in case the voters are lost. It saves its <see cref="StandbyRecord"/>, and
+/// notices when a recovery has made it a voter. One caller, the node actor.</summary>
 /// <param name="self">The node as its settings describe it.</param>
-internal sealed class Standby(NodeRecord self, string dataDirectory, NodeClock clock, ILoggingAdapter log)
+/// <param name="onDisk">Runs work that may wait for the disk, beside the node actor.</param>
+internal sealed class Standby(
+    NodeRecord self, string dataDirectory, NodeClock clock, Action<Action> onDisk, ILoggingAdapter log)
 {
-    /// <summary>A crash makes the last contact look older by at most this much.</summary>
-    private const long SaveMilliseconds = 5_000;
+    /// <summary>If only the times have changed, they are saved this often.</summary>
+    private const long SaveTimesMilliseconds = 5_000;
 
+    private readonly StandbyNotes _notes = new(ContactsFile.Read(dataDirectory, self.Incarnation));
+    private readonly Lock _writing = new();
     private MonotonicTime? _savedAt;
-    private bool _isUnsaved;
+    private volatile StandbyRecord? _saved;
+    private volatile bool _isSaving;
+    private bool _isClosed;
 
-    /// <inheritdoc cref="Engine.Recoveries.NodeSurvey.Contacts"/>
-    public ImmutableDictionary<string, long> Contacts { get; private set; } = ContactsFile.Read(dataDirectory);
+    public StandbyRecord Record => _notes.Record;
 
-    public void Hear(PeerIdentity peer, MetaState? meta)
+    public void Hear(PeerIdentity peer, MetaState? meta, LocalReplicas<IActorRef> replicas)
     {
         if (meta is not null && meta.IsReadOnly(self.Name) && meta.Nodes.TryGetValue(peer.Node, out var known)
             && !known.IsReadOnly && known.Incarnation == peer.Incarnation)
         {
-            (Contacts, _isUnsaved) = (Contacts.SetItem(peer.Node.Value, clock.Wall), true);
+            _notes.Hear(peer.Node, clock.Wall, meta, replicas);
         }
     }
 
-    public void Tick()
+    /// <summary>Called once a second.</summary>
+    public void Tick(MetaState? meta, LocalReplicas<IActorRef> replicas)
     {
-        if (!_isUnsaved || clock.Now.Milliseconds - _savedAt?.Milliseconds < SaveMilliseconds)
+        if (_isSaving || meta?.IsReadOnly(self.Name) != true)
         {
             return;
         }
 
-        _savedAt = clock.Now;
-        try
+        _notes.Look(replicas);
+        var (record, now) = (Record, clock.Now);
+        var areTimesDue = record != _saved && now.Milliseconds - _savedAt?.Milliseconds >= SaveTimesMilliseconds;
+        if (areTimesDue || !ReferenceEquals(record.Commits, _saved?.Commits))
         {
-            ContactsFile.Write(dataDirectory, Contacts);
-            _isUnsaved = false;
+            (_savedAt, _isSaving) = (now, true);
+            onDisk(() => Save(record));
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+    }
+
+    /// <summary>Nothing is written once this has returned, so another process may take the data directory.</summary>
+    public void Close()
+    {
+        lock (_writing)
         {
-            // A full or broken disk is reported elsewhere, and this is tried again.
-            log.Debug("Cannot record when this node last heard from the voters: {0}", failure.Message);
+            _isClosed = true;
         }
     }
 
     /// <returns>What the node says of itself from now on. Its peers have been told if that has changed.</returns>
     public PeerIdentity Follow(MetaState meta, PeerIdentity identity, PeerTable peers)
     {
-        Contacts = Contacts.RemoveRange(Contacts.Keys.Where(name => !meta.Nodes.ContainsKey(new NodeName(name))));
+        _notes.Follow(meta);
         if (!identity.IsReadOnly || !Registration.IsPromoted(meta, self))
         {
             return identity;
@@ -68,5 +82,29 @@ internal sealed class Standby(NodeRecord self, string dataDirectory, NodeClock c
         var voter = identity with { IsReadOnly = false, IsTemporary = false };
         peers.TellAll(new IdentityIs(voter));
         return voter;
+    }
+
+    private void Save(StandbyRecord record)
+    {
+        try
+        {
+            lock (_writing)
+            {
+                if (!_isClosed)
+                {
+                    ContactsFile.Write(dataDirectory, self.Incarnation, record);
+                    _saved = record;
+                }
+            }
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            // A full or broken disk is reported elsewhere, and this is tried again.
+            log.Debug("Cannot record how far this read-only node has come: {0}", failure.Message);
+        }
+        finally
+        {
+            _isSaving = false;
+        }
     }
 }

@@ -24,6 +24,10 @@ internal sealed record NodeSurvey(
     /// <summary>When a read-only node last heard from each voter, by the voter's name, in milliseconds since 1970.
     /// Null from a version that does not record it.</summary>
     public IReadOnlyDictionary<string, long>? Contacts { get; init; }
+
+    /// <summary>When each replica of a read-only node last had all that its leader had reported as committed. It is the
+    /// oldest of those times, in milliseconds since 1970, or 0 if it is not known.</summary>
+    public long CaughtUpAt { get; init; }
 }
 
 /// <summary>A replica that a node hosts.</summary>

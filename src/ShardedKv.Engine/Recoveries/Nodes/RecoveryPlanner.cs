@@ -126,6 +126,7 @@ internal static class RecoveryPlanner
             Node = node.Node.Name,
             BecomesVoter = survivors.Promoted.Contains(node.Node.Name),
             LastContact = heardAt > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(heardAt) : null,
+            LastCaughtUp = node.CaughtUpAt > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(node.CaughtUpAt) : null,
             MissingEntries = survivors.DataGroups.Values.Sum(MissingIn),
         };
 

@@ -107,6 +107,11 @@ internal sealed class ReadOnlySurvivorDocument
     public DateTimeOffset? LastContact { get; set; }
 
     [Field(
+        "When it last had everything that its leaders had reported as committed, by its own clock. Absent if it has "
+        + "no record of such a time.")]
+    public DateTimeOffset? LastCaughtUp { get; set; }
+
+    [Field(
         "The committed log entries that it is known to lack. More may be missing, and a node that restarts forgets "
         + "which entries it has heard of.",
         Minimum = 0)]
@@ -118,6 +123,7 @@ internal sealed class ReadOnlySurvivorDocument
         Node = survivor.Node.Value,
         BecomesVoter = survivor.BecomesVoter,
         LastContact = survivor.LastContact,
+        LastCaughtUp = survivor.LastCaughtUp,
         MissingEntries = survivor.MissingEntries,
     };
 
@@ -126,6 +132,7 @@ internal sealed class ReadOnlySurvivorDocument
         Node = new NodeName(Node),
         BecomesVoter = BecomesVoter,
         LastContact = LastContact,
+        LastCaughtUp = LastCaughtUp,
         MissingEntries = MissingEntries,
     };
 }

@@ -1,0 +1,65 @@
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Nodes;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Recoveries;
+
+/// <summary>Keeps a read-only node's <see cref="StandbyRecord"/> up to date. It has one caller.</summary>
+internal sealed class StandbyNotes(StandbyRecord saved)
+{
+    /// <summary>Each group has its own time, because under load there may be no moment when all have caught up.
+    /// </summary>
+    private readonly Dictionary<GroupId, long> caughtUpAt = [];
+
+    public StandbyRecord Record { get; private set; } = saved;
+
+    /// <summary>The node has heard from a voter.</summary>
+    public void Hear<TActor>(NodeName voter, long time, MetaState meta, LocalReplicas<TActor> replicas)
+        where TActor : class
+    {
+        foreach (var replica in replicas.All)
+        {
+            if (replica.CurrentReport is { Standing.LacksEntries: false } && replica.Leader == voter)
+            {
+                caughtUpAt[replica.Group] = time;
+            }
+        }
+
+        var oldest = meta.Placements.Keys.Select(group => caughtUpAt.GetValueOrDefault(group)).DefaultIfEmpty().Min();
+        Record = Record with
+        {
+            Contacts = Record.Contacts.SetItem(voter.Value, time),
+            CaughtUpAt = oldest > 0 ? oldest : Record.CaughtUpAt,
+        };
+    }
+
+    /// <summary>Notes how far all replicas are committed now. One that has not reported keeps its position.</summary>
+    public void Look<TActor>(LocalReplicas<TActor> replicas)
+        where TActor : class
+    {
+        foreach (var replica in replicas.All)
+        {
+            if (replica.Report?.Standing is { Committed: var position }
+                && position != Record.CommitOf(replica.Group, replica.Replica))
+            {
+                Record = Record with { Commits = Record.Commits.SetItem(replica.Group, (replica.Replica, position)) };
+            }
+        }
+    }
+
+    /// <summary>Forgets the nodes and groups that the cluster no longer has.</summary>
+    public void Follow(MetaState meta)
+    {
+        foreach (var node in Record.Contacts.Keys.Where(name => !meta.Nodes.ContainsKey(new NodeName(name))))
+        {
+            Record = Record with { Contacts = Record.Contacts.Remove(node) };
+        }
+
+        foreach (var group in Record.Commits.Keys.Where(meta.IsDissolved))
+        {
+            Record = Record with { Commits = Record.Commits.Remove(group) };
+            caughtUpAt.Remove(group);
+        }
+    }
+}
