@@ -68,7 +68,8 @@ public sealed class ShardedKvExtension : IExtension
         }
 
         var search = DecidedSettings.GatheringOf(system);
-        Settings = ShardedKvSettings.From(DecidedSettings.Of(system), system.Provider.DefaultAddress, search is not null);
+        Settings = ShardedKvSettings.From(
+            DecidedSettings.Of(system), system.Provider.DefaultAddress, discovers: search is not null);
         OrderlyEnd.CheckTimeFor(system, Settings);
         search ??= DnsContacts.ForNode(system, Settings.Dns);
         Preloading.Run(Settings.Journal);

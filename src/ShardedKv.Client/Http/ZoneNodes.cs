@@ -59,7 +59,8 @@ internal sealed class ZoneNodes(NodeHttp http, KnownNodes known, Shortcuts short
                 }
 
                 // A node that has answered is alive, and may well serve other keys and other reads.
-                var failed = new Failure(answer, In(PassOverTime), (read.WeakTier as ReadTier.BoundedTier)?.StalenessMax);
+                var bound = (read.WeakTier as ReadTier.BoundedTier)?.StalenessMax;
+                var failed = new Failure(answer, In(PassOverTime), bound);
                 node.Stale = failed.Bound is not null && IsTooStale(answer) ? failed : node.Stale;
                 node.Down = answer is NodeAnswer.Answered ? node.Down : failed;
                 failure = answer is NodeAnswer.Answered ? answer : failure;

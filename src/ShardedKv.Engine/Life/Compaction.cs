@@ -10,8 +10,8 @@ internal static class Compaction
     /// <summary>A sleeping group compacts its log as soon as this much would go.</summary>
     private const long AtRestBytesMin = 4096;
 
-    /// <summary>What a sleeping group keeps for a read-only replica that is away, so that a restart of its node does not
-    /// cost a snapshot.</summary>
+    /// <summary>What a sleeping group keeps for a read-only replica that is away, so that a restart of its node does
+    /// not cost a snapshot.</summary>
     private const long AtRestTailBytesMax = 256 << 10;
 
     /// <summary>A follower that lacks less is not far behind, however short the tail is.</summary>
