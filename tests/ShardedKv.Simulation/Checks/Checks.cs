@@ -231,7 +231,13 @@ internal sealed class Checks
     /// <summary>A region sends a write, for the first time or again.</summary>
     public void Asked(SessionStamp stamp) => _once.Asked(stamp, _time.Now);
 
-    public void Slept(ReplicaDisk leader, Term term) => _sleep.Slept(leader, term, ReadOnly.Has);
+    public void Slept(ReplicaDisk leader, Term term)
+    {
+        if (AreOn)
+        {
+            _sleep.Slept(leader, term, ReadOnly.Has);
+        }
+    }
 
     /// <param name="machine">After the entry.</param>
     public void Applied(ReplicaDisk disk, Entry entry, ImmutableArray<ApplyResult> results, IGroupMachine machine)

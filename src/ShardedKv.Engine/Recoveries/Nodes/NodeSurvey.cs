@@ -65,9 +65,9 @@ internal sealed record ReplicaFindings(
         store is null ? default : GroupRecord.LoadRecovery(store),
         store is null ? default : GroupRecord.Load(group, store).Configuration.Number,
         store is null ? [] : [.. ShardGenerations.Records(store).Select(ShardCopyFindings.Of)])
-    {
-        IsApplied = status.Applied >= status.LastLog.Index,
-    };
+        {
+            IsApplied = status.Applied >= status.LastLog.Index,
+        };
 }
 
 /// <summary>One generation of a shard. The fields are those of <see cref="ShardRecord"/>.</summary>
