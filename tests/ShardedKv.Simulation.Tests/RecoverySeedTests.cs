@@ -40,6 +40,10 @@ public sealed class RecoverySeedTests
         Assert.NotEqual(0, result.TakeOvers);
     }
 
+    [Fact]
+    public void An_operation_that_has_just_been_proposed_is_not_refused_by_an_older_state() =>
+        Assert.Null(SeedRun.Run(600040, worlds: WorldKind.Recovery, readOnlyPercent: 100).Violation);
+
     private static void Run(ulong first, long seeds)
     {
         using var text = new StringWriter(CultureInfo.InvariantCulture);

@@ -71,7 +71,7 @@ internal sealed class OperationAskers<TAsker>(Queue<ClusterEffect> effects, Meta
 
         // Judged here too: a refused submission leaves no trace in g0. But this node's copy may lack what would make room for it.
         var fault = OperationRules.FaultOnSubmission(state, waiting.Operation);
-        if (fault is not null && waiting.Confirmed is not null)
+        if (fault is not null && waiting.Confirmed is not null && waiting.IsPastProposal(waiting.AskedAt))
         {
             return waiting.Operation is Drain drain && Departed.WasDone(state, drain)
                 ? new OperationAnswer.Done(state.LastConfiguration().Number)
@@ -89,9 +89,9 @@ internal sealed class OperationAskers<TAsker>(Queue<ClusterEffect> effects, Meta
 
         if (fault is not null)
         {
-            Confirm(waiting);
+            Confirm(waiting, view.Now);
         }
-        else if (waiting.ProposedAt is not { } at || view.Now.Milliseconds - at.Milliseconds >= ProposeAgain.TotalMilliseconds)
+        else if (waiting.IsPastProposal(view.Now))
         {
             waiting.ProposedAt = view.Now;
             proposals.Propose(new SubmitOperation(waiting.Id, waiting.Operation), view.Local, turns.Next(meta, view.There));
@@ -100,11 +100,11 @@ internal sealed class OperationAskers<TAsker>(Queue<ClusterEffect> effects, Meta
         return null;
     }
 
-    private void Confirm(Waiting waiting)
+    private void Confirm(Waiting waiting, MonotonicTime now)
     {
-        if (!waiting.IsAsked)
+        if (!waiting.IsAsked && waiting.IsPastProposal(now))
         {
-            waiting.IsAsked = true;
+            waiting.Ask(now);
             confirmations.Ask(waiting.Until, waiting.Take);
         }
     }
@@ -119,6 +119,8 @@ internal sealed class OperationAskers<TAsker>(Queue<ClusterEffect> effects, Meta
 
     private sealed class Waiting(TAsker asker, RequestId id, OperationBody operation, MonotonicTime until)
     {
+        private MonotonicTime askingSince;
+
         public TAsker Asker => asker;
 
         public RequestId Id => id;
@@ -134,12 +136,22 @@ internal sealed class OperationAskers<TAsker>(Queue<ClusterEffect> effects, Meta
         public MetaState? Confirmed { get; private set; }
 
         /// <summary>A confirmed state of g0 has been asked for.</summary>
-        public bool IsAsked { get; set; }
+        public bool IsAsked { get; private set; }
+
+        /// <summary>When <see cref="Confirmed"/> was asked for.</summary>
+        public MonotonicTime AskedAt { get; private set; }
+
+        /// <summary>Whether the last proposal, if any, had had its time by then. An earlier state of g0 does not
+        /// justify a refusal, because g0 may still accept that proposal.</summary>
+        public bool IsPastProposal(MonotonicTime time) =>
+            ProposedAt is not { } at || time.Milliseconds - at.Milliseconds >= ProposeAgain.TotalMilliseconds;
+
+        public void Ask(MonotonicTime now) => (IsAsked, askingSince) = (true, now);
 
         public void Take(MetaConfirmation answer)
         {
             Confirmed = (answer as MetaConfirmation.Confirmed)?.State;
-            IsAsked = false;
+            (IsAsked, AskedAt) = (false, askingSince);
         }
     }
 }
