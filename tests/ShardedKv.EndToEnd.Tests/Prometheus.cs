@@ -42,12 +42,10 @@ internal sealed class Prometheus : IAsyncDisposable
         Directory.CreateDirectory(folder);
         await File.WriteAllTextAsync(Path.Combine(folder, "alerts.yaml"), DeployFiles.Alerts);
         var settings = await File.ReadAllTextAsync(Path.Combine(DeployFiles.Monitoring, "prometheus.yaml"));
-        for (var at = 0; at < nodes.Count; at++)
-        {
-            var named = $"\"n{at + 1}:8080\"";
-            Assert.Contains(named, settings, StringComparison.Ordinal);
-            settings = settings.Replace(named, $"\"{nodes[at].Authority}\"", StringComparison.Ordinal);
-        }
+        const string Named = "\"n1:8080\", \"n2:8080\", \"n3:8080\"";
+        Assert.Contains(Named, settings, StringComparison.Ordinal);
+        var targets = string.Join(", ", nodes.Select(node => $"\"{node.Authority}\""));
+        settings = settings.Replace(Named, targets, StringComparison.Ordinal);
 
         var file = Path.Combine(folder, "prometheus.yaml");
         await File.WriteAllTextAsync(file, settings.Replace(": 15s", ": 1s", StringComparison.Ordinal));
