@@ -123,7 +123,7 @@ internal sealed class PeerRouting(
     /// as proof that the direct way works.</summary>
     public void ConfirmArrival()
     {
-        _choice.Progressed(Now);
+        _choice.Arrived(Now);
         ways.SendDirectly(new LinkItem { Kind = LinkItemKind.Receipt });
     }
 

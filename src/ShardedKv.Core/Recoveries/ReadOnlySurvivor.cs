@@ -20,7 +20,7 @@ public sealed record ReadOnlySurvivor
 
     /// <summary>
     /// When it last had everything that its leaders had reported as committed, by its own clock. If this is well before
-    /// <see cref="LastContact"/>, it was lagging by that much. Null if it has no record of such a time.
+    /// <see cref="LastContact"/>, it was lagging by up to that much. Null if it has no record of such a time.
     /// </summary>
     public DateTimeOffset? LastCaughtUp { get; init; }
 

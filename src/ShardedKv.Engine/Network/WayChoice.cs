@@ -32,6 +32,7 @@ internal sealed class WayChoice(NodeName peer, TimeSpan interval, TimeSpan silen
     private const long TrialMin = 3_000;
     private const long TrialMax = 48_000;
 
+    private long? _urgentAt;
     private ProbedWay? _direct;
     private ProbedWay? _relayed;
     private (Route Route, long Stamp, long At)? _found;
@@ -75,6 +76,7 @@ internal sealed class WayChoice(NodeName peer, TimeSpan interval, TimeSpan silen
     {
         var now = time.Milliseconds;
         _direct = directHeardAt is null ? null : _direct ?? new ProbedWay(Route.Direct);
+        _urgentAt = isUrgent ? now : _urgentAt;
         var isDirectUrgent = isUrgent && _relayed is null;
         var isDirectOverdue = _direct?.Check(now, directHeardAt!.Value.Milliseconds, isDirectUrgent) ?? true;
         _isSearching = _relayed?.Check(now, relayHeardAt.Milliseconds, isUrgent) ?? isDirectOverdue;
@@ -147,8 +149,18 @@ internal sealed class WayChoice(NodeName peer, TimeSpan interval, TimeSpan silen
         return false;
     }
 
-    /// <summary>Many bytes have crossed the direct way, in either direction.</summary>
+    /// <summary>The peer has confirmed that many bytes of this end have crossed the direct way.</summary>
     public void Progressed(MonotonicTime now) => _direct?.Progressed(now.Milliseconds);
+
+    /// <summary>Many of the peer's bytes have arrived directly. That does not count while a lease depends on the link,
+    /// because they also arrive if the other direction is broken.</summary>
+    public void Arrived(MonotonicTime now)
+    {
+        if (_urgentAt is null || now.Milliseconds - _urgentAt >= interval.TotalMilliseconds)
+        {
+            Progressed(now);
+        }
+    }
 
     /// <summary>This end or the peer's has chosen the route.</summary>
     public void Use(Route route, MonotonicTime time)

@@ -42,7 +42,7 @@ public sealed class WayChoiceTests
         while (_now < 30_000)
         {
             RunUntil(_now + 1_000);
-            _choice.Progressed(new MonotonicTime(_now));
+            _choice.Arrived(new MonotonicTime(_now));
         }
 
         RunUntil(35_000);
@@ -70,6 +70,7 @@ public sealed class WayChoiceTests
         while (_now < 12_000)
         {
             _heardAt = _now;
+            _choice.Arrived(new MonotonicTime(_now));
             Look(new MonotonicTime(_now), renews: _now % 200 == 0);
             RunUntil(_now + 100);
         }
