@@ -105,7 +105,8 @@ internal sealed class NodeChecks(Func<HttpRequestMessage, CancellationToken, Tas
 
             // A read-only node that is cut off stays ready for eventual reads, and adds a warning to its answer.
             var isCutOff = route == NodeRoutes.Ready && answer.IsSuccessStatusCode
-                && answer.Content.Headers.ContentLength > "ready\n".Length;
+                && answer.Content.Headers.ContentType?.MediaType == "text/plain"
+                && answer.Content.Headers.ContentLength > "ready\nwarning: ".Length;
             return isCutOff ? HttpStatusCode.ServiceUnavailable : answer.StatusCode;
         }
         catch (Exception failure)
