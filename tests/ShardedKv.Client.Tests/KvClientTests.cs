@@ -218,9 +218,16 @@ public class KvClientTests
         Assert.IsType<Unavailable>(read.Reply);
         Assert.False(Assert.IsType<OutcomeUnknown>(written.Reply).MaySendAgain);
         Assert.True(TimeProvider.System.GetElapsedTime(began) < TimeSpan.FromSeconds(5), "two requests of 0.3 s took more than 5 s");
-        using var first = await silent.AcceptTcpClientAsync();
+
+        // On a busy machine, 0.3 s can be over before a request is sent, so this one has more time.
+        using var told = new TcpListener(IPAddress.Loopback, 0);
+        told.Start();
+        var asking = AskAsync(new Get(K), TimeSpan.FromSeconds(2.99), null, AddressOf(told));
+        using var first = await told.AcceptTcpClientAsync();
         var text = new byte[4096];
-        Assert.Contains("&timeout=2", Encoding.ASCII.GetString(text, 0, await first.GetStream().ReadAsync(text)), StringComparison.Ordinal);
+        var request = Encoding.ASCII.GetString(text, 0, await first.GetStream().ReadAsync(text));
+        Assert.Matches("&timeout=[12][0-9]{3}ms", request);
+        Assert.IsType<Unavailable>((await asking).Reply);
     }
 
     /// <summary>A node that stands still keeps its connections. Whoever is at work for longer says that it lives.</summary>
