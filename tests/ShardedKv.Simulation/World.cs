@@ -356,6 +356,9 @@ internal sealed class World
         }
 
         FarLeaderCheck.Run(this);
+
+        // The checks above let time pass, in which a leader can commit an entry that its followers have yet to apply.
+        new Settling(this).Run();
         HandOffCheck.Ended(this);
         Checks.Ended(
             History.Calls, Scenario.Network.DuplicatePercent > 0, Nodes.SelectMany(node => node.Shells).Select(shell => shell.Disk));
