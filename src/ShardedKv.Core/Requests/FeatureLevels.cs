@@ -166,7 +166,11 @@ public static class FeatureLevels
     /// </summary>
     internal const int ReadOnlyNodes = 48;
 
+    /// <summary>One command appends to a journal, one request lists the shards of a group, and a transaction is
+    /// answered as soon as it is decided.</summary>
+    internal const int FewerSteps = 49;
+
     /// <summary>The highest level that this program applies; new clusters begin at it.</summary>
-    public const int Known = ReadOnlyNodes;
+    public const int Known = FewerSteps;
 #pragma warning restore RS0016
 }
