@@ -3,7 +3,6 @@ using Akka.Event;
 using Akka.Persistence;
 using ShardedKv.Actors.Serialization;
 using ShardedKv.Actors.Settings;
-using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Life;
 using ShardedKv.Storage;
 
@@ -19,6 +18,8 @@ internal sealed record EventWritten(WriteJournal Write, LogException? Failure) :
 /// <param name="replica">Gets <see cref="EventWritten"/> in the order of the writes.</param>
 internal sealed class ReplicaLog(SegmentedLog log, ShardedKvSerializer serializer, string persistenceId, IActorRef replica)
 {
+    private readonly LogTurns _turns = new(log);
+
     // Names this life of the replica: recovery refuses a log into which two write at once.
     private readonly string _writer = Guid.NewGuid().ToString("D");
 
@@ -32,23 +33,12 @@ internal sealed class ReplicaLog(SegmentedLog log, ShardedKvSerializer serialize
     {
         var head = new EventHead(serializer.Identifier, serializer.Manifest(write.Event), "", _writer, DateTime.UtcNow.Ticks).Write();
         var (body, payload) = ReplicaEventCodec.EncodeInTwo(write.Event);
-        log.Append([new LogWrite(persistenceId, [new Storage.LogEvent(write.Sequence.Value, head, body) { Tail = payload }])], failure => Tell(new EventWritten(write, failure)));
+        _turns.Append(
+            new LogWrite(persistenceId, [new Storage.LogEvent(write.Sequence.Value, head, body) { Tail = payload }]),
+            failure => replica.Tell(new EventWritten(write, failure), ActorRefs.NoSender));
     }
 
     /// <summary>The replica gets Akka.Persistence's answer to a deletion.</summary>
     public void Delete(JournalSequence upTo) => log.DeleteAsync(persistenceId, upTo.Value).PipeTo(
         replica, success: () => new DeleteMessagesSuccess(upTo.Value), failure: cause => new DeleteMessagesFailure(cause, upTo.Value));
-
-    /// <summary>The thread that writes goes on with the replica itself while nothing else waits for the disk.</summary>
-    private void Tell(EventWritten written)
-    {
-        if (!log.IsIdle)
-        {
-            replica.Tell(written, ActorRefs.NoSender);
-            return;
-        }
-
-        using var stretch = RequestThreads.Begin();
-        replica.Tell(written, ActorRefs.NoSender);
-    }
 }

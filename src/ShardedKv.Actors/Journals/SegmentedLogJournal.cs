@@ -133,6 +133,7 @@ public sealed class SegmentedLogJournal : AsyncWriteJournal
             var settings = SegmentedLogSettings.Read(_config, _name);
             _serializer = new EventSerializer(_system, settings.Serializer);
             var events = SegmentedLog.Open(settings.Directory, settings.Options);
+            LogTurns.ShareAnswersOf(events);
             (_events, _directory, _failure) = (events, settings.Directory, null);
             OpenLogs.Add(_directory, events);
             if (events.CutBytes > 0)

@@ -1,3 +1,4 @@
+using System.Buffers;
 using Akka.Actor;
 using Google.Protobuf;
 using ShardedKv.Actors.Links;
@@ -235,6 +236,29 @@ internal sealed class PeerConnection(LinkPipe pipe, bool isOwn, PeerSettings set
         }
     }
 
+    /// <summary>Hands on the batches that come before the next hello.</summary>
+    /// <param name="delivery">Null until the link has let this connection in.</param>
+    /// <returns>Null if no whole hello follows them.</returns>
+    private PeerWire.Hello? TryReadHello(ref ReadOnlySequence<byte> buffer, Delivery? delivery)
+    {
+        var bytesMax = delivery is null ? HelloBytesMax : settings.BatchBytesMax;
+        if (delivery is not null)
+        {
+            ReceivedBatch.HandOnAll(delivery, ref buffer, bytesMax);
+        }
+
+        if (!LinkFrames.TryRead(ref buffer, bytesMax, out var kind, out var body))
+        {
+            return null;
+        }
+
+        return kind == LinkFrameKind.Hello
+            ? HelloCodec.Read(Hello.Parser.ParseFrom(body))
+            : throw new PeerProtocolException(delivery is null
+                ? "it did not start with a handshake"
+                : $"it sent a frame of kind {(int)kind}, which this version does not know");
+    }
+
     private async Task ReadAllAsync()
     {
         var input = pipe.Input;
@@ -253,29 +277,15 @@ internal sealed class PeerConnection(LinkPipe pipe, bool isOwn, PeerSettings set
             }
 
             isOpen = isOpen || LinkFrames.TryReadOpening(ref buffer);
-            while (isOpen && LinkFrames.TryRead(ref buffer, delivery is null ? HelloBytesMax : settings.BatchBytesMax, out var kind, out var body))
+            while (isOpen && TryReadHello(ref buffer, delivery) is { } hello)
             {
-                if (kind == LinkFrameKind.Hello)
+                (link ?? _greeter).Tell(new ConnectionSpeaks(this, hello));
+                if (_hasThread)
                 {
-                    var hello = HelloCodec.Read(Hello.Parser.ParseFrom(body));
-                    (link ?? _greeter).Tell(new ConnectionSpeaks(this, hello));
-                    if (_hasThread)
-                    {
-                        Task.WaitAny(_admission.Task);
-                    }
+                    Task.WaitAny(_admission.Task);
+                }
 
-                    (link, delivery) = await _admission.Task.ConfigureAwait(false);
-                }
-                else if (kind == LinkFrameKind.Batch && delivery is not null)
-                {
-                    ReceivedBatch.HandOn(delivery, body);
-                }
-                else
-                {
-                    throw new PeerProtocolException(delivery is null
-                        ? "it did not start with a handshake"
-                        : $"it sent a frame of kind {(int)kind}, which this version does not know");
-                }
+                (link, delivery) = await _admission.Task.ConfigureAwait(false);
             }
 
             heldBytes = buffer.Length;

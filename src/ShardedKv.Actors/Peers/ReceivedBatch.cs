@@ -1,4 +1,5 @@
 using System.Buffers;
+using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Peers.Wire;
 using ShardedKv.Actors.Threads;
 
@@ -9,8 +10,22 @@ internal static class ReceivedBatch
 {
     private const int HandledHereBytesMax = 64 * 1024;
 
+    /// <summary>Takes the whole batches off the start of <paramref name="buffer"/>. Their receivers run only when all
+    /// are handed on, so each of them answers several batches with one write and one frame.</summary>
+    /// <param name="bytesMax">The limit for one batch.</param>
+    public static void HandOnAll(Delivery delivery, ref ReadOnlySequence<byte> buffer, int bytesMax)
+    {
+        using var stretch = buffer.Length <= HandledHereBytesMax ? RequestThreads.Begin() : default;
+        var rest = buffer;
+        while (LinkFrames.TryRead(ref rest, bytesMax, out var kind, out var body) && kind == LinkFrameKind.Batch)
+        {
+            HandOn(delivery, body);
+            buffer = rest;
+        }
+    }
+
     /// <summary>The receiver goes on with it on this thread, unless that takes long: what comes behind a large value is for others.</summary>
-    public static void HandOn(Delivery delivery, ReadOnlySequence<byte> batch)
+    private static void HandOn(Delivery delivery, ReadOnlySequence<byte> batch)
     {
         using var stretch = batch.Length <= HandledHereBytesMax ? RequestThreads.Begin() : default;
         delivery.HandOn(Parse(batch));

@@ -71,6 +71,19 @@ internal static class RequestThreads
         }
     }
 
+    /// <summary>Runs it behind the turns that wait for this thread, or at once if there are none.</summary>
+    public static void RunAfterOthers(IRunnable turn)
+    {
+        if (_turns is { Count: > 0 })
+        {
+            Run(turn);
+        }
+        else
+        {
+            turn.Run();
+        }
+    }
+
     /// <summary>Runs it behind what waits in the pool, unless that takes too long.</summary>
     public static void RunLater(IRunnable turn)
     {

@@ -59,18 +59,26 @@ public sealed class SegmentedLog : IDisposable
         set => writer.BeforeBatch = value;
     }
 
+    /// <summary>Runs on the writer's thread after each sync, and must call its argument, which answers all calls that
+    /// the sync has served. Set it before the first write.</summary>
+    internal Action<Action> AroundAnswers
+    {
+        get => writer.AroundAnswers;
+        set => writer.AroundAnswers = value;
+    }
+
     /// <summary>Bytes of a write that a crash cut short, which the opening has cut away.</summary>
     public long CutBytes { get; }
 
     /// <summary>Nothing waits for the disk but what it is at.</summary>
-    public bool IsIdle => writer.QueuedCalls == 0;
+    public bool IsIdle => writer.Queue.Count == 0;
 
     public LogStatus Status
     {
         get
         {
             var (segments, total, live) = index.Sizes();
-            return new LogStatus(segments, total, live, writer.Appender.Batches, writer.Appender.SyncTime, writer.QueuedCalls, writer.Appender.Failure);
+            return new LogStatus(segments, total, live, writer.Appender.Batches, writer.Appender.SyncTime, writer.Queue.Count, writer.Appender.Failure);
         }
     }
 
@@ -145,7 +153,12 @@ public sealed class SegmentedLog : IDisposable
 
     /// <summary>As <see cref="AppendAsync"/>.</summary>
     /// <param name="done">Gets the failure, or null. It runs on the thread that writes, which does nothing else meanwhile.</param>
-    public void Append(IReadOnlyList<LogWrite> writes, Action<LogException?> done)
+    public void Append(IReadOnlyList<LogWrite> writes, Action<LogException?> done) =>
+        Append(writes, done, wakesWriter: true);
+
+    /// <param name="wakesWriter">False lets further writes join the same sync. The caller must then call
+    /// <see cref="WakeWriter"/>.</param>
+    internal void Append(IReadOnlyList<LogWrite> writes, Action<LogException?> done, bool wakesWriter)
     {
         var bytes = 0L;
         foreach (var write in writes)
@@ -159,12 +172,17 @@ public sealed class SegmentedLog : IDisposable
             bytes += SizeOf(write);
         }
 
-        writer.Add(new AppendItem(writes, bytes, done));
+        writer.Queue.Add(new AppendItem(writes, bytes, done), wakesWriter);
     }
+
+    internal void WakeWriter() => writer.Queue.WakeWriter();
+
+    /// <summary>Whether no more than so many calls and bytes wait for the next write.</summary>
+    internal bool HasQueuedAtMost(int calls, long bytes) => writer.Queue.HoldsAtMost(calls, bytes);
 
     /// <summary>Tells the log whether its disk is running out of room. While it is, new segments are small, and the
     /// space of deleted events is given back much sooner. A log whose queue is full ignores the call.</summary>
-    public void SaveSpace(bool isOn) => writer.Add(new SaveSpaceItem(isOn));
+    public void SaveSpace(bool isOn) => writer.Queue.Add(new SaveSpaceItem(isOn));
 
     /// <summary>Deletes events up to the sequence number; the highest sequence number stays known.</summary>
     public Task DeleteAsync(string persistenceId, long upTo) => Run(new DeleteItem(persistenceId, upTo));
@@ -243,7 +261,7 @@ public sealed class SegmentedLog : IDisposable
 
     private Task<T> Run<T>(LogItem<T> item)
     {
-        writer.Add(item);
+        writer.Queue.Add(item);
         return item.Outcome;
     }
 

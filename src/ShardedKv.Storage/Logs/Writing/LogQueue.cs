@@ -20,8 +20,18 @@ internal sealed class LogQueue(string path, SegmentedLogOptions options)
         }
     }
 
+    /// <summary>Whether no more than so many calls and bytes wait.</summary>
+    public bool HoldsAtMost(int callsMax, long bytesMax)
+    {
+        lock (gate)
+        {
+            return waiting.Count <= callsMax && bytes <= bytesMax;
+        }
+    }
+
     /// <summary>Fails the item when there is no room, or the queue is closed.</summary>
-    public void Add(LogItem item)
+    /// <param name="wakesWriter">If it is false, the caller must call <see cref="WakeWriter"/> soon.</param>
+    public void Add(LogItem item, bool wakesWriter = true)
     {
         LogException refusal;
         lock (gate)
@@ -30,7 +40,7 @@ internal sealed class LogQueue(string path, SegmentedLogOptions options)
             {
                 waiting.Add(item);
                 bytes += item.Bytes;
-                if (waiting.Count == 1)
+                if (wakesWriter)
                 {
                     Monitor.Pulse(gate);
                 }
@@ -47,6 +57,17 @@ internal sealed class LogQueue(string path, SegmentedLogOptions options)
         }
 
         item.Fail(refusal);
+    }
+
+    public void WakeWriter()
+    {
+        lock (gate)
+        {
+            if (waiting.Count > 0)
+            {
+                Monitor.Pulse(gate);
+            }
+        }
     }
 
     /// <summary>Takes all that waits, and leaves the emptied list in its place.</summary>

@@ -71,9 +71,10 @@ internal sealed class LogWriter : IDisposable
         return true;
     }
 
-    public int QueuedCalls => queue.Count;
+    public LogQueue Queue => queue;
 
-    public void Add(LogItem item) => queue.Add(item);
+    /// <summary>As <see cref="SegmentedLog.AroundAnswers"/>.</summary>
+    public Action<Action> AroundAnswers { get; set; } = static answer => answer();
 
     /// <summary>What waits is still done.</summary>
     public void Dispose()
@@ -266,10 +267,7 @@ internal sealed class LogWriter : IDisposable
             batch.End(kept: failure is null);
         }
 
-        foreach (var item in inBatch)
-        {
-            Answer(item, failure);
-        }
+        AroundAnswers(() => inBatch.ForEach(item => Answer(item, failure)));
 
         inBatch.Clear();
     }
