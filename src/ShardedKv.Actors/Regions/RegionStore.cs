@@ -10,11 +10,17 @@ namespace ShardedKv.Actors.Regions;
 /// <param name="readiness">Null for a region without a node, which is always ready.</param>
 internal sealed class RegionStore(
     RegionPartitions region, ActorSystem system, TimeSpan usual, IReportsReadiness? readiness = null)
-    : IServesBlockingCalls, IHasDeadline, IReportsReadiness
+    : IServesBlockingCalls, IHasDeadline, IReportsReadiness, IRegionStore
 {
     private static readonly TimeSpan DeadlineMax = TimeSpan.FromDays(1);
 
     public TimeSpan Deadline => usual;
+
+    public KvStore View => field ??= new KvStore(this, ViewOptions.Default);
+
+    /// <summary>With failover, a lapse of the membership lease ends the writes in progress, and the region may serve
+    /// again before their deadlines.</summary>
+    public bool RetriesUntilDeadline => region.Direct.MayUse is null;
 
     public bool IsStarting => readiness is { IsStarting: true };
 

@@ -24,15 +24,21 @@ internal sealed class RetryLoop(RetryPolicy policy, TimeSpan? timeout = null, Ti
 
     /// <summary>Sends the same request, with the same id, until the policy gives up.</summary>
     /// <returns>The last reply, or an earlier <see cref="OutcomeUnknown"/> that it does not settle.</returns>
-    public async Task<KvReply> AskAsync(IKvStore store, KvRequest request, CancellationToken cancellation)
+    public Task<KvReply> AskAsync(IKvStore store, KvRequest request, CancellationToken cancellation) =>
+        ContinueAsync(store, request, first: null, cancellation);
+
+    /// <inheritdoc cref="AskAsync"/>
+    /// <param name="first">The reply to an attempt that the caller has made itself; null if it has made none.</param>
+    public async Task<KvReply> ContinueAsync(
+        IKvStore store, KvRequest request, KvReply? first, CancellationToken cancellation)
     {
         var interrupt = policy.ReturnsWhenCancelled && request.IsWrite ? default : cancellation;
         var awaiting = policy.ReturnsWhenCancelled ? ConfigureAwaitOptions.SuppressThrowing : default;
         OutcomeUnknown? unknown = null;
-        for (var left = timeout ?? TimeSpan.MaxValue; ; left = Left)
+        for (var left = timeout ?? TimeSpan.MaxValue; ; (left, first) = (Left, null))
         {
             var deadline = left < policy.AttemptMax ? left : policy.AttemptMax;
-            var reply = await BlockingCall.AskAsync(store, request, deadline, interrupt).ConfigureAwait(false);
+            var reply = first ?? await BlockingCall.AskAsync(store, request, deadline, interrupt).ConfigureAwait(false);
             if (policy.IsIdempotent && reply is ManyAnswered many)
             {
                 reply = many.Replies.FirstOrDefault(policy.IsTemporary, reply);

@@ -21,7 +21,8 @@ public sealed class KvStore : IKvStore, IScopedStore, IServesBlockingCalls
     /// </summary>
     public const int ValueBytesMax = 64 * 1024 * 1024;
 
-    internal KvStore(IKvStore whole, ViewOptions options) => (Whole, Options) = (whole, options);
+    internal KvStore(IKvStore whole, ViewOptions options) =>
+        (Whole, Options, Region) = (whole, options, whole as IRegionStore);
 
     /// <summary>
     /// What this view's session has read and written so far, or null if the view has no session. Give it to
@@ -38,6 +39,9 @@ public sealed class KvStore : IKvStore, IScopedStore, IServesBlockingCalls
     internal IKvStore Whole { get; }
 
     internal ViewOptions Options { get; }
+
+    /// <summary>Null unless the store under this view is a region of this process.</summary>
+    internal IRegionStore? Region { get; }
 
     /// <summary>How long one request is tried.</summary>
     internal TimeSpan Timeout => Options.Timeout ?? IHasDeadline.Of(Whole);
@@ -71,7 +75,7 @@ public sealed class KvStore : IKvStore, IScopedStore, IServesBlockingCalls
     internal static KvStore Of(IKvStore store)
     {
         ArgumentNullException.ThrowIfNull(store);
-        return store as KvStore ?? new KvStore(store, ViewOptions.Default);
+        return store as KvStore ?? (store as IRegionStore)?.View ?? new KvStore(store, ViewOptions.Default);
     }
 
     /// <summary>The view for methods that decide by what they read, and would fail or repeat for ever on old data.

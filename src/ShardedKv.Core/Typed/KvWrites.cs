@@ -5,9 +5,9 @@ namespace ShardedKv;
 
 /// <summary>Typed writes.</summary>
 /// <remarks>
-/// Each write has its own request id and is retried until the store's deadline, so it is applied at most once. If it
-/// fails, <see cref="KvException.MayHaveBeenApplied"/> says whether it can have taken effect. Cancellation stops the
-/// waiting and the retries, but the write may still be applied.
+/// Each write is retried until the store's deadline, and is applied at most once. If it fails,
+/// <see cref="KvException.MayHaveBeenApplied"/> says whether it can have taken effect. Cancellation stops the waiting
+/// and the retries, but the write may still be applied.
 /// </remarks>
 public static class KvWrites
 {

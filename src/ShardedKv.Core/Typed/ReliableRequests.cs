@@ -1,9 +1,15 @@
+using System.Diagnostics;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Core.Typed;
 
 /// <summary>Sends a request until it has a result or its time is over. A write is applied at most once.</summary>
+/// <remarks>
+/// A write that is sent twice needs a request ID, which costs two hashes at the region and a larger row on every
+/// replica. A region of this process does its own retries, so the first attempt at a write to one key goes to it
+/// without an ID. Another attempt follows only if the region says that the first one did nothing.
+/// </remarks>
 internal static class ReliableRequests
 {
     /// <summary>One for the process, because the typed methods have no object of their own to keep it in.</summary>
@@ -18,14 +24,61 @@ internal static class ReliableRequests
     public static async Task<KvReply> SendAsync(this KvStore store, KvRequest request, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
-        var reply = await (request is KvWrite write
-            ? WriteAsync(store, write, cancellation).WaitAsync(cancellation)
-            : RetryAsync(store, request, cancellation)).ConfigureAwait(false);
-        if (reply.IsResult)
+        var (timeout, began) = (store.Timeout, Stopwatch.GetTimestamp());
+        var reply = NeedsId(store, request)
+            ? null
+            : await store.AskAsync(request, timeout, cancellation).ConfigureAwait(false);
+        if (reply is not { IsResult: true })
         {
-            return reply;
+            var left = reply is null ? timeout : timeout - Stopwatch.GetElapsedTime(began);
+            reply = await FinishAsync(store, request, reply, left, cancellation).ConfigureAwait(false);
         }
 
+        return reply.IsResult ? reply : throw FailureOf(request, reply, cancellation);
+    }
+
+    /// <summary>A request that takes several steps may end before its deadline with an unknown outcome.</summary>
+    private static bool NeedsId(KvStore store, KvRequest request) =>
+        request is KvWrite && !(request.Type.IsOperation && store.Region is { RetriesUntilDeadline: true });
+
+    /// <param name="first">The failure of a first attempt without an ID; null if none was made.</param>
+    private static Task<KvReply> FinishAsync(
+        KvStore store, KvRequest request, KvReply? first, TimeSpan left, CancellationToken cancellation)
+    {
+        if (request is not KvWrite write)
+        {
+            return new RetryLoop(Policy, left).ContinueAsync(store, request, first, cancellation);
+        }
+
+        // The shard has refused the region's writer ID, as it does after the machine was paused. Nothing was done.
+        if (first is Rejected { Reason: RejectReason.SessionExpired or RejectReason.SessionInFuture })
+        {
+            (first, left) = (null, left < RetryPolicy.AttemptMin ? RetryPolicy.AttemptMin : left);
+        }
+
+        // No shard could tell that a second attempt is the same write.
+        return first is OutcomeUnknown
+            ? Task.FromResult(first)
+            : WriteAsync(store, write, first, left, cancellation).WaitAsync(cancellation);
+    }
+
+    private static async Task<KvReply> WriteAsync(
+        KvStore store, KvWrite write, KvReply? first, TimeSpan left, CancellationToken cancellation)
+    {
+        using var taken = Numbers.Take();
+        var identified = write with { Id = new RequestId(Guid.NewGuid()), Number = taken.Number };
+        var reply = await new RetryLoop(Policy, left).ContinueAsync(store, identified, first, cancellation)
+            .ConfigureAwait(false);
+        taken.IsAnswered = reply is not OutcomeUnknown;
+
+        // A cluster with nodes of the first release has no request ids.
+        return reply is Rejected { Reason: RejectReason.FeatureLevel }
+            ? await new RetryLoop(Policy, left).AskAsync(store, write, cancellation).ConfigureAwait(false)
+            : reply;
+    }
+
+    private static KvException FailureOf(KvRequest request, KvReply reply, CancellationToken cancellation)
+    {
         cancellation.ThrowIfCancellationRequested();
         if (reply is OutcomeUnknown unknown && request.Type.Subject == Subject.Operations && !request.Parts.Any())
         {
@@ -33,22 +86,6 @@ internal static class ReliableRequests
             reply = new Unavailable(unknown.Reason);
         }
 
-        throw KvFailures.Of(KvFailures.Describe(request), reply);
+        return KvFailures.Of(KvFailures.Describe(request), reply);
     }
-
-    private static async Task<KvReply> WriteAsync(KvStore store, KvWrite write, CancellationToken cancellation)
-    {
-        using var taken = Numbers.Take();
-        var identified = write with { Id = new RequestId(Guid.NewGuid()), Number = taken.Number };
-        var reply = await RetryAsync(store, identified, cancellation).ConfigureAwait(false);
-        taken.IsAnswered = reply is not OutcomeUnknown;
-
-        // A cluster with nodes of the first release has no request ids.
-        return reply is Rejected { Reason: RejectReason.FeatureLevel }
-            ? await RetryAsync(store, write, cancellation).ConfigureAwait(false)
-            : reply;
-    }
-
-    private static Task<KvReply> RetryAsync(KvStore store, KvRequest request, CancellationToken cancellation) =>
-        new RetryLoop(Policy, store.Timeout).AskAsync(store, request, cancellation);
 }

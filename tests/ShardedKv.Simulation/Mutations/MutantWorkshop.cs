@@ -73,13 +73,18 @@ internal sealed class MutantWorkshop : IDisposable
         }
     }
 
-    /// <summary>The tests of backups, or else the engine's, over the bug that is planted now. They are built when
-    /// first asked for.</summary>
+    /// <summary>The tests of backups or of the typed methods, or else the engine's, over the bug that is planted
+    /// now. They are built when first asked for.</summary>
     /// <returns>The path of their assembly.</returns>
     /// <exception cref="InvalidOperationException">They do not build.</exception>
     public string UnitTests(Mutation mutation)
     {
-        var tests = mutation.File.Split('/')[1] == Backups ? $"{Backups}.Tests" : "ShardedKv.Engine.Tests";
+        var tests = mutation.File.Split('/') switch
+        {
+            [_, Backups, ..] => $"{Backups}.Tests",
+            [_, "ShardedKv.Core", "Typed", ..] => "ShardedKv.Core.Tests",
+            _ => "ShardedKv.Engine.Tests",
+        };
         var folder = Path.Combine(_scratch, tests);
         if (!Directory.Exists(folder))
         {

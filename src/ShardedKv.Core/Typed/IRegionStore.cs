@@ -1,0 +1,14 @@
+namespace ShardedKv.Core.Typed;
+
+/// <summary>A store whose region runs in this process, so that the typed methods can take shorter ways.</summary>
+internal interface IRegionStore
+{
+    /// <summary>The store's view with the default options, so that a typed call need not create one.</summary>
+    KvStore View { get; }
+
+    /// <summary>
+    /// Whether the region retries a write to one key under its own writer ID until the deadline, or until the node
+    /// stops for good. A request ID could then settle no outcome that the region has left unknown.
+    /// </summary>
+    bool RetriesUntilDeadline { get; }
+}
