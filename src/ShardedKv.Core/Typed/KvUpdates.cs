@@ -39,8 +39,9 @@ public static class KvUpdates
             Condition unchanged = entry is null ? new IfAbsent() : new IfRevision(entry.Revision);
             if (entry?.ExpiresIn is null)
             {
-                var written = view.WriteAsync(name, bytes, unchanged, expiresAfter: null, cancellation);
-                return (await written.ConfigureAwait(false) is not null, value);
+                var written = await view.WriteAsync(name, bytes, unchanged, expiresAfter: null, cancellation)
+                    .ConfigureAwait(false);
+                return (written is not null, value);
             }
 
             var left = entry.ExpiresIn.Value - Stopwatch.GetElapsedTime(readAt);

@@ -92,10 +92,10 @@ public static class KvWrites
         this IKvStore store, string key, TimeSpan? after, CancellationToken cancellation = default) =>
         await SendAsync(store, new Expire(TextKeys.Of(key), after), cancellation).ConfigureAwait(false) is Done;
 
-    private static Task<KvReply> SendAsync(IKvStore store, KvWrite write, CancellationToken cancellation) =>
+    private static ValueTask<KvReply> SendAsync(IKvStore store, KvWrite write, CancellationToken cancellation) =>
         KvStore.Of(store).SendAsync(write, cancellation);
 
-    private static Task<Revision?> WriteAsync<T>(
+    private static ValueTask<Revision?> WriteAsync<T>(
         IKvStore store, string key, T value, Condition? condition, TimeSpan? expiry, CancellationToken cancellation)
     {
         var (view, name) = (KvStore.Of(store), TextKeys.Of(key));

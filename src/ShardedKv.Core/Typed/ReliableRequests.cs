@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.CompilerServices;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 
@@ -21,7 +22,9 @@ internal static class ReliableRequests
 
     /// <returns>A reply for which <see cref="KvReply.IsResult"/> holds.</returns>
     /// <exception cref="KvException">The request failed.</exception>
-    public static async Task<KvReply> SendAsync(this KvStore store, KvRequest request, CancellationToken cancellation)
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public static async ValueTask<KvReply> SendAsync(
+        this KvStore store, KvRequest request, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
         var (timeout, began) = (store.Timeout, Stopwatch.GetTimestamp());

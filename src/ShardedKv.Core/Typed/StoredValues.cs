@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
@@ -9,7 +10,8 @@ namespace ShardedKv.Core.Typed;
 internal static class StoredValues
 {
     /// <returns>Null if the key is absent.</returns>
-    public static async Task<Found?> ReadAsync(this KvStore store, Key key, CancellationToken cancellation)
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public static async ValueTask<Found?> ReadAsync(this KvStore store, Key key, CancellationToken cancellation)
     {
         if (store.Options.Fence is not null)
         {
@@ -19,9 +21,10 @@ internal static class StoredValues
             store = new KvStore(store.Whole, store.Options with { Fence = null, Tier = null });
         }
 
-        return await store.SendAsync(new Get(key), cancellation).ConfigureAwait(false) is Found found
+        var found = await store.SendAsync(new Get(key), cancellation).ConfigureAwait(false) as Found;
+        return found is not null && ObjectHead.IsHead(found.Value.Span)
             ? found with { Value = await store.ContentOfAsync(key, found.Value, cancellation).ConfigureAwait(false) }
-            : null;
+            : found;
     }
 
     /// <param name="value">What a get, a scan or a watch returned.</param>
@@ -47,7 +50,8 @@ internal static class StoredValues
     }
 
     /// <returns>The new revision, or null if the condition did not hold.</returns>
-    public static async Task<Revision?> WriteAsync(
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public static async ValueTask<Revision?> WriteAsync(
         this KvStore store,
         Key key,
         ReadOnlyMemory<byte> value,

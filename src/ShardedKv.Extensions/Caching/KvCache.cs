@@ -66,7 +66,7 @@ internal sealed class KvCache(KvStore store, string prefix, TimeProvider time) :
     public void Remove(string key) => BlockingCall.Run(() => RemoveAsync(key));
 
     public Task RemoveAsync(string key, CancellationToken token = default) =>
-        store.SendAsync(new Delete(KeyOf(key)), token);
+        store.SendAsync(new Delete(KeyOf(key)), token).AsTask();
 
     /// <summary>Reads an entry, and starts its sliding time again.</summary>
     private async Task<ReadOnlyMemory<byte>?> UseAsync(string key, CancellationToken cancellation)

@@ -63,7 +63,7 @@ public sealed class RetryLoopTests
     {
         var store = new Replying(Unknown, new Busy(TimeSpan.FromMilliseconds(2)), Applied);
 
-        BlockingCall.Run(() => store.WithTimeout(TimeSpan.FromMinutes(1)).SendAsync(Write, default));
+        BlockingCall.Run(() => store.WithTimeout(TimeSpan.FromMinutes(1)).SendAsync(Write, default).AsTask());
 
         Assert.Equal(3, store.Asked.Count);
         Assert.All(store.Asked, asked => Assert.True(asked.IsBlocking));
