@@ -56,6 +56,17 @@ internal sealed class DirectReads(NodeGate gate, RequestInstruments instruments)
         : EndsStretch() ? LaterAsync(reply)
         : Task.FromResult(reply);
 
+    /// <summary>Like <see cref="TryAsk"/>, for a caller that completes its own task.</summary>
+    /// <returns>Null if the caller has to use <see cref="TryAsk"/>, which alone can make it give its thread back.
+    /// </returns>
+    public KvReply? TryReadAtOnce(Get request)
+    {
+        var isTimeToLook = (_completedTasks + 1) % TasksPerLook == 0;
+        var reply = isTimeToLook ? null : TryRead(request, RequestDoor.Actor, isOnCallersThread: true);
+        _completedTasks += reply is null ? 0 : 1;
+        return reply;
+    }
+
     /// <returns>Null if the request has to go to the router.</returns>
     public KvReply? TryRead(KvRequest request, RequestDoor door, bool isOnCallersThread = false)
     {

@@ -29,6 +29,9 @@ internal sealed class RegionStore(
     public Task<Unready?> CheckAsync(TimeSpan wait, CancellationToken cancellation) =>
         readiness?.CheckAsync(wait, cancellation) ?? Task.FromResult<Unready?>(null);
 
+    public KvReply? TryReadAtOnce(Get request) =>
+        system.WhenTerminated.IsCompleted ? null : region.Direct.TryReadAtOnce(request);
+
     public Task<KvReply> AskAsync(KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default)
     {
         ArgumentNullException.ThrowIfNull(request);

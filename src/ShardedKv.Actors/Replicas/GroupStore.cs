@@ -113,7 +113,8 @@ internal sealed class GroupStore : IDisposable
     public KvReply? ReadFromMemory(Get request, LogIndex reached, LogTime now, ClusterId? cluster)
     {
         var generation = _now;
-        using var snapshot = generation.Store.SnapshotInMemory(Memory.RepliesInTransit.UncountedBytesMax);
+        using var snapshot = generation.Store.SnapshotInMemory(
+            Memory.RepliesInTransit.UncountedBytesMax, request.BorrowsValue);
         return snapshot is null ? null : generation.Shards?.ServeFromMemory(request, snapshot, reached, now, cluster);
     }
 

@@ -158,30 +158,6 @@ public abstract record KvRequest
         (nameof(Holding), Holding));
 }
 
-/// <summary>Reads one key. The reply is <see cref="Found"/> or <see cref="NotFound"/>.</summary>
-/// <remarks>
-/// For a large value that is stored in parts, <see cref="Found.Value"/> is an <see cref="ObjectHead"/>. Read its
-/// content with <see cref="Objects.KvStoreObjects.Open"/>.
-/// </remarks>
-public sealed record Get(Key Key) : KvRequest(Key)
-{
-    /// <summary>The consistency of the read. The default is <see cref="ReadTier.Linearizable"/>.</summary>
-    public ReadTier Tier { get; init; } = ReadTier.Linearizable;
-
-    public override bool IsWrite => false;
-
-    internal override ReadTier? ReadAt => Tier;
-
-    internal override KvRequest WithTier(ReadTier tier) => this with { Tier = tier };
-
-    internal override Get? AsPlainRead => Holding is null ? this : null;
-
-    internal override RequestType Type => RequestTypes.Get;
-
-    internal override KvRequest ForShard(ShardId shard) =>
-        Tier is ReadTier.SessionTier ? this with { Tier = Tier.ForShard(shard) } : this;
-}
-
 /// <summary>The base type of the requests that write keys.</summary>
 /// <remarks>
 /// A write is acknowledged once a majority of the replicas of the key's shard has stored it. A key or value that

@@ -1,3 +1,5 @@
+using ShardedKv.Core.Requests;
+
 namespace ShardedKv.Core.Typed;
 
 /// <summary>A store whose region runs in this process, so that the typed methods can take shorter ways.</summary>
@@ -11,4 +13,8 @@ internal interface IRegionStore
     /// stops for good. A request ID could then settle no outcome that the region has left unknown.
     /// </summary>
     bool RetriesUntilDeadline { get; }
+
+    /// <summary>Answers a get on the caller's thread, and keeps no reference to the request or its key.</summary>
+    /// <returns><see cref="Found"/> or <see cref="NotFound"/>; null if the get has to be sent.</returns>
+    KvReply? TryReadAtOnce(Get request);
 }

@@ -19,18 +19,31 @@ public static class KvReads
     /// <c>int</c> to tell the difference.
     /// </returns>
     public static async Task<T?> GetAsync<T>(
-        this IKvStore store, string key, CancellationToken cancellation = default) =>
-        await store.GetEntryAsync<T>(key, cancellation).ConfigureAwait(false) is { } entry ? entry.Value : default;
+        this IKvStore store, string key, CancellationToken cancellation = default)
+    {
+        var view = KvStore.Of(store);
+        if (!view.TryReadAtOnce(key, out var found, cancellation))
+        {
+            found = await view.ReadAsync(TextKeys.Of(key), cancellation).ConfigureAwait(false);
+        }
+
+        return found is null ? default : view.Options.Serializer.Decode<T>(key, found.Value);
+    }
 
     /// <summary>Reads the value of a key together with its revision and its time to live.</summary>
     /// <returns>The entry, or null if the key is absent.</returns>
     public static async Task<KvEntry<T>?> GetEntryAsync<T>(
         this IKvStore store, string key, CancellationToken cancellation = default)
     {
-        var (view, name) = (KvStore.Of(store), TextKeys.Of(key));
-        return await view.ReadAsync(name, cancellation).ConfigureAwait(false) is { } found
-            ? new(key, view.Options.Serializer.Decode<T>(name, found.Value), found.Revision, found.ExpiresIn)
-            : null;
+        var view = KvStore.Of(store);
+        if (!view.TryReadAtOnce(key, out var found, cancellation))
+        {
+            found = await view.ReadAsync(TextKeys.Of(key), cancellation).ConfigureAwait(false);
+        }
+
+        return found is null
+            ? null
+            : new(key, view.Options.Serializer.Decode<T>(key, found.Value), found.Revision, found.ExpiresIn);
     }
 
     /// <summary>

@@ -57,9 +57,9 @@ public sealed class KvStore : IKvStore, IScopedStore, IServesBlockingCalls
         }
 
         // The holder of a lock must see what the holders before it have written.
-        if (Options is { Tier: { } tier, Fence: null } && request.ReadAt is ReadTier.LinearizableTier)
+        if (request.ReadAt is ReadTier.LinearizableTier && Options is { Fence: null, CurrentTier: { } tier })
         {
-            request = request.WithTier(tier is ReadTier.SessionTier ? ReadTier.Session(Options.Session!.Token) : tier);
+            request = request.WithTier(tier);
         }
 
         var reply = Options.Prefix is { } prefix
@@ -139,4 +139,7 @@ internal sealed record ViewOptions(IKvSerializer Serializer, KeyPrefix? Prefix, 
 
     /// <summary>It stays when the tier changes, so that the session also covers what such a view writes.</summary>
     public ViewSession? Session { get; init; }
+
+    /// <summary>The tier of the next read. That of a session has the session's newest token.</summary>
+    public ReadTier? CurrentTier => Tier is ReadTier.SessionTier ? ReadTier.Session(Session!.Token) : Tier;
 }

@@ -36,18 +36,36 @@ internal static class ValueConversion
     {
         try
         {
-            return typeof(T) == typeof(string) ? (T)(object)TextKeys.Strict.GetString(bytes.Span)
-                : typeof(T) == typeof(byte[]) ? (T)(object)bytes.ToArray()
-                : typeof(T) == typeof(ReadOnlyMemory<byte>) ? (T)(object)new ReadOnlyMemory<byte>(bytes.ToArray())
-                : typeof(T) == typeof(Memory<byte>) ? (T)(object)new Memory<byte>(bytes.ToArray())
-                : serializer.Deserialize<T>(bytes);
+            return ValueOf<T>(serializer, bytes);
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            throw new KvValueException(
-                $"The value of '{key}' cannot be read as {typeof(T).Name}: {failure.Message}", failure);
+            throw Unreadable<T>(key, failure);
         }
     }
+
+    /// <summary>The same for a caller that has not encoded its key.</summary>
+    public static T Decode<T>(this IKvSerializer serializer, string key, ReadOnlyMemory<byte> bytes)
+    {
+        try
+        {
+            return ValueOf<T>(serializer, bytes);
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            throw Unreadable<T>(TextKeys.Of(key), failure);
+        }
+    }
+
+    private static T ValueOf<T>(IKvSerializer serializer, ReadOnlyMemory<byte> bytes) =>
+        typeof(T) == typeof(string) ? (T)(object)TextKeys.Strict.GetString(bytes.Span)
+        : typeof(T) == typeof(byte[]) ? (T)(object)bytes.ToArray()
+        : typeof(T) == typeof(ReadOnlyMemory<byte>) ? (T)(object)new ReadOnlyMemory<byte>(bytes.ToArray())
+        : typeof(T) == typeof(Memory<byte>) ? (T)(object)new Memory<byte>(bytes.ToArray())
+        : serializer.Deserialize<T>(bytes);
+
+    private static KvValueException Unreadable<T>(Key key, Exception failure) =>
+        new($"The value of '{key}' cannot be read as {typeof(T).Name}: {failure.Message}", failure);
 
     /// <summary>A cancelled write can still be on its way when the caller reuses its array, so bytes are copied. A
     /// large value is not, because its upload copies each part.</summary>

@@ -51,6 +51,10 @@ internal sealed class MemtableArena
     public Span<byte> At(uint address) => Volatile.Read(ref chunks)[address >> OffsetBits]
         .AsSpan((int)(address & ((1 << OffsetBits) - 1)) * UnitBytes);
 
+    /// <inheritdoc cref="At"/>
+    public ReadOnlyMemory<byte> MemoryAt(uint address) => Volatile.Read(ref chunks)[address >> OffsetBits]
+        .AsMemory((int)(address & ((1 << OffsetBits) - 1)) * UnitBytes);
+
     /// <param name="offset">Within the record; a multiple of the number's size.</param>
     public ref T Field<T>(uint address, int offset)
         where T : unmanaged => ref MemoryMarshal.AsRef<T>(At(address)[offset..]);

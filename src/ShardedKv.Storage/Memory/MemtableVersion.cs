@@ -65,4 +65,9 @@ internal readonly struct MemtableVersion(MemtableArena arena, uint address)
         > CopiedBytesMax => Kept,
         { } length => Value[..Math.Min(length, bytesMax)].ToArray(),
     };
+
+    /// <summary>The value without a copy. It never changes, but it keeps a whole array of the memtable alive.</summary>
+    /// <returns>Null if the key was deleted.</returns>
+    public ReadOnlyMemory<byte>? Lend() =>
+        Length is { } length and <= CopiedBytesMax ? arena.MemoryAt(address).Slice(ValueAt, length) : Read();
 }

@@ -112,9 +112,10 @@ internal sealed class ReplicaStore : IOrderedStore
     public IStoreSnapshot LongSnapshot() => Enter(isLong: true);
 
     /// <summary>For threads that must not wait for the disk; see <see cref="ResidentSnapshot"/>.</summary>
+    /// <param name="lendsRows">Rows are not copied, for a caller that drops them at once.</param>
     /// <returns>Null once the store is being closed.</returns>
-    public IResidentSnapshot? SnapshotInMemory(int rowBytesMax) =>
-        queue.IsClosing ? null : ResidentSnapshot.Of(queue.State, rows, rowBytesMax);
+    public IResidentSnapshot? SnapshotInMemory(int rowBytesMax, bool lendsRows = false) =>
+        queue.IsClosing ? null : ResidentSnapshot.Of(queue.State, rows, rowBytesMax, lendsRows);
 
     /// <summary>Blocks while the disk is behind: the active memtable is full and
     /// <see cref="OrderedStoreOptions.FrozenMax"/> wait, or the node's memtables are at their limit.</summary>

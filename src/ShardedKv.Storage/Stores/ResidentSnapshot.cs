@@ -17,18 +17,20 @@ internal sealed class ResidentSnapshot : IResidentSnapshot
     private StoreState? state;
     private RowCache? cache;
     private int rowBytesMax;
+    private bool lendsRows;
 
     public LogPosition Applied { get; private set; }
 
     public bool IsIncomplete { get; private set; }
 
     /// <param name="rowBytesMax">A longer row counts as one that is not in memory.</param>
-    public static ResidentSnapshot Of(StoreState state, RowCache cache, int rowBytesMax)
+    /// <param name="lendsRows">Rows are read with <see cref="MemtableVersion.Lend"/>.</param>
+    public static ResidentSnapshot Of(StoreState state, RowCache cache, int rowBytesMax, bool lendsRows)
     {
         var snapshot = ofThread ??= new();
         Invariant.Holds(snapshot.state is null, "a thread has one resident snapshot at a time");
         (snapshot.state, snapshot.cache, snapshot.rowBytesMax) = (state, cache, rowBytesMax);
-        (snapshot.Applied, snapshot.IsIncomplete) = (state.Active.Applied, false);
+        (snapshot.Applied, snapshot.IsIncomplete, snapshot.lendsRows) = (state.Active.Applied, false, lendsRows);
         return snapshot;
     }
 
@@ -39,7 +41,7 @@ internal sealed class ResidentSnapshot : IResidentSnapshot
         if (state.FindInMemory(key, hash, Applied.Index.Value) is { } version)
         {
             IsIncomplete |= version.Length > rowBytesMax;
-            var read = version.Read();
+            var read = lendsRows ? version.Lend() : version.Read();
             value = read.GetValueOrDefault();
             return read.HasValue;
         }

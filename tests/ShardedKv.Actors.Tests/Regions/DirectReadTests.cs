@@ -8,6 +8,13 @@ namespace ShardedKv.Actors.Tests.Regions;
 /// <summary>Gets that are answered on the caller's thread.</summary>
 public sealed class DirectReadTests
 {
+#if DEBUG
+    // Without optimization, each call of an async method allocates its state machine.
+    private const int TypedGetBytesMax = 700;
+#else
+    private const int TypedGetBytesMax = 500;
+#endif
+
     private static readonly Key Name = Key.FromText("name");
     private static readonly Put Write = new(Name, "dave"u8.ToArray());
 
@@ -96,8 +103,36 @@ public sealed class DirectReadTests
         Assert.Equal(new Found("erin"u8.ToArray(), done.Revision), await inbox.ReceiveAsync(TestCluster.Patience));
     }
 
-    [Fact]
-    public async Task A_loop_that_polls_a_key_gives_its_thread_back()
+    [Theory]
+    [InlineData("store.memtable-age = 1h"), InlineData("store.memtable-age = 10ms")]
+    public async Task A_typed_get_allocates_only_its_reply_its_task_and_one_copy_of_the_value(string settings)
+    {
+        await using var cluster = await TestCluster.StartAsync(1, groups: 1, settings);
+        var (store, value) = (cluster[0].Store, Enumerable.Range(0, 256).Select(number => (byte)number).ToArray());
+        await cluster.AskUntilDoneAsync(0, new Put(Name, value));
+        await DirectAsync(cluster[0], new Get(Name));
+
+        // Some gets are sampled or give their thread back, and those allocate more.
+        var least = long.MaxValue;
+        for (var count = 0; count < 20_000; count++)
+        {
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            var reading = store.GetAsync<byte[]>("name");
+            var allocated = GC.GetAllocatedBytesForCurrentThread() - before;
+            least = reading.IsCompleted && allocated > value.Length ? Math.Min(least, allocated) : least;
+            var read = await reading;
+            Assert.True(value.AsSpan().SequenceEqual(read));
+
+            // The array is the caller's own.
+            read![0]++;
+        }
+
+        Assert.InRange(least, value.Length, TypedGetBytesMax);
+    }
+
+    [Theory]
+    [InlineData("request"), InlineData("typed")]
+    public async Task A_loop_that_polls_a_key_gives_its_thread_back(string call)
     {
         await using var cluster = await TestCluster.StartAsync(1, groups: 1);
         await cluster.AskUntilDoneAsync(0, new Delete(Name));
@@ -111,10 +146,16 @@ public sealed class DirectReadTests
 
         async Task PollAsync()
         {
-            while (await cluster[0].Store.AskAsync(new Get(Name)) is not Found)
+            while (!await IsFoundAsync())
             {
             }
         }
+
+        async Task<bool> IsFoundAsync() => call switch
+        {
+            "typed" => await cluster[0].Store.GetAsync<string>("name") is not null,
+            _ => await cluster[0].Store.AskAsync(new Get(Name)) is Found,
+        };
     }
 
     /// <summary>Asks until the way that has no actors answers.</summary>

@@ -116,6 +116,8 @@ public sealed class RegionWriteTests
 
         public bool RetriesUntilDeadline { get; init; } = true;
 
+        public KvReply? TryReadAtOnce(Get request) => null;
+
         public Task<KvReply> AskAsync(
             KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default)
         {
