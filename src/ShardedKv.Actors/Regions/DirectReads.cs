@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using Akka.Actor;
 using Akka.Dispatch;
+using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Actors.Metrics;
 using ShardedKv.Actors.Replicas;
 using ShardedKv.Actors.Threads;
@@ -65,6 +67,24 @@ internal sealed class DirectReads(NodeGate gate, RequestInstruments instruments)
         var reply = isTimeToLook ? null : TryRead(request, RequestDoor.Actor, isOnCallersThread: true);
         _completedTasks += reply is null ? 0 : 1;
         return reply;
+    }
+
+    /// <summary>Answers the get of an Ask before it reaches the region's mailbox. An Ask has a sender of its own, so it
+    /// has no earlier request that it could overtake.</summary>
+    /// <returns>False if the message has to go to the region.</returns>
+    public bool TryAnswerAsk(object message, IActorRef? sender)
+    {
+        var (request, door) = message is RegionRequest timed
+            ? (timed.Request, timed.Door)
+            : (message as KvRequest, RequestDoor.Actor);
+        if (request?.AsPlainRead is null || sender is null || !LocalActors.IsAsk(sender) || EndsStretch()
+            || TryRead(request, door) is not { } reply)
+        {
+            return false;
+        }
+
+        sender.Tell(reply, ActorRefs.NoSender);
+        return true;
     }
 
     /// <returns>Null if the request has to go to the router.</returns>

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Actors.Failover;
 using ShardedKv.Actors.Metrics;
 using ShardedKv.Actors.Settings;
@@ -25,6 +26,9 @@ internal sealed class RegionPartitions
 {
     /// <summary>A request's number has its partition above these bits.</summary>
     private const int NumberBits = 49;
+
+    /// <summary>The request dispatcher, with <see cref="DirectReads.TryAnswerAsk"/> before the mailbox.</summary>
+    private const string FirstDispatcher = "sharded-kv.region-dispatcher";
 
     private readonly IActorRef[] _actors;
     private readonly RegionInbox[] _inboxes;
@@ -69,15 +73,20 @@ internal sealed class RegionPartitions
         var router = settings.Region.Router with { Standing = standing, RefusesWrites = settings.RefusesWrites };
         var (self, region) = (settings.Node, settings.Region with { Router = router });
         gate.Fence.Now = gate.Fence.Now with { AwaitsLease = member is not null };
+        var direct = new DirectReads(gate, instruments)
+        {
+            MayUse = member is null ? null : shard => member.Standing.MayUse(shard, clock.Now),
+        };
+        var usual = system.Dispatchers.Lookup(RequestThreads.Dispatcher);
+        var executor = new RequestExecutor(usual.Configurator.Config, usual.Configurator.Prerequisites);
+        InterceptingDispatcher.Register(
+            system, FirstDispatcher, usual, executor.Produce(FirstDispatcher), direct.TryAnswerAsk);
         var regions = new RegionPartitions(
             region.Partitions,
-            new DirectReads(gate, instruments)
-            {
-                MayUse = member is null ? null : shard => member.Standing.MayUse(shard, clock.Now),
-            },
+            direct,
             (all, place) => system.SystemActorOf(
                 Props.Create(() => new RegionActor(region, self, clock, instruments, gate, all, place))
-                    .OnRequestThreads(),
+                    .WithDispatcher(place == 0 ? FirstDispatcher : RequestThreads.Dispatcher),
                 place == 0 ? RegionActor.ActorName : $"{RegionActor.ActorName}-{place}"),
             clock);
         regions.Failover = FailoverActor.Start(system, settings, clock, regions.First);

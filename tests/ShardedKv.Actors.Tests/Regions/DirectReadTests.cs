@@ -1,5 +1,6 @@
 using System.Text;
 using Akka.Actor;
+using ShardedKv.Actors.Regions;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 
@@ -89,6 +90,23 @@ public sealed class DirectReadTests
     }
 
     [Fact]
+    public async Task An_Ask_is_answered_before_it_returns_and_an_actors_get_is_left_to_the_region()
+    {
+        await using var cluster = await TestCluster.StartAsync(1, groups: 1);
+        var done = Assert.IsType<Done>(await cluster.AskUntilDoneAsync(0, Write));
+        await DirectAsync(cluster[0], new Get(Name));
+        using var inbox = Inbox.Create(cluster.System(0));
+        var timed = new RegionRequest(new Get(Name), TestCluster.Patience);
+
+        // The actor would answer a few of these that quickly, but not a hundred in a row.
+        await TestCluster.UntilAsync(() => Task.FromResult(Enumerable.Range(0, 100).All(number => cluster[0].Region
+            .Ask<KvReply>(number % 2 == 0 ? timed : timed.Request, TestCluster.Patience).IsCompleted)));
+
+        Assert.Equal(new Found(Write.Value, done.Revision), await cluster.AskAsync(0, new Get(Name)));
+        Assert.False(cluster[0].Partitions.Direct.TryAnswerAsk(new Get(Name), inbox.Receiver));
+    }
+
+    [Fact]
     public async Task An_actors_get_does_not_overtake_its_put()
     {
         await using var cluster = await TestCluster.StartAsync(1, groups: 1);
@@ -131,7 +149,7 @@ public sealed class DirectReadTests
     }
 
     [Theory]
-    [InlineData("request"), InlineData("typed")]
+    [InlineData("request"), InlineData("typed"), InlineData("ask")]
     public async Task A_loop_that_polls_a_key_gives_its_thread_back(string call)
     {
         await using var cluster = await TestCluster.StartAsync(1, groups: 1);
@@ -153,6 +171,7 @@ public sealed class DirectReadTests
 
         async Task<bool> IsFoundAsync() => call switch
         {
+            "ask" => await cluster.AskAsync(0, new Get(Name)) is Found,
             "typed" => await cluster[0].Store.GetAsync<string>("name") is not null,
             _ => await cluster[0].Store.AskAsync(new Get(Name)) is Found,
         };
