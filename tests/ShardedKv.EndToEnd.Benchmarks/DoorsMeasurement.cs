@@ -7,6 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using ShardedKv.Actors;
+using ShardedKv.Cli.Bench;
 using ShardedKv.EndToEnd.Benchmarks.Etcd;
 using ShardedKv.Hosting;
 using ShardedKv.Node;
@@ -24,6 +25,9 @@ internal static class DoorsMeasurement
         One node in this process, asked in turn through the listener of stand-alone nodes (ours) and through an ASP.NET Core application that maps the store (other).
         """;
 
+    private const int ValueBytes = 256;
+    private const int Keys = 10_000;
+
     public static async Task RunAsync(string directory, TextWriter output, TextWriter progress)
     {
         var builder = WebApplication.CreateSlimBuilder();
@@ -37,7 +41,16 @@ internal static class DoorsMeasurement
         using var door = new ExtensionDoor(ShardedKvExtension.Get(application.Services.GetRequiredService<ActorSystem>()));
         await using var listener = await StoreListener.StartAsync(new HttpSettings(new IPEndPoint(IPAddress.Loopback, 0), TimeSpan.FromSeconds(10)), door, NullLoggerFactory.Instance);
         var options = new EtcdOptions([listener.Address], [new Uri(application.Urls.Single())], [1, 16], 3, TimeSpan.FromSeconds(4), TimeSpan.FromSeconds(40));
-        await BuildsComparison.RunAsync(options, output, progress);
+        foreach (var operation in (BenchOperation[])[BenchOperation.Put, BenchOperation.Get])
+        {
+            Contest.Contender[] doors = [Door("ours", options.Ours, operation), Door("other", options.Etcd, operation)];
+            await Contest.RunAsync($"{operation}", doors, options, output, progress);
+        }
+
         await application.StopAsync();
     }
+
+    private static Contest.Contender Door(string name, IReadOnlyList<Uri> addresses, BenchOperation operation) => new(
+        name, new BenchSettings(addresses, 1, operation, ValueBytes, Keys, TimeSpan.Zero, TimeSpan.FromSeconds(1)),
+        EtcdComparison.RunOursAsync);
 }

@@ -29,15 +29,15 @@ switch (args)
     case ["peers", .. var rest] when PeersOptions.Read(rest) is { } options:
         {
             using var folder = new TestFolder(Environment.CurrentDirectory);
-            await new PeersComparison(options, folder, Console.Out, Console.Error).RunAsync();
-            return 0;
+            return await new PeersComparison(options, folder, Console.Out, Console.Error).RunAsync();
         }
 
     case [EmbeddedLoad.Command, .. var rest]:
         await EmbeddedLoad.RunAsync(rest);
         return 0;
-    case ["builds", .. var rest] when EtcdOptions.Read(rest, 1, 64) is { } options:
-        await BuildsComparison.RunAsync(options, Console.Out, Console.Error);
+
+    case [SlowSync.Command, var counters, var program, .. var rest]:
+        SlowSync.Run(counters, program, rest);
         return 0;
 
     case ["growth", .. var rest] when GrowthOptions.Read(rest) is { } options:
@@ -248,7 +248,8 @@ switch (args)
 
     default:
         Console.Error.WriteLine(string.Join(
-            "\n\n", "One of these:", MovesOptions.Usage, BuildsComparison.Usage, DoorsMeasurement.Usage, ScanComparison.Usage, WatchComparison.Usage,
+            "\n\n", "One of these:", MovesOptions.Usage, DoorsMeasurement.Usage, ScanComparison.Usage,
+            WatchComparison.Usage,
             LocksComparison.Usage, FirstMinute.Usage, BesideMeasurement.Usage, ExpiryMeasurement.Usage, SteadyExpiryMeasurement.Usage,
             LargeValueMeasurement.Usage, GapsMeasurement.Usage, BankOptions.Usage, MixedRun.Usage,
             StartsMeasurement.Usage, EntitiesMeasurement.Usage, ShopsMeasurement.Usage, FailoverOptions.Usage,

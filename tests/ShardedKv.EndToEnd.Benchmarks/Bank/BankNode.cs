@@ -18,7 +18,7 @@ internal sealed class BankNode : IDisposable
     public BankNode(int number, string folder, Story story, ClusterShape shape)
     {
         Number = number;
-        _node = new NetworkNode(number, shape.Nodes, folder, SkvProcess.Program, shape.Settings(folder));
+        _node = new NetworkNode(number, shape.Nodes, folder, shape.Program, shape.Settings(folder));
         DataDirectory = Path.Combine(folder, $"n{number}", "data");
         _node.Crashed = code => story.DidNotHold($"{this} ended by itself with exit code {code}");
         LogFile = Path.Combine(folder, $"n{number}", "node.log");

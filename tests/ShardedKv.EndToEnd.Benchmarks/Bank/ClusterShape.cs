@@ -5,6 +5,8 @@ internal sealed record ClusterShape
 {
     public int Nodes { get; init; } = BankNode.Count;
 
+    public string Program { get; init; } = SkvProcess.Program;
+
     /// <summary>The nodes' HOCON, given the run's folder.</summary>
     public Func<string, string> Settings { get; init; } = _ => "sharded-kv { groups = 4, shards = 12 }";
 

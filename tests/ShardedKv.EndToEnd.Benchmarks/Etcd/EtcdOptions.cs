@@ -3,7 +3,7 @@ using System.Globalization;
 namespace ShardedKv.EndToEnd.Benchmarks.Etcd;
 
 /// <param name="Ours">Nodes' HTTP addresses.</param>
-/// <param name="Etcd">Members' client addresses, or those of other nodes (<see cref="BuildsComparison"/>).</param>
+/// <param name="Etcd">Members' client addresses, or another listener's (<see cref="DoorsMeasurement"/>).</param>
 /// <param name="WarmupMax">For each store, and for puts and gets each.</param>
 internal sealed record EtcdOptions(
     IReadOnlyList<Uri> Ours, IReadOnlyList<Uri> Etcd, IReadOnlyList<int> Clients, int Rounds, TimeSpan Time, TimeSpan WarmupMax)
@@ -18,7 +18,7 @@ internal sealed record EtcdOptions(
             var read = pair switch
             {
                 ["--ours", var list] when Addresses(list) is { } ours => options with { Ours = ours },
-                ["--etcd" or "--other", var list] when Addresses(list) is { } etcd => options with { Etcd = etcd },
+                ["--etcd", var list] when Addresses(list) is { } etcd => options with { Etcd = etcd },
                 ["--clients", var list] when list.Split(',').Select(Number).ToArray() is var counts && counts.All(count => count > 0) => options with { Clients = counts },
                 ["--rounds", var text] when Number(text) is > 0 and var rounds => options with { Rounds = rounds },
                 ["--seconds", var text] when Number(text) is > 0 and var seconds => options with { Time = TimeSpan.FromSeconds(seconds) },

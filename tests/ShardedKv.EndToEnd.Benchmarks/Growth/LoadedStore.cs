@@ -20,6 +20,9 @@ internal abstract class LoadedStore(string name, int keys, int nodes, string dir
 
     public int ValueBytes { get; init; } = DefaultValueBytes;
 
+    /// <summary>The words that go before a node's command, given the node's number.</summary>
+    public Func<int, string[]> Launcher { get; init; } = _ => [];
+
     public string Directory => directory;
 
     /// <summary>What the first node has written to the disk since it started, counted at the device.</summary>
@@ -45,7 +48,7 @@ internal abstract class LoadedStore(string name, int keys, int nodes, string dir
             var folder = System.IO.Directory.CreateDirectory(Path.Combine(directory, $"n{node}")).FullName;
             var joins = node == 0 && cgroup is not null ? Path.Combine(cgroup, "cgroup.procs") : "/dev/null";
             string[] shell = ["-c", "echo $$ > \"$1\" && log=$2 && shift 2 && exec \"$@\" >> \"$log\" 2>&1", "sh", joins, folder + ".log"];
-            var start = new ProcessStartInfo("sh", [.. shell, .. CommandOf(node, folder)]);
+            var start = new ProcessStartInfo("sh", [.. shell, .. Launcher(node), .. CommandOf(node, folder)]);
 
             // As deploy/skv@.service runs a node.
             (start.Environment["DOTNET_TieredPGO"], start.Environment["DOTNET_GCgen0size"]) = ("1", "0x2000000");
@@ -86,7 +89,7 @@ internal abstract class LoadedStore(string name, int keys, int nodes, string dir
     {
         foreach (var process in _processes)
         {
-            process.Kill();
+            process.Kill(entireProcessTree: true);
             process.WaitForExit();
             process.Dispose();
         }

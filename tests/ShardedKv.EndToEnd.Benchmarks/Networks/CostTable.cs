@@ -50,6 +50,26 @@ internal static class CostTable
         }
     }
 
+    /// <summary>Measures only the transactions over two shards, and over shorter links, which takes less time.
+    /// </summary>
+    /// <param name="etcd">Its members run already. Null leaves etcd out.</param>
+    /// <returns>Round trips, by the operation's name and then in the order of the columns.</returns>
+    public static async Task<Dictionary<string, double[]>> OfTransactionsAsync(
+        DistantCluster cluster, EtcdMembers? etcd)
+    {
+        const int Near = 5, Far = 55;
+        Operation[] operations = [.. OperationsOf(cluster, await cluster.SettleAsync())
+            .Where(operation => operation.Name.StartsWith("Transaction in two", StringComparison.Ordinal))];
+        await MeasureAsync(cluster, etcd, operations, WarmupPasses);
+        await cluster.DelayAsync(Near);
+        var near = await MeasureAsync(cluster, etcd, operations, Passes);
+        await cluster.DelayAsync(Far);
+        var far = await MeasureAsync(cluster, etcd, operations, Passes);
+        await cluster.Delays.ClearAsync();
+        return operations.ToDictionary(row => row.Name, row => Columns.Select((_, column) =>
+            (Median(far[(row.Name, column)]) - Median(near[(row.Name, column)])) / (Far - Near)).ToArray());
+    }
+
     /// <summary>Each operation has keys of its own, so that it does not wait for the end of an earlier one.</summary>
     private static Operation[] OperationsOf(DistantCluster cluster, ClusterStatus status)
     {
@@ -82,26 +102,26 @@ internal static class CostTable
 
     /// <returns>Milliseconds, by the operation's name and the column.</returns>
     private static async Task<ILookup<(string, int), double>> MeasureAsync(
-        DistantCluster cluster, EtcdMembers etcd, Operation[] operations, int passes)
+        DistantCluster cluster, EtcdMembers? etcd, Operation[] operations, int passes)
     {
         // "Here" leads the first key's group. "Elsewhere" leads none of the operation's keys, if there is such a node.
         var status = await cluster.Operator.StatusAsync();
         var (shard, otherGroup) = cluster.DistantMove(status);
         var here = cluster.LeaderOf(status, shard.Group);
         var elsewhere = cluster.Nodes.First(node => node != here && node != cluster.LeaderOf(status, otherGroup));
-        var leader = await etcd.LeaderAsync();
+        var leader = etcd is null ? 0 : await etcd.LeaderAsync();
         int[] asked = [here.Number, elsewhere.Number, leader, 1 + (leader % cluster.Nodes.Length)];
         var times = new List<((string, int) Cell, double Time)>();
         for (var pass = 0; pass < passes; pass++)
         {
             // The stores take turns, and the one that goes first changes with the pass.
-            int[] columns = pass % 2 == 0 ? [0, 2, 1, 3] : [2, 0, 3, 1];
+            int[] columns = etcd is null ? [0, 1] : pass % 2 == 0 ? [0, 2, 1, 3] : [2, 0, 3, 1];
             foreach (var (operation, column) in operations.SelectMany(row => columns.Select(column => (row, column))))
             {
                 var (name, since) = ($"{Guid.NewGuid():n}", Stopwatch.StartNew());
                 if (column >= 2)
                 {
-                    await etcd.AskAsync(asked[column], operation.Etcd(name));
+                    await etcd!.AskAsync(asked[column], operation.Etcd(name));
                 }
                 else if (await cluster.AskAsync(cluster.Nodes[asked[column] - 1], operation.Request(name))
                     is var reply && reply is OutcomeUnknown or Rejected or TransactionRefused or { MaySendAgain: true })
@@ -114,7 +134,7 @@ internal static class CostTable
         }
 
         var after = await cluster.Operator.StatusAsync();
-        if (Leaders(after) != Leaders(status) || await etcd.LeaderAsync() != leader)
+        if (Leaders(after) != Leaders(status) || (etcd is not null && await etcd.LeaderAsync() != leader))
         {
             cluster.Story.Say($"A leader changed, so columns may be mixed up: {Leaders(status)}; {Leaders(after)}");
         }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using Akka.Actor;
 using Akka.Hosting;
@@ -15,23 +14,28 @@ using ShardedKv.Persistence;
 namespace ShardedKv.EndToEnd.Benchmarks.Peers;
 
 /// <summary>The applications whose calls are measured. Each runs as a <see cref="LoadProcess"/>.</summary>
+/// <remarks>They also run on the libraries of earlier builds, so they keep to the released API.</remarks>
 internal static class EmbeddedLoad
 {
     public const string Command = "load";
 
+    private const int Accounts = 8;
+
     private static readonly TimeSpan StartTimeMax = TimeSpan.FromMinutes(2);
     private static readonly byte[] Value = LoadOrders.NewValue();
-    private static readonly Key[] Keys =
-        [.. Enumerable.Range(0, LoadOrders.Keys).Select(number => Key.FromText(LoadOrders.KeyOf(number)))];
+    private static readonly string[] Texts = [.. Enumerable.Range(0, LoadOrders.Keys).Select(LoadOrders.KeyOf)];
+    private static readonly Key[] Keys = [.. Texts.Select(text => Key.FromText(text))];
 
     public static Task RunAsync(string[] arguments) => arguments switch
     {
         ["one-node", var folder] => RunOneNodeAsync(folder),
-        ["three-nodes", var folder, var settings] => RunThreeNodesAsync(folder, settings),
+        ["member", var node, var folder, var port] => RunMemberAsync(Number(node), folder, Number(port)),
         ["client", .. var addresses] => RunClientAsync(addresses),
-        ["postgresql"] => RunPostgresAsync(),
+        ["postgresql", var standbys] => RunPostgresAsync(Number(standbys)),
         _ => throw new ArgumentException($"There is no load '{string.Join(' ', arguments)}'.", nameof(arguments)),
     };
+
+    private static int Number(string text) => int.Parse(text, CultureInfo.InvariantCulture);
 
     private static async Task RunOneNodeAsync(string folder)
     {
@@ -43,36 +47,24 @@ internal static class EmbeddedLoad
         await host.StopAsync();
     }
 
-    private static async Task RunThreeNodesAsync(string folder, string settings)
+    private static async Task RunMemberAsync(int node, string folder, int port)
     {
-        var port = FreePorts.Blocks(JournalNode.Nodes).Remote;
-
-        // They end when their input does, which is when this process ends.
-        Process[] others = [.. Enumerable.Range(2, JournalNode.Nodes - 1).Select(node => Process.Start(new ProcessStartInfo(
-            Environment.ProcessPath!,
-            [JournalNode.Command, $"{node}", folder, port.ToString(CultureInfo.InvariantCulture), settings])
-        { RedirectStandardInput = true })!)];
-
-        var host = await JournalNode.StartAsync(1, folder, port, settings);
+        var host = await JournalNode.StartAsync(node, folder, port, "");
         await ServeAsync(host.Services.GetRequiredService<ActorSystem>());
-        foreach (var node in others)
-        {
-            node.Kill();
-            await node.WaitForExitAsync();
-        }
-
         Environment.Exit(0);
     }
 
     private static async Task RunClientAsync(string[] addresses)
     {
         using var client = new KvClient(new KvClientOptions([.. addresses.Select(address => new Uri(address))]));
-        await LoadOrders.ServeAsync(order => RunAsync(order, order.Operation, request => client.Store.AskAsync(request)));
+        await LoadOrders.ServeAsync(order => CallAsync(order, client.Store));
     }
 
-    private static async Task RunPostgresAsync()
+    private static async Task RunPostgresAsync(int standbys)
     {
         var server = await PostgresServer.Instance ?? throw new InvalidOperationException("PostgreSQL is not installed.");
+        using var replication = new PostgresStandbys(server.ConnectionString("postgres"), standbys);
+        await replication.StartAsync();
         var settings = SqlPlugin.Hocon(server.ConnectionString("postgres")) + "\nakka.loglevel = WARNING";
         using var system = ActorSystem.Create("load", settings);
         var journal = SqlPlugin.WorkloadsIn(system);
@@ -82,29 +74,67 @@ internal static class EmbeddedLoad
     private static async Task ServeAsync(ActorSystem system)
     {
         var node = ShardedKvExtension.Get(system);
+        var (store, region) = (node.Store, node.Region);
         var journal = new JournalWorkloads(
             system, ShardedKvPersistence.JournalPluginId, () => ShardedKvPersistence.Get(system).ReadJournal);
-        if (await node.Store.AskAsync(new Put(Keys[0], Value), StartTimeMax) is not Done and var reply)
+        if (await store.AskAsync(new Put(Keys[0], Value), StartTimeMax) is not Done and var reply)
         {
             throw new InvalidOperationException($"The first put was answered with {reply}.");
         }
 
-        await LoadOrders.ServeAsync(order => order.Operation.Split('-') switch
+        await LoadOrders.ServeAsync(order => order.Operation.Split('-', 3) switch
         {
+            ["fill"] => LoadOrders.FillAsync(key => store.AskAsync(new Put(Keys[key], Value)), reply => reply is Done),
             ["persist"] => PersistAsync(journal, order),
-            ["ask", var operation] => RunAsync(order, operation, request => node.Region.Ask<KvReply>(request)),
-            _ => RunAsync(order, order.Operation, request => node.Store.AskAsync(request)),
+            ["ask", var operation] => RequestAsync(order, operation, request => region.Ask<KvReply>(request)),
+            ["request", var operation] => RequestAsync(order, operation, request => store.AskAsync(request)),
+            ["queue", var step, var prefix] => new QueueLoad(store, prefix).RunAsync(step, order),
+            _ => CallAsync(order, store),
         });
     }
 
-    private static Task<LoadResult> RunAsync(LoadOrder order, string operation, Func<KvRequest, Task<KvReply>> ask) =>
-        operation switch
+    private static Task<LoadResult> RequestAsync(
+        LoadOrder order, string operation, Func<KvRequest, Task<KvReply>> ask) => operation switch
         {
-            "fill" => LoadOrders.FillAsync(key => ask(new Put(Keys[key], Value)), reply => reply is Done),
             "put" => LoadOrders.RunAsync(order, key => ask(new Put(Keys[key], Value)), reply => reply is Done),
             "get" => LoadOrders.RunAsync(order, key => ask(new Get(Keys[key])), reply => reply is Found),
             _ => throw new ArgumentException($"There is no operation '{operation}'.", nameof(operation)),
         };
+
+    /// <summary>Calls the typed methods as the manual does.</summary>
+    private static Task<LoadResult> CallAsync(LoadOrder order, IKvStore store) => order.Operation switch
+    {
+        "typed-put" => LoadOrders.RunAsync(order, key => store.PutAsync(Texts[key], Value), _ => true, IsFailure),
+        "typed-get" => LoadOrders.RunAsync(
+            order, key => store.GetAsync<byte[]>(Texts[key]), value => value is not null, IsFailure),
+        "transfer" => LoadOrders.RunAsync(order, _ => TransferAsync(store), _ => true, IsFailure),
+        "check-balances" => CheckBalancesAsync(store),
+        _ => throw new ArgumentException($"There is no operation '{order.Operation}'.", nameof(order)),
+    };
+
+    private static bool IsFailure(Exception failure) => failure is KvException;
+
+    /// <summary>The keys have no hash tag, so the accounts are in several shards. Each begins with nothing.</summary>
+    private static string Account(int number) => $"account/{number % Accounts}";
+
+    private static Task<int> TransferAsync(IKvStore store)
+    {
+        var first = Random.Shared.Next(Accounts);
+        var (payer, payee) = (Account(first), Account(first + Random.Shared.Next(1, Accounts)));
+        return store.TransactAsync(async transaction =>
+        {
+            var left = await transaction.GetAsync<int>(payer) - 1;
+            transaction.Put(payee, await transaction.GetAsync<int>(payee) + 1);
+            transaction.Put(payer, left);
+            return left;
+        });
+    }
+
+    private static async Task<LoadResult> CheckBalancesAsync(IKvStore store)
+    {
+        var balances = await Task.WhenAll(Enumerable.Range(0, Accounts).Select(at => store.GetAsync<int>(Account(at))));
+        return new LoadResult(Accounts, 0, 0, Errors: Math.Abs(balances.Sum()));
+    }
 
     private static async Task<LoadResult> PersistAsync(JournalWorkloads journal, LoadOrder order)
     {

@@ -7,7 +7,9 @@ namespace ShardedKv.EndToEnd.Benchmarks.Peers;
 /// <summary>So many callers repeat an operation for so long. Each sends its next request when it has a reply.</summary>
 internal sealed record LoadOrder(string Operation, int Callers, TimeSpan Time);
 
-internal sealed record LoadResult(long Requests, double PerSecond, double P99Milliseconds, long Errors);
+/// <param name="SlowestMilliseconds">Includes the requests that failed. It is zero if it was not measured.</param>
+internal sealed record LoadResult(
+    long Requests, double PerSecond, double P99Milliseconds, long Errors, double SlowestMilliseconds = 0);
 
 /// <summary>Runs a load inside the process that embeds a store. The peer's program shares this file, so that both
 /// stores have the same callers.</summary>
@@ -41,19 +43,31 @@ internal static class LoadOrders
     }
 
     /// <param name="ask">Sends a request for the key with this number.</param>
+    /// <param name="isFailure">Chooses the exceptions that count as a failed request. Others end the process.</param>
     public static async Task<LoadResult> RunAsync<TReply>(
-        LoadOrder order, Func<int, Task<TReply>> ask, Func<TReply, bool> isSuccess)
+        LoadOrder order, Func<int, Task<TReply>> ask, Func<TReply, bool> isSuccess,
+        Func<Exception, bool>? isFailure = null)
     {
         var (began, errors) = (Stopwatch.GetTimestamp(), 0L);
         var end = began + (long)(order.Time.TotalSeconds * Stopwatch.Frequency);
         using var latencies = new ThreadLocal<LatencyHistogram>(() => new(), trackAllValues: true);
-        await Task.WhenAll(Enumerable.Range(0, order.Callers).Select(caller => Task.Run(async () =>
+        var slowest = await Task.WhenAll(Enumerable.Range(0, order.Callers).Select(caller => Task.Run(async () =>
         {
+            var longest = 0L;
             for (var asked = Stopwatch.GetTimestamp(); asked < end;)
             {
-                var reply = await ask(Random.Shared.Next(Keys));
+                bool succeeded;
+                try
+                {
+                    succeeded = isSuccess(await ask(Random.Shared.Next(Keys)));
+                }
+                catch (Exception failure) when (isFailure?.Invoke(failure) == true)
+                {
+                    succeeded = false;
+                }
+
                 var answered = Stopwatch.GetTimestamp();
-                if (isSuccess(reply))
+                if (succeeded)
                 {
                     latencies.Value!.Record(Stopwatch.GetElapsedTime(asked, answered));
                 }
@@ -62,22 +76,26 @@ internal static class LoadOrders
                     Interlocked.Increment(ref errors);
                 }
 
-                asked = answered;
+                (longest, asked) = (Math.Max(longest, answered - asked), answered);
             }
+
+            return Stopwatch.GetElapsedTime(0, longest).TotalMilliseconds;
         })));
 
         var all = new LatencyHistogram();
         latencies.Values.ToList().ForEach(all.Add);
         var seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
-        return new LoadResult(all.Count, all.Count / seconds, all.Percentile(0.99).TotalMilliseconds, errors);
+        return new LoadResult(
+            all.Count, all.Count / seconds, all.Percentile(0.99).TotalMilliseconds, errors, slowest.Max());
     }
 
-    /// <summary>Writes every key once.</summary>
-    public static async Task<LoadResult> FillAsync<TReply>(Func<int, Task<TReply>> put, Func<TReply, bool> isSuccess)
+    /// <summary>Writes every key once, in about the order of their numbers.</summary>
+    public static async Task<LoadResult> FillAsync<TReply>(
+        Func<int, Task<TReply>> put, Func<TReply, bool> isSuccess, int keys = Keys)
     {
         var errors = 0L;
-        await Parallel.ForAsync(0, Keys, new ParallelOptions { MaxDegreeOfParallelism = 256 }, async (key, _) =>
+        await Parallel.ForAsync(0, keys, new ParallelOptions { MaxDegreeOfParallelism = 256 }, async (key, _) =>
             Interlocked.Add(ref errors, isSuccess(await put(key)) ? 0 : 1));
-        return new LoadResult(Keys, 0, 0, errors);
+        return new LoadResult(keys, 0, 0, errors);
     }
 }

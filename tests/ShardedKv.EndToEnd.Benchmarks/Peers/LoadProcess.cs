@@ -13,22 +13,14 @@ internal sealed class LoadProcess : IDisposable
 
     private LoadProcess(Process process) => _process = process;
 
-    /// <summary>The environment of every measured .NET process. This program turns profile-guided compilation off for
-    /// itself, but applications have it on.</summary>
-    public static Dictionary<string, string> Variables => new()
-    {
-        ["DOTNET_STARTUP_HOOKS"] = typeof(StartupHook).Assembly.Location,
-        ["DOTNET_TieredPGO"] = Environment.GetEnvironmentVariable("DOTNET_TieredPGO") ?? "1",
-    };
-
     public int Id => _process.Id;
 
     /// <summary>Completes when the store has answered its first request.</summary>
     public static async Task<LoadProcess> StartAsync(
-        string program, string[] arguments, params (string Name, string Value)[] variables)
+        string program, string[] arguments, IEnumerable<(string Name, string Value)> variables)
     {
         var start = new ProcessStartInfo(program, arguments) { RedirectStandardInput = true, RedirectStandardOutput = true };
-        foreach (var (name, value) in Variables.Select(pair => (pair.Key, pair.Value)).Concat(variables))
+        foreach (var (name, value) in variables)
         {
             start.Environment[name] = value;
         }
@@ -52,11 +44,12 @@ internal sealed class LoadProcess : IDisposable
         return JsonSerializer.Deserialize<LoadResult>(await ReadAsync())!;
     }
 
-    public async Task FillAsync()
+    /// <summary>Carries out an operation that is not measured, and must not fail.</summary>
+    public async Task DoAsync(string operation)
     {
-        if (await RunAsync(new LoadOrder("fill", 0, default)) is { Errors: > 0 and var errors })
+        if (await RunAsync(new LoadOrder(operation, 0, default)) is { Errors: > 0 and var errors })
         {
-            throw new InvalidOperationException($"{errors} keys could not be written.");
+            throw new InvalidOperationException($"The operation '{operation}' had {errors} errors.");
         }
     }
 
@@ -64,6 +57,8 @@ internal sealed class LoadProcess : IDisposable
         name,
         (callers, time) => RunAsync(new LoadOrder(operation, callers, time)),
         () => Task.FromResult(ProcessCosts.Of(Id)));
+
+    public void Kill() => _process.Kill();
 
     public void Dispose()
     {

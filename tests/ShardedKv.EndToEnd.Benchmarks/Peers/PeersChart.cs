@@ -6,7 +6,7 @@ namespace ShardedKv.EndToEnd.Benchmarks.Peers;
 /// <summary>Draws the store's throughput as a multiple of its peer's, with one bar for each measurement.</summary>
 internal static class PeersChart
 {
-    private const int Width = 860;
+    private const int Width = 960;
     private const int RowHeight = 22;
     private const int Top = 56;
     private const int LabelsEnd = 400;
@@ -21,8 +21,7 @@ internal static class PeersChart
 
     public static XElement Of(IEnumerable<Row> rows)
     {
-        var bars = rows.GroupBy(row => (row.Workload, row.Callers))
-            .SelectMany(group => group.SkipLast(1).Select(row => (Row: row, Peer: group.Last().Store))).ToList();
+        var bars = rows.Where(row => row.Other is not null).ToList();
         var bottom = Top + (bars.Count * RowHeight);
         return Element(
             "svg", ("viewBox", $"0 0 {Width} {bottom + 10}"), ("font-family", "sans-serif"), ("font-size", 13),
@@ -30,7 +29,7 @@ internal static class PeersChart
             .With(Element("rect", ("width", "100%"), ("height", "100%"), ("fill", "#fff")))
             .With(Text(Width / 2, 20, "middle", "Requests per second, as a multiple of the peer's"))
             .With(new[] { RatioMin, 0.5, 1, 2, 4, RatioMax }.Select(ratio => GridLine(ratio, bottom)))
-            .With(bars.Select((bar, place) => Bar(bar.Row, bar.Peer, Top + (place * RowHeight))));
+            .With(bars.Select((bar, place) => Bar(bar, bar.Other!.Store, Top + (place * RowHeight))));
     }
 
     private static XElement[] GridLine(double ratio, int bottom) =>
@@ -44,7 +43,7 @@ internal static class PeersChart
         var (x, callers) = (X(row.Ratio), row.Callers == 1 ? "1 caller" : $"{row.Callers} callers");
         return
         [
-            Text(LabelsEnd, y + 15, "end", $"{row.Workload}, {callers}, {row.Store}"),
+            Text(LabelsEnd, y + 15, "end", $"{row.Workload}, {callers}"),
             Element(
                 "rect", ("x", Math.Min(x, LevelAt)), ("y", y + 3), ("width", Math.Max(1, Math.Abs(x - LevelAt))),
                 ("height", RowHeight - 6), ("fill", row.Ratio >= 1 ? "#2b6cb0" : "#c05621")),

@@ -2,47 +2,100 @@ using System.Globalization;
 
 namespace ShardedKv.EndToEnd.Benchmarks.Peers;
 
-/// <param name="Time">Of one contender in one round.</param>
-/// <param name="WarmUp">Of one contender in one workload. It takes longer while the rate still rises.</param>
-/// <param name="Kahuna">The program of ShardedKv.Kahuna.Benchmarks.</param>
-/// <param name="Chart">The SVG file to write; null for none.</param>
-internal sealed record PeersOptions(
-    IReadOnlyList<string> Parts, int Rounds, TimeSpan Time, TimeSpan WarmUp, string? Kahuna, string? Chart)
+internal sealed record PeersOptions(IReadOnlyList<string> Parts)
 {
     public const string Usage = """
-        peers [http] [transactions] [client] [embedded] [cluster] [persist] [start] [idle]
-              [--rounds 3] [--seconds 3] [--warm-up 18] [--kahuna PROGRAM] [--chart FILE.svg]
-        Runs the store beside etcd, Kahuna and PostgreSQL, warm and in turn. Without the name of a part it runs all.
+        peers [PART ...] [--clients 1,64] [--rounds 3] [--seconds 3] [--warm-up 18] [--before FOLDER] [--peers no]
+              [--kahuna PROGRAM] [--chart FILE.svg]
+        Runs the store beside etcd, Kahuna and PostgreSQL, warm and in turn, and prints the results beside their goals.
+          Parts:  http-put http-get listing transactions client-put client-get slow-sync typed-put typed-get ask-put
+                  ask-get cluster persist-single persist-standbys transfers queue-one-shard queue-spread round-trips
+                  Without a name it runs all of those. These run only if named: request-put request-get start idle
+                  A first word such as http chooses all parts that begin with it. embedded chooses typed and ask, and
+                  goals chooses the parts that have a goal.
+          --clients  Replaces the numbers of callers, except in listing, transfers, queue and round-trips.
+          --before   Also runs an earlier build: a copy of this program's folder with that build's libraries and skv.
+          --peers    With no, it leaves the other stores out.
+          --kahuna   The program of ShardedKv.Kahuna.Benchmarks, which the peer of typed, ask and request needs.
         tests/benchmarks/peers.sh builds what this needs, and calls it.
         """;
 
-    private static readonly string[] AllParts =
-        ["http", "transactions", "client", "embedded", "cluster", "persist", "start", "idle"];
+    private static readonly string[] DefaultParts =
+    [
+        "http-put", "http-get", "listing", "transactions", "client-put", "client-get", "slow-sync", "typed-put",
+        "typed-get", "ask-put", "ask-get", "cluster", "persist-single", "persist-standbys", "transfers",
+        "queue-one-shard", "queue-spread", "round-trips",
+    ];
+
+    private static readonly string[] AllParts = [.. DefaultParts, "request-put", "request-get", "start", "idle"];
+
+    public int Rounds { get; private init; } = 3;
+
+    public TimeSpan Time { get; private init; } = TimeSpan.FromSeconds(3);
+
+    public TimeSpan WarmUp { get; private init; } = TimeSpan.FromSeconds(18);
+
+    /// <summary>Null leaves each workload its own numbers of callers.</summary>
+    public int[]? Clients { get; private init; }
+
+    /// <summary>The current build, and the earlier one if there is one.</summary>
+    public IReadOnlyList<Build> Builds { get; private init; } = [Build.Current];
+
+    public bool HasPeers { get; private init; } = true;
+
+    public string? Kahuna { get; private init; }
+
+    /// <summary>The SVG file to write, or null for none.</summary>
+    public string? Chart { get; private init; }
 
     /// <returns>Null if the arguments are not valid.</returns>
     public static PeersOptions? Read(string[] arguments)
     {
-        string[] parts = [.. arguments.Where(AllParts.Contains)];
-        PeersOptions? options = new(
-            parts.Length > 0 ? parts : AllParts, 3, TimeSpan.FromSeconds(3), TimeSpan.FromSeconds(18), null, null);
-        foreach (var pair in arguments.Where(argument => !AllParts.Contains(argument)).Chunk(2))
+        PeersOptions? options = new([]);
+        for (var at = 0; at < arguments.Length && options is not null; at++)
         {
-            options = options is null ? null : pair switch
-            {
-                ["--rounds", var text] when Number(text) is > 0 and var rounds => options with { Rounds = rounds },
-                ["--seconds", var text] when Number(text) > 0 => options with { Time = Seconds(text) },
-                ["--warm-up", var text] when Number(text) > 0 => options with { WarmUp = Seconds(text) },
-                ["--kahuna", var program] => options with { Kahuna = program },
-                ["--chart", var file] => options with { Chart = file },
-                _ => null,
-            };
+            options = PartsOf(arguments[at]) is { Length: > 0 } parts
+                ? options with { Parts = [.. options.Parts, .. parts] }
+                : options.With(arguments[at], arguments.ElementAtOrDefault(++at) ?? "");
         }
 
-        return options is { Kahuna: null } && options.Parts.Contains("embedded") ? null : options;
+        options = options is { Parts.Count: 0 } ? options with { Parts = DefaultParts } : options;
+        var lacksKahuna = options is { HasPeers: true, Kahuna: null } && options.HasAny("typed", "ask", "request");
+        return lacksKahuna ? null : options;
     }
+
+    /// <param name="names">Parts, or their first words.</param>
+    public bool HasAny(params string[] names) => names.SelectMany(PartsOf).Any(Parts.Contains);
+
+    public Task RunIfAnyAsync(Func<Task> run, params string[] names) => HasAny(names) ? run() : Task.CompletedTask;
+
+    private static string[] PartsOf(string name) => name switch
+    {
+        "embedded" => [.. PartsOf("typed"), .. PartsOf("ask")],
+        "goals" =>
+        [
+            "http-put", "listing", "slow-sync", .. PartsOf("embedded"), .. PartsOf("persist"), "transfers",
+            "round-trips",
+        ],
+        _ => [.. AllParts.Where(part => part == name || part.Split('-')[0] == name)],
+    };
 
     private static TimeSpan Seconds(string text) => TimeSpan.FromSeconds(Number(text));
 
     private static int Number(string text) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : 0;
+
+    private PeersOptions? With(string option, string value) => option switch
+    {
+        "--rounds" when Number(value) > 0 => this with { Rounds = Number(value) },
+        "--seconds" when Number(value) > 0 => this with { Time = Seconds(value) },
+        "--warm-up" when Number(value) > 0 => this with { WarmUp = Seconds(value) },
+        "--clients" when value.Split(',').All(count => Number(count) > 0) =>
+            this with { Clients = [.. value.Split(',').Select(Number)] },
+        "--before" when Build.Earlier(value) is { } earlier => this with { Builds = [Build.Current, earlier] },
+        "--peers" when value is "yes" or "no" => this with { HasPeers = value == "yes" },
+        "--kahuna" when value.Length > 0 => this with { Kahuna = value },
+        "--chart" when value.Length > 0 => this with { Chart = value },
+        _ => null,
+    };
 }

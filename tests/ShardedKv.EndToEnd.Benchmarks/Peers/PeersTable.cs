@@ -1,23 +1,49 @@
-using System.Globalization;
-
 namespace ShardedKv.EndToEnd.Benchmarks.Peers;
 
-/// <summary>The results as a table in Markdown.</summary>
+/// <summary>The results as tables in Markdown.</summary>
 internal static class PeersTable
 {
-    public static IEnumerable<string> Of(IEnumerable<Row> rows) =>
+    public static IEnumerable<string> Of(List<Row> rows) => rows.Count == 0 ? [] :
     [
-        "| Workload | Callers | Store | Per second | Ratio | p99, ms | CPU, µs | Allocated, B | Disk, B |",
-        "|---|---|---|---|---|---|---|---|---|",
+        "Each pair of figures is ours / the other's. The ratio is the median of the rounds, with their range.",
+        "",
+        .. Head(
+            "Workload", "Callers", "Other", "Ratio", "Goal", "Met", "Per second", "p99, ms", "CPU, µs", "Allocated, B",
+            "Disk, B", "Failed"),
         .. rows.Select(LineOf),
+        "",
     ];
 
-    public static string LineOf(Row row) => string.Create(
-        CultureInfo.InvariantCulture,
-        $"| {row.Workload} | {row.Callers} | {row.Store} | {row.PerSecond:n0} | {row.Ratio:0.00} "
-        + $"| {Short(row.P99Milliseconds)} | {Short(row.Microseconds)} | {row.Allocated:n0} | {row.Written:n0} |"
-        + $"{(row.Errors > 0 ? $" {row.Errors} requests failed" : "")}");
+    public static IEnumerable<string> Of(List<Finding> findings) => findings.Count == 0 ? [] :
+        [.. Head("Measurement", "Now", "Goal", "Met", "Before", "etcd"), .. findings.Select(LineOf), ""];
+
+    public static string LineOf(Row row)
+    {
+        var goal = Goal.Of(row);
+        return Line(
+            row.Workload, $"{row.Callers}", row.Other?.Store, RatioOf(row), goal?.ToString(),
+            goal is null ? null : string.Join(", ", goal.MissedBy(row)) is { Length: > 0 } what ? $"no: {what}" : "yes",
+            Pair(one => $"{one.PerSecond:n0}"), Pair(one => Short(one.P99Milliseconds)),
+            Pair(one => Short(one.Microseconds)), Pair(one => $"{one.Allocated:n0}"), Pair(one => $"{one.Written:n0}"),
+            Pair(one => $"{one.Errors:n0}"));
+
+        string Pair(Func<Outcome, string> text) =>
+            row.Other is null ? text(row.Ours) : $"{text(row.Ours)} / {text(row.Other)}";
+    }
+
+    private static string? RatioOf(Row row) => row.Other is { } other
+        ? $"{row.Ratio:0.00} ({row.Ours.RatiosTo(other).Min():0.00} to {row.Ours.RatiosTo(other).Max():0.00})"
+        : null;
+
+    private static string LineOf(Finding finding) => Line(
+        finding.What, $"{finding.Builds[0]:0.00}", $"{finding.GoalMax}",
+        finding.GoalMax is { } goal ? (finding.Builds[0] <= goal + finding.Tolerance ? "yes" : "no") : null,
+        finding.Builds is [_, var before] ? $"{before:0.00}" : null, $"{finding.Etcd:0.00}");
+
+    private static string[] Head(params string[] names) => [Line(names), Line([.. names.Select(_ => "---")])];
+
+    private static string Line(params string?[] cells) => $"| {string.Join(" | ", cells)} |";
 
     private static string Short(double figure) =>
-        figure.ToString(figure switch { < 0.1 => "0.000", < 10 => "0.0", _ => "n0" }, CultureInfo.InvariantCulture);
+        figure.ToString(figure switch { < 0.1 => "0.000", < 1 => "0.00", < 10 => "0.0", _ => "n0" });
 }

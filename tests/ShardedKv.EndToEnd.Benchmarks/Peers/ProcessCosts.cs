@@ -20,6 +20,10 @@ internal readonly record struct ProcessCosts(double Microseconds, long Allocated
     public static ProcessCosts Of(params IEnumerable<int> processes) =>
         processes.Aggregate(default(ProcessCosts), (sum, process) => sum + OfTree(process));
 
+    /// <summary>Leaves out what the process itself has used.</summary>
+    public static ProcessCosts OfChildren(int process) =>
+        Of(Directory.GetDirectories($"/proc/{process}/task").SelectMany(ChildrenOf));
+
     public static ProcessCosts OfOne(int process)
     {
         // The fields follow the program's name, which can contain spaces. The times include children that have ended.
@@ -33,7 +37,7 @@ internal readonly record struct ProcessCosts(double Microseconds, long Allocated
     {
         try
         {
-            return OfOne(process) + Of(Directory.GetDirectories($"/proc/{process}/task").SelectMany(ChildrenOf));
+            return OfOne(process) + OfChildren(process);
         }
         catch (IOException)
         {

@@ -4,18 +4,21 @@ namespace ShardedKv.EndToEnd.Benchmarks.Peers;
 /// <param name="RunAsync">Loads it with so many callers for so long.</param>
 /// <param name="CostsAsync">What its servers have used so far.</param>
 internal sealed record Contender(
-    string Name, Func<int, TimeSpan, Task<LoadResult>> RunAsync, Func<Task<ProcessCosts>> CostsAsync);
-
-/// <summary>The medians of one contender's rounds. Costs are for one request.</summary>
-/// <param name="Ratio">Its rate over the peer's in the same round.</param>
-internal sealed record Row(
-    string Workload, int Callers, string Store, double PerSecond, double Ratio, double P99Milliseconds,
-    double Microseconds, double Allocated, double Written, long Errors);
-
-/// <summary>Warms contenders up, and then measures them in turn.</summary>
-internal sealed class Rounds(PeersOptions options, TextWriter progress)
+    string Name, Func<int, TimeSpan, Task<LoadResult>> RunAsync, Func<Task<ProcessCosts>> CostsAsync)
 {
-    private static readonly TimeSpan Window = TimeSpan.FromSeconds(3);
+    /// <summary>Such a store compiles nothing while it serves, so a third of the warm-up is enough.</summary>
+    public bool IsCompiledAhead { get; init; }
+}
+
+/// <param name="Builds">The current build, and the earlier one if there is one.</param>
+internal sealed record Workload(string Name, Contender[] Builds);
+
+/// <summary>Warms contenders up, and then measures them in turn. Copies of it share the results.</summary>
+/// <param name="Time">Of one contender in one round.</param>
+/// <param name="WarmUp">Of one contender. It takes longer while the rate still rises.</param>
+internal sealed record Rounds(int Count, TimeSpan Time, TimeSpan WarmUp, TextWriter Progress)
+{
+    private static readonly TimeSpan WindowMax = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan WarmUpMax = TimeSpan.FromSeconds(90);
 
     /// <summary>Connections are opened, and threads woken, before a measurement.</summary>
@@ -23,47 +26,43 @@ internal sealed class Rounds(PeersOptions options, TextWriter progress)
 
     public List<Row> Rows { get; } = [];
 
-    /// <param name="contenders">The last one is the peer.</param>
-    public async Task MeasureAsync(string workload, int[] callers, params Contender[] contenders)
+    public List<Finding> Findings { get; } = [];
+
+    /// <returns>The outcomes with the last number of callers.</returns>
+    public async Task<Dictionary<Contender, Outcome>> MeasureAsync(
+        int[] callers, Workload[] workloads, Contender[] peers)
     {
-        foreach (var contender in contenders)
+        (string Title, Contender Contender)[] all =
+        [
+            .. workloads.SelectMany(workload => workload.Builds.Select(build => (workload.Name, build))),
+            .. peers.Select(peer => (workloads[0].Name, peer)),
+        ];
+        foreach (var (title, contender) in all.Where(_ => WarmUp > TimeSpan.Zero))
         {
-            await WarmUpAsync(workload, contender, callers[callers.Length / 2]);
+            await WarmUpAsync(title, contender, callers[callers.Length / 2]);
         }
 
+        Dictionary<Contender, Outcome> outcomes = [];
         foreach (var count in callers)
         {
-            var samples = contenders.ToDictionary(contender => contender, _ => new List<Sample>());
-            for (var round = 0; round < options.Rounds; round++)
+            outcomes = await AlternateAsync([.. all.Select(one => one.Contender)], count);
+            foreach (var row in workloads.SelectMany(workload => RowsOf(workload, count, peers, outcomes)))
             {
-                foreach (var contender in round % 2 == 0 ? contenders : contenders.Reverse())
-                {
-                    samples[contender].Add(await SampleAsync(contender, count));
-                }
-            }
-
-            foreach (var contender in contenders)
-            {
-                Rows.Add(RowOf(workload, count, contender.Name, samples[contender], samples[contenders[^1]]));
-                await progress.WriteLineAsync(PeersTable.LineOf(Rows[^1]));
+                Rows.Add(row);
+                await Progress.WriteLineAsync(PeersTable.LineOf(row));
             }
         }
+
+        return outcomes;
     }
 
-    private static Row RowOf(string workload, int callers, string store, List<Sample> own, List<Sample> peer) => new(
-        workload, callers, store,
-        Median(own.Select(sample => sample.Load.PerSecond)),
-        Median(own.Zip(peer, (one, other) => one.Load.PerSecond / other.Load.PerSecond)),
-        Median(own.Select(sample => sample.Load.P99Milliseconds)),
-        Median(own.Select(sample => sample.PerRequest(costs => costs.Microseconds))),
-        Median(own.Select(sample => sample.PerRequest(costs => costs.Allocated))),
-        Median(own.Select(sample => (double)sample.Written / sample.Load.Requests)),
-        own.Sum(sample => sample.Load.Errors));
-
-    private static double Median(IEnumerable<double> figures)
+    private static IEnumerable<Row> RowsOf(
+        Workload workload, int callers, Contender[] peers, Dictionary<Contender, Outcome> outcomes)
     {
-        double[] sorted = [.. figures.Order()];
-        return (sorted[(sorted.Length - 1) / 2] + sorted[sorted.Length / 2]) / 2;
+        var alone = new Row(workload.Name, callers, outcomes[workload.Builds[0]], null, IsWithPeer: false);
+        return peers.Concat(workload.Builds.Skip(1))
+            .Select(other => alone with { Other = outcomes[other], IsWithPeer = peers.Contains(other) })
+            .DefaultIfEmpty(alone);
     }
 
     private static bool IsRising(List<double> rates) =>
@@ -72,26 +71,40 @@ internal sealed class Rounds(PeersOptions options, TextWriter progress)
     private async Task WarmUpAsync(string workload, Contender contender, int callers)
     {
         // A process that is still compiling can be steadily slow for a while, so there is a least time as well.
+        var least = contender.IsCompiledAhead ? WarmUp / 3 : WarmUp;
+        var window = WarmUp < WindowMax ? WarmUp : WindowMax;
         List<double> rates = [];
-        while (rates.Count * Window < options.WarmUp || (IsRising(rates) && rates.Count * Window < WarmUpMax))
+        while (rates.Count * window < least || (IsRising(rates) && rates.Count * window < WarmUpMax))
         {
-            rates.Add((await contender.RunAsync(callers, Window)).PerSecond);
+            rates.Add((await contender.RunAsync(callers, window)).PerSecond);
         }
 
         var shown = string.Join(' ', rates.Select(rate => $"{rate:0}"));
-        await progress.WriteLineAsync($"{workload}, {contender.Name}, requests per second while warming up: {shown}");
+        await Progress.WriteLineAsync($"{workload}, {contender.Name}, requests per second while warming up: {shown}");
+    }
+
+    private async Task<Dictionary<Contender, Outcome>> AlternateAsync(Contender[] contenders, int callers)
+    {
+        var outcomes = contenders.ToDictionary(contender => contender, contender => new Outcome(contender.Name, []));
+        for (var round = 0; round < Count; round++)
+        {
+            foreach (var contender in round % 2 == 0 ? contenders : contenders.Reverse())
+            {
+                outcomes[contender].Samples.Add(await SampleAsync(contender, callers));
+            }
+        }
+
+        return outcomes;
     }
 
     private async Task<Sample> SampleAsync(Contender contender, int callers)
     {
         await contender.RunAsync(callers, LeadIn);
         var (before, written) = (await contender.CostsAsync(), DiskWrites.BytesSoFar());
-        var load = await contender.RunAsync(callers, options.Time);
-        return new Sample(load, before, await contender.CostsAsync(), DiskWrites.BytesSoFar() - written);
-    }
-
-    private sealed record Sample(LoadResult Load, ProcessCosts Before, ProcessCosts After, long Written)
-    {
-        public double PerRequest(Func<ProcessCosts, double> cost) => (cost(After) - cost(Before)) / Load.Requests;
+        var load = await contender.RunAsync(callers, Time);
+        var after = await contender.CostsAsync();
+        return new Sample(
+            load, after.Microseconds - before.Microseconds, after.Allocated - before.Allocated,
+            DiskWrites.BytesSoFar() - written);
     }
 }

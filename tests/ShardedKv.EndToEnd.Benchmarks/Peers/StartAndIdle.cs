@@ -19,47 +19,47 @@ internal static class StartAndIdle
 
     private static readonly (string Name, string Value)[] Choices = [("DOTNET_TieredPGO", "1"), ("DOTNET_TieredPGO", "0")];
 
-    public static async Task MeasureStartAsync(TestFolder folder, TextWriter output)
+    public static async Task MeasureStartAsync(Build build, TestFolder folder, TextWriter output)
     {
         foreach (var (place, choice) in Choices.Index())
         {
             var since = Stopwatch.StartNew();
-            using var nodes = await LoadProcess.StartAsync(
-                Environment.ProcessPath!, [EmbeddedLoad.Command, "three-nodes", folder.Sub($"start-{place}"), ""], choice);
+            using var nodes = await EmbeddedNodes.StartAsync(build, folder.Sub($"start-{place}-{build.Name}"), choice);
             var firstAnswer = since.Elapsed;
             List<double> rates = [];
             while (rates.Count < Windows)
             {
-                rates.Add((await nodes.RunAsync(new LoadOrder("put", 256, Window))).PerSecond);
+                rates.Add((await nodes.First.RunAsync(new LoadOrder("request-put", 256, Window))).PerSecond);
             }
 
             var full = rates.TakeLast(Windows / 4).Average();
             var fastAfter = (rates.FindIndex(rate => rate >= 0.8 * full) + 1) * Window;
             await output.WriteLineAsync(string.Create(
                 CultureInfo.InvariantCulture,
-                $"With {choice.Name}={choice.Value}, the first put is answered after {firstAnswer.TotalSeconds:0.0} s. "
+                $"{build.Name}: With {choice.Name}={choice.Value}, each node has answered a put after "
+                + $"{firstAnswer.TotalSeconds:0.0} s. "
                 + $"After {fastAfter.TotalSeconds:0} s of load the nodes reach 80 % of their final {full:n0} puts/s. "
                 + $"Puts/s in each {Window.TotalSeconds:0} s: {string.Join(' ', rates.Select(rate => $"{rate:0}"))}"));
         }
     }
 
     /// <summary>A cluster with few groups runs beside the large one, to show what a node costs without them.</summary>
-    public static async Task MeasureIdleAsync(TestFolder folder, TextWriter output)
+    public static async Task MeasureIdleAsync(Build build, TestFolder folder, TextWriter output)
     {
-        using var few = Idle(FewGroups, folder);
-        using var many = Idle(IdleGroups, folder);
+        using var few = Idle(build, FewGroups, folder);
+        using var many = Idle(build, IdleGroups, folder);
         await few.StartAsync();
         var startedAfter = await many.StartAsync();
         await Task.Delay(SettlingTime);
         var costs = await Task.WhenAll(CostOfNodeAsync(many), CostOfNodeAsync(few));
         await output.WriteLineAsync(string.Create(
             CultureInfo.InvariantCulture,
-            $"{IdleGroups:n0} groups are created in {startedAfter.TotalSeconds:0} s. While they are idle, each of "
-            + $"three stand-alone nodes takes {costs[0]}. With {FewGroups} groups it takes {costs[1]}."));
+            $"{build.Name}: {IdleGroups:n0} groups are created in {startedAfter.TotalSeconds:0} s. While they are "
+            + $"idle, each of three stand-alone nodes takes {costs[0]}. With {FewGroups} groups it takes {costs[1]}."));
     }
 
-    private static SkvStore Idle(int groups, TestFolder folder) =>
-        new("idle", 0, 3, folder.Sub($"idle-{groups}"), SkvProcess.Program, $"groups = {groups}, shards = 1024");
+    private static SkvStore Idle(Build build, int groups, TestFolder folder) =>
+        new("idle", 0, 3, folder.Sub($"idle-{groups}-{build.Name}"), build.Skv, $"groups = {groups}, shards = 1024");
 
     private static async Task<string> CostOfNodeAsync(SkvStore nodes)
     {
