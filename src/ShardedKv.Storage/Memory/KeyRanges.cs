@@ -40,6 +40,26 @@ internal sealed class KeyRanges
         return new KeyRanges([.. union]);
     }
 
+    /// <summary>The union with one range, which needs no sorting.</summary>
+    public KeyRanges Including(StoreRange added)
+    {
+        var first = CountBelow(added.First);
+        first -= first > 0 && ranges[first - 1].End.AsSpan().SequenceEqual(added.First) ? 1 : 0;
+        var end = first;
+        for (; end < ranges.Length && ranges[end].First.AsSpan().SequenceCompareTo(added.End) <= 0; end++)
+        {
+            var joined = ranges[end];
+            added = new StoreRange(
+                joined.First.AsSpan().SequenceCompareTo(added.First) < 0 ? joined.First : added.First,
+                joined.End.AsSpan().SequenceCompareTo(added.End) > 0 ? joined.End : added.End);
+        }
+
+        return new KeyRanges([.. ranges.AsSpan(0, first), added, .. ranges.AsSpan(end)]);
+    }
+
+    /// <param name="place">An index of <see cref="All"/>.</param>
+    public KeyRanges WithoutAt(int place) => new([.. ranges.AsSpan(0, place), .. ranges.AsSpan(place + 1)]);
+
     /// <summary>Without the first range's keys below a key, or without all of it.</summary>
     public KeyRanges FromFirst(byte[] key) => key.AsSpan().SequenceCompareTo(ranges[0].End) >= 0
         ? new KeyRanges(ranges[1..])

@@ -211,6 +211,19 @@ internal static unsafe partial class RocksNative
     [LibraryImport(Name)]
     public static partial void rocksdb_iter_get_error(nint iterator, ref nint error);
 
+    // The counters of the calling thread
+    [LibraryImport(Name)]
+    public static partial void rocksdb_set_perf_level(int level);
+
+    [LibraryImport(Name)]
+    public static partial nint rocksdb_perfcontext_create();
+
+    [LibraryImport(Name), SuppressGCTransition]
+    public static partial ulong rocksdb_perfcontext_metric(nint counters, int metric);
+
+    [LibraryImport(Name)]
+    public static partial void rocksdb_perfcontext_destroy(nint counters);
+
     // Writing table files
     [LibraryImport(Name)]
     public static partial nint rocksdb_envoptions_create();

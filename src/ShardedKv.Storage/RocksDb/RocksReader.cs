@@ -1,6 +1,7 @@
 using ShardedKv.Core.Store;
 using ShardedKv.Engine.Store;
 using ShardedKv.Storage.Files;
+using ShardedKv.Storage.Memory;
 using static ShardedKv.Storage.RocksDb.RocksNative;
 
 namespace ShardedKv.Storage.RocksDb;
@@ -113,20 +114,44 @@ internal sealed unsafe class RocksReader : IDisposable
     }
 
     /// <summary>Adds copies of the first or the last rows of [first, end), bounded in bytes too.</summary>
-    /// <param name="valueBytesMax">A longer value may be cut.</param>
+    /// <param name="valueBytesMax">A longer value is cut to its head.</param>
+    /// <param name="watch">Knows ranges without rows, and learns more of them. Null reads the whole range.</param>
     /// <returns>Whether there may be more rows.</returns>
     public bool ReadPage(
         ReadOnlySpan<byte> first, ReadOnlySpan<byte> end, bool descending, int rowsMax,
-        List<KeyValuePair<byte[], byte[]>> rows, int valueBytesMax)
+        List<KeyValuePair<byte[], byte[]>> rows, int valueBytesMax, DeletionWatch? watch = null)
     {
-        var bytes = 0L;
-        return Visit(first, end, descending, fillsCache: rowsMax < UncachedRowsMin, (call, key, stored) =>
+        var (bytes, fillsCache, known) = (0L, rowsMax < UncachedRowsMin, watch?.Known ?? KeyRanges.None);
+        var bound = descending ? first : end;
+        while (first.SequenceCompareTo(end) < 0 && (descending ? known.Below(end) : known.AtOrAfter(first)) is { } empty
+            && end.SequenceCompareTo(empty.First) > 0 && first.SequenceCompareTo(empty.End) < 0)
+        {
+            if (Visit(descending ? empty.End : first, descending ? end : empty.First, descending, fillsCache, Add))
+            {
+                return true;
+            }
+
+            watch?.PassedKnownRange();
+            first = descending ? first : empty.End;
+            end = descending ? empty.First : end;
+        }
+
+        if (Visit(first, end, descending, fillsCache, Add))
+        {
+            return true;
+        }
+
+        watch?.ReachedBound(bound);
+        return false;
+
+        bool Add(RocksCall call, ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored)
         {
             var value = Value(call, key, stored, valueBytesMax);
             rows.Add(new(key.ToArray(), value));
+            watch?.ReachedRow(rows[^1].Key);
             bytes += key.Length + Math.Max(value.Length, stored.Length);
             return rows.Count < rowsMax && bytes < PageBytesMax;
-        });
+        }
     }
 
     /// <summary>Counts the first rows of [first, end), without reading large values.</summary>
@@ -159,7 +184,7 @@ internal sealed unsafe class RocksReader : IDisposable
     private byte[] Value(RocksCall call, ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored, int valueBytesMax)
     {
         var known = RocksRows.Read(database.Path, key, stored, out var valueBytes);
-        var wanted = Math.Min(valueBytes, valueBytesMax);
+        var wanted = valueBytes <= valueBytesMax ? valueBytes : Math.Min(valueBytesMax, IListsRows.HeadBytes);
         if (wanted <= known.Length)
         {
             return known[..wanted].ToArray();

@@ -92,7 +92,8 @@ internal abstract class BaseView(StoreEngine engine, LogPosition applied, KeyRan
 
     /// <summary>Adds copies of the next rows of [first, end), bounded in bytes too.</summary>
     /// <param name="excludesFirst">The range begins after <paramref name="first"/>.</param>
-    /// <param name="valueBytesMax">A longer value may be cut.</param>
+    /// <param name="valueBytesMax">A longer value may be cut, to this length or to <see cref="IListsRows.HeadBytes"/>.
+    /// </param>
     /// <returns>Whether there may be more rows.</returns>
     public abstract bool ReadPage(
         ReadOnlySpan<byte> first, bool excludesFirst, ReadOnlySpan<byte> end, int rowsMax,

@@ -36,7 +36,7 @@ internal sealed class MemtableQueue
         this.options = options;
         this.memory = memory;
         rules = new FlushRules(options);
-        account = memory.Enter(Ask(() => flushAsked = true), Ask(() => trimAsked = true), Ask(ReleaseKept));
+        account = memory.Enter(AskForFlush, Ask(() => trimAsked = true), Ask(ReleaseKept));
         state = new StoreState([new Memtable(view.Applied)], view);
     }
 
@@ -48,6 +48,8 @@ internal sealed class MemtableQueue
 
     /// <summary>As in <see cref="ReplicaStore.SaveSpace"/>.</summary>
     public bool SavesSpace => Volatile.Read(ref savesSpace);
+
+    public Action AskForFlush => Ask(() => flushAsked = true);
 
     private bool IsIdle =>
         state is { FrozenCount: 0, Active.IsEmpty: true } && !closing && !trimAsked && !tidyAsked && failure is null;

@@ -80,6 +80,12 @@ public sealed record OrderedStoreOptions
     /// <summary>For tests: called as the last step of adding a batch to the memtable.</summary>
     internal Action? AfterAdd { get; init; }
 
+    /// <summary>For tests: hears how many deletions a listing has stepped over, in memtables or in RocksDB.</summary>
+    internal Action<long>? SkippedDeletions { get; init; }
+
+    /// <summary>Listings ask for at most one flush in this time (<see cref="ListingFlushes"/>).</summary>
+    internal TimeSpan ListingFlushPause { get; init; } = TimeSpan.FromSeconds(1);
+
     internal void Check()
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(MemtableBytesMax);

@@ -19,6 +19,7 @@ internal sealed class ReplicaStore : IOrderedStore
     private readonly MemtableQueue queue;
     private readonly StoreFlusher flusher;
     private readonly RowCache rows;
+    private readonly ListingFlushes listingFlushes;
 
     private ReplicaStore(string path, OrderedStoreOptions options)
     {
@@ -33,6 +34,7 @@ internal sealed class ReplicaStore : IOrderedStore
         try
         {
             queue = new MemtableQueue(path, options, memory, opened.OpenView());
+            listingFlushes = new ListingFlushes(options, queue.AskForFlush);
             var change = opened is SqliteBase file && options.BeginConversion is not null
                 ? new EngineChange(file, options, memory, queue, Fail)
                 : null;
@@ -198,7 +200,7 @@ internal sealed class ReplicaStore : IOrderedStore
             var state = queue.State;
             if (state.View.TryEnter(isLong))
             {
-                return new StoreSnapshot(state, state.Active.Applied, isLong);
+                return new StoreSnapshot(state, state.Active.Applied, isLong, listingFlushes);
             }
         }
     }

@@ -1,4 +1,5 @@
 using System.Numerics;
+using ShardedKv.Core.Store;
 using ShardedKv.Raft;
 using ShardedKv.Storage.Memory;
 using ShardedKv.Storage.RocksDb;
@@ -25,6 +26,7 @@ internal sealed class RocksBase : IStoreBase
     private readonly RocksDatabase database;
     private readonly Reclaimer reclaimer;
     private RocksState state;
+    private EmptyRanges empty = new(KeyRanges.None);
 
     // The table whose files are written and not ingested yet.
     private (Memtable Table, RocksState State, Func<Waste, Waste> Add)? written;
@@ -63,7 +65,7 @@ internal sealed class RocksBase : IStoreBase
 
     public long WalBytes => 0;
 
-    public BaseView OpenView() => new RocksView(database, state, fail);
+    public BaseView OpenView() => new RocksView(database, state, fail, empty, options.SkippedDeletions);
 
     public void Write(Memtable table, MemtableQueue queue)
     {
@@ -76,8 +78,9 @@ internal sealed class RocksBase : IStoreBase
             Invariant.Holds(written.Value.Table == table, "a table is flushed before the next one");
             options.Probe?.Invoke(FlushStep.Written);
             FitFirstLevel(call.Connection, queue.SavesSpace);
+            var stillEmpty = empty.After(table, range => StoredBytes(range) > 0);
             database.Ingest(FlushFiles.Left(Path));
-            state = written.Value.State;
+            (state, empty) = (written.Value.State, stillEmpty);
             reclaimer.Waste = written.Value.Add(reclaimer.Waste);
             written = null;
             FlushFiles.Delete(Path);
@@ -149,13 +152,15 @@ internal sealed class RocksBase : IStoreBase
 
     public void Close(bool hasFailed) => database.Dispose();
 
+    private long StoredBytes(StoreRange range) =>
+        database.StoredBytes(RocksRows.Key(KeySpace.Rows, range.First), RocksRows.Key(KeySpace.Rows, range.End));
+
     private (Memtable, RocksState, Func<Waste, Waste>) WriteFiles(Memtable table)
     {
         var changes = new TableChanges(table);
         var sizes = state.Sizes.After(table, out var droppedBytes);
         var worthCompacting = Array.FindAll(changes.Ranges, range => droppedBytes >= Waste.BytesMin
-            || database.StoredBytes(RocksRows.Key(KeySpace.Rows, range.First), RocksRows.Key(KeySpace.Rows, range.End))
-            >= Math.Max(Waste.BytesMin, FileBytes / 4));
+            || StoredBytes(range) >= Math.Max(Waste.BytesMin, FileBytes / 4));
         FlushFiles.Delete(Path);
         using var before = new RocksReader(database);
         var runs = changes.TakeRuns(before).ConvertAll(run => (Space: KeySpace.Rows, Entries: run));

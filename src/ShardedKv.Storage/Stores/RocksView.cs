@@ -9,8 +9,11 @@ namespace ShardedKv.Storage.Stores;
 /// <summary>A RocksDB snapshot as of one flush. It may be held for any time; compactions keep the rows that it sees.
 /// </summary>
 /// <param name="failed">Told of every failed read.</param>
+/// <param name="empty">What is known of the database in this state.</param>
+/// <param name="skipped">As <see cref="OrderedStoreOptions.SkippedDeletions"/>.</param>
 #pragma warning disable CA1001 // The last user ends it.
-internal sealed class RocksView(RocksDatabase database, RocksState state, Action<StoreException> failed)
+internal sealed class RocksView(
+    RocksDatabase database, RocksState state, Action<StoreException> failed, EmptyRanges empty, Action<long>? skipped)
     : BaseView(StoreEngine.RocksDb, state.Applied, KeyRanges.None)
 #pragma warning restore CA1001
 {
@@ -127,7 +130,10 @@ internal sealed class RocksView(RocksDatabase database, RocksState state, Action
     {
         try
         {
-            return reader.ReadPage(first, end, descending, rowsMax, rows, valueBytesMax);
+            using var watch = new DeletionWatch(empty, [.. descending ? end : first], descending, rowsMax);
+            var hasMore = reader.ReadPage(first, end, descending, rowsMax, rows, valueBytesMax, watch);
+            skipped?.Invoke(watch.Skipped);
+            return hasMore;
         }
         catch (StoreException failure) when (failure.Failure != StoreFailure.SnapshotExpired)
         {

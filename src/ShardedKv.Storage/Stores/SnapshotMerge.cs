@@ -8,7 +8,7 @@ namespace ShardedKv.Storage.Stores;
 internal sealed class SnapshotMerge
 {
     // Most scans are short, so the first page is.
-    private const int FirstPageRows = 32;
+    public const int FirstPageRows = 32;
     private const int PageRowsMax = 256;
 
     private readonly StoreState state;
@@ -23,12 +23,15 @@ internal sealed class SnapshotMerge
     private ReadOnlyMemory<byte> pageFirst;
     private bool pageExcludesFirst;
     private bool morePages = true;
-    private int pageRows = FirstPageRows;
+    private int pageRows;
     private int row;
 
     /// <param name="valueBytesMax">Of a large value in the file no more is read.</param>
-    public SnapshotMerge(StoreState state, long sequence, ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> end, int valueBytesMax = int.MaxValue)
+    public SnapshotMerge(
+        StoreState state, long sequence, ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> end,
+        int valueBytesMax = int.MaxValue, int firstPageRows = FirstPageRows)
     {
+        pageRows = firstPageRows;
         this.valueBytesMax = valueBytesMax;
         this.state = state;
         this.sequence = sequence;
@@ -41,6 +44,9 @@ internal sealed class SnapshotMerge
             entries[i] = Visible(i, state.Tables[i].Seek(first.Span));
         }
     }
+
+    /// <summary>The deletions in memtables that the last <see cref="TryNext"/> has stepped over.</summary>
+    public int Deletions { get; private set; }
 
     /// <summary>What is hidden of each table, and at last of the file.</summary>
     public static KeyRanges[] HiddenRanges(StoreState state, long sequence)
@@ -59,7 +65,7 @@ internal sealed class SnapshotMerge
 
     public bool TryNext(out KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> next)
     {
-        while (LeastKey() is { } key)
+        for (Deletions = 0; LeastKey() is { } key; Deletions++)
         {
             if (TakeNewest(key) is { } value)
             {

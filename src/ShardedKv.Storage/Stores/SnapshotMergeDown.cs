@@ -6,7 +6,6 @@ namespace ShardedKv.Storage.Stores;
 /// <remarks>A skip list has no way back: each step of a memtable is a search from its top, some tenths of a microsecond.</remarks>
 internal sealed class SnapshotMergeDown
 {
-    private const int FirstPageRows = 32;
     private const int PageRowsMax = 256;
 
     private readonly StoreState state;
@@ -22,11 +21,14 @@ internal sealed class SnapshotMergeDown
     // The page's rows lie below it, and what was read lies at or above it.
     private ReadOnlyMemory<byte> pageEnd;
     private bool morePages = true;
-    private int pageRows = FirstPageRows;
+    private int pageRows;
     private int row;
 
-    public SnapshotMergeDown(StoreState state, long sequence, ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> end, int valueBytesMax)
+    public SnapshotMergeDown(
+        StoreState state, long sequence, ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> end, int valueBytesMax,
+        int firstPageRows)
     {
+        pageRows = firstPageRows;
         (this.state, this.sequence, this.first, this.valueBytesMax) = (state, sequence, first, valueBytesMax);
         pageEnd = end;
         hidden = SnapshotMerge.HiddenRanges(state, sequence);
@@ -37,9 +39,12 @@ internal sealed class SnapshotMergeDown
         }
     }
 
+    /// <summary>The deletions in memtables that the last <see cref="TryNext"/> has stepped over.</summary>
+    public int Deletions { get; private set; }
+
     public bool TryNext(out KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> next)
     {
-        while (GreatestKey() is { } key)
+        for (Deletions = 0; GreatestKey() is { } key; Deletions++)
         {
             if (TakeNewest(key) is { } value)
             {

@@ -6,10 +6,12 @@ namespace ShardedKv.Storage.Stores;
 
 /// <summary>The memtables up to one batch, over one view of the file.</summary>
 /// <param name="isLong">As the state's view was entered.</param>
-internal sealed class StoreSnapshot(StoreState state, LogPosition applied, bool isLong) : IStoreSnapshot, IReadsManyKeys
+internal sealed class StoreSnapshot(StoreState state, LogPosition applied, bool isLong, ListingFlushes flushes)
+    : IStoreSnapshot, IReadsManyKeys, IListsRows
 {
     private readonly long sequence = applied.Index.Value;
     private int disposed;
+    private long listedDeletions;
 
     public LogPosition Applied { get; } = applied;
 
@@ -63,15 +65,15 @@ internal sealed class StoreSnapshot(StoreState state, LogPosition applied, bool 
     public IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> Scan(
         ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> end, bool descending, int valueBytesMax = int.MaxValue)
     {
-        ObjectDisposedException.ThrowIf(disposed != 0, this);
-        var up = descending ? null : new SnapshotMerge(state, sequence, first, end, valueBytesMax);
-        var down = descending ? new SnapshotMergeDown(state, sequence, first, end, valueBytesMax) : null;
-        while (up?.TryNext(out var row) ?? down!.TryNext(out row))
-        {
-            yield return row.Value.Length <= valueBytesMax ? row : new(row.Key, row.Value[..valueBytesMax]);
-            ObjectDisposedException.ThrowIf(disposed != 0, this);
-        }
+        // The view may cut a value to its head, which is less than this caller may need.
+        var readBytesMax = valueBytesMax <= IListsRows.HeadBytes ? valueBytesMax : int.MaxValue;
+        return Merged(first, end, descending, readBytesMax, listedRows: null)
+            .Select(row => row.Value.Length <= valueBytesMax ? row : new(row.Key, row.Value[..valueBytesMax]));
     }
+
+    public IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> List(
+        StoreRange range, bool descending, int valueBytesMax, int rowsExpected) =>
+        Merged(range.First, range.End, descending, valueBytesMax, rowsExpected);
 
     /// <summary>The size in the file as this snapshot sees it, its tables' deleted ranges taken away and their writes not added.</summary>
     public RangeSize ApproximateSize(ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> end)
@@ -112,6 +114,32 @@ internal sealed class StoreSnapshot(StoreState state, LogPosition applied, bool 
         if (Interlocked.Exchange(ref disposed, 1) == 0)
         {
             state.View.Leave(isLong);
+        }
+    }
+
+    /// <param name="listedRows">How many rows a listing expects; null for other scans, which ask for no flush.</param>
+    private IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> Merged(
+        ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> end, bool descending, int valueBytesMax, int? listedRows)
+    {
+        ObjectDisposedException.ThrowIf(disposed != 0, this);
+        var pageRows = Math.Min(listedRows ?? int.MaxValue, SnapshotMerge.FirstPageRows);
+        var up = descending ? null : new SnapshotMerge(state, sequence, first, end, valueBytesMax, pageRows);
+        var down = descending ? new SnapshotMergeDown(state, sequence, first, end, valueBytesMax, pageRows) : null;
+        while (true)
+        {
+            var hasRow = up?.TryNext(out var row) ?? down!.TryNext(out row);
+            if (listedRows is not null && (up?.Deletions ?? down!.Deletions) is > 0 and var deletions)
+            {
+                flushes.Skipped(deletions, ref listedDeletions);
+            }
+
+            if (!hasRow)
+            {
+                yield break;
+            }
+
+            yield return row;
+            ObjectDisposedException.ThrowIf(disposed != 0, this);
         }
     }
 }

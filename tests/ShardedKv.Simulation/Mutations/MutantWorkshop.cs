@@ -73,15 +73,15 @@ internal sealed class MutantWorkshop : IDisposable
         }
     }
 
-    /// <summary>The tests of backups or of the typed methods, or else the engine's, over the bug that is planted
-    /// now. They are built when first asked for.</summary>
+    /// <summary>The tests of backups, of storage or of the typed methods, or else the engine's, over the bug that is
+    /// planted now. They are built when first asked for.</summary>
     /// <returns>The path of their assembly.</returns>
     /// <exception cref="InvalidOperationException">They do not build.</exception>
     public string UnitTests(Mutation mutation)
     {
         var tests = mutation.File.Split('/') switch
         {
-            [_, Backups, ..] => $"{Backups}.Tests",
+            [_, (Backups or "ShardedKv.Storage") and var planted, ..] => $"{planted}.Tests",
             [_, "ShardedKv.Core", "Typed", ..] => "ShardedKv.Core.Tests",
             _ => "ShardedKv.Engine.Tests",
         };
