@@ -35,6 +35,11 @@ public abstract record ReadTier
     internal ReadTier ForShard(ShardId shard) =>
         this is SessionTier { Token: var token } ? Session(token.Only(shard)) : this;
 
+    /// <summary>The same tier, with only these shards' part of a session token.</summary>
+    internal ReadTier ForShards(IEnumerable<ShardId> shards) => this is SessionTier { Token: var token }
+        ? Session(SessionToken.FromMarks(shards.Select(shard => new ShardMark(shard, token.Of(shard))), cluster: null))
+        : this;
+
     /// <summary>
     /// True if a follower may serve the read, which is the case for <see cref="Session"/>, <see cref="Bounded"/> and
     /// <see cref="Eventual"/>.

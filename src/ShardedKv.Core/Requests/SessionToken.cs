@@ -121,6 +121,21 @@ public sealed class SessionToken : IEquatable<SessionToken>
         return new SessionToken(cluster, [.. newest.Take(MarksMax).Select(mark => new ShardMark(new ShardId(mark.Key), new Revision(mark.Value)))]);
     }
 
+    /// <summary>Makes a token of marks in any order. Of several marks for one shard, the newest counts.</summary>
+    internal static SessionToken FromMarks(IEnumerable<ShardMark> seen, ClusterId? cluster)
+    {
+        ImmutableArray<ShardMark> marks =
+        [
+            .. seen.Where(mark => mark.Revision.Value > 0)
+                .OrderBy(mark => mark.Shard.Value)
+                .ThenByDescending(mark => mark.Revision.Value)
+                .DistinctBy(mark => mark.Shard.Value)
+                .Take(MarksMax)
+                .Select(mark => mark with { Cluster = null }),
+        ];
+        return marks.IsEmpty ? Empty : new SessionToken(cluster, marks);
+    }
+
     /// <summary>Returns a token that covers both tokens, with the higher revision for each shard.</summary>
     /// <exception cref="ArgumentException">The tokens belong to different clusters.</exception>
     public SessionToken Merge(SessionToken other) => Cluster is { } own && other.Cluster is { } its && own != its

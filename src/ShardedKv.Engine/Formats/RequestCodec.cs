@@ -25,8 +25,8 @@ public static class RequestCodec
         GetMany get => ManyCodec.Encode(get.Keys, 0, ReadTierView.Of(get)),
         GetShardKeys get => ManyCodec.Encode(get.Keys, get.BytesMax, ReadTierView.Of(get)),
         PutMany put => ManyCodec.Encode(put),
-        Scan scan => ScanCodec.AddTo(EncodeFields(scan), scan, null, 0),
-        ScanShard part => ScanCodec.AddTo(EncodeFields(part), part.Scan, part.Shard, part.BytesMax),
+        Scan scan => ScanCodec.AddTo(EncodeFields(scan), scan, null, 0, []),
+        ScanShard part => ScanCodec.AddTo(EncodeFields(part), part.Scan, part.Shard, part.BytesMax, part.Others),
         Watch watch => WatchCodec.AddTo(EncodeFields(watch), watch.Range, null, watch.From),
         PollChanges poll =>
             WatchCodec.AddTo(EncodeFields(poll), poll.Range, poll.Shard, poll.From, poll.WantsPersistence),

@@ -16,6 +16,11 @@ internal abstract record ShardQuery : KvRequest
     /// <summary>Whether an earlier attempt found a key locked by a transaction.</summary>
     public virtual bool WasLocked => false;
 
+    /// <summary>Whether it also reads other shards of the same group. A router does not retry such a read if only one
+    /// of the shards is in the way: its coordinator gets <see cref="WrongShard"/>, and asks each shard by itself.
+    /// </summary>
+    public virtual bool SpansShards => false;
+
     /// <summary>Whether the replica keeps the request instead of sending this reply (<c>HeldReads</c>).</summary>
     public virtual bool WaitsAfter(KvReply reply) => false;
 

@@ -79,35 +79,41 @@ internal readonly struct ShardReads(Ownership view, IStoreSnapshot snapshot, Log
                 : ValueOf(request, shard, state.Revision, lockedSince: null);
     }
 
+    /// <summary>Refuses the whole request if it cannot answer for one of its shards.</summary>
     public KvReply Scan(ScanShard request)
     {
-        if (view.ShardOf(request.Shard) is not { } served)
+        var scan = request.Scan;
+        var logged = GroupRecord.LoadLogTime(snapshot);
+        var shards = new ListedShard[1 + request.Others.Length];
+        KvReply? refusal = null;
+        for (var place = 0; place < shards.Length; place++)
         {
-            return new WrongShard(view.Number);
+            if (view.ShardOf(place == 0 ? request.Shard : request.Others[place - 1]) is not { } served)
+            {
+                return new WrongShard(view.Number);
+            }
+
+            var (revision, hasLocks) = StateOf(served);
+            shards[place] = new(served, revision, logged.After(served.TimeOffset), now.After(served.TimeOffset));
+            if (IsTooStale(scan.Tier, served.Shard, revision))
+            {
+                refusal = new TooStale(null);
+            }
+            else if (refusal is null && hasLocks && scan.View != ScanView.Locks && MustWait(scan, served))
+            {
+                // Transactions lock keys, but never named locks.
+                refusal = LockedKeys.Refusal(served, snapshot);
+            }
         }
 
-        var (revision, hasLocks) = StateOf(served);
-        if (IsTooStale(request.Scan.Tier, served.Shard, revision))
+        if (refusal is not null || scan.View == ScanView.Keys)
         {
-            return new TooStale(null);
+            return refusal ?? ShardScan.Read(request, shards, snapshot);
         }
 
-        // Transactions lock keys, but never named locks.
-        if (hasLocks && request.Scan.View != ScanView.Locks && MustWait(request.Scan, served))
-        {
-            return LockedKeys.Refusal(served, snapshot);
-        }
-
-        if (request.Scan.View != ScanView.Keys)
-        {
-            var listed = ShardInspection.Read(
-                request, served, LoggedTime(served), now.After(served.TimeOffset), snapshot);
-            return listed with { Mark = KvReply.MarkOf(served.Shard, revision) };
-        }
-
-        var (shown, hides) =
-            ShardScan.Read(request, served.ValuePrefix, LoggedTime(served), now.After(served.TimeOffset), snapshot);
-        return shown with { Mark = KvReply.MarkOf(served.Shard, ShardScan.Seen(request.Scan, revision, hides)) };
+        var only = shards[0];
+        var listed = ShardInspection.Read(request, only.Owned, only.Time, only.Now, snapshot);
+        return listed with { Mark = KvReply.MarkOf(only.Owned.Shard, only.Revision) };
     }
 
     /// <param name="waiter">The holder of an <see cref="AwaitLock"/>; null for a <see cref="GetLock"/>.</param>

@@ -37,7 +37,7 @@ internal static class RequestPlans
     {
         Transaction transaction => TwoPhaseCommit.For(transaction, newId, level, inParallel: true),
         UnfinishedTransaction left => new TransactionRecovery(left, level),
-        Scan scan => new ScanCoordinator(scan),
+        Scan scan => new ScanCoordinator(scan, level),
         Watch { From: null } watch => new WatchStartCoordinator(watch),
         GetMany { IsOfOneMoment: true } get when level >= FeatureLevels.Transactions =>
             new SnapshotReadCoordinator(get, newId, level),

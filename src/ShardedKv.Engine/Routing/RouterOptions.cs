@@ -46,7 +46,8 @@ public sealed record RouterOptions
     internal TimeSpan AttemptTimeoutOn(LinkMap links) =>
         FitsAttemptTimeout ? links.Fit(AttemptTimeout, AttemptRoundTrips) : AttemptTimeout;
 
-    /// <summary>Scans under way at once, each a request to every shard; the next one waits. What they show is in memory until it is answered.</summary>
+    /// <summary>Scans under way at once, each a request to every group or shard; the next one waits. What they show is
+    /// in memory until it is answered.</summary>
     public int ScansMax { get; init; } = 16;
 
     /// <summary>With more than 256 shards fewer scans run at once, so that their parts do not flood the replicas.</summary>

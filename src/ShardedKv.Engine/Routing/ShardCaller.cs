@@ -5,6 +5,7 @@ using ShardedKv.Core.Routing;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Locks;
 using ShardedKv.Engine.Network;
+using ShardedKv.Engine.Transactions;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Routing;
@@ -77,6 +78,9 @@ internal sealed class ShardCaller<TClient>(
         sessions.Heard(request, reply, now);
         switch (reply)
         {
+            case WrongShard or KeyLocked when request.Request is ShardQuery { SpansShards: true }:
+                SplitUp(request, now);
+                break;
             case WrongShard when request.OwnCopy is { } own && request.Target == own.Self
                 && own.NextGroup(routes, request.Request) is { } group:
                 request.Group = group;
@@ -309,6 +313,12 @@ internal sealed class ShardCaller<TClient>(
             return;
         }
 
+        if (read.Request is ShardQuery { SpansShards: true })
+        {
+            SplitUp(read, now);
+            return;
+        }
+
         read.IsTokenQuestioned = true;
         Call(TokenAhead.Question(routes.ShardOf(read.Request)), read.Deadline, Judge, now);
 
@@ -321,6 +331,11 @@ internal sealed class ShardCaller<TClient>(
             }
         }
     }
+
+    /// <summary>Lets the coordinator ask each shard by itself. A shard that has moved needs another group, the shards
+    /// may never be free of locks all at once, and a session token is questioned for one shard at a time.</summary>
+    private void SplitUp(PendingRequest<TClient> read, MonotonicTime now) =>
+        outbox.Complete(read, new WrongShard(routes.Configuration.Number), now);
 
     private void Pause(PendingRequest<TClient> request, MonotonicTime now) =>
         request.Pause(now, options.RetryPause, options.RetryPauseMax);

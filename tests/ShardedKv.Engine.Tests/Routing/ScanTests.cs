@@ -16,6 +16,8 @@ namespace ShardedKv.Engine.Tests.Routing;
 /// <summary>Scans over all shards of a group, by way of the router, against a sorted list.</summary>
 public sealed class ScanTests
 {
+    private const int AsksEachShard = FeatureLevels.FewerSteps - 1;
+
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(5);
 
     private readonly GroupUnderTest _group;
@@ -29,7 +31,7 @@ public sealed class ScanTests
     {
     }
 
-    private ScanTests(int shards)
+    private ScanTests(int shards, int level = FeatureLevels.Known)
     {
         _group = GroupUnderTest.Serving(shards: shards);
         var configuration = GroupUnderTest.Configuration(1, shards);
@@ -37,7 +39,11 @@ public sealed class ScanTests
         _router.Configure(
             new MetaState(
                 new ClusterId(new Guid(1, 0, 0, new byte[8])), new StoreLimits(), shards, 1, ImmutableSortedDictionary<NodeName, NodeRecord>.Empty, [configuration],
-                ImmutableSortedDictionary<GroupId, Placement>.Empty.Add(GroupUnderTest.Group, placement), 1, "test", 2, 3),
+                ImmutableSortedDictionary<GroupId, Placement>.Empty.Add(GroupUnderTest.Group, placement),
+                1, "test", 2, 3)
+            {
+                FeatureLevel = level,
+            },
             new MonotonicTime(0));
     }
 
@@ -45,25 +51,8 @@ public sealed class ScanTests
     [InlineData(1), InlineData(2), InlineData(3), InlineData(4), InlineData(5), InlineData(6), InlineData(7), InlineData(8)]
     public void Parts_of_any_size_show_every_key_once_and_in_order(int seed)
     {
-        var random = new Random(seed);
-        for (var i = random.Next(400); i > 0; i--)
-        {
-            Put(new string((char)('a' + random.Next(3)), 1 + random.Next(3)) + random.Next(300), random.Next(3) == 0 ? new string('x', random.Next(40_000)) : $"{i}");
-        }
-
-        for (var round = 0; round < 20; round++)
-        {
-            var scan = new Scan(RangeOf(random))
-            {
-                Limit = 1 + random.Next(random.Next(2) == 0 ? 5 : Scan.LimitMax),
-                Descending = random.Next(2) == 0,
-                Content = random.Next(2) == 0 ? ScanContent.Values : ScanContent.Keys,
-            };
-            var expected = _expected.Where(row => scan.Range.Contains(row.Key)).Select(row => (row.Key, scan.Content == ScanContent.Keys ? "" : row.Value));
-
-            Assert.Equal(scan.Descending ? expected.Reverse() : expected, Whole(scan));
-            Assert.Equal(expected.Count(), Ask(scan with { Content = ScanContent.Count }).Count);
-        }
+        ShowsEveryKeyOnce(seed);
+        new ScanTests(shards: 8, AsksEachShard).ShowsEveryKeyOnce(seed);
     }
 
     [Fact]
@@ -85,7 +74,7 @@ public sealed class ScanTests
     [InlineData(false), InlineData(true)]
     public void Large_rows_that_are_dropped_while_the_shards_reply_come_in_later_answers(bool descending)
     {
-        var many = new ScanTests(shards: 32);
+        var many = new ScanTests(shards: 32, AsksEachShard);
         for (var i = 0; i < 60; i++)
         {
             many.Put($"k{i:00}", new string('v', i % 4 == 0 ? 10 : StoreLimits.ValueBytesCeiling - i));
@@ -135,25 +124,28 @@ public sealed class ScanTests
     [Fact]
     public void One_shard_that_does_not_answer_leaves_no_scan_that_passes_for_whole()
     {
-        Put("a", "1");
-        _router.Accept("client", new Scan(KeyRange.All), Deadline, new MonotonicTime(0));
-        var parts = Effects();
+        var tests = new ScanTests(shards: 8, AsksEachShard);
+        tests.Put("a", "1");
+        tests._router.Accept("client", new Scan(KeyRange.All), Deadline, new MonotonicTime(0));
+        var parts = tests.Effects();
         foreach (var part in parts.Skip(1))
         {
-            Serve(part.Request);
+            tests.Serve(part.Request);
         }
 
-        Assert.Empty(Effects());
-        _router.Tick(new MonotonicTime(6_000));
+        Assert.Empty(tests.Effects());
+        tests._router.Tick(new MonotonicTime(6_000));
 
-        Assert.IsType<Unavailable>(Assert.Single(Effects()).Reply);
-        Assert.Equal(0, _router.Waiting);
+        Assert.IsType<Unavailable>(Assert.Single(tests.Effects()).Reply);
+        Assert.Equal(0, tests._router.Waiting);
     }
 
     [Theory]
     [InlineData("{cart17}/", 1), InlineData("{cart17}", 1), InlineData("carts/{cart17}/x", 1), InlineData("{cart17", 8), InlineData("{}", 8), InlineData("cart17", 8)]
     public void Keys_that_belong_together_are_asked_of_their_shard_alone(string prefix, int shards) =>
-        Assert.Equal(shards, new ScanCoordinator(new Scan(KeyRange.Prefix(prefix))).Begin(GroupUnderTest.Configuration(1, 8), KeyHashing.Tag).Count);
+        Assert.Equal(shards, new ScanCoordinator(new Scan(KeyRange.Prefix(prefix)), FeatureLevels.Known)
+            .Begin(GroupUnderTest.Configuration(1, 8), KeyHashing.Tag)
+            .Sum(part => 1 + ((ScanShard)part).Others.Length));
 
     [Fact]
     public void More_scans_than_there_is_room_for_wait_and_are_answered()
@@ -210,6 +202,29 @@ public sealed class ScanTests
         2 => new KeyRange(Key.FromText($"a{random.Next(9)}"), Key.FromText($"b{random.Next(9)}")),
         _ => new KeyRange(null, Key.FromText("bb")),
     };
+
+    private void ShowsEveryKeyOnce(int seed)
+    {
+        var random = new Random(seed);
+        for (var i = random.Next(400); i > 0; i--)
+        {
+            Put(new string((char)('a' + random.Next(3)), 1 + random.Next(3)) + random.Next(300), random.Next(3) == 0 ? new string('x', random.Next(40_000)) : $"{i}");
+        }
+
+        for (var round = 0; round < 20; round++)
+        {
+            var scan = new Scan(RangeOf(random))
+            {
+                Limit = 1 + random.Next(random.Next(2) == 0 ? 5 : Scan.LimitMax),
+                Descending = random.Next(2) == 0,
+                Content = random.Next(2) == 0 ? ScanContent.Values : ScanContent.Keys,
+            };
+            var expected = _expected.Where(row => scan.Range.Contains(row.Key)).Select(row => (row.Key, scan.Content == ScanContent.Keys ? "" : row.Value));
+
+            Assert.Equal(scan.Descending ? expected.Reverse() : expected, Whole(scan));
+            Assert.Equal(expected.Count(), Ask(scan with { Content = ScanContent.Count }).Count);
+        }
+    }
 
     private List<(Key Key, string Value)> Whole(Scan scan)
     {

@@ -27,9 +27,14 @@ internal static class ScanCodec
 
     /// <param name="request">The encoded fields that all requests have.</param>
     /// <param name="shard">Null for a client's scan of all shards.</param>
-    public static byte[] AddTo(ReadOnlySpan<byte> request, Scan scan, RoutingRange? shard, int bytesMax)
+    /// <param name="others">As <see cref="ScanShard.Others"/>.</param>
+    public static byte[] AddTo(
+        ReadOnlySpan<byte> request, Scan scan, RoutingRange? shard, int bytesMax, ImmutableArray<RoutingRange> others)
     {
+        var othersSize = others.Sum(
+            other => WireWriter.SizeOfVarint((ulong)other.First) + WireWriter.SizeOfVarint((ulong)other.End));
         var size = SizeOfFields(scan)
+            + WireWriter.SizeOfBytes(othersSize)
             + WireWriter.SizeOfNumber(shard?.First ?? 0)
             + WireWriter.SizeOfNumber(shard?.End ?? 0)
             + WireWriter.SizeOfNumber(bytesMax);
@@ -48,6 +53,16 @@ internal static class ScanCodec
         writer.Number(9, bytesMax);
         writer.Number(10, (long)scan.View);
         writer.Number(11, scan.ValueBytesMin);
+        if (othersSize > 0)
+        {
+            writer.Message(12, othersSize);
+            foreach (var other in others)
+            {
+                writer.Varint((ulong)other.First);
+                writer.Varint((ulong)other.End);
+            }
+        }
+
         return bytes;
     }
 
@@ -108,7 +123,7 @@ internal static class ScanCodec
 
     private static KvRequest Read(ReadOnlyMemory<byte> bytes, ReadTier tier)
     {
-        ReadOnlyMemory<byte> from = default, to = default, after = default;
+        ReadOnlyMemory<byte> from = default, to = default, after = default, others = default;
         long limit = 0, descending = 0, content = 0, first = 0, end = 0, bytesMax = 0, view = 0, valueBytesMin = 0;
         var reader = new WireReader(bytes);
         while (reader.TryReadTag(out var field, out var type))
@@ -148,6 +163,9 @@ internal static class ScanCodec
                 case 11:
                     valueBytesMin = reader.ReadNumber(type);
                     break;
+                case 12:
+                    others = reader.ReadBytes(type);
+                    break;
                 default:
                     reader.Skip(type);
                     break;
@@ -173,7 +191,31 @@ internal static class ScanCodec
             View = (ScanView)view,
             ValueBytesMin = valueBytesMin,
         };
-        return end == 0 ? scan : new ScanShard(scan, new RoutingRange(first, end), (int)bytesMax);
+        return end == 0 ? scan : new ScanShard(scan, new RoutingRange(first, end), (int)bytesMax)
+        {
+            Others = ReadOthers(others, scan, end),
+        };
+    }
+
+    /// <param name="end">The end of the request's first shard.</param>
+    private static ImmutableArray<RoutingRange> ReadOthers(ReadOnlyMemory<byte> packed, Scan scan, long end)
+    {
+        var others = ImmutableArray.CreateBuilder<RoutingRange>();
+        var reader = new WireReader(packed);
+        while (!reader.IsAtEnd)
+        {
+            var other = new RoutingRange((long)reader.ReadVarint(), (long)reader.ReadVarint());
+            if (other.First < end || other.End <= other.First || other.End > RoutingRange.EndMax
+                || others.Count + 1 == ScanShard.ShardsMax || scan.View != ScanView.Keys)
+            {
+                throw new CoreFormatException($"a scan cannot have {other} as its shard number {others.Count + 2}");
+            }
+
+            others.Add(other);
+            end = other.End;
+        }
+
+        return others.Count == 0 ? [] : others.DrainToImmutable();
     }
 
     private static ScannedRow ReadRow(ReadOnlyMemory<byte> bytes)

@@ -1,20 +1,33 @@
+using System.Collections.Immutable;
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Formats;
 
 namespace ShardedKv.Engine.Scans;
 
-/// <summary>One shard's part of a scan. The reply is <see cref="Scanned"/>.</summary>
+/// <summary>The part of a scan that one shard has, or several shards of one group. The reply is <see cref="Scanned"/>.
+/// </summary>
 /// <param name="BytesMax">The most bytes of keys and values in the reply, apart from its first row.</param>
 internal sealed record ScanShard(Scan Scan, RoutingRange Shard, int BytesMax) : ShardQuery(default(Key))
 {
+    /// <summary>A replica holds some rows of each shard in memory. A group with more shards gets several requests.
+    /// </summary>
+    public const int ShardsMax = 256;
+
+    /// <summary>Further shards after <see cref="Shard"/>, in ascending order. Only for <see cref="ScanView.Keys"/>.
+    /// </summary>
+    public ImmutableArray<RoutingRange> Others { get; init; } = [];
+
+    public override bool SpansShards => !Others.IsEmpty;
+
     internal override RequestType Type => RequestTypes.Scan;
 
     internal override ReadTier? ReadAt => Scan.Tier;
 
     internal override KvRequest WithTier(ReadTier tier) => this with { Scan = Scan with { Tier = tier } };
 
-    internal override int NeededLevel => Scan.NeededLevel;
+    internal override int NeededLevel => SpansShards ? FeatureLevels.FewerSteps : Scan.NeededLevel;
 
     internal override bool IsLongRead => true;
 
@@ -22,9 +35,6 @@ internal sealed record ScanShard(Scan Scan, RoutingRange Shard, int BytesMax) : 
 
     public override Func<Key, bool> KeysToReserve(KeyHashing hashing) =>
         key => Scan.Range.Contains(key) && Shard.Contains(RoutingKey.Of(key.Span, hashing));
-
-    /// <summary>The next page of the same shard.</summary>
-    public ScanShard After(Key last) => this with { Scan = Scan with { After = last } };
 
     internal override RoutingKey PlaceBy(KeyHashing hashing) => new((uint)Shard.First);
 }

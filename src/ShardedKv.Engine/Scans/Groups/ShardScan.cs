@@ -5,10 +5,11 @@ using ShardedKv.Core.Sessions;
 using ShardedKv.Core.Store;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Engine.Store;
+using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Scans;
 
-/// <summary>Shows the keys of one shard in their order.</summary>
+/// <summary>Merges the keys of one or more shards of a group into their order, from one snapshot.</summary>
 internal static class ShardScan
 {
     /// <summary>Keys that are counted at once: some tens of milliseconds. A shard that has more is counted in several parts, and not as of one moment.</summary>
@@ -17,48 +18,33 @@ internal static class ShardScan
     /// <summary>Hidden keys that are passed over at once. After thousands have expired together a part can end with them, and show none.</summary>
     public const int HiddenMax = 4_096;
 
-    /// <param name="valuePrefix">Of the shard's rows.</param>
-    /// <param name="time">The shard's in the snapshot. A key that has expired by it is hidden; one that only a clock calls expired is shown yet (<see cref="ExpiryRules"/>).</param>
-    /// <param name="now">The shard's time by the replica's clock. The time left is counted from it.</param>
-    /// <returns>Its <see cref="Scanned.Next"/> is there whenever a bound has ended it. And whether keys are hidden.</returns>
-    public static (Scanned Shown, bool Hides) Read(
-        ScanShard request, byte[] valuePrefix, LogTime time, LogTime now, IStoreSnapshot snapshot)
+    /// <summary>A merge reads some rows of each shard that it does not return. So rows of this size and more are looked
+    /// up only when they are returned. Shorter ones cost less to copy than to look up.</summary>
+    public const int MergedRowBytesMax = 2_048;
+
+    private static readonly Comparer<Key> Ascending = Comparer<Key>.Create(static (a, b) => a.CompareTo(b));
+    private static readonly Comparer<Key> Descending = Comparer<Key>.Create(static (a, b) => b.CompareTo(a));
+
+    /// <returns>A page whose <see cref="Scanned.Next"/> is set if a limit has ended it. Its mark is that of the first
+    /// shard that has one, and a page of several shards has all marks in <see cref="Scanned.Seen"/>.</returns>
+    public static Scanned Read(ScanShard request, ListedShard[] shards, IStoreSnapshot snapshot)
     {
-        var scan = request.Scan;
-        var (first, end) = Bounds(scan, valuePrefix);
-        if (first.AsSpan().SequenceCompareTo(end) >= 0)
+        var page = Page(request, shards, snapshot);
+        var seen = SessionToken.FromMarks(
+            shards.Select(shard => new ShardMark(shard.Owned.Shard, Seen(request.Scan, shard.Revision, shard.Hides))),
+            cluster: null);
+        return page with
         {
-            return (new Scanned([], 0, null), false);
-        }
-
-        var hidden = 0;
-        Key? last = null;
-        var shown = scan.Content == ScanContent.Count
-            ? Count(Visible(), valuePrefix.Length)
-            : Rows(Visible(), request, valuePrefix.Length, LogTime.Max(time, now));
-        return (last is null ? shown : shown with { Next = last }, hidden > 0);
-
-        IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> Visible()
-        {
-            foreach (var row in Shown(scan, valuePrefix, first, end).SelectMany(range => snapshot.Scan(range.First, range.End, scan.Descending, scan.Content == ScanContent.Values ? int.MaxValue : ValueRow.HeaderBytesMax)))
-            {
-                if (!(ValueRow.ExpiryOf(row.Value) <= time))
-                {
-                    yield return row;
-                }
-                else if (++hidden == HiddenMax)
-                {
-                    last = Key.Of(row.Key[valuePrefix.Length..].ToArray());
-                    yield break;
-                }
-            }
-        }
+            Mark = seen.IsEmpty ? null : seen.Marks[0],
+            Seen = request.SpansShards ? seen : SessionToken.Empty,
+        };
     }
 
     /// <summary>The revision that the answer is marked with.</summary>
     /// <remarks>A watch goes on behind it, so it is the one that is shown: the next may be a write of any key. Only a scan in a session is told the next where it hides keys, as a
     /// get is, so that no replica shows them to that session again (<see cref="ExpiryRules"/>).</remarks>
-    public static Revision Seen(Scan scan, Revision shown, bool hides) => hides && scan.Tier is ReadTier.SessionTier ? shown.Next() : shown;
+    private static Revision Seen(Scan scan, Revision shown, bool hides) =>
+        hides && scan.Tier is ReadTier.SessionTier ? shown.Next() : shown;
 
     /// <summary>Whether a transaction has locked a key of the range.</summary>
     public static bool HasLocks(Scan scan, byte[] lockPrefix, IStoreSnapshot snapshot)
@@ -90,45 +76,101 @@ internal static class ShardScan
         return scan.Descending ? ranges.Reverse() : ranges;
     }
 
-    private static Scanned Count(IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> rows, int prefix)
-    {
-        var count = 0;
-        foreach (var (key, _) in rows)
-        {
-            if (++count == CountMax)
-            {
-                return new Scanned([], count, Key.Of(key[prefix..].ToArray()));
-            }
-        }
-
-        return new Scanned([], count, null);
-    }
-
-    private static Scanned Rows(
-        IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> rows,
-        ScanShard request,
-        int prefix,
-        LogTime now)
+    private static Scanned Page(ScanShard request, ListedShard[] shards, IStoreSnapshot snapshot)
     {
         var scan = request.Scan;
-        var shown = ImmutableArray.CreateBuilder<ScannedRow>();
-        var bytes = 0;
-        foreach (var (key, row) in rows)
+        var rowBytesMax = scan.Content != ScanContent.Values ? ValueRow.HeaderBytesMax
+            : request.SpansShards ? MergedRowBytesMax
+            : int.MaxValue;
+        var rows = ImmutableArray.CreateBuilder<ScannedRow>();
+        var (count, bytes, hidden) = (0, 0, 0);
+        foreach (var (shard, key, row) in Merged(scan, shards, rowBytesMax, snapshot))
         {
-            if (shown.Count == scan.Limit || (shown.Count > 0 && bytes >= request.BytesMax))
+            var expiry = ValueRow.ExpiryOf(row);
+            if (expiry <= shard.Time)
             {
-                return new Scanned(shown.ToImmutable(), shown.Count, shown[^1].Key);
+                shard.Hides = true;
+                if (++hidden == HiddenMax)
+                {
+                    return new Scanned(rows.DrainToImmutable(), count, key);
+                }
             }
-
-            var value = scan.Content == ScanContent.Values ? ValueRow.ValueOf(row) : default;
-            shown.Add(new ScannedRow(Key.Of(key[prefix..]), ValueRow.RevisionOf(row), value)
+            else if (scan.Content == ScanContent.Count)
             {
-                ExpiresIn = TimeLeft(ValueRow.ExpiryOf(row), now),
-            });
-            bytes += key.Length - prefix + value.Length;
+                if (++count == CountMax)
+                {
+                    return new Scanned([], count, key);
+                }
+            }
+            else if (count == scan.Limit || (count > 0 && bytes >= request.BytesMax))
+            {
+                var last = rows[^1].Key;
+                return new Scanned(rows.DrainToImmutable(), count, last);
+            }
+            else
+            {
+                var value = scan.Content != ScanContent.Values ? default
+                    : ValueRow.ValueOf(IListsRows.MayBeCut(row, rowBytesMax) ? WholeRow(shard, key, snapshot) : row);
+                rows.Add(new ScannedRow(key, ValueRow.RevisionOf(row), value)
+                {
+                    ExpiresIn = TimeLeft(expiry, LogTime.Max(shard.Time, shard.Now)),
+                });
+                (count, bytes) = (count + 1, bytes + key.Memory.Length + value.Length);
+            }
         }
 
-        return new Scanned(shown.ToImmutable(), shown.Count, null);
+        return new Scanned(rows.DrainToImmutable(), count, null);
+    }
+
+    private static ReadOnlyMemory<byte> WholeRow(ListedShard shard, Key key, IStoreSnapshot snapshot) =>
+        snapshot.TryGet(StoreKeys.Value(shard.Owned.ValuePrefix, key.Span), out var row)
+            ? row
+            : throw new InvariantException("a snapshot has the rows that it lists");
+
+    /// <summary>The rows of all shards in the scan's order, expired ones included.</summary>
+    private static IEnumerable<(ListedShard Shard, Key Key, ReadOnlyMemory<byte> Row)> Merged(
+        Scan scan, ListedShard[] shards, int rowBytesMax, IStoreSnapshot snapshot)
+    {
+        // Few shards have more than their share and twice its deviation. One more row shows where a shard goes on.
+        var wanted = scan.Content == ScanContent.Count ? CountMax : scan.Limit;
+        var share = (double)wanted / shards.Length;
+        var rowsExpected = Math.Min(wanted, (int)Math.Ceiling(share + (2 * Math.Sqrt(share)))) + 1;
+        var cursors = Array.ConvertAll(shards, shard => RowsOf(shard.Owned.ValuePrefix).GetEnumerator());
+        var heads = new PriorityQueue<int, Key>(shards.Length, scan.Descending ? Descending : Ascending);
+        try
+        {
+            for (var place = 0; place < shards.Length; place++)
+            {
+                Advance(place);
+            }
+
+            while (heads.TryDequeue(out var place, out var key))
+            {
+                yield return (shards[place], key, cursors[place].Current.Value);
+                Advance(place);
+            }
+        }
+        finally
+        {
+            Array.ForEach(cursors, static cursor => cursor.Dispose());
+        }
+
+        void Advance(int place)
+        {
+            if (cursors[place].MoveNext())
+            {
+                heads.Enqueue(place, Key.Of(cursors[place].Current.Key[shards[place].Owned.ValuePrefix.Length..]));
+            }
+        }
+
+        IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> RowsOf(byte[] prefix)
+        {
+            var (first, end) = Bounds(scan, prefix);
+            return first.AsSpan().SequenceCompareTo(end) >= 0
+                ? []
+                : Shown(scan, prefix, first, end).SelectMany(range => IListsRows.List(
+                    snapshot, new StoreRange(range.First, range.End), scan.Descending, rowBytesMax, rowsExpected));
+        }
     }
 
     /// <summary>A key that is still shown has at least a millisecond left, so that a put accepts the time.</summary>

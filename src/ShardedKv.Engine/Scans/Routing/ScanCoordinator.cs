@@ -1,46 +1,62 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Routing;
 
 namespace ShardedKv.Engine.Scans;
 
-/// <summary>Merges what shards show into one order.</summary>
-/// <remarks>Keys are spread over all shards by their hashes, so each is asked for its share of the rows and some more, once: asked again, it would be shown at two moments. Where one ends
-/// for a bound, nobody knows what comes behind, and the answer ends there, too.</remarks>
-internal sealed class ScanCoordinator(Scan scan) : Coordinator
+/// <summary>Asks each group for the keys of its shards, and merges the replies into one order.</summary>
+/// <remarks>
+/// <para>
+/// Keys are spread over all shards by their hashes, so each part is asked for its share of the rows and some more. It
+/// is asked only once, because a second reply would show it at another moment. If a part ends at a limit, its later
+/// keys are unknown, so the answer ends there too.
+/// </para>
+/// <para>
+/// A group that cannot answer for all its shards at once is asked for each shard instead. So are all groups below
+/// <see cref="FeatureLevels.FewerSteps"/>, and in the listings of sizes and locks, which examine many rows per shard.
+/// </para>
+/// </remarks>
+/// <param name="level">The cluster's feature level.</param>
+internal sealed class ScanCoordinator(Scan scan, int level) : Coordinator
 {
     /// <summary>Even if there are many shards.</summary>
     private const int ShardBytesMin = 64 * 1024;
 
     private readonly Comparison<Key> order = scan.Descending ? static (a, b) => b.CompareTo(a) : static (a, b) => a.CompareTo(b);
-    private ScanShard[] asked = [];
-    private Scanned?[] parts = [];
+    private readonly List<ShardAssignment[]> asked = [];
+    private readonly List<Scanned?> parts = [];
+    private readonly List<ShardMark> marks = [];
+    private int shardCount;
     private long count;
     private long held;
     private int missing;
     private KvReply? failed;
-    private SessionToken seen = SessionToken.Empty;
+    private ClusterId? cluster;
 
     public override KvReply? Answer => failed ?? (missing > 0 ? null : Merged());
 
     public override IReadOnlyList<KvRequest> Begin(Configuration configuration, KeyHashing hashing)
     {
         var shards = RangeShards.Of(scan.Range, configuration, hashing);
-        parts = new Scanned?[shards.Length];
-        missing = parts.Length;
-        var share = (double)scan.Limit / parts.Length;
-
-        // Four times the deviation of a share: one shard in some thousands has more.
-        var limit = parts.Length == 1 ? scan.Limit : Math.Min(scan.Limit, (int)Math.Ceiling(share + (4 * Math.Sqrt(share)) + 4));
-        var bytesMax = Math.Max(ShardBytesMin, Scan.BytesMax / parts.Length);
-        return asked = [.. shards.Select(shard =>
-            new ScanShard(scan with { Limit = limit, Tier = scan.Tier.ForShard(shard.Shard) }, shard.Range, bytesMax))];
+        shardCount = shards.Length;
+        var together = level >= FeatureLevels.FewerSteps && scan.View == ScanView.Keys
+            ? shards.GroupBy(shard => shard.Group).SelectMany(group => group.Chunk(ScanShard.ShardsMax))
+            : shards.Chunk(1);
+        return [.. together.Select(some => AddPart(some, scan.After))];
     }
 
     public override KvRequest? Take(int part, KvReply reply)
     {
+        if (reply is WrongShard && asked[part].Length > 1)
+        {
+            parts[part] = new Scanned([], 0, null);
+            AskEachShard(part, scan.After);
+            return null;
+        }
+
         if (reply is not Scanned shown)
         {
             // A scan without one shard's keys would pass for a whole one.
@@ -49,7 +65,13 @@ internal sealed class ScanCoordinator(Scan scan) : Coordinator
         }
 
         parts[part] = shown;
-        seen = seen.With(reply.Mark);
+        marks.AddRange(shown.Seen.Marks);
+        if (reply.Mark is { } mark)
+        {
+            marks.Add(mark);
+            cluster = mark.Cluster;
+        }
+
         count += shown.Count;
         held += shown.Rows.Sum(BytesOf);
         if (held > Scan.HeldBytesMax)
@@ -57,13 +79,52 @@ internal sealed class ScanCoordinator(Scan scan) : Coordinator
             DropRowsBeyondAnswer();
         }
 
-        if (scan.Content == ScanContent.Count && shown.Next is { } next)
+        if (scan.Content != ScanContent.Count || shown.Next is not { } next)
         {
-            return asked[part].After(next);
+            missing--;
+            return null;
         }
 
-        missing--;
+        if (asked[part].Length == 1)
+        {
+            return RequestFor(asked[part], next);
+        }
+
+        // The shards of a large count go on side by side.
+        AskEachShard(part, next);
         return null;
+    }
+
+    private void AskEachShard(int part, Key? after)
+    {
+        missing--;
+        foreach (var shard in asked[part])
+        {
+            var place = parts.Count;
+            Asks.Enqueue((place, AddPart([shard], after)));
+        }
+    }
+
+    private ScanShard AddPart(ShardAssignment[] shards, Key? after)
+    {
+        asked.Add(shards);
+        parts.Add(null);
+        missing++;
+        return RequestFor(shards, after);
+    }
+
+    private ScanShard RequestFor(ShardAssignment[] shards, Key? after)
+    {
+        var share = (double)scan.Limit * shards.Length / shardCount;
+
+        // Four times the deviation of a share: one part in some thousands has more.
+        var limit = Math.Min(scan.Limit, (int)Math.Ceiling(share + (4 * Math.Sqrt(share)) + 4));
+        var bytesMax = Math.Max(ShardBytesMin, Scan.BytesMax / shardCount * shards.Length);
+        var tier = scan.Tier.ForShards(shards.Select(shard => shard.Shard));
+        return new ScanShard(scan with { Limit = limit, Tier = tier, After = after }, shards[0].Range, bytesMax)
+        {
+            Others = [.. shards.Skip(1).Select(shard => shard.Range)],
+        };
     }
 
     private static long BytesOf(ScannedRow row) => row.Key.Memory.Length + row.Value.Length;
@@ -78,7 +139,7 @@ internal sealed class ScanCoordinator(Scan scan) : Coordinator
             (held, last) = (held + BytesOf(row), row.Key);
         }
 
-        for (var part = 0; part < parts.Length; part++)
+        for (var part = 0; part < parts.Count; part++)
         {
             if (parts[part] is { Rows: [.., var end] } shown && order(end.Key, last) > 0)
             {
@@ -89,6 +150,7 @@ internal sealed class ScanCoordinator(Scan scan) : Coordinator
 
     private Scanned Merged()
     {
+        var seen = SessionToken.FromMarks(marks, cluster);
         if (scan.Content == ScanContent.Count)
         {
             return new Scanned([], count, null) { Seen = seen };
@@ -102,7 +164,7 @@ internal sealed class ScanCoordinator(Scan scan) : Coordinator
         }
 
         var heads = new PriorityQueue<(int Part, int Row), Key>(Comparer<Key>.Create(order));
-        for (var part = 0; part < parts.Length; part++)
+        for (var part = 0; part < parts.Count; part++)
         {
             if (parts[part]!.Rows is [var head, ..])
             {

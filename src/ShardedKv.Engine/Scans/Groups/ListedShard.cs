@@ -1,0 +1,15 @@
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Groups;
+
+namespace ShardedKv.Engine.Scans;
+
+/// <summary>A shard as one listing finds it in a snapshot.</summary>
+/// <param name="Time">The shard's time in the snapshot. A key that has expired by then is hidden. A key that only the
+/// replica's clock calls expired is still shown.</param>
+/// <param name="Now">The shard's time by the replica's clock, from which a key's time left is counted.</param>
+internal sealed record ListedShard(OwnedShard Owned, Revision Revision, LogTime Time, LogTime Now)
+{
+    /// <summary>Whether the listing has passed over an expired key of this shard.</summary>
+    public bool Hides { get; set; }
+}
