@@ -71,6 +71,17 @@ public sealed class KvTransaction
     /// <summary>Deletes a key when the transaction commits. The key may be absent.</summary>
     public void Delete(string key) => Keep(null, new Delete(TextKeys.Of(key)));
 
+    /// <summary>Ends the attempt. One that only reads or only writes cannot starve, so it takes no turns.</summary>
+    /// <returns>False if it must not commit, because an older call goes first.</returns>
+    internal bool HasTurn(UpdateTurns.Call call)
+    {
+        lock (_lock)
+        {
+            _hasEnded = true;
+            return _read.Count == 0 || _written.Count == 0 || call.MayWrite(_read.Keys, _written.Keys);
+        }
+    }
+
     /// <returns>False if something that was read has changed, and nothing was written.</returns>
     internal async Task<bool> CommitAsync()
     {

@@ -10,10 +10,15 @@ namespace ShardedKv;
 /// <remarks>
 /// After a conflict these methods start again, so their callbacks can run several times and should have no other
 /// effects. They throw a <see cref="KvConflictException"/> if the conflicts last until the store's deadline. Their
-/// writes are retried as <see cref="KvWrites"/> describes.
+/// writes are retried as <see cref="KvWrites"/> describes. Of the calls in one process that conflict with each other,
+/// the oldest goes first.
 /// </remarks>
 public static class KvUpdates
 {
+    /// <summary>The pause does not grow, because a call that has lost often would then have the worst chance against
+    /// the calls of other processes.</summary>
+    private static readonly RetryPolicy AfterConflicts = new() { PauseMax = RetryPolicy.Default.FirstPauseMax };
+
     /// <summary>Replaces the value of a key with a function of it, atomically. The key keeps its time to
     /// live.</summary>
     /// <remarks>
@@ -30,8 +35,13 @@ public static class KvUpdates
         var (view, name) = (KvStore.LinearizableOf(store), TextKeys.Of(key));
         return RepeatAsync(view, $"The update of '{name}'", TryAsync, cancellation);
 
-        async Task<(bool, T)> TryAsync()
+        async Task<(bool, T)> TryAsync(UpdateTurns.Call call)
         {
+            if (!call.MayWrite([name], [name]))
+            {
+                return (false, default!);
+            }
+
             var readAt = Stopwatch.GetTimestamp();
             var entry = await view.GetEntryAsync<T>(key, cancellation).ConfigureAwait(true);
             var value = update(entry is null ? default : entry.Value);
@@ -61,8 +71,13 @@ public static class KvUpdates
         return RepeatAsync(view, $"The deletion of '{name}'", TryAsync, cancellation);
 
         // The request GetAndDelete would save a round trip, but it would lose a value that cannot be converted.
-        async Task<(bool, T?)> TryAsync()
+        async Task<(bool, T?)> TryAsync(UpdateTurns.Call call)
         {
+            if (!call.MayWrite([name], [name]))
+            {
+                return (false, default);
+            }
+
             if (await view.GetEntryAsync<T>(key, cancellation).ConfigureAwait(false) is not { } entry)
             {
                 return (true, default);
@@ -103,7 +118,7 @@ public static class KvUpdates
         ImmutableArray<Key> readTogether = [];
         return RepeatAsync(view, "The transaction", TryAsync, cancellation);
 
-        async Task<(bool, T)> TryAsync()
+        async Task<(bool, T)> TryAsync(UpdateTurns.Call call)
         {
             var transaction = new KvTransaction(view, cancellation);
             await transaction.ReadAheadAsync(readTogether).ConfigureAwait(true);
@@ -124,19 +139,23 @@ public static class KvUpdates
             }
 
             readTogether = transaction.KeysToReadAhead();
-            return (await transaction.CommitAsync().ConfigureAwait(false), result);
+            return (transaction.HasTurn(call) && await transaction.CommitAsync().ConfigureAwait(false), result);
         }
     }
 #pragma warning restore RS0026
 
     private static async Task<T> RepeatAsync<T>(
-        KvStore store, string what, Func<Task<(bool IsDone, T Result)>> attempt, CancellationToken cancellation)
+        KvStore store,
+        string what,
+        Func<UpdateTurns.Call, Task<(bool IsDone, T Result)>> attempt,
+        CancellationToken cancellation)
     {
-        var retries = new RetryLoop(RetryPolicy.Default, store.Timeout);
+        var retries = new RetryLoop(AfterConflicts, store.Timeout);
+        using var call = UpdateTurns.Shared.Begin(store.Options.Prefix, store.Timeout);
         for (var attempts = 1; ; attempts++)
         {
             // The caller's context is kept, because the callback may use the state of an actor or a window.
-            if (await attempt().ConfigureAwait(true) is (true, var result))
+            if (await attempt(call).ConfigureAwait(true) is (true, var result))
             {
                 return result;
             }
@@ -147,7 +166,9 @@ public static class KvUpdates
                         + "a second attempt. Try again, or raise the timeout."
                     : $"{what} was not applied, because other writers interfered with all of its {attempts} attempts. "
                         + "Try again, or have the writers take a lock.");
+            call.Lost();
             await Task.Delay(pause, cancellation).ConfigureAwait(true);
+            await call.WaitAsync(cancellation).ConfigureAwait(true);
         }
     }
 }

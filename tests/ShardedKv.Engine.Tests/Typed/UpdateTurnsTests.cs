@@ -1,0 +1,174 @@
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Typed;
+using ShardedKv.Engine.Tests.Routing;
+
+namespace ShardedKv.Engine.Tests.Typed;
+
+/// <summary>The order of updates and transactions that conflict.</summary>
+public sealed class UpdateTurnsTests
+{
+    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(10);
+    private static readonly Key[] A = [Key.FromText("a")];
+    private static readonly Key[] B = [Key.FromText("b")];
+
+    private readonly ManualTime _time = new();
+    private readonly UpdateTurns _turns;
+
+    public UpdateTurnsTests() => _turns = new UpdateTurns(_time);
+
+    [Theory]
+    [InlineData(true), InlineData(false)]
+    public async Task A_transaction_that_has_lost_once_goes_before_a_younger_call(bool isYoungerAnUpdate)
+    {
+        var store = new BenchStore().WithPrefix($"{Guid.NewGuid()}/");
+        var (attempts, younger) = (0, Task.CompletedTask);
+
+        await store.TransactAsync(async transaction =>
+        {
+            transaction.Put("k", await transaction.GetAsync<string>("k") + " older");
+            if (++attempts == 1)
+            {
+                await store.PutAsync("k", "put");
+            }
+            else if (attempts == 2)
+            {
+                younger = isYoungerAnUpdate
+                    ? store.UpdateAsync<string>("k", text => text + " younger")
+                    : store.TransactAsync(async next => next.Put("k", await next.GetAsync<string>("k") + " younger"));
+            }
+        });
+        await younger;
+
+        Assert.Equal((2, "put older younger"), (attempts, await store.GetAsync<string>("k")));
+    }
+
+    [Fact]
+    public async Task Calls_get_their_turns_by_age_and_not_in_the_order_in_which_they_have_lost()
+    {
+        var (oldest, middle, youngest) = (Begin(), Begin(), Begin());
+        Array.ForEach([youngest, oldest, middle], call => Lose(call, A));
+
+        var (last, second) = (youngest.WaitAsync(default), middle.WaitAsync(default));
+        await oldest.WaitAsync(default);
+        Assert.Equal((false, false), (second.IsCompleted, last.IsCompleted));
+
+        oldest.Dispose();
+        await second;
+        Assert.False(last.IsCompleted);
+
+        middle.Dispose();
+        await last;
+        Assert.True(youngest.MayWrite(A, A));
+    }
+
+    [Fact]
+    public void A_claim_holds_up_only_writes_of_its_keys()
+    {
+        Lose(Begin(), [Key.FromText("shop/a")]);
+        var shop = new KeyPrefix(Key.FromText("shop/"));
+
+        Assert.True(Begin().MayWrite(A, A));
+        Assert.True(_turns.Begin(shop, Deadline).MayWrite(A, B));
+        Assert.False(_turns.Begin(shop, Deadline).MayWrite(B, A));
+    }
+
+    [Fact]
+    public async Task A_slow_attempt_loses_its_claim()
+    {
+        var (slow, younger) = (Begin(), Begin());
+        Lose(slow, A);
+        await slow.WaitAsync(default);
+
+        _time.Pass(UpdateTurns.TurnMax - TimeSpan.FromMilliseconds(1));
+        Assert.False(younger.MayWrite(A, A));
+        _time.Pass(TimeSpan.FromMilliseconds(1));
+        Assert.True(younger.MayWrite(A, A));
+    }
+
+    [Fact]
+    public async Task A_call_waits_for_half_of_its_timeout_or_until_it_is_cancelled()
+    {
+        var (older, cancelled, patient) = (Begin(), Begin(), Begin());
+        Array.ForEach([older, cancelled, patient], call => Lose(call, A));
+        var waiting = patient.WaitAsync(default);
+
+        await Assert.ThrowsAsync<OperationCanceledException>(() => cancelled.WaitAsync(new(canceled: true)));
+        _time.Pass((Deadline / 2) + TimeSpan.FromMilliseconds(1));
+
+        await waiting;
+        Assert.True(patient.MayWrite(A, A));
+    }
+
+    private static void Lose(UpdateTurns.Call call, Key[] keys)
+    {
+        call.MayWrite(keys, keys);
+        call.Lost();
+    }
+
+    private UpdateTurns.Call Begin() => _turns.Begin(null, Deadline);
+
+    /// <summary>Answers on the caller's thread.</summary>
+    private sealed class BenchStore : IKvStore
+    {
+        private readonly BankBench _bench = new();
+
+        public Task<KvReply> AskAsync(
+            KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default)
+        {
+            lock (_bench)
+            {
+                return Task.FromResult(_bench.Do(request));
+            }
+        }
+    }
+
+    private sealed class ManualTime : TimeProvider
+    {
+        private readonly List<Alarm> _alarms = [];
+        private TimeSpan _now;
+
+        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
+
+        public override long GetTimestamp() => _now.Ticks;
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            lock (_alarms)
+            {
+                _alarms.Add(new Alarm(_now + dueTime) { Ring = () => callback(state) });
+                return _alarms[^1];
+            }
+        }
+
+        public void Pass(TimeSpan time)
+        {
+            lock (_alarms)
+            {
+                _now += time;
+                foreach (var alarm in _alarms.FindAll(alarm => alarm.Due <= _now))
+                {
+                    alarm.Ring?.Invoke();
+                    alarm.Dispose();
+                }
+            }
+        }
+    }
+
+    private sealed class Alarm(TimeSpan due) : ITimer
+    {
+        public TimeSpan Due => due;
+
+        public Action? Ring { get; set; }
+
+        public bool Change(TimeSpan dueTime, TimeSpan period) => throw new NotSupportedException();
+
+        public void Dispose() => Ring = null;
+
+        public ValueTask DisposeAsync()
+        {
+            Dispose();
+            return default;
+        }
+    }
+}
