@@ -78,6 +78,12 @@ internal sealed class ShardFeed(ShardAssignment shard, Revision from, int shards
     /// <summary>When a client last watched the shard.</summary>
     public MonotonicTime WantedAt { get; set; }
 
+    /// <summary>The latest deadline of a watch of other keys than those of Akka.Persistence.</summary>
+    public long OrdinaryUntil { get; set; } = long.MinValue;
+
+    /// <summary>No <see cref="Question"/> is open, until a client comes or a probe finds the feed behind.</summary>
+    public bool IsResting { get; set; }
+
     /// <param name="told">The answer to <see cref="Question"/>.</param>
     /// <returns>The changes that are new.</returns>
     public ImmutableArray<KeyChange> Take(Watched told, ClusterId cluster)

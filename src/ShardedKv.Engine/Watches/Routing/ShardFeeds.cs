@@ -16,6 +16,12 @@ namespace ShardedKv.Engine.Watches;
 /// question for its next changes, is probed every second (<see cref="FeedContact"/>), and is told every hour to keep
 /// its changes.
 /// </summary>
+/// <remarks>
+/// A journal's index watches its shards for ever, but comes for their changes only a few times a second. Fetching the
+/// changes of each log entry by itself would cost every write two reads. So a feed that only serves Akka.Persistence
+/// rests while no client waits for it.
+/// </remarks>
+/// <param name="isAwaited">Whether a client waits for a shard now.</param>
 /// <param name="changed">Called with a shard's new changes.</param>
 /// <param name="ended">
 /// Called with a feed that is followed no longer, and the reply that ended it. Null: another feed has replaced it.
@@ -23,6 +29,7 @@ namespace ShardedKv.Engine.Watches;
 internal sealed class ShardFeeds<TClient>(
     RouterOptions options,
     ShardCaller<TClient> caller,
+    Func<ShardId, bool> isAwaited,
     Action<ImmutableArray<KeyChange>> changed,
     Action<ShardFeed, KvReply?, MonotonicTime> ended)
 {
@@ -98,6 +105,10 @@ internal sealed class ShardFeeds<TClient>(
             RenewWhenDue(feed, now);
             AskForChanges(feed, now);
         }
+        else if (feed.IsResting)
+        {
+            AskForChanges(feed, now);
+        }
 
         feed.WantedAt = now;
         ProbeWhenDue(feed, now);
@@ -147,6 +158,7 @@ internal sealed class ShardFeeds<TClient>(
 
     private void AskForChanges(ShardFeed feed, MonotonicTime now)
     {
+        feed.IsResting = false;
         var question = Ask(feed, feed.Question, TakeChanges, now);
         (feed.AskedAt, feed.Resend) = (now, () => question.WakeAt = 0);
     }
@@ -177,7 +189,17 @@ internal sealed class ShardFeeds<TClient>(
             return;
         }
 
-        AskForChanges(feed, now);
+        feed.IsResting = MayRest(feed, now);
+        if (!feed.IsResting)
+        {
+            AskForChanges(feed, now);
+        }
+    }
+
+    private bool MayRest(ShardFeed feed, MonotonicTime now)
+    {
+        var hasOrdinaryClients = now.Milliseconds - (long)SilenceMax.TotalMilliseconds < feed.OrdinaryUntil;
+        return !hasOrdinaryClients && !feed.Contact.IsBehind && !isAwaited(feed.Shard);
     }
 
     private void ResendWhenStuck(ShardFeed feed, MonotonicTime now)
@@ -240,6 +262,10 @@ internal sealed class ShardFeeds<TClient>(
         feed.Contact.ProbeEnded(newest);
         Confirm(feed, now);
         Hear(feed, newest, now);
+        if (feed is { IsResting: true, Contact.IsBehind: true })
+        {
+            AskForChanges(feed, now);
+        }
     }
 
     private static void Hear(ShardFeed feed, Revision reached, MonotonicTime now)

@@ -52,7 +52,7 @@ internal sealed class WatchTable<TClient>
     {
         (_options, _answer) = (options, answer);
         _caller = caller;
-        _feeds = new ShardFeeds<TClient>(options, caller, TellChanges, FeedEnded);
+        _feeds = new ShardFeeds<TClient>(options, caller, _waiting.AnyOf, TellChanges, FeedEnded);
         _missed = new(
             (question, take, now) =>
                 caller.Call(question, now.Milliseconds + (long)_feeds.SilenceMax.TotalMilliseconds, take, now),
@@ -128,6 +128,11 @@ internal sealed class WatchTable<TClient>
     private void Accept(WaitingWatch<TClient> watch, MonotonicTime now)
     {
         var feeds = watch.Shards.Select(shard => _feeds.Follow(shard, watch.From.Of(shard.Shard), now)).ToArray();
+        foreach (var feed in watch.WantsPersistence ? [] : feeds)
+        {
+            feed.OrdinaryUntil = Math.Max(feed.OrdinaryUntil, watch.Request.Deadline);
+        }
+
         if (!TryPassToken(watch, feeds, now))
         {
             return;
