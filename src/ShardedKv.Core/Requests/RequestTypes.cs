@@ -44,6 +44,9 @@ internal enum RequestKind
     /// <summary>A BreakLock that lets the lock run out.</summary>
     RevokeLock = 27,
     BreakLock = 28,
+
+    /// <summary>A transaction that only compares and puts keys of one shard.</summary>
+    ConditionalPuts = 32,
 }
 
 /// <summary>The declaration of every request type.</summary>
@@ -115,6 +118,10 @@ internal static class RequestTypes
     public static readonly RequestType Transaction = Declare(
         new("transaction", RequestKind.Transaction, FeatureLevels.Transactions, Subject.Operations, Access.ReadWrite),
         Logged | MayLockKeys | LevelByPartTypes);
+
+    public static readonly RequestType ConditionalPuts = Declare(
+        new("transaction", RequestKind.ConditionalPuts, FeatureLevels.FewerSteps, Subject.Operations, Access.ReadWrite),
+        Logged);
 
     public static readonly RequestType GetMany = Declare(
         new("get-many", RequestKind.GetMany, FeatureLevels.ManyReads, Subject.ManyKeys, Access.Read),

@@ -21,6 +21,10 @@ internal static class LoggedFootprint
     public static DeleteKeys? DeletesOf(in RequestView request) =>
         request.Kind == RequestKind.DeleteKeys ? RangeDeleteCodec.ReadStep(request.Key, request.Value) : null;
 
+    /// <returns>Null if the request is not <see cref="ConditionalPuts"/>, or is malformed.</returns>
+    public static List<PutsPart>? PutsOf(in RequestView request) =>
+        request.Kind == RequestKind.ConditionalPuts ? ConditionalPuts.Read(request.Value) : null;
+
     /// <summary>The operations of a batch or a transaction's step.</summary>
     public static IEnumerable<RequestView> PartsOf(in RequestView request) =>
         BatchOf(request) ?? request.Step?.Operations ?? [];
@@ -30,6 +34,7 @@ internal static class LoggedFootprint
         ? [request.Key]
         : BatchOf(request)?.Select(operation => operation.Key)
             ?? request.Step?.PartKeys
+            ?? PutsOf(request)?.Select(part => part.Key)
             ?? DeletesOf(request)?.Keys.Select(key => key.Memory)
             ?? [];
 }

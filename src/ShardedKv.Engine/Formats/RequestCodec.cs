@@ -147,6 +147,8 @@ public static class RequestCodec
         RequestKind.Batch when BatchCodec.TryRead(view.Value, out var operations) =>
             new Batch([.. operations.Select(operation => operation.ToRequest())]),
         RequestKind.Transaction => TransactionCodec.Decode(key, view.Value),
+        RequestKind.ConditionalPuts when ConditionalPuts.Read(view.Value) is not null =>
+            new ConditionalPuts(key, view.Value),
         RequestKind.DeleteKeys when RangeDeleteCodec.ReadStep(view.Key, view.Value) is { } step => step,
         _ => throw new CoreFormatException($"a malformed request of kind {view.Kind}"),
     };

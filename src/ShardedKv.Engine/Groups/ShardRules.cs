@@ -61,6 +61,8 @@ internal static class ShardRules
         var stored = StoreKeys.Value(shard.ValuePrefix, request.Key.Span);
         ExpiryRules.Remove(stored, shard, time, scope);
         return request.Type.IsOperation ? KeyRules.Apply(request, stored, shard, time, limits, scope)
+            : request.Type == RequestTypes.ConditionalPuts
+                ? ConditionalPutRules.Apply(request.Value, shard, time, limits, scope)
             : request.Type == RequestTypes.Batch ? BatchWrites.Apply(request.Value, shard, time, limits, scope)
             : request.Type == RequestTypes.Transaction ? TransactionWrites.Apply(request, shard, time, limits, scope)
             : throw new ArgumentOutOfRangeException(nameof(request), request.Kind, "No rule applies this request.");

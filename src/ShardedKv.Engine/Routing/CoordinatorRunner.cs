@@ -20,7 +20,8 @@ internal sealed class CoordinatorRunner<TClient>(
 
     /// <returns>Null if one shard answers the request in one step.</returns>
     public Coordinator? CoordinatorOf(KvRequest request) =>
-        RequestPlans.CoordinatorOf(request, newId, routes.Meta.FeatureLevel);
+        RequestPlans.ShortcutOf(request, routes)
+        ?? RequestPlans.CoordinatorOf(request, newId, routes.Meta.FeatureLevel);
 
     public bool HasRoomFor(Coordinator coordinator) =>
         !coordinator.IsScan || _scans < options.ScansMaxOver(routes.Configuration.Shards.Length);

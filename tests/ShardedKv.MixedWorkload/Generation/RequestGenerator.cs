@@ -46,6 +46,7 @@ internal sealed class RequestGenerator
             (2, () => _identified.Count > 0 ? _random.Pick(_identified) : new Get(NextKey())),
             (options.Inspects ? 1 : 0, NextInspection),
             (options.FavoursWeakReads ? 20 : 0, NextWeakRead),
+            (4, NextConditionalPuts),
         ];
         var favour = new Random(plan.WeightSeed);
         _kinds = [.. kinds.Select(kind => (kind.Weight * favour.Pick([1, 3, 9]), kind.Draw))];
@@ -116,6 +117,18 @@ internal sealed class RequestGenerator
 
         KvRequest NextOperation() =>
             _operations.Next(compares.Length > 0 && _random.Percent(40) ? _random.Pick(compares).Key : NextKey());
+    }
+
+    /// <summary>A transaction like those of a journal, for which the store has a command of its own.</summary>
+    private Transaction NextConditionalPuts()
+    {
+        var shard = _options.ShardOf(NextKey());
+        Key[] keys = [.. _plan.Keys.Where(key => _options.ShardOf(key) == shard)];
+        var compared = Some(0, 3, () => _random.Pick(keys)).Distinct();
+        return new Transaction(
+            [.. compared.Select(key => new Compare(key, _operations.NextCondition(key)))],
+            Some<KvRequest>(1, 4, () => _operations.NextPut(_random.Pick(keys)) with { ExpiresAfter = null }),
+            []);
     }
 
     private Batch NextBatch()

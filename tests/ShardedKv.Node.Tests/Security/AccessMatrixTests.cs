@@ -46,7 +46,7 @@ public sealed class AccessMatrixTests(SecuredNodes nodes)
 
     /// <summary>Steps that only nodes send, and the requests behind the routes takeCut and restoreShard.</summary>
     private static readonly string[] NotOfClients =
-        ["DeleteKeys", "CutStep", "KeepChanges", "FinishTransaction", "TakeCut", "Restore"];
+        ["DeleteKeys", "ConditionalPuts", "CutStep", "KeepChanges", "FinishTransaction", "TakeCut", "Restore"];
 
     private static readonly byte[] One = "1"u8.ToArray();
 

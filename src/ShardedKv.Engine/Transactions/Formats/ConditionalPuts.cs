@@ -1,0 +1,157 @@
+using System.Runtime.InteropServices;
+using ShardedKv.Core.Formats;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Formats;
+
+namespace ShardedKv.Engine.Transactions;
+
+/// <summary>A comparison or a put of <see cref="ConditionalPuts"/>. Its key's bounds have not been checked.</summary>
+internal readonly record struct PutsPart(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value, ConditionView Condition)
+{
+    public bool IsComparison => Condition.Kind != ConditionKind.None;
+}
+
+/// <summary>Puts keys of one shard if all comparisons hold. This is how a journal appends events.</summary>
+/// <remarks>
+/// <para>
+/// It does what a transaction with these comparisons and puts does. But a put cannot fail once the sizes have been
+/// checked, so a replica needs no trial run that it could undo, and keeps one revision for retries instead of a reply
+/// for each put.
+/// </para>
+/// <para>
+/// The reply is <see cref="Done"/> with the last put's revision if the puts got consecutive revisions. Otherwise it is
+/// the <see cref="StepDone"/> that the transaction would get.
+/// </para>
+/// </remarks>
+/// <param name="Key">The key of the first part.</param>
+/// <param name="Encoded">A ConditionalPutsMessage of log.proto.</param>
+internal sealed record ConditionalPuts(Key Key, ReadOnlyMemory<byte> Encoded) : KvWrite(Key)
+{
+    private const int PartsField = 1;
+    private const int KeyField = 2;
+    private const int ValueField = 3;
+
+    internal override RequestType Type => RequestTypes.ConditionalPuts;
+
+    internal override Operands Operands => new(Encoded);
+
+    internal override IEnumerable<Touch> OwnFootprint => (Read(Encoded) ?? [])
+        .Select(part => Touch.OfKey(Key.Of(part.Key), part.IsComparison ? Access.Read : Access.Write));
+
+    /// <param name="transaction">It has only comparisons and puts without a time to live.</param>
+    public static ConditionalPuts Of(Transaction transaction)
+    {
+        var parts = new List<PutsPart>(transaction.If.Length + transaction.Then.Length);
+        foreach (var compare in transaction.If)
+        {
+            parts.Add(new PutsPart(compare.Key.Memory, default, ConditionView.Of(compare.Condition)));
+        }
+
+        foreach (var put in transaction.Then)
+        {
+            parts.Add(new PutsPart(put.Key.Memory, put.Operands.Value, default));
+        }
+
+        return new ConditionalPuts(Key.Of(parts[0].Key), Encode(CollectionsMarshal.AsSpan(parts)));
+    }
+
+    /// <returns>Slices of the bytes, or null if those are malformed.</returns>
+    public static List<PutsPart>? Read(ReadOnlyMemory<byte> bytes)
+    {
+        try
+        {
+            var parts = new List<PutsPart>(CountOf(bytes));
+            var reader = new WireReader(bytes);
+            while (reader.TrySeek(PartsField, out var type))
+            {
+                parts.Add(ReadPart(reader.ReadBytes(type)));
+            }
+
+            return parts;
+        }
+        catch (CoreFormatException)
+        {
+            return null;
+        }
+    }
+
+    public bool Equals(ConditionalPuts? other) =>
+        other is not null && base.Equals(other) && Encoded.Span.SequenceEqual(other.Encoded.Span);
+
+    public override int GetHashCode() => HashCode.Combine(base.GetHashCode(), Encoded.Length);
+
+    private static byte[] Encode(ReadOnlySpan<PutsPart> parts)
+    {
+        var size = 0;
+        foreach (ref readonly var part in parts)
+        {
+            size += WireWriter.SizeOfMessage(SizeOf(part));
+        }
+
+        var bytes = GC.AllocateUninitializedArray<byte>(size);
+        var writer = new WireWriter(bytes);
+        foreach (ref readonly var part in parts)
+        {
+            writer.Message(PartsField, SizeOf(part));
+            writer.Bytes(KeyField, part.Key.Span);
+            writer.Bytes(ValueField, part.Value.Span);
+            part.Condition.Write(ref writer);
+        }
+
+        return bytes;
+    }
+
+    private static int SizeOf(in PutsPart part) =>
+        WireWriter.SizeOfBytes(part.Key.Length) + WireWriter.SizeOfBytes(part.Value.Length) + part.Condition.Size;
+
+    private static int CountOf(ReadOnlyMemory<byte> bytes)
+    {
+        var count = 0;
+        var reader = new WireReader(bytes);
+        for (; reader.TrySeek(PartsField, out var type); count++)
+        {
+            reader.Skip(type);
+        }
+
+        return count <= Transaction.OperationsMax
+            ? count
+            : throw new CoreFormatException($"there are {count} parts, but at most {Transaction.OperationsMax} fit");
+    }
+
+    private static PutsPart ReadPart(ReadOnlyMemory<byte> bytes)
+    {
+        ReadOnlyMemory<byte> key = default, value = default, expected = default;
+        long condition = 0, revision = 0;
+        var reader = new WireReader(bytes);
+        while (reader.TryReadTag(out var field, out var type))
+        {
+            switch (field)
+            {
+                case KeyField:
+                    key = reader.ReadBytes(type);
+                    break;
+                case ValueField:
+                    value = reader.ReadBytes(type);
+                    break;
+                case ConditionView.KindField:
+                    condition = reader.ReadNumber(type);
+                    break;
+                case ConditionView.RevisionField:
+                    revision = reader.ReadNumber(type);
+                    break;
+                case ConditionView.ValueField:
+                    expected = reader.ReadBytes(type);
+                    break;
+                default:
+                    reader.Skip(type);
+                    break;
+            }
+        }
+
+        return condition is >= (long)ConditionKind.None and <= (long)ConditionKind.Present
+            ? new PutsPart(key, value, new ConditionView((ConditionKind)condition, revision, expected))
+            : throw new CoreFormatException($"unknown condition kind {condition}");
+    }
+}

@@ -1,0 +1,153 @@
+using System.Text;
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Tests.Groups;
+using ShardedKv.Engine.Transactions;
+
+namespace ShardedKv.Engine.Tests.Routing;
+
+/// <summary>A transaction that only compares and puts keys of one shard is logged as a shorter command.</summary>
+public sealed class ConditionalPutsTests
+{
+    /// <summary>These bytes are in logs, and must never change.</summary>
+    private const string Stored =
+        "0820" + "120161" + "1A2E" + "0A051201612003" + "0A0712016220012807" + "0A081201632002320178" + "0A051201642004"
+        + "0A061201611A0131" + "0A03120162";
+
+    private static readonly Key A = Key.FromText("a");
+    private static readonly Key B = Key.FromText("b");
+    private static readonly Key C = Key.FromText("c");
+
+    private static readonly Transaction Appending = new([new(A, new IfAbsent())], [Put(A, "1"), Put(B, "2")], []);
+
+    [Fact]
+    public void The_stored_command_keeps_its_bytes()
+    {
+        var command = ConditionalPuts.Of(new Transaction(
+            [
+                new(A, new IfAbsent()), new(B, GroupUnderTest.IfRevision(7)), new(C, GroupUnderTest.IfValue("x")),
+                new(Key.FromText("d"), new IfPresent()),
+            ],
+            [Put(A, "1"), Put(B, "")],
+            []));
+
+        Assert.Equal(Stored, Convert.ToHexString(RequestCodec.Encode(command)));
+        Assert.Equal(command, RequestCodec.Decode(Convert.FromHexString(Stored)));
+    }
+
+    [Theory]
+    [InlineData(FeatureLevels.FewerSteps, typeof(ConditionalPuts))]
+    [InlineData(FeatureLevels.FewerSteps - 1, typeof(TransactionStep))]
+    public void The_command_waits_for_its_feature_level(int level, Type sent)
+    {
+        Assert.IsType(sent, FirstSent(new BankBench(shards: 1, level: level), Appending));
+    }
+
+    [Fact]
+    public void A_transaction_that_needs_more_is_sent_as_a_transaction()
+    {
+        Transaction[] others =
+        [
+            Appending with { Id = RequestId.FromText("id") },
+            Appending with { Holding = new LockToken(C, 1) },
+            Appending with { Else = [Put(C, "3")] },
+            Appending with { Then = [] },
+            Appending with { Then = [Put(A, "1"), new Delete(B)] },
+            Appending with { Then = [new Overwrite(A, default)] },
+            Appending with { Then = [new CompareAndSet(A, new IfAbsent(), default)] },
+            Appending with { Then = [Put(A, "1") with { ExpiresAfter = TimeSpan.FromSeconds(1) }] },
+        ];
+        var apart = BankBench.KeysOfShards(2);
+
+        Assert.All(others, other => Assert.IsType<TransactionStep>(FirstSent(new BankBench(shards: 1), other)));
+        Assert.IsType<TransactionStep>(
+            FirstSent(new BankBench(), new([new(apart[0], new IfAbsent())], [Put(apart[1], "1")], [])));
+    }
+
+    [Theory]
+    [InlineData(1), InlineData(2), InlineData(3)]
+    public void Replies_revisions_and_values_are_those_of_a_transaction_also_among_expired_keys(int seed)
+    {
+        var random = new Random(seed);
+        BankBench[] benches = [new(shards: 1), new(shards: 1, level: FeatureLevels.FewerSteps - 1)];
+        for (var step = 0; step < 300; step++)
+        {
+            KvRequest request = random.Next(3) == 0
+                ? AnyPut() with { ExpiresAfter = TimeSpan.FromMilliseconds(15) }
+                : new Transaction([.. Some(0, () => new Compare(AnyKey(), AnyCondition()))], [.. Some(1, AnyPut)], []);
+
+            var (shorter, general) = (benches[0].Do(request), benches[1].Do(request));
+
+            Assert.Equal(general, shorter);
+            Assert.Equal((general as TransactionDone)?.Seen, (shorter as TransactionDone)?.Seen);
+            Assert.Equal(Contents(benches[1].Group), Contents(benches[0].Group));
+            Array.ForEach(benches, bench => bench.Pass(10));
+        }
+
+        Key AnyKey() => new[] { A, B, C }[random.Next(3)];
+
+        Put AnyPut() => Put(AnyKey(), $"{random.Next(2)}");
+
+        Condition AnyCondition() => random.Next(4) switch
+        {
+            0 => new IfAbsent(),
+            1 => GroupUnderTest.IfValue("1"),
+            _ => new IfPresent(),
+        };
+
+        IEnumerable<T> Some<T>(int least, Func<T> draw) =>
+            Enumerable.Range(0, random.Next(least, 4)).Select(_ => draw());
+    }
+
+    [Fact]
+    public void A_copy_of_the_command_gets_the_first_answer_also_after_a_restart()
+    {
+        var group = GroupUnderTest.Serving(shards: 1);
+        var command = GroupUnderTest.Of(1, ConditionalPuts.Of(Appending));
+
+        var first = group.Apply(command);
+        group.Reopen();
+        var second = group.Apply(command);
+
+        Assert.Equal([new Done(new Revision(2)), new Done(new Revision(2))], [first, second]);
+        Assert.Equal(new Found("2"u8.ToArray(), new Revision(2)), group.Get("b"));
+    }
+
+    [Fact]
+    public void A_shard_refuses_an_invalid_command_before_its_first_put()
+    {
+        var apart = BankBench.KeysOfShards(2);
+        var (own, foreign) = (apart[0], apart[1]);
+        var group = GroupUnderTest.Serving(new StoreLimits { ValueBytesMax = 1024 }, shards: 8);
+        ConditionalPuts[] commands =
+        [
+            ConditionalPuts.Of(new([], [Put(own, "1"), Put(foreign, "2")], [])),
+            ConditionalPuts.Of(new([], [Put(own, "1"), new Put(own, new byte[1025])], [])),
+            ConditionalPuts.Of(new([], [Put(own, "1"), Put(default, "2")], [])),
+            ConditionalPuts.Of(new([new(own, new IfAbsent())], [], [])),
+            new(own, new byte[] { 0x0A, 0x7F }),
+        ];
+
+        var replies = commands.Select((command, place) => group.Apply(GroupUnderTest.Of(place + 1, command)));
+
+        Assert.Equal(
+            [
+                RejectReason.SeveralShards, RejectReason.ValueBounds, RejectReason.KeyBounds, RejectReason.Malformed,
+                RejectReason.Malformed,
+            ],
+            replies.Select(reply => Assert.IsType<Rejected>(reply).Reason).ToArray());
+        Assert.IsType<NotFound>(group.Get($"{own}"));
+    }
+
+    private static Put Put(Key key, string value) => new(key, Encoding.UTF8.GetBytes(value));
+
+    private static string Contents(GroupUnderTest group) => $"{group.Text("a")} {group.Text("b")} {group.Text("c")}";
+
+    private static KvRequest FirstSent(BankBench bench, Transaction transaction)
+    {
+        bench.Ask("client", transaction);
+        return bench.UnderWay.First();
+    }
+}
