@@ -1,8 +1,12 @@
+using System.Runtime.InteropServices;
+
 namespace ShardedKv.Persistence.Access;
 
 /// <summary>Runs the work for one key in the order of the calls, and the work for different keys at the same time.
 /// </summary>
-internal sealed class KeyedQueue<TKey>
+/// <param name="startsInline">Whether work may begin on the caller's thread. Otherwise it never does, so that a slow
+/// serializer does not hold up the plugin's actor.</param>
+internal sealed class KeyedQueue<TKey>(bool startsInline = false)
     where TKey : notnull
 {
     private readonly Dictionary<TKey, Task> _last = [];
@@ -16,21 +20,19 @@ internal sealed class KeyedQueue<TKey>
         }
     }
 
-    /// <summary>The work never runs on the caller's thread, so that a slow serializer does not hold up the plugin's
-    /// actor.</summary>
     public async Task RunAsync(TKey key, Func<Task> work)
     {
-        var done = new TaskCompletionSource();
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Task before;
         lock (_last)
         {
-            before = WhenDone(key);
-            _last[key] = done.Task;
+            ref var last = ref CollectionsMarshal.GetValueRefOrAddDefault(_last, key, out _);
+            (before, last) = (last ?? Task.CompletedTask, done.Task);
         }
 
         try
         {
-            await before.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            await before.ConfigureAwait(startsInline ? default : ConfigureAwaitOptions.ForceYielding);
             await work().ConfigureAwait(false);
         }
         finally

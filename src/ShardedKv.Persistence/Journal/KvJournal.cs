@@ -17,7 +17,7 @@ internal sealed class KvJournal : AsyncWriteJournal
 {
     private readonly JournalAccess _journal;
     private readonly Payloads _payloads;
-    private readonly KeyedQueue<IActorRef> _answers = new();
+    private readonly KeyedQueue<IActorRef> _answers = new(startsInline: true);
 
     public KvJournal(Config config)
     {

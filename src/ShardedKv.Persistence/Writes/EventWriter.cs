@@ -27,7 +27,7 @@ internal sealed class EventWriter(StoreCalls store, JournalKeys keys, JournalSet
         var writer = (entity.Id, EventsOf(writes[0])[0].WriterGuid);
         var known = _history.KnownTo(writer, writes[0].LowestSequenceNr);
         var accepted = Encode(writes, encode, rejections);
-        var bytes = accepted.Sum(write => write.Events.Sum(numbered => (long)numbered.Event.Payload.Length));
+        var bytes = accepted.Sum(write => write.PayloadBytes);
         try
         {
             if (Interlocked.Add(ref _pendingBytes, bytes) is var pending && pending > Math.Max(bytes, settings.PendingBytesMax))
@@ -71,11 +71,19 @@ internal sealed class EventWriter(StoreCalls store, JournalKeys keys, JournalSet
         {
             try
             {
-                NumberedEvent[] events = [.. EventsOf(writes[place]).Select(encode)];
-                last = events.Aggregate(last, static (before, next) => next.SequenceNr > before
-                    ? next.SequenceNr
-                    : throw new ArgumentException($"The sequence number {next.SequenceNr} is not above {before}."));
-                accepted.Add(new Accepted(place, events));
+                var given = EventsOf(writes[place]);
+                var (events, before, bytes) = (new NumberedEvent[given.Count], last, 0L);
+                for (var at = 0; at < events.Length; at++)
+                {
+                    var next = events[at] = encode(given[at]);
+                    bytes += next.Event.Payload.Length;
+                    before = next.SequenceNr > before
+                        ? next.SequenceNr
+                        : throw new ArgumentException($"The sequence number {next.SequenceNr} is not above {before}.");
+                }
+
+                accepted.Add(new Accepted(place, events, bytes));
+                last = before;
             }
             catch (Exception rejection)
             {
@@ -112,5 +120,5 @@ internal sealed class EventWriter(StoreCalls store, JournalKeys keys, JournalSet
         return [];
     }
 
-    private readonly record struct Accepted(int Place, NumberedEvent[] Events);
+    private readonly record struct Accepted(int Place, NumberedEvent[] Events, long PayloadBytes);
 }

@@ -7,11 +7,17 @@ using ShardedKv.Persistence.Formats;
 namespace ShardedKv.Persistence.Writes;
 
 /// <summary>Builds a transaction that stores events and announces them in a partition's outbox.</summary>
-internal sealed class JournalTransaction(PartitionKeys partition)
+/// <remarks>Unless it has a blob, it only compares and puts keys of one shard. A region sends such a transaction as a
+/// shorter command, so any other kind of operation here would slow every write down.</remarks>
+/// <param name="writes">How many writes are expected.</param>
+internal sealed class JournalTransaction(PartitionKeys partition, int writes = 1)
 {
-    private readonly List<Compare> _comparisons = [];
-    private readonly List<KvRequest> _operations = [];
-    private readonly HashSet<string> _ids = [];
+    private readonly List<Compare> _comparisons = new(writes);
+
+    /// <summary>A head and a row for each write, the tip and an outbox row.</summary>
+    private readonly List<KvRequest> _operations = new((2 * writes) + 2);
+
+    private readonly HashSet<string> _ids = new(writes);
     private readonly long _stamp = Stamps.Next();
     private OutboxRow _outbox = new();
     private double _outboxLoad;

@@ -88,7 +88,8 @@ internal sealed class PartitionWriter(StoreCalls store, PartitionKeys partition)
             gathered = _gathered.Task;
         }
 
-        await Task.WhenAny(gathered, Task.Delay(patience < GatheringMax ? patience : GatheringMax)).ConfigureAwait(false);
+        await gathered.WaitAsync(patience < GatheringMax ? patience : GatheringMax)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private List<Pending> TakeBatch()
@@ -132,7 +133,7 @@ internal sealed class PartitionWriter(StoreCalls store, PartitionKeys partition)
 
     private async Task AttemptAsync(List<Pending> batch)
     {
-        var transaction = new JournalTransaction(partition);
+        var transaction = new JournalTransaction(partition, batch.Count);
         batch.ForEach(pending => transaction.Add(pending.Write, pending.ExpectedHead));
 
         // The first has waited longest.
@@ -201,8 +202,9 @@ internal sealed class PartitionWriter(StoreCalls store, PartitionKeys partition)
         }
     }
 
-    private sealed class Pending(PreparedWrite write, long known)
-        : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
+    /// <remarks>Its caller goes on inline, which saves a work item for each write. So it must never be completed under
+    /// the queue's lock.</remarks>
+    private sealed class Pending(PreparedWrite write, long known) : TaskCompletionSource
     {
         private readonly long _arrived = Stopwatch.GetTimestamp();
 

@@ -23,8 +23,12 @@ internal static class RowPlan
     /// <returns>Null if one transaction cannot commit them.</returns>
     public static List<PlannedRow>? Of(EntityKeys entity, IReadOnlyList<NumberedEvent> events, int inlineBytesMax)
     {
-        var sizes = events.Select(numbered => numbered.Event.CalculateSize()).ToArray();
-        var total = sizes.Sum(size => (long)size);
+        var (sizes, total) = (new int[events.Count], 0L);
+        for (var at = 0; at < sizes.Length; at++)
+        {
+            total += sizes[at] = events[at].Event.CalculateSize();
+        }
+
         if (total > WriteBytesMax)
         {
             return null;
