@@ -230,6 +230,13 @@ switch (args)
             return 0;
         }
 
+    case ["journal-growth", .. var rest] when JournalGrowth.Read(rest) is { } sizes:
+        {
+            using var folder = new TestFolder(Environment.CurrentDirectory);
+            await JournalGrowth.RunAsync(sizes, folder.Path, Console.Out);
+            return 0;
+        }
+
     case [JournalNode.Command, var node, var data, var port, var hocon]:
         await JournalNode.RunAsync(int.Parse(node, CultureInfo.InvariantCulture), data, int.Parse(port, CultureInfo.InvariantCulture), hocon);
         return 0;
@@ -254,7 +261,7 @@ switch (args)
             LargeValueMeasurement.Usage, GapsMeasurement.Usage, BankOptions.Usage, MixedRun.Usage,
             StartsMeasurement.Usage, EntitiesMeasurement.Usage, ShopsMeasurement.Usage, FailoverOptions.Usage,
             IdleWatchersMeasurement.Usage, GrowthOptions.Usage, OrdersRun.Usage, RolloutOptions.Usage,
-            ReplacementsRun.Usage, JournalComparison.Usage,
+            ReplacementsRun.Usage, JournalComparison.Usage, JournalGrowth.Usage,
             CutsMeasurement.Usage, BackupsMeasurement.Usage, SecurityMeasurement.Usage, PeersOptions.Usage,
             BalanceMeasurement.Usage, TopKeysMeasurement.Usage, NetworkOptions.Usage, SoakOptions.Usage));
         return 1;

@@ -17,6 +17,13 @@ internal sealed class LoadActor : ReceivePersistentActor
         (PersistenceId, JournalPluginId, SnapshotPluginId) = (id, journal, "akka.persistence.no-snapshot-store");
         RecoverAny(_ => { });
         Command<PersistOne>(one => Persist(one.Tag is null ? (object)NewEvent() : new Tagged(NewEvent(), [one.Tag]), _ => Answer()));
+        Command<PersistBatch>(batch =>
+        {
+            var events = Enumerable.Range(0, batch.Count)
+                .Select(_ => batch.Tag is null ? (object)NewEvent() : new Tagged(NewEvent(), [batch.Tag]));
+            PersistAll(events, _ => { });
+            DeferAsync(batch, _ => Answer());
+        });
         Command<PersistMany>(many =>
         {
 #pragma warning disable AK1006 // Separate calls of PersistAsync are what is measured.
@@ -51,4 +58,7 @@ internal sealed class LoadActor : ReceivePersistentActor
 
     /// <summary>Is answered with the last sequence number.</summary>
     internal sealed record PersistMany(int Count);
+
+    /// <summary>One atomic write, which is answered with the last sequence number.</summary>
+    internal sealed record PersistBatch(int Count, string? Tag);
 }
