@@ -102,6 +102,28 @@ public sealed class ConditionalPutsTests
     }
 
     [Fact]
+    public void The_command_waits_while_a_transaction_has_locked_one_of_its_later_keys()
+    {
+        var (bench, keys) = (new BankBench(), BankBench.KeysInLockOrder(2));
+        var shard = GroupUnderTest.Configuration(1, 8).Find(keys[0].RoutingKey)!.Range;
+        var free = Enumerable.Range(0, 1000).Select(number => Key.FromText($"free{number}"))
+            .First(key => shard.Contains(key.RoutingKey));
+        bench.IsDelayed = request => request is TransactionStep { Kind: StepKind.Commit };
+        bench.Ask("locker", new Transaction([], [Put(keys[0], "locker"), Put(keys[1], "locker")], []));
+        bench.Settle();
+
+        bench.Ask("appender", new Transaction([], [Put(free, "appender"), Put(keys[0], "appender")], []));
+        bench.Run(20);
+        var whileLocked = bench.AnswerTo("appender");
+        bench.IsDelayed = _ => false;
+        bench.Run(1_000);
+
+        Assert.Null(whileLocked);
+        Assert.IsType<TransactionDone>(bench.AnswerTo("appender"));
+        Assert.Equal("appender"u8.ToArray(), Assert.IsType<Found>(bench.Do(new Get(keys[0]))).Value.ToArray());
+    }
+
+    [Fact]
     public void A_copy_of_the_command_gets_the_first_answer_also_after_a_restart()
     {
         var group = GroupUnderTest.Serving(shards: 1);
