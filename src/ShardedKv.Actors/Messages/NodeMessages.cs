@@ -16,7 +16,8 @@ internal sealed record LeaderIs(GroupId Group, NodeName Node) : IDeadLetterSuppr
 
 /// <summary>To the region: take no more requests and answer what waits.</summary>
 /// <param name="Reason">For those that ask from now on. Null: requests are taken again.</param>
-internal sealed record StopAccepting(string? Reason) : IDeadLetterSuppression;
+/// <param name="IsDrained">The node is drained, so it stops and resumes as its last peer goes and returns.</param>
+internal sealed record StopAccepting(string? Reason, bool IsDrained = false) : IDeadLetterSuppression;
 
 /// <summary>To the region: Akka.Cluster has downed this node, and its actor system ends.</summary>
 internal sealed record NodeDowned : IDeadLetterSuppression

@@ -18,7 +18,7 @@ internal sealed class Availability(IActorRef region, SharedFence fence, ClusterE
     // Of other nodes, that are there: one that takes longer has nothing to offer to a client.
     private static readonly TimeSpan StatusWait = TimeSpan.FromSeconds(1);
 
-    private string? _refusal;
+    private StopAccepting _told = new(null);
     private bool _isLeaving;
     private bool _isClosed;
 
@@ -33,16 +33,16 @@ internal sealed class Availability(IActorRef region, SharedFence fence, ClusterE
     }
 
     /// <summary>For a region that has forgotten whether it takes requests.</summary>
-    public void TellAgain() => region.Tell(new StopAccepting(_isClosed ? Stopped : _refusal));
+    public void TellAgain() => region.Tell(_isClosed ? new StopAccepting(Stopped) : _told);
 
     /// <summary>The cluster, or who of it is there, has changed.</summary>
     public void Look()
     {
-        var refusal = entry.Refusal(isAlone: peers.There.Count == 0);
-        if (!_isClosed && refusal != _refusal)
+        var now = new StopAccepting(entry.Refusal(isAlone: peers.There.Count == 0), entry.Drained is not null);
+        if (!_isClosed && now != _told)
         {
-            _refusal = refusal;
-            region.Tell(new StopAccepting(_refusal));
+            _told = now;
+            region.Tell(now);
         }
     }
 

@@ -58,6 +58,10 @@ internal sealed class DirectReads(NodeGate gate, RequestInstruments instruments)
         : EndsStretch() ? LaterAsync(reply)
         : Task.FromResult(reply);
 
+    /// <summary>Whether the region may end the writes in progress, and serve again before their deadlines. That happens
+    /// when a membership lease lapses, or when a drained node loses its last peer.</summary>
+    public bool MayBeInterrupted => MayUse is not null || gate.IsDrained;
+
     /// <summary>Like <see cref="TryAsk"/>, for a caller that completes its own task.</summary>
     /// <returns>Null if the caller has to use <see cref="TryAsk"/>, which alone can make it give its thread back.
     /// </returns>

@@ -13,6 +13,7 @@ internal sealed class NodeGate(SharedFence fence)
 
     private volatile string? _closed;
     private volatile string? _death;
+    private volatile bool _isDrained;
     private int _calls;
 
     public SharedFence Fence => fence;
@@ -24,6 +25,13 @@ internal sealed class NodeGate(SharedFence fence)
     {
         get => _closed;
         set => _closed = value;
+    }
+
+    /// <summary>A drained node is <see cref="Closed"/> whenever it reaches no other node.</summary>
+    public bool IsDrained
+    {
+        get => _isDrained;
+        set => _isDrained = value;
     }
 
     /// <summary>Null unless the store has declared this member dead.</summary>

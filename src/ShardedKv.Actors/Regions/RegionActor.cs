@@ -184,7 +184,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
                 _router.NodeLost(lost.Node, _clock.Now);
                 break;
             case StopAccepting close:
-                _gate.Closed = close.Reason;
+                (_gate.Closed, _gate.IsDrained) = (close.Reason, close.IsDrained);
                 if (close.Reason is { } reason)
                 {
                     Close(reason);

@@ -18,9 +18,7 @@ internal sealed class RegionStore(
 
     public KvStore View => field ??= new KvStore(this, ViewOptions.Default);
 
-    /// <summary>With failover, a lapse of the membership lease ends the writes in progress, and the region may serve
-    /// again before their deadlines.</summary>
-    public bool RetriesUntilDeadline => region.Direct.MayUse is null;
+    public bool RetriesUntilDeadline => !region.Direct.MayBeInterrupted;
 
     public bool IsStarting => readiness is { IsStarting: true };
 

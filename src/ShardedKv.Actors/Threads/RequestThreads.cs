@@ -71,10 +71,11 @@ internal static class RequestThreads
         }
     }
 
-    /// <summary>Runs it behind the turns that wait for this thread, or at once if there are none.</summary>
+    /// <summary>Runs it behind the turns that wait for this thread, or at once if there are none. It never waits
+    /// for a caller, whose code may take long.</summary>
     public static void RunAfterOthers(IRunnable turn)
     {
-        if (_turns is { Count: > 0 })
+        if (_turns is { Count: > 0 } turns && !turns.Any(static waiting => waiting is ICallerTurn))
         {
             Run(turn);
         }

@@ -166,8 +166,7 @@ public static class FeatureLevels
     /// </summary>
     internal const int ReadOnlyNodes = 48;
 
-    /// <summary>One command appends to a journal, one request lists the shards of a group, and a transaction is
-    /// answered as soon as it is decided.</summary>
+    /// <summary>One short command appends to a journal, and one request lists the shards of a group.</summary>
     internal const int FewerSteps = 49;
 
     /// <summary>The highest level that this program applies; new clusters begin at it.</summary>

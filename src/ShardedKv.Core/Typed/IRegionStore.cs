@@ -10,7 +10,7 @@ internal interface IRegionStore
 
     /// <summary>
     /// Whether the region retries a write to one key under its own writer ID until the deadline, or until the node
-    /// stops for good. A request ID could then settle no outcome that the region has left unknown.
+    /// stops for good. A request ID would then help only if that writer ID expires between two attempts.
     /// </summary>
     bool RetriesUntilDeadline { get; }
 

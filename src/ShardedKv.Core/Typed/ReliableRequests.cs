@@ -59,8 +59,9 @@ internal static class ReliableRequests
             (first, left) = (null, left < RetryPolicy.AttemptMin ? RetryPolicy.AttemptMin : left);
         }
 
-        // No shard could tell that a second attempt is the same write.
-        return first is OutcomeUnknown
+        // After an unknown outcome, no shard could tell that a second attempt is the same write. And a write that is
+        // too new for the cluster is so with an ID as well.
+        return first is OutcomeUnknown or Rejected { Reason: RejectReason.FeatureLevel }
             ? Task.FromResult(first)
             : WriteAsync(store, write, first, left, cancellation).WaitAsync(cancellation);
     }
