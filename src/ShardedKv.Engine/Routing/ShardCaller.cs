@@ -187,6 +187,14 @@ internal sealed class ShardCaller<TClient>(
             return;
         }
 
+        // Each shard waits by itself until the writes of a replaced member are revoked there.
+        if (request.Request is ShardQuery { SpansShards: true }
+            && options.Standing?.Invoke() is { Unrevoked.IsEmpty: false })
+        {
+            SplitUp(request, now);
+            return;
+        }
+
         if (request.Attempts == 0)
         {
             request.Shard = assignment.Shard;

@@ -3,7 +3,9 @@ using ShardedKv.Core.Formats;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Routing;
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Failover;
 using ShardedKv.Engine.Scans;
 using ShardedKv.Engine.Tests.Groups;
 using ShardedKv.Engine.Transactions;
@@ -52,6 +54,20 @@ public sealed class GroupScanTests
             parts.Select(part => Assert.Single(RangesOf((ScanShard)part.Request.Request))));
         parts.ForEach(part => bench.Reply(part, new Scanned([], 0, null)));
         Assert.Equal(new Scanned([], 0, null), Assert.Single(bench.Effects()).Reply);
+    }
+
+    [Fact]
+    public void No_shard_is_listed_while_a_write_of_a_replaced_member_can_still_arrive_there()
+    {
+        var standing = new MemberStanding(Guid.NewGuid(), new MonotonicTime(60_000), [new ShardId(2)]);
+        var bench = new RoutingBench(new RouterOptions { Standing = () => standing });
+        bench.Configure(shards: 4);
+
+        bench.Router.Accept("client", All, Deadline, bench.Now);
+
+        Assert.Equal(
+            GroupUnderTest.Configuration(1, 4).Shards.RemoveAt(2).Select(shard => shard.Range),
+            bench.Effects().Select(part => Assert.Single(RangesOf((ScanShard)part.Request.Request))));
     }
 
     [Fact]

@@ -90,7 +90,7 @@ internal static class ShardScan
             if (expiry <= shard.Time)
             {
                 shard.Hides = true;
-                if (++hidden == HiddenMax)
+                if (++hidden == Math.Min(CountMax, HiddenMax * shards.Length))
                 {
                     return new Scanned(rows.DrainToImmutable(), count, key);
                 }
