@@ -15,9 +15,9 @@ namespace ShardedKv;
 /// </remarks>
 public static class KvUpdates
 {
-    /// <summary>The pause does not grow, because a call that has lost often would then have the worst chance against
-    /// the calls of other processes.</summary>
-    private static readonly RetryPolicy AfterConflicts = new() { PauseMax = RetryPolicy.Default.FirstPauseMax };
+    /// <summary>While a call takes turns, its pause does not grow. Otherwise a call that has lost often would have the
+    /// worst chance against the calls of other processes.</summary>
+    private static readonly RetryPolicy InTurn = new() { PauseMax = RetryPolicy.Default.FirstPauseMax };
 
     /// <summary>Replaces the value of a key with a function of it, atomically. The key keeps its time to
     /// live.</summary>
@@ -150,7 +150,8 @@ public static class KvUpdates
         Func<UpdateTurns.Call, Task<(bool IsDone, T Result)>> attempt,
         CancellationToken cancellation)
     {
-        var retries = new RetryLoop(AfterConflicts, store.Timeout);
+        var inTurn = new RetryLoop(InTurn, store.Timeout);
+        var backingOff = new RetryLoop(RetryPolicy.Default, store.Timeout);
         using var call = UpdateTurns.Shared.Begin(store.Options.Prefix, store.Timeout);
         for (var attempts = 1; ; attempts++)
         {
@@ -160,15 +161,14 @@ public static class KvUpdates
                 return result;
             }
 
-            var pause = retries.NextPause() ?? throw new KvConflictException(
+            var pause = (call.TakesTurns ? inTurn : backingOff).NextPause() ?? throw new KvConflictException(
                 attempts == 1
                     ? $"{what} was not applied, because another writer interfered, and the timeout left no time for "
                         + "a second attempt. Try again, or raise the timeout."
                     : $"{what} was not applied, because other writers interfered with all of its {attempts} attempts. "
                         + "Try again, or have the writers take a lock.");
             call.Lost();
-            await Task.Delay(pause, cancellation).ConfigureAwait(true);
-            await call.WaitAsync(cancellation).ConfigureAwait(true);
+            await call.WaitAsync(pause, cancellation).ConfigureAwait(true);
         }
     }
 }

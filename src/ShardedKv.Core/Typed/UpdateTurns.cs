@@ -19,6 +19,8 @@ internal sealed class UpdateTurns(TimeProvider time)
     /// </summary>
     public static readonly TimeSpan TurnMax = TimeSpan.FromSeconds(1);
 
+    private static readonly TimeSpan TimeoutMin = TimeSpan.FromMilliseconds(200);
+
     private readonly Lock _lock = new();
 
     /// <summary>The claims on each key, oldest first.</summary>
@@ -32,9 +34,10 @@ internal sealed class UpdateTurns(TimeProvider time)
     public static UpdateTurns Shared { get; } = new(TimeProvider.System);
 
     /// <param name="prefix">The prefix of the view through which the call names its keys.</param>
-    /// <param name="timeout">After half of it, the call no longer waits for others.</param>
+    /// <param name="timeout">After half of it, the call no longer waits for others. With a very short one it never
+    /// does, because there might be no time left for another attempt.</param>
     public Call Begin(KeyPrefix? prefix, TimeSpan timeout) =>
-        new(this, Interlocked.Increment(ref _calls), prefix, timeout / 2);
+        new(this, Interlocked.Increment(ref _calls), prefix, timeout < TimeoutMin ? TimeSpan.Zero : timeout / 2);
 
     /// <returns>A task that ends with a claim of an older call on one of the keys; null if there is no such claim.
     /// </returns>
@@ -86,6 +89,9 @@ internal sealed class UpdateTurns(TimeProvider time)
         private Claim? _claim;
         private ITimer? _turn;
 
+        /// <summary>Whether the call still waits for older ones.</summary>
+        public bool TakesTurns => PatienceLeft > TimeSpan.Zero;
+
         private TimeSpan PatienceLeft => patience - turns._time.GetElapsedTime(_began);
 
         /// <summary>Notes the keys of the current attempt, which must not change any more.</summary>
@@ -93,8 +99,7 @@ internal sealed class UpdateTurns(TimeProvider time)
         public bool MayWrite(IEnumerable<Key> read, IEnumerable<Key> written)
         {
             (_read, _written) = (read, written);
-            return !turns._hasClaims || PatienceLeft <= TimeSpan.Zero
-                || turns.FindOlderClaim(number, WithPrefix(written)) is null;
+            return !turns._hasClaims || !TakesTurns || turns.FindOlderClaim(number, WithPrefix(written)) is null;
         }
 
         /// <summary>Claims the keys that the failed attempt has read.</summary>
@@ -105,20 +110,30 @@ internal sealed class UpdateTurns(TimeProvider time)
             turns.Replace(old, _claim = new Claim(number, WithPrefix(_read)));
         }
 
-        /// <summary>Waits until no older call claims a key that the failed attempt was going to write.</summary>
-        public async Task WaitAsync(CancellationToken cancellation)
+        /// <summary>Pauses, and then waits until no older call claims a key that the failed attempt was going to write.
+        /// </summary>
+        /// <remarks>The claim's time begins when this ends. It needs no context of the caller's, which may never run
+        /// again if it is that of an actor that has stopped.</remarks>
+        public async Task WaitAsync(TimeSpan pause, CancellationToken cancellation)
         {
-            var written = WithPrefix(_written);
-            while (PatienceLeft is { Ticks: > 0 } left && turns.FindOlderClaim(number, written) is { } older)
+            try
             {
-                // A timer counts whole milliseconds, and would not wait at all for a fraction of one.
-                await older.WaitAsync(left + TimeSpan.FromMilliseconds(1), turns._time, cancellation)
-                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                cancellation.ThrowIfCancellationRequested();
+                await Task.Delay(pause, turns._time, cancellation).ConfigureAwait(false);
+                var written = WithPrefix(_written);
+                while (PatienceLeft is { Ticks: > 0 } left && turns.FindOlderClaim(number, written) is { } older)
+                {
+                    // A timer counts whole milliseconds, and would not wait at all for a fraction of one.
+                    await older.WaitAsync(left + TimeSpan.FromMilliseconds(1), turns._time, cancellation)
+                        .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                    cancellation.ThrowIfCancellationRequested();
+                }
             }
-
-            var claim = _claim;
-            _turn = turns._time.CreateTimer(_ => turns.Replace(claim, null), null, TurnMax, Timeout.InfiniteTimeSpan);
+            finally
+            {
+                var claim = _claim;
+                _turn = turns._time.CreateTimer(
+                    _ => turns.Replace(claim, null), null, TurnMax, Timeout.InfiniteTimeSpan);
+            }
         }
 
         public void Dispose()

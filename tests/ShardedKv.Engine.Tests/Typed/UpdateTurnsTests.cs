@@ -49,8 +49,8 @@ public sealed class UpdateTurnsTests
         var (oldest, middle, youngest) = (Begin(), Begin(), Begin());
         Array.ForEach([youngest, oldest, middle], call => Lose(call, A));
 
-        var (last, second) = (youngest.WaitAsync(default), middle.WaitAsync(default));
-        await oldest.WaitAsync(default);
+        var (last, second) = (youngest.WaitAsync(TimeSpan.Zero, default), middle.WaitAsync(TimeSpan.Zero, default));
+        await oldest.WaitAsync(TimeSpan.Zero, default);
         Assert.Equal((false, false), (second.IsCompleted, last.IsCompleted));
 
         oldest.Dispose();
@@ -78,7 +78,7 @@ public sealed class UpdateTurnsTests
     {
         var (slow, younger) = (Begin(), Begin());
         Lose(slow, A);
-        await slow.WaitAsync(default);
+        await slow.WaitAsync(TimeSpan.Zero, default);
 
         _time.Pass(UpdateTurns.TurnMax - TimeSpan.FromMilliseconds(1));
         Assert.False(younger.MayWrite(A, A));
@@ -91,13 +91,36 @@ public sealed class UpdateTurnsTests
     {
         var (older, cancelled, patient) = (Begin(), Begin(), Begin());
         Array.ForEach([older, cancelled, patient], call => Lose(call, A));
-        var waiting = patient.WaitAsync(default);
+        var waiting = patient.WaitAsync(TimeSpan.Zero, default);
 
-        await Assert.ThrowsAsync<OperationCanceledException>(() => cancelled.WaitAsync(new(canceled: true)));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(
+            () => cancelled.WaitAsync(TimeSpan.Zero, new(canceled: true)));
         _time.Pass((Deadline / 2) + TimeSpan.FromMilliseconds(1));
 
         await waiting;
         Assert.True(patient.MayWrite(A, A));
+    }
+
+    [Theory]
+    [InlineData(false), InlineData(true)]
+    public async Task A_claim_ends_although_its_caller_never_goes_on(bool isCancelled)
+    {
+        var (stopped, younger) = (Begin(), Begin());
+        Lose(stopped, A);
+
+        await stopped.WaitAsync(TimeSpan.Zero, new(isCancelled))
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        _time.Pass(UpdateTurns.TurnMax);
+
+        Assert.True(younger.MayWrite(A, A));
+    }
+
+    [Fact]
+    public void A_call_with_a_very_short_timeout_makes_its_attempt_at_once()
+    {
+        Lose(Begin(), A);
+
+        Assert.True(_turns.Begin(null, TimeSpan.FromMilliseconds(50)).MayWrite(A, A));
     }
 
     private static void Lose(UpdateTurns.Call call, Key[] keys)
