@@ -127,12 +127,13 @@ internal static class LoginVerbs
         var answer = await call.ClientOf(options).LogInAsync(login).ConfigureAwait(false);
         using var cluster = new ClusterHttp(WithToken(options, answer.Token ?? ""));
         await cluster.Nodes.LearnAsync(call.Timeout, call.Cancellation).ConfigureAwait(false);
+        var announced = cluster.Nodes.All.Concat(cluster.Nodes.ReadOnly).Except(cluster.Nodes.Given);
         var expires = DateTimeOffset.UtcNow
             .AddMilliseconds(Math.Clamp(answer.ExpiresInMs, 0, LifetimeMax.TotalMilliseconds));
         LoginFile.OfUser().Save(new SavedLogin
         {
             Addresses = [.. cluster.Nodes.Given.Select(SavedLogin.NameOf)],
-            Announced = [.. cluster.Nodes.All.Except(cluster.Nodes.Given).Select(SavedLogin.NameOf)],
+            Announced = [.. announced.Select(SavedLogin.NameOf)],
             Token = answer.Token,
             Expires = expires,
             Tls = files,

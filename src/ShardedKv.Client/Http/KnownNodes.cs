@@ -36,6 +36,10 @@ internal sealed class KnownNodes(NodeHttp http, IReadOnlyList<Uri> given, bool a
     /// <summary>The given addresses, followed by the learned ones, and last the given nodes that have left.</summary>
     public IReadOnlyList<Uri> All => _all;
 
+    /// <summary>The read-only nodes that <see cref="LearnAsync"/> has found. They are in <see cref="All"/> only if they
+    /// were given.</summary>
+    public IReadOnlyList<Uri> ReadOnly { get; private set; } = [];
+
     /// <summary>The given address, if there is exactly one.</summary>
     public Uri? Only => _given is [var only] ? only : null;
 
@@ -52,6 +56,14 @@ internal sealed class KnownNodes(NodeHttp http, IReadOnlyList<Uri> given, bool a
     /// </summary>
     public bool MayAsk(Uri announced) =>
         announced.Scheme == Uri.UriSchemeHttps || _given.Any(node => node.Scheme == Uri.UriSchemeHttp);
+
+    /// <summary>Those of the announced addresses that are valid and <see cref="MayAsk">may be asked</see>.</summary>
+    public Uri[] Askable(IEnumerable<string?> announced) =>
+    [
+        .. announced
+            .Select(text => NodeAddress.TryParse(text ?? "", out var address) ? NodeAddress.RootOf(address) : null)
+            .OfType<Uri>().Where(MayAsk).Distinct(),
+    ];
 
     /// <returns>The node that leads the shard's group; null when it is not known or may not be asked.</returns>
     public Uri? LeaderOf(int shard) => _map.LeaderOf(shard) is { } leader && MayAsk(leader) ? leader : null;
@@ -84,7 +96,7 @@ internal sealed class KnownNodes(NodeHttp http, IReadOnlyList<Uri> given, bool a
     /// <returns><see cref="IsFollowing"/>.</returns>
     public bool Follow(NodeAddressesDocument list)
     {
-        var announced = AddressesIn(list);
+        var announced = Askable(list.Addresses);
         lock (_following)
         {
             _givenNodes = [.. _givenNodes.Union(_given.Intersect(announced))];
@@ -166,7 +178,8 @@ internal sealed class KnownNodes(NodeHttp http, IReadOnlyList<Uri> given, bool a
             return false;
         }
 
-        Replace(AddressesIn(list));
+        Replace(Askable(list.Addresses));
+        ReadOnly = Askable((list.Nodes ?? []).Where(node => node is { IsReadOnly: true }).Select(node => node.Address));
         return true;
     }
 
@@ -182,15 +195,10 @@ internal sealed class KnownNodes(NodeHttp http, IReadOnlyList<Uri> given, bool a
         }
 
         Replace([.. _map.Addresses.Where(MayAsk)]);
+        ReadOnly = Askable(
+            _map.Nodes.Where(node => node.IsReadOnly && !node.IsDrained).Select(node => node.HttpAddress));
         return true;
     }
-
-    private Uri[] AddressesIn(NodeAddressesDocument list) =>
-    [
-        .. list.Addresses
-            .Select(text => NodeAddress.TryParse(text ?? "", out var address) ? NodeAddress.RootOf(address) : null)
-            .OfType<Uri>().Where(MayAsk),
-    ];
 
     private void Replace(Uri[] announced)
     {
