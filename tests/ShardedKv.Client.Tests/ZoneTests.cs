@@ -28,6 +28,27 @@ public sealed class ZoneTests : IDisposable
     }
 
     [Fact]
+    public async Task The_first_read_goes_to_the_zone_although_the_nodes_before_it_are_silent()
+    {
+        _hosts.Silent = "ab";
+        using var client = NewClient("abr", "west");
+
+        Assert.Equal("r", await AskAsync(client, Eventual));
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task Read_only_nodes_are_learned_apart_from_the_nodes_to_ask(bool asksForStatus)
+    {
+        using var client = NewClient("a", zone: null);
+        var known = new KnownNodes(client.Http, client.Nodes.Given, asksForStatus);
+
+        await known.LearnAsync(TimeSpan.FromMinutes(1), default);
+
+        Assert.Equal("r", Assert.Single(known.ReadOnly).Host);
+        Assert.DoesNotContain(known.ReadOnly[0], known.All);
+    }
+
+    [Fact]
     public async Task The_nodes_of_a_zone_take_turns()
     {
         using var client = await ConnectAsync("a", "east");
@@ -98,12 +119,14 @@ public sealed class ZoneTests : IDisposable
         await client.SendAsync(KvExchange.Of(request) with { IsRepeatable = true }, TimeSpan.FromMinutes(2), default))
         .Reply;
 
+    private ClusterHttp NewClient(string given, string? zone) => new(
+        new KvClientOptions([.. given.Select(host => new Uri($"http://{host}"))]) { Handler = _hosts, Zone = zone },
+        _time);
+
     private async Task<ClusterHttp> ConnectAsync(string given, string? zone)
     {
-        var options = new KvClientOptions([.. given.Select(host => new Uri($"http://{host}"))]);
-        var client = new ClusterHttp(options with { Handler = _hosts, Zone = zone }, _time);
+        var client = NewClient(given, zone);
         await AskAsync(client, Eventual);
-        await (client.Zone?.LastUpdate ?? Task.CompletedTask);
         return client;
     }
 
@@ -130,12 +153,14 @@ public sealed class ZoneTests : IDisposable
 
         private const string Status = """
             {"nodes":[{"name":"a","httpAddress":"a:80"},{"name":"r","httpAddress":"r:80","isReadOnly":true}],
-            "groups":[],"shards":[]}
+            "configurationNumber":1,"groups":[],"shards":[]}
             """;
 
         private readonly StringBuilder _asked = new();
 
         public string Running { get; set; } = "abr";
+
+        public string Silent { get; set; } = "";
 
         public bool IsStale { get; set; }
 
@@ -153,6 +178,11 @@ public sealed class ZoneTests : IDisposable
             if (path == KeyRoutes.List.Path)
             {
                 _asked.Append(host);
+            }
+
+            if (Silent.Contains(host, StringComparison.Ordinal))
+            {
+                return new TaskCompletionSource<HttpResponseMessage>().Task.WaitAsync(cancellationToken);
             }
 
             if (!Running.Contains(host, StringComparison.Ordinal))

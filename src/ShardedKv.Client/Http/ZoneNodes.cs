@@ -7,7 +7,8 @@ namespace ShardedKv.Client.Http;
 
 /// <summary>The nodes of the client's own zone, which take turns at the reads that any replica may serve. Thread-safe.
 /// </summary>
-/// <remarks>There is no timer: only such a read starts an update of the list, and it does not wait for it.</remarks>
+/// <remarks>There is no timer: only such a read starts an update of the list. Reads wait only for the first update,
+/// without which they would try the distant nodes one by one.</remarks>
 internal sealed class ZoneNodes(NodeHttp http, KnownNodes known, Shortcuts shortcuts, string zone, TimeProvider time)
 {
     /// <summary>How long a node that has failed a read is passed over.</summary>
@@ -16,12 +17,10 @@ internal sealed class ZoneNodes(NodeHttp http, KnownNodes known, Shortcuts short
     /// <summary>How long the zone's nodes get for the read of one key, and how long a node gets for its list.</summary>
     private static readonly TimeSpan AnswerTimeMax = TimeSpan.FromSeconds(2);
 
+    private readonly TaskCompletionSource _firstUpdate = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile Nearby[] _nodes = [];
     private long _dueAt = long.MinValue;
     private uint _reads;
-
-    /// <summary>The update that began last. It never fails.</summary>
-    public Task LastUpdate { get; private set; } = Task.CompletedTask;
 
     /// <summary>Whether no other node would give a better answer.</summary>
     public static bool Settles(NodeRequest read, NodeAnswer answer) =>
@@ -40,8 +39,18 @@ internal sealed class ZoneNodes(NodeHttp http, KnownNodes known, Shortcuts short
     public async Task<NodeAnswer?> ReadAsync(NodeRequest read, TimeSpan patience, CancellationToken cancellation)
     {
         UpdateWhenDue();
-        var (nodes, turn, began) = (_nodes, Interlocked.Increment(ref _reads), time.GetTimestamp());
+        var (turn, began) = (Interlocked.Increment(ref _reads), time.GetTimestamp());
         var allowed = read.Keyed is null || patience / 2 < AnswerTimeMax ? patience / 2 : AnswerTimeMax;
+
+        // A blocking call must not depend on the thread pool, on which the update runs.
+        if (BlockingCall.Current is null && allowed > TimeSpan.Zero)
+        {
+            await _firstUpdate.Task.WaitAsync(allowed < AnswerTimeMax ? allowed : AnswerTimeMax, time, cancellation)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            cancellation.ThrowIfCancellationRequested();
+        }
+
+        var nodes = _nodes;
         NodeAnswer? failure = null;
         for (var asked = 0; asked < nodes.Length; asked++)
         {
@@ -81,35 +90,57 @@ internal sealed class ZoneNodes(NodeHttp http, KnownNodes known, Shortcuts short
             // It is no part of the caller's trace or blocking call.
             using (ExecutionContext.SuppressFlow())
             {
-                LastUpdate = Task.Run(UpdateAsync);
+                _ = Task.Run(UpdateAsync);
             }
         }
     }
 
     private async Task UpdateAsync()
     {
-        var pause = NodeUpdates.Interval;
-        try
+        // Reads wait for the first list, so silent nodes must not delay it.
+        Uri[] nodes = [.. known.All.Prepend(known.First).Union(_nodes.Select(nearby => nearby.Address))];
+        var list = await FirstListAsync(nodes.Chunk(_firstUpdate.Task.IsCompleted ? 1 : nodes.Length))
+            .ConfigureAwait(false);
+        if (list is not null)
         {
-            foreach (var node in known.All.Prepend(known.First).Union(_nodes.Select(nearby => nearby.Address)))
+            Take(list);
+        }
+
+        _firstUpdate.TrySetResult();
+        Volatile.Write(ref _dueAt, In(NodeUpdates.Interval));
+    }
+
+    /// <param name="rounds">The nodes of each round are asked at the same time.</param>
+    private async Task<NodeAddressesDocument?> FirstListAsync(IEnumerable<Uri[]> rounds)
+    {
+        foreach (var nodes in rounds)
+        {
+            await foreach (var asked in Task.WhenEach(nodes.Select(ListOfAsync)).ConfigureAwait(false))
             {
-                var answer = await http.SendAsync(node, NodeRequest.To(ClusterRoutes.Addresses), AnswerTimeMax, default)
-                    .ConfigureAwait(false);
-                if (answer.Read(ContractJson.Types.NodeAddressesDocument) is { } list)
+                if (await asked.ConfigureAwait(false) is { Addresses: not null } list)
                 {
-                    Take(list);
-                    break;
+                    return list;
                 }
             }
+        }
+
+        return null;
+    }
+
+    private async Task<NodeAddressesDocument?> ListOfAsync(Uri node)
+    {
+        try
+        {
+            var answer = await http.SendAsync(node, NodeRequest.To(ClusterRoutes.Addresses), AnswerTimeMax, default)
+                .ConfigureAwait(false);
+            return answer.Read(ContractJson.Types.NodeAddressesDocument);
         }
 #pragma warning disable CA1031 // The client may be disposed, and a handler or a token provider may throw anything.
         catch (Exception)
 #pragma warning restore CA1031
         {
-            pause = NodeUpdates.UselessInterval;
+            return null;
         }
-
-        Volatile.Write(ref _dueAt, In(pause));
     }
 
     private void Take(NodeAddressesDocument list)
@@ -118,9 +149,7 @@ internal sealed class ZoneNodes(NodeHttp http, KnownNodes known, Shortcuts short
         var before = _nodes;
         _nodes =
         [
-            .. (list.Nodes ?? []).Where(node => node?.Zone == zone)
-                .Select(node => NodeAddress.TryParse(node.Address, out var parsed) ? NodeAddress.RootOf(parsed) : null)
-                .OfType<Uri>().Where(known.MayAsk).Distinct()
+            .. known.Askable((list.Nodes ?? []).Where(node => node?.Zone == zone).Select(node => node.Address))
                 .Select(address => Array.Find(before, nearby => nearby.Address == address) ?? new Nearby(address)),
         ];
     }
