@@ -50,7 +50,7 @@ internal sealed class RegionAsk(
     public void GiveUp() => TrySetResult(ReplyAfterSilence(Request));
 
     public static KvReply ReplyAfterSilence(KvRequest request) => request.IsWrite
-        ? new OutcomeUnknown("the region did not answer; the write may or may not have been applied").FinalFor(request)
+        ? new OutcomeUnknown("the region did not answer the write").FinalFor(request)
         : new Unavailable("the region did not answer");
 
     /// <summary>On the thread of whoever brought the answer: a second one must not be a failure of theirs.</summary>

@@ -27,6 +27,7 @@ internal sealed class RegionInbox(IActorRef region, TimeProvider time)
     private readonly Queue<RegionAsk> _new = [];
     private readonly long _createdAt = time.GetTimestamp();
     private ITimer? _check;
+    private volatile bool _isRegionGone;
 
     private long Now => time.GetElapsedTime(_createdAt).Ticks;
 
@@ -84,6 +85,13 @@ internal sealed class RegionInbox(IActorRef region, TimeProvider time)
         region.Tell(this, ActorRefs.NoSender);
     }
 
+    /// <summary>The region has stopped for good. Requests are given up now, and later ones at the next check.</summary>
+    public void GiveUpAll()
+    {
+        _isRegionGone = true;
+        GiveUpOverdue();
+    }
+
     public void Forget(RegionAsk ask)
     {
         lock (_gate)
@@ -112,7 +120,7 @@ internal sealed class RegionInbox(IActorRef region, TimeProvider time)
         List<RegionAsk> overdue;
         lock (_gate)
         {
-            overdue = _unanswered.TakeOverdue(Now);
+            overdue = _unanswered.TakeOverdue(_isRegionGone ? long.MaxValue : Now);
             for (var left = overdue.Count > 0 ? _new.Count : 0; left > 0; left--)
             {
                 if (_new.Dequeue() is var ask && _unanswered.Contains(ask))

@@ -91,6 +91,8 @@ internal sealed class RegionPartitions
             clock);
         regions.Failover = FailoverActor.Start(system, settings, clock, regions.First);
         StoreComparison.Get(system).Start(regions.First);
+        _ = system.WhenTerminated.ContinueWith(
+            _ => Array.ForEach(regions._inboxes, inbox => inbox.GiveUpAll()), TaskScheduler.Default);
         return regions;
     }
 

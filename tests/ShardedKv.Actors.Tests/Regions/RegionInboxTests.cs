@@ -33,6 +33,21 @@ public sealed class RegionInboxTests
     }
 
     [Fact]
+    public async Task Requests_do_not_wait_for_their_deadlines_once_the_region_is_gone()
+    {
+        var write = AskAsync(new Put(Name, default));
+
+        _inbox.GiveUpAll();
+        Assert.True(write.IsCompleted);
+        var late = AskAsync(new Get(Name));
+        _time.Pass(Deadline / 2);
+
+        Assert.True(late.IsCompleted);
+        Assert.IsType<OutcomeUnknown>(await write);
+        Assert.IsType<Unavailable>(await late);
+    }
+
+    [Fact]
     public void The_region_takes_requests_in_their_order_and_in_bounded_batches()
     {
         Task[] asked = [.. Enumerable.Range(0, RegionInbox.BatchMax + 1).Select(_ => AskAsync(new Get(Name)))];
