@@ -10,6 +10,7 @@ internal sealed class MutantWorkshop : IDisposable
         ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Http", "ShardedKv.Engine", "ShardedKv.Storage", Backups];
 
     private const string Backups = "ShardedKv.Backups";
+    private const string CoreTests = "ShardedKv.Core.Tests";
 
     private readonly string _root;
     private readonly string _scratch = Directory.CreateTempSubdirectory("shardedkv-mutants-").FullName;
@@ -73,7 +74,7 @@ internal sealed class MutantWorkshop : IDisposable
         }
     }
 
-    /// <summary>The tests of backups, of storage or of the typed methods, or else the engine's, over the bug that is
+    /// <summary>The tests of backups, of storage or of the core, or else the engine's, over the bug that is
     /// planted now. They are built when first asked for.</summary>
     /// <returns>The path of their assembly.</returns>
     /// <exception cref="InvalidOperationException">They do not build.</exception>
@@ -82,7 +83,8 @@ internal sealed class MutantWorkshop : IDisposable
         var tests = mutation.File.Split('/') switch
         {
             [_, (Backups or "ShardedKv.Storage") and var planted, ..] => $"{planted}.Tests",
-            [_, "ShardedKv.Core", "Typed", ..] => "ShardedKv.Core.Tests",
+            _ when Sources(Path.Combine(_root, "tests", CoreTests))
+                .Any(file => Path.GetFileNameWithoutExtension(file) == mutation.FoundBy) => CoreTests,
             _ => "ShardedKv.Engine.Tests",
         };
         var folder = Path.Combine(_scratch, tests);
