@@ -5,7 +5,7 @@ using Xunit.Abstractions;
 
 namespace ShardedKv.Simulation.Tests;
 
-/// <summary>Worlds by seed whose nodes are lost, drained and come back empty while shards move: some fixed ones, and fresh ones in every run.</summary>
+/// <summary>Worlds by seed whose nodes are lost, drained and come back empty while shards move: some fixed ones, and fresh ones.</summary>
 [Trait("Category", "Long")]
 public sealed class MemberSeedTests(ITestOutputHelper output)
 {
@@ -17,7 +17,7 @@ public sealed class MemberSeedTests(ITestOutputHelper output)
 
     [Trait("Scenario", "27")]
     [Fact]
-    public void Fresh_seeds_are_clean() => Run((ulong)Random.Shared.NextInt64(1_000_000, long.MaxValue));
+    public void Fresh_seeds_are_clean() => Run(FreshSeeds.First);
 
     private void Run(ulong first)
     {

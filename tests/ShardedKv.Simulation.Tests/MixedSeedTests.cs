@@ -21,7 +21,7 @@ public sealed class MixedSeedTests(ITestOutputHelper output)
     [Trait("Category", "Long")]
     [Fact]
     public void Fresh_seeds_are_clean() =>
-        Run((ulong)Random.Shared.NextInt64(1_000_000, long.MaxValue), seeds: 100, ReadOnlyWorlds.UsualPercent);
+        Run(FreshSeeds.First, seeds: 100, ReadOnlyWorlds.UsualPercent);
 
     /// <summary>As with <see cref="FoundSeeds"/>, a test of the engine tells each story itself.</summary>
     [Theory]

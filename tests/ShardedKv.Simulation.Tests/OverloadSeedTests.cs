@@ -25,7 +25,7 @@ public sealed class OverloadSeedTests
     public void Fresh_seeds_are_clean()
     {
         using var text = new StringWriter(CultureInfo.InvariantCulture);
-        var first = Random.Shared.NextInt64(1_000_000, long.MaxValue);
+        var first = FreshSeeds.First;
 
         var totals = new Campaign(Options.Parse(["--overload", "--seed", $"{first}", "--seeds", "50"]), text).Run();
 
