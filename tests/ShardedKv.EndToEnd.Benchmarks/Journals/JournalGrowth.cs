@@ -19,8 +19,8 @@ internal sealed class JournalGrowth(ActorSystem system, TextWriter output)
 {
     public const string Usage = """
         journal-growth [--events 2000000,20000000]
-        Loads the journal of one embedded node. At each size it measures writes, recovery and queries, and compares them
-        with the first size. The sizes must rise, and be multiples of 1000 from 500000 on.
+        Loads the journal of one embedded node for each size. It then measures their writes, recovery and queries in
+        turn, and compares them with the first size. The sizes must rise, and be multiples of 1000 from 500000 on.
         """;
 
     private const int EventsPerId = 1_000;
@@ -36,17 +36,13 @@ internal sealed class JournalGrowth(ActorSystem system, TextWriter output)
     private const int EdgeIds = 500;
 
     private const int QueriedEvents = 10_000;
-    private const int Rounds = 5;
+    private const int Rounds = 7;
 
     private static readonly TimeSpan Phase = TimeSpan.FromMilliseconds(600);
     private static readonly TimeSpan AskMax = TimeSpan.FromSeconds(60);
 
     private readonly KvReadJournal _queries = ShardedKvPersistence.Get(system).ReadJournal;
-    private readonly Dictionary<string, double> _first = [];
     private int _ids;
-
-    /// <summary>How many events have been stored, which is also the last offset.</summary>
-    private long _events;
 
     /// <returns>The sizes in events, or null if the arguments are invalid.</returns>
     public static int[]? Read(string[] arguments)
@@ -64,23 +60,67 @@ internal sealed class JournalGrowth(ActorSystem system, TextWriter output)
 
     public static async Task RunAsync(int[] sizes, string folder, TextWriter output)
     {
-        using var host = new HostBuilder().ConfigureServices(services => services.AddAkka("growth", akka => akka
+        List<IHost> hosts = [];
+        List<JournalGrowth> journals = [];
+        try
+        {
+            foreach (var size in sizes)
+            {
+                hosts.Add(NewHost(Path.Combine(folder, $"data-{size}")));
+                await hosts[^1].StartAsync();
+                journals.Add(new JournalGrowth(hosts[^1].Services.GetRequiredService<ActorSystem>(), output));
+                await journals[^1].LoadAsync(size / EventsPerId);
+            }
+
+            // Writes come last, because their small rows would change what the queries find near the end.
+            await output.WriteLineAsync($"\nMedians of {Rounds} rounds: per second, and times the first size");
+            await CompareAsync([.. journals.SelectMany(journal => journal.Reads())], output);
+            await CompareAsync([.. journals.SelectMany(journal => journal.Writes())], output);
+            await Task.WhenAll(hosts.Select(host => host.StopAsync()));
+        }
+        finally
+        {
+            hosts.ForEach(host => host.Dispose());
+        }
+    }
+
+    private static IHost NewHost(string data) =>
+        new HostBuilder().ConfigureServices(services => services.AddAkka("growth", akka => akka
             .AddHocon("akka.loglevel = WARNING", HoconAddMode.Prepend)
             .WithShardedKv(options =>
             {
-                options.DataDirectory = Path.Combine(folder, "data");
+                options.DataDirectory = data;
                 options.Bootstrap = KvBootstrap.Alone;
             })
             .WithShardedKvPersistence())).Build();
-        await host.StartAsync();
-        var growth = new JournalGrowth(host.Services.GetRequiredService<ActorSystem>(), output);
-        foreach (var size in sizes)
+
+    /// <summary>The sizes take turns at each workload, so that a change in the machine's speed affects them alike. The
+    /// first round only warms up.</summary>
+    private static async Task CompareAsync(Workload[] workloads, TextWriter output)
+    {
+        var rates = workloads.ToDictionary(workload => workload, _ => new List<double>());
+        var rows = workloads.ToLookup(workload => workload.Name);
+        for (var round = 0; round <= Rounds; round++)
         {
-            await growth.LoadAsync(size / EventsPerId);
-            await growth.MeasureAsync();
+            foreach (var workload in rows.SelectMany(row => round % 2 == 0 ? row : row.Reverse()))
+            {
+                rates[workload].Add(await workload.RunAsync());
+            }
         }
 
-        await host.StopAsync();
+        foreach (var row in rows)
+        {
+            var cells = row.Select(workload => Cell(rates[workload][1..], rates[row.First()][1..]));
+            await output.WriteLineAsync($"{row.Key,-32}{string.Concat(cells)}");
+        }
+
+        static string Cell(List<double> own, List<double> first)
+        {
+            double[] ratios = [.. own.Zip(first, (rate, other) => rate / other).Order()];
+            var median = own.Order().ElementAt(Rounds / 2);
+            return FormattableString.Invariant(
+                $"{median,12:N0}  {ratios[Rounds / 2]:0.00} ({ratios[0]:0.00} to {ratios[^1]:0.00})");
+        }
     }
 
     private static string IdOf(int number) => $"entity-{number}";
@@ -106,9 +146,9 @@ internal sealed class JournalGrowth(ActorSystem system, TextWriter output)
 
     private async Task LoadAsync(int ids)
     {
-        var (began, events) = (Stopwatch.GetTimestamp(), (long)(ids - _ids) * EventsPerId);
+        var (began, events) = (Stopwatch.GetTimestamp(), (long)ids * EventsPerId);
         var options = new ParallelOptions { MaxDegreeOfParallelism = Writers };
-        await Parallel.ForAsync(_ids, ids, options, async (number, cancellation) =>
+        await Parallel.ForAsync(0, ids, options, async (number, cancellation) =>
         {
             var (actor, batch) = (Start(number), new LoadActor.PersistBatch(EventsPerWrite, TagOf(number)));
             for (var left = EventsPerId; left > 0; left -= EventsPerWrite)
@@ -118,33 +158,30 @@ internal sealed class JournalGrowth(ActorSystem system, TextWriter output)
 
             system.Stop(actor);
         });
-        (_ids, _events) = (ids, _events + events);
+        _ids = ids;
 
         // A current query waits until the index has caught up.
         await CountAsync(_queries.CurrentPersistenceIds(), 1);
         var seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
-        await WriteAsync($"\n{(long)ids * EventsPerId:N0} events of {ids:N0} IDs, loaded at {events / seconds:N0}/s");
+        await WriteAsync($"{events:N0} events of {ids:N0} IDs, loaded at {events / seconds:N0}/s");
     }
 
-    private async Task MeasureAsync()
+    private Workload[] Reads()
     {
-        await WriteAsync($"{$"Medians of {Rounds} rounds",-36} {"per second",10} {"least",10} {"most",10}  to first");
-        var nearEnd = Offset.Sequence(_events - (EdgeIds * EventsPerId));
-        await CompareAsync(
-            ("Recovery, oldest IDs", () => RateAsync(EventsPerId, () => RecoverAsync(Oldest()))),
-            ("Recovery, newest IDs", () => RateAsync(EventsPerId, () => RecoverAsync(Newest()))),
-            ("Recovery, any ID", () => RateAsync(EventsPerId, () => RecoverAsync(Random.Shared.Next(_ids)))),
-            ("By persistence ID, oldest IDs", () => QueryAsync(EventsPerId, () => EventsOf(Oldest()))),
-            ("By persistence ID, newest IDs", () => QueryAsync(EventsPerId, () => EventsOf(Newest()))),
-            ("By tag, from the start", () => QueryAsync(QueriedEvents, () => Tagged(Offset.NoOffset()))),
-            ("By tag, near the end", () => QueryAsync(QueriedEvents, () => Tagged(nearEnd))),
-            ("All events, from the start", () => QueryAsync(QueriedEvents, () => All(Offset.NoOffset()))),
-            ("All events, near the end", () => QueryAsync(QueriedEvents, () => All(nearEnd))),
-            ("Persistence IDs, the first ones", () => QueryAsync(EdgeIds, _queries.CurrentPersistenceIds)));
-
-        // Writes come last, because their small rows would change what the queries find near the end.
-        await CompareAsync(
-            ("Persist, 1 actor", () => PersistAsync(1)), ("Persist, 100 actors", () => PersistAsync(100)));
+        var nearEnd = Offset.Sequence((long)(_ids - EdgeIds) * EventsPerId);
+        return
+        [
+            new("Recovery, oldest IDs", () => RateAsync(EventsPerId, () => RecoverAsync(Oldest()))),
+            new("Recovery, newest IDs", () => RateAsync(EventsPerId, () => RecoverAsync(Newest()))),
+            new("Recovery, any ID", () => RateAsync(EventsPerId, () => RecoverAsync(Random.Shared.Next(_ids)))),
+            new("By persistence ID, oldest IDs", () => QueryAsync(EventsPerId, () => EventsOf(Oldest()))),
+            new("By persistence ID, newest IDs", () => QueryAsync(EventsPerId, () => EventsOf(Newest()))),
+            new("By tag, from the start", () => QueryAsync(QueriedEvents, () => Tagged(Offset.NoOffset()))),
+            new("By tag, near the end", () => QueryAsync(QueriedEvents, () => Tagged(nearEnd))),
+            new("All events, from the start", () => QueryAsync(QueriedEvents, () => All(Offset.NoOffset()))),
+            new("All events, near the end", () => QueryAsync(QueriedEvents, () => All(nearEnd))),
+            new("Persistence IDs, the first ones", () => QueryAsync(EdgeIds, _queries.CurrentPersistenceIds)),
+        ];
 
         static int Oldest() => Random.Shared.Next(EdgeIds);
 
@@ -158,34 +195,13 @@ internal sealed class JournalGrowth(ActorSystem system, TextWriter output)
         Source<EventEnvelope, NotUsed> All(Offset after) => _queries.CurrentAllEvents(after);
     }
 
-    /// <summary>The workloads take turns, and the first round only warms up.</summary>
-    private async Task CompareAsync(params (string Name, Func<Task<double>> RunAsync)[] workloads)
-    {
-        var rates = workloads.ToDictionary(workload => workload.Name, _ => new List<double>());
-        for (var round = 0; round <= Rounds; round++)
-        {
-            foreach (var (name, run) in workloads)
-            {
-                rates[name].Add(await run());
-            }
-        }
-
-        foreach (var (name, _) in workloads)
-        {
-            double[] sorted = [.. rates[name].Skip(1).Order()];
-            var median = sorted[Rounds / 2];
-            _first.TryAdd(name, median);
-            var ratio = median / _first[name];
-            await WriteAsync($"{name,-36} {median,10:N0} {sorted[0],10:N0} {sorted[^1],10:N0}  {ratio:0.00}");
-        }
-    }
+    private Workload[] Writes() =>
+        [new("Persist, 1 actor", () => PersistAsync(1)), new("Persist, 100 actors", () => PersistAsync(100))];
 
     private async Task<double> PersistAsync(int actors)
     {
         var workloads = new JournalWorkloads(system, ShardedKvPersistence.JournalPluginId, () => _queries);
-        var figures = await workloads.PersistAsync(actors, Phase);
-        _events += figures.Milliseconds.Length;
-        return figures.EventsPerSecond;
+        return (await workloads.PersistAsync(actors, Phase)).EventsPerSecond;
     }
 
     private async Task<long> RecoverAsync(int number)
@@ -209,4 +225,7 @@ internal sealed class JournalGrowth(ActorSystem system, TextWriter output)
     }
 
     private Task WriteAsync(FormattableString line) => output.WriteLineAsync(FormattableString.Invariant(line));
+
+    /// <param name="RunAsync">Returns the items per second of one phase.</param>
+    private sealed record Workload(string Name, Func<Task<double>> RunAsync);
 }
