@@ -30,6 +30,8 @@ internal sealed record RegionSettings(RouterOptions Router, TimeSpan Deadline, T
             SessionSpanMax = read.Int("region.session-span-max", 1, 4_096),
             AttemptTimeout = read.DurationOrAuto("region.attempt-timeout") ?? new RouterOptions().AttemptTimeout,
             FitsAttemptTimeout = read.DurationOrAuto("region.attempt-timeout") is null,
+            ParallelCommits = read.OneOf<bool?>("region.parallel-commits", "auto, on or off", text =>
+                text == "auto" ? null : read.Switch("region.parallel-commits")),
             RetryPause = read.Duration("region.retry-pause"),
             RetryPauseMax = read.Duration("region.retry-pause-max"),
         },

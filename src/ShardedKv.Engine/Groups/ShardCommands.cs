@@ -14,7 +14,7 @@ internal static class ShardCommands
     public static KvReply Apply(in CommandView command, ShardGeneration shard, GroupState state, ApplyScope scope)
     {
         var time = shard.TimeAt(state.LogTime);
-        if (TransactionWrites.IsHeldUp(command.Request, shard))
+        if (TransactionWrites.IsHeldUp(command.Request, shard) || ParallelCommitRules.IsIdReserved(command, shard))
         {
             // A retry of a write that was applied need not wait for its keys.
             return shard.KeptAnswer(command, time, state.Limits, scope)?.At(shard.Shard, shard.Revision, time)
@@ -54,7 +54,8 @@ internal static class ShardCommands
             return new OutOfOrder();
         }
 
-        if (TransactionWrites.IsAbortedAttempt(command.Request, shard))
+        if (TransactionWrites.IsAbortedAttempt(command.Request, shard)
+            || ParallelCommitRules.IsTooLate(command.Request, shard))
         {
             return new StepDone((long)Decision.Abort, default);
         }

@@ -38,24 +38,26 @@ internal static class RequestPlans
 
     /// <param name="newId">Gives identifiers that are unique in the cluster.</param>
     /// <param name="level">The cluster's feature level.</param>
+    /// <param name="inTwoRounds">As <see cref="TransactionCoordinator.MayCommitInParallel"/>.</param>
     /// <returns>Null if one shard answers the request in one step.</returns>
-    public static Coordinator? CoordinatorOf(KvRequest request, Func<SessionId> newId, int level) => request switch
-    {
-        Transaction transaction => TwoPhaseCommit.For(transaction, newId, level, inParallel: true),
-        UnfinishedTransaction left => new TransactionRecovery(left, level),
-        Scan scan => new ScanCoordinator(scan, level),
-        Watch { From: null } watch => new WatchStartCoordinator(watch),
-        GetMany { IsOfOneMoment: true } get when level >= FeatureLevels.Transactions =>
-            new SnapshotReadCoordinator(get, newId, level),
-        GetMany get => new GetManyCoordinator(get),
-        PutMany put => new PutManyCoordinator(put),
-        DeleteRange range => new RangeDeleteCoordinator(range),
-        TakeCut take => new CutCoordinator(take.Cut),
-        Get { Holding: not null } get => new FencedReadCoordinator(get),
-        AcquireLock { Waits: true } acquire => new LockWaitCoordinator(acquire),
-        KvWrite write when ObjectRules.UploadEndedBy(write) is { } head => new UploadCommit(write, head, level),
-        _ => null,
-    };
+    public static Coordinator? CoordinatorOf(
+        KvRequest request, Func<SessionId> newId, int level, bool inTwoRounds = false) => request switch
+        {
+            Transaction transaction => TwoPhaseCommit.For(transaction, newId, level, inParallel: true, inTwoRounds),
+            UnfinishedTransaction left => new TransactionRecovery(left, level),
+            Scan scan => new ScanCoordinator(scan, level),
+            Watch { From: null } watch => new WatchStartCoordinator(watch),
+            GetMany { IsOfOneMoment: true } get when level >= FeatureLevels.Transactions =>
+                new SnapshotReadCoordinator(get, newId, level),
+            GetMany get => new GetManyCoordinator(get),
+            PutMany put => new PutManyCoordinator(put),
+            DeleteRange range => new RangeDeleteCoordinator(range),
+            TakeCut take => new CutCoordinator(take.Cut),
+            Get { Holding: not null } get => new FencedReadCoordinator(get),
+            AcquireLock { Waits: true } acquire => new LockWaitCoordinator(acquire),
+            KvWrite write when ObjectRules.UploadEndedBy(write) is { } head => new UploadCommit(write, head, level),
+            _ => null,
+        };
 
     /// <summary>Identifies background work that must not run twice at once. A leader reports an unfinished transaction
     /// each time it looks, and more of the same requests would keep a busy shard busy.</summary>

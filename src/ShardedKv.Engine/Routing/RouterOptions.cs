@@ -17,6 +17,10 @@ public sealed record RouterOptions
     /// and waits for the entry before it to be committed, and then for its own.</summary>
     private const int AttemptRoundTrips = 8;
 
+    /// <summary>Between nearer nodes, the round that a parallel commit saves is worth less than its further log entries
+    /// cost.</summary>
+    private static readonly TimeSpan ParallelCommitRoundTripMin = TimeSpan.FromMilliseconds(3);
+
     /// <summary>Reads the current standing of this process's membership lease. Null without failover.</summary>
     internal Func<MemberStanding>? Standing { get; init; }
 
@@ -45,6 +49,13 @@ public sealed record RouterOptions
 
     internal TimeSpan AttemptTimeoutOn(LinkMap links) =>
         FitsAttemptTimeout ? links.Fit(AttemptTimeout, AttemptRoundTrips) : AttemptTimeout;
+
+    /// <summary>Whether transactions over several shards try a parallel commit; null leaves it to the round trips.
+    /// </summary>
+    internal bool? ParallelCommits { get; init; }
+
+    internal bool CommitsInParallel(LinkMap links) =>
+        ParallelCommits ?? links.LongestRoundTrip >= ParallelCommitRoundTripMin;
 
     /// <summary>Scans under way at once, each a request to every group or shard; the next one waits. What they show is
     /// in memory until it is answered.</summary>

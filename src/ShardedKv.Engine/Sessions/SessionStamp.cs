@@ -28,14 +28,20 @@ public sealed record SessionStamp(SessionId Session, LogTime OpenedAt, long Sequ
     /// <param name="now">The shard's time, or <see cref="Unknown"/>.</param>
     internal static SessionStamp Of(RequestId id, WriteNumber? number, KvWrite write, LogTime now)
     {
-        // The same id with another key is another request: that key's shard could not know of this one.
-        Span<byte> name = new byte[16 + write.Key.Memory.Length];
-        id.Value.TryWriteBytes(name, bigEndian: true, out _);
-        write.Key.Span.CopyTo(name[16..]);
-        var (request, digest) = (new SessionId(Digested(name)), DigestOf(write));
+        var (request, digest) = (NameOf(id, write.Key.Span), DigestOf(write));
         return number is null
             ? new(request, now, 1, 0) { Digest = digest }
             : new(new SessionId(number.Client), now, number.Value, number.Done) { Digest = digest, Name = request };
+    }
+
+    /// <summary>The name by which a shard finds the answer to a write with an id. The same id with another key is
+    /// another request, because that key's shard could not know of this one.</summary>
+    internal static SessionId NameOf(RequestId id, ReadOnlySpan<byte> key)
+    {
+        Span<byte> name = new byte[16 + key.Length];
+        id.Value.TryWriteBytes(name, bigEndian: true, out _);
+        key.CopyTo(name[16..]);
+        return new SessionId(Digested(name));
     }
 
     /// <summary>Two writes under one id are the same request if this is equal.</summary>

@@ -147,6 +147,13 @@ internal sealed class SessionTable(byte[] prefix)
             : null;
     }
 
+    /// <summary>Whether no request has this name, and there is room for its answer. An answer under a
+    /// <see cref="ReservedId"/> is kept even if the room has run out since, because its transaction may have committed.
+    /// </summary>
+    public bool CanReserve(SessionId name, LogTime now, StoreLimits limits) => !IsFullOfIds(limits)
+        && (!identified.TryGetValue(name, out var used)
+            || Refusal(used.OpenedAt, now, limits) == RejectReason.SessionExpired);
+
     /// <summary>Whether the write that this one must follow has an answer, or was given up by its sender.</summary>
     public bool IsInOrder(in CommandView command) => command.After == 0
         || (sessions.TryGetValue(command.Session, out var session)
@@ -217,10 +224,12 @@ internal sealed class SessionTable(byte[] prefix)
     /// Those of clients are never kept out by them: each kind has a bound.</summary>
     private KvReply? JudgeIdentified(in CommandView command, RequestDigest digest, LogTime now, StoreLimits limits) =>
         Known(command.Request, command.Session.Session, digest, now, limits)
-            ?? (!command.IsRevocation
-                && (identifiedCount >= limits.SessionsMax || identifiedValueBytes >= IdentifiedValueBytesMax)
+            ?? (IsFullOfIds(limits) && !command.IsRevocation && command.Request.Step?.Reserved is null
                 ? new Busy(IdentifiedRetryAfter)
                 : null);
+
+    private bool IsFullOfIds(StoreLimits limits) =>
+        identifiedCount >= limits.SessionsMax || identifiedValueBytes >= IdentifiedValueBytesMax;
 
     /// <summary>A client's session is known by the client alone, as it comes from any node; the shard has one of it at a time.</summary>
     /// <returns>Null: the command goes on to be judged as one of a session.</returns>

@@ -88,11 +88,13 @@ internal sealed class AtMostOnceCheck(ReferenceStore reference, Configuration co
 
             // Whoever finishes a transaction does so under its sender's id, also after that is forgotten. There is nothing left to do then.
             var isOver = command.Request is TransactionStep { Kind: StepKind.Resolve } && reply is StepDone { Number: (long)Decision.None };
-            Must(refusedNow || isOver || reply == first.Reply, command, $"is answered {first.Reply} at {first.At} and {reply} at {index}");
+            Must(refusedNow || isOver || IsTooLate(command, reply) || reply == first.Reply, command, $"is answered {first.Reply} at {first.At} and {reply} at {index}");
             return;
         }
 
-        if (command.Request is TransactionStep { Kind: StepKind.Commit, IsAttempt: true } && reply is StepDone { Value.IsEmpty: true })
+        if (IsTooLate(command, reply)
+            || (command.Request is TransactionStep { Kind: StepKind.Commit, IsAttempt: true }
+                && reply is StepDone { Value.IsEmpty: true }))
         {
             // An aborted attempt is no answer to its transaction: the next attempt has the same stamp.
             return;
@@ -131,6 +133,11 @@ internal sealed class AtMostOnceCheck(ReferenceStore reference, Configuration co
             _done.Add(id, (index, reply));
         }
     }
+
+    /// <summary>A shard has turned a step of a parallel commit away, and has not kept that answer.</summary>
+    private static bool IsTooLate(Command command, KvReply reply) =>
+        command.Request is TransactionStep { Kind: StepKind.Resolve, Decision: not Decision.Abort }
+        && reply is StepDone { Number: (long)Decision.Abort };
 
     /// <summary>A client's request for many keys has one number in all of their shards.</summary>
     private static (SessionId, long, SessionId?) IdOf(SessionStamp stamp) => (stamp.Session, stamp.Sequence, stamp.Name);

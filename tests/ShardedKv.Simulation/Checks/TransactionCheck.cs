@@ -11,6 +11,8 @@ internal sealed class TransactionCheck(ReferenceStore reference)
 {
     private readonly Dictionary<(Guid Transaction, ShardId Shard), TransactionStep> _prepared = [];
     private readonly Dictionary<Guid, Decision> _decided = [];
+    private readonly HashSet<(Guid Transaction, ShardId Shard)> _promisedAbort = [];
+    private readonly HashSet<(Guid Transaction, ShardId Shard)> _committed = [];
 
     /// <summary>Once for each step, however often its bytes go through the log.</summary>
     public void Applied(KvWrite request, StepDone reply, ShardId shard, LogIndex index, TimeSpan now)
@@ -25,19 +27,34 @@ internal sealed class TransactionCheck(ReferenceStore reference)
 
         switch (step.Kind)
         {
-            case StepKind.Prepare:
+            case StepKind.Prepare when result.Decision == Decision.None:
                 _prepared[(step.Transaction, shard)] = step;
                 break;
-            case StepKind.Commit when result.Decision is Decision.Then or Decision.Else && (step.Transaction == default || _decided.TryAdd(step.Transaction, result.Decision)):
+            case StepKind.Commit when result.IsCommit && (step.Transaction == default || Decides(step, result, shard)):
                 Do(step, result, reply.Mark, shard, index, now);
                 break;
             case StepKind.Settle when result.Decision == Decision.Abort:
-                _decided.TryAdd(step.Transaction, Decision.Abort);
+                _promisedAbort.Add((step.Transaction, shard));
                 break;
             case StepKind.Resolve when result.Decision != Decision.None:
                 if (!_prepared.Remove((step.Transaction, shard), out var part))
                 {
                     throw new PropertyViolation(Property.Transaction, $"{shard} does its part of {step.Transaction} again at {index}");
+                }
+
+                if (step.IsParallel)
+                {
+                    Decides(step, result, shard);
+                }
+                else if (part.IsParallel && !result.IsCommit)
+                {
+                    // A late copy of the last shard's prepare is dropped if an ordinary commit has applied that part.
+                    if (_committed.Contains((step.Transaction, shard)))
+                    {
+                        break;
+                    }
+
+                    _decided.TryAdd(step.Transaction, Decision.Abort);
                 }
 
                 if (result.Decision != _decided.GetValueOrDefault(step.Transaction, Decision.Abort))
@@ -75,6 +92,19 @@ internal sealed class TransactionCheck(ReferenceStore reference)
         }
 
         Applied(transaction, done, shard, index, now);
+    }
+
+    /// <returns>False if the transaction has committed before.</returns>
+    private bool Decides(TransactionStep step, StepResult result, ShardId shard)
+    {
+        var before = _decided.GetValueOrDefault(step.Transaction);
+        if (before == Decision.Abort || (before == Decision.None && _promisedAbort.Contains((step.Transaction, shard))))
+        {
+            throw new PropertyViolation(Property.Transaction, $"{shard} commits {step.Transaction} after its abort");
+        }
+
+        _committed.Add((step.Transaction, shard));
+        return _decided.TryAdd(step.Transaction, result.Decision);
     }
 
     private static StepDone Consecutive(Done last, int count)

@@ -54,6 +54,7 @@ internal sealed class SimulatedRegion
             Lanes = _limits.Lanes,
             AttemptTimeout = world.Scenario.AttemptTimeout,
             FitsAttemptTimeout = world.Links is not null,
+            ParallelCommits = world.Source($"commits {endpoint}").Chance(50),
             SessionLifetime = world.Scenario.Limits.SessionLifetime,
             SessionSpanMax = Math.Min(2048, world.Scenario.Limits.SessionRepliesMax),
         };

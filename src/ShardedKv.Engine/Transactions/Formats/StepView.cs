@@ -29,6 +29,12 @@ internal sealed class StepView
     /// <summary>As <see cref="TransactionStep.IsAttempt"/>.</summary>
     public bool IsAttempt { get; set; }
 
+    /// <summary>As <see cref="TransactionStep.IsParallel"/>.</summary>
+    public bool IsParallel { get; set; }
+
+    /// <summary>As <see cref="TransactionStep.Reserved"/>.</summary>
+    public ReservedId? Reserved { get; set; }
+
     /// <summary>As <see cref="TransactionStep.Found"/>.</summary>
     public ReadOnlyMemory<byte> Found { get; set; }
 

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Formats;
@@ -24,7 +25,8 @@ internal static class TransactionCodec
         var bytes = WireWriter.SizeOfNumber((long)step.Kind) + WireWriter.SizeOfMessage(16)
             + WireWriter.SizeOfNumber((long)step.Decision) + WireWriter.SizeOfNumber(step.ThenIsRefused ? 1 : 0)
             + WireWriter.SizeOfNumber(step.ElseIsRefused ? 1 : 0) + WireWriter.SizeOfNumber(step.IsAttempt ? 1 : 0)
-            + WireWriter.SizeOfBytes(step.Found.Length);
+            + WireWriter.SizeOfBytes(step.Found.Length) + WireWriter.SizeOfNumber(step.IsParallel ? 1 : 0)
+            + (step.Reserved is null ? 0 : 2 * WireWriter.SizeOfMessage(16));
         foreach (var compare in step.If)
         {
             bytes += WireWriter.SizeOfMessage(RequestCodec.SizeOf(RequestCodec.AsPart(compare)));
@@ -68,6 +70,12 @@ internal static class TransactionCodec
         writer.Number(9, step.ElseIsRefused ? 1 : 0);
         writer.Number(10, step.IsAttempt ? 1 : 0);
         writer.Bytes(11, step.Found.Span);
+        writer.Number(12, step.IsParallel ? 1 : 0);
+        if (step.Reserved is var (id, digest))
+        {
+            writer.Id(13, id.Value);
+            writer.Id(14, digest);
+        }
     }
 
     /// <summary>Keys and values are slices of <paramref name="value"/>.</summary>
@@ -78,6 +86,7 @@ internal static class TransactionCodec
         {
             var step = WithRoom(value);
             long kind = 0, decision = 0;
+            Guid id = default, digest = default;
             var reader = new WireReader(value);
             while (reader.TryReadTag(out var field, out var type))
             {
@@ -116,6 +125,15 @@ internal static class TransactionCodec
                     case 11:
                         step.Found = reader.ReadBytes(type);
                         break;
+                    case 12:
+                        step.IsParallel = reader.ReadNumber(type) != 0;
+                        break;
+                    case 13:
+                        id = reader.ReadId(type);
+                        break;
+                    case 14:
+                        digest = reader.ReadId(type);
+                        break;
                     default:
                         reader.Skip(type);
                         break;
@@ -124,6 +142,7 @@ internal static class TransactionCodec
 
             step.Kind = (StepKind)kind;
             step.Decision = (Decision)decision;
+            step.Reserved = id == default ? null : new ReservedId(new RequestId(id), digest);
             return kind is >= (long)StepKind.Commit and <= (long)StepKind.Ask && decision is >= 0 and <= (long)Decision.Abort
                 && step.If.TrueForAll(RequestCodec.IsComparison)
                 && step.Then.TrueForAll(IsOperation) && step.Else.TrueForAll(IsOperation)
@@ -150,6 +169,8 @@ internal static class TransactionCodec
             ThenIsRefused = view.ThenIsRefused,
             ElseIsRefused = view.ElseIsRefused,
             IsAttempt = view.IsAttempt,
+            IsParallel = view.IsParallel,
+            Reserved = view.Reserved,
             Found = view.Found,
         };
         return view is { Kind: StepKind.Commit, Transaction: var id } && id == default ? new Transaction(step.If, step.Then, step.Else) : step;

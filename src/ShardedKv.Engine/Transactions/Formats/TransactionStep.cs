@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Engine.Transactions;
@@ -36,6 +37,10 @@ internal enum Decision
     Abort = 3,
 }
 
+/// <summary>The request id and the digest under which the last shard of a parallel commit must keep its answer, whoever
+/// applies its part. No other request can use that id while the part is prepared.</summary>
+internal sealed record ReservedId(RequestId Id, Guid Digest);
+
 /// <summary>What a transaction asks of one shard.</summary>
 /// <param name="Key">Any of that shard.</param>
 internal sealed record TransactionStep(Key Key, StepKind Kind, Guid Transaction) : KvWrite(Key)
@@ -63,8 +68,17 @@ internal sealed record TransactionStep(Key Key, StepKind Kind, Guid Transaction)
     /// Resolve: the prepare may still be on its way, and must then do nothing.</summary>
     public bool IsAttempt { get; init; }
 
-    /// <summary>Commit: an encoded StepResult with what the other shards have found. The deciding shard
-    /// keeps it with its answer, for retries.</summary>
+    /// <summary>Follows the rules of <see cref="FeatureLevels.ParallelCommits"/>. Prepare: <see cref="Keys"/> has one
+    /// key of every other shard, any of which may decide. Resolve: it decides the transaction, unless a Settle has come
+    /// first.</summary>
+    public bool IsParallel { get; init; }
+
+    /// <summary>Set in the Prepare and the Resolve of a parallel commit's last shard, if the transaction has an id.
+    /// </summary>
+    public ReservedId? Reserved { get; init; }
+
+    /// <summary>Commit, and Resolve in a parallel commit: an encoded StepResult with what the prepared shards have
+    /// found. The last shard keeps it with its answer, for retries.</summary>
     public ReadOnlyMemory<byte> Found { get; init; }
 
     /// <summary>Set: a retry is recognized by the digest of the whole transaction, which all attempts share. It is sent
@@ -83,7 +97,13 @@ internal sealed record TransactionStep(Key Key, StepKind Kind, Guid Transaction)
     internal override IEnumerable<Touch> OwnFootprint =>
         If.Select(compare => Touch.OfKey(compare.Key, Access.Read)).Concat(base.OwnFootprint);
 
-    internal override int NeededLevel => IsAttempt ? FeatureLevels.TransactionAttempts : 0;
+    internal override int NeededLevel => IsParallel || Reserved is not null ? FeatureLevels.ParallelCommits
+        : IsAttempt ? FeatureLevels.TransactionAttempts
+        : 0;
+
+    /// <summary>This Resolve, sent under the id that its part has reserved.</summary>
+    public TransactionStep Under(ReservedId reserved, ReadOnlyMemory<byte> found) =>
+        this with { Reserved = reserved, Id = reserved.Id, TransactionDigest = reserved.Digest, Found = found };
 }
 
 /// <summary>What a shard answers to a <see cref="TransactionStep"/>: as it is stored (StepResult), without the words of refusals.</summary>

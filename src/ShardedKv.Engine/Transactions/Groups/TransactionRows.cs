@@ -14,6 +14,9 @@ internal sealed record PreparedPart(LogTime Time, ReadOnlyMemory<byte> Step)
 {
     /// <summary>Every write of a locked key looks at it, so it is read only once.</summary>
     public StepView View => field ??= TransactionCodec.Read(Step)!;
+
+    /// <summary>The name of its <see cref="TransactionStep.Reserved"/> id; null if it has none.</summary>
+    public SessionId? ReservedName => field ??= ParallelCommitRules.ReservedNameOf(View);
 }
 
 /// <summary>How a transaction was decided here: DecisionRow of store.proto. Without a decision it says that a part was
@@ -21,7 +24,11 @@ internal sealed record PreparedPart(LogTime Time, ReadOnlyMemory<byte> Step)
 /// <param name="Time">The shard's, when it was decided.</param>
 /// <param name="Key">One of the shard's, by which it is found.</param>
 /// <param name="Waiting">One key of each shard that has not resolved its part, as far as is known.</param>
-internal sealed record DecidedTransaction(LogTime Time, ReadOnlyMemory<byte> Key, Decision Decision, List<ReadOnlyMemory<byte>> Waiting);
+internal sealed record DecidedTransaction(LogTime Time, ReadOnlyMemory<byte> Key, Decision Decision, List<ReadOnlyMemory<byte>> Waiting)
+{
+    /// <summary>In a parallel commit: as <see cref="TransactionStep.Found"/>.</summary>
+    public ReadOnlyMemory<byte> Found { get; init; }
+}
 
 /// <summary>The transactions that one generation has a part in or has decided. They are all in memory, and their rows move with the shard.</summary>
 /// <param name="preparedPrefix">Of the rows by transaction.</param>
@@ -93,7 +100,7 @@ internal sealed class TransactionRows(byte[] preparedPrefix, byte[] lockPrefix, 
     {
         var (part, isNew) = (new PreparedPart(time, bytes.ToArray()), !prepared.ContainsKey(step.Transaction));
         prepared[step.Transaction] = part;
-        var row = Row(time, Decision.None, part.Step, []);
+        var row = Row(new DecidedTransaction(time, part.Step, Decision.None, []));
         Put(StoreKeys.Transaction(preparedPrefix, step.Transaction), row, isNew, scope);
         var holder = step.Transaction.ToByteArray(bigEndian: true);
         foreach (var key in step.PartKeys)
@@ -122,8 +129,7 @@ internal sealed class TransactionRows(byte[] preparedPrefix, byte[] lockPrefix, 
     {
         var isNew = !Remove(transaction);
         Add(transaction, decision);
-        var row = Row(decision.Time, decision.Decision, decision.Key, decision.Waiting);
-        Put(StoreKeys.Transaction(decidedPrefix, transaction), row, isNew, scope);
+        Put(StoreKeys.Transaction(decidedPrefix, transaction), Row(decision), isNew, scope);
     }
 
     public void Forget(Guid transaction, StoreBatch batch)
@@ -154,14 +160,8 @@ internal sealed class TransactionRows(byte[] preparedPrefix, byte[] lockPrefix, 
 
     public static PreparedPart ReadPrepared(ReadOnlyMemory<byte> row)
     {
-        var (time, _, step, _) = Read(row);
+        var (time, step, _, _) = ReadDecided(row);
         return new PreparedPart(time, step);
-    }
-
-    public static DecidedTransaction ReadDecided(ReadOnlyMemory<byte> row)
-    {
-        var (time, decision, key, waiting) = Read(row);
-        return new DecidedTransaction(time, key, decision, waiting);
     }
 
     /// <summary>Whoever has prepared it has had time enough.</summary>
@@ -203,10 +203,13 @@ internal sealed class TransactionRows(byte[] preparedPrefix, byte[] lockPrefix, 
     private SortedSet<(LogTime Time, Guid Transaction)> ByAge(DecidedTransaction decision) =>
         decision.Decision == Decision.Abort ? aborts : unconfirmed;
 
-    private static byte[] Row(LogTime time, Decision decision, ReadOnlyMemory<byte> step, List<ReadOnlyMemory<byte>> waiting)
+    /// <summary>A prepared part has the same row as a decision, with its step in the place of the key.</summary>
+    private static byte[] Row(DecidedTransaction row)
     {
+        var (time, step, decision, waiting) = row;
         var bytes = new byte[WireWriter.SizeOfNumber(1) + WireWriter.SizeOfNumber(time.UnixMilliseconds) + WireWriter.SizeOfNumber((long)decision)
-            + WireWriter.SizeOfBytes(step.Length) + waiting.Sum(key => WireWriter.SizeOfMessage(key.Length))];
+            + WireWriter.SizeOfBytes(step.Length) + waiting.Sum(key => WireWriter.SizeOfMessage(key.Length))
+            + WireWriter.SizeOfBytes(row.Found.Length)];
         var writer = new WireWriter(bytes);
         writer.Number(1, 1);
         writer.Number(2, time.UnixMilliseconds);
@@ -218,13 +221,14 @@ internal sealed class TransactionRows(byte[] preparedPrefix, byte[] lockPrefix, 
             writer.Raw(key.Span);
         }
 
+        writer.Bytes(6, row.Found.Span);
         return bytes;
     }
 
-    private static (LogTime Time, Decision Decision, ReadOnlyMemory<byte> Step, List<ReadOnlyMemory<byte>> Waiting) Read(ReadOnlyMemory<byte> row)
+    public static DecidedTransaction ReadDecided(ReadOnlyMemory<byte> row)
     {
         long time = 0, decision = 0;
-        ReadOnlyMemory<byte> step = default;
+        ReadOnlyMemory<byte> step = default, found = default;
         var waiting = new List<ReadOnlyMemory<byte>>();
         var reader = new WireReader(row.ToArray());
         while (reader.TryReadTag(out var field, out var type))
@@ -246,12 +250,15 @@ internal sealed class TransactionRows(byte[] preparedPrefix, byte[] lockPrefix, 
                 case 5:
                     waiting.Add(reader.ReadBytes(type));
                     break;
+                case 6:
+                    found = reader.ReadBytes(type);
+                    break;
                 default:
                     reader.Skip(type);
                     break;
             }
         }
 
-        return (new LogTime(time), (Decision)decision, step, waiting);
+        return new DecidedTransaction(new LogTime(time), step, (Decision)decision, waiting) { Found = found };
     }
 }

@@ -143,7 +143,14 @@ internal static class TransactionWrites
     {
         if (step.IsAttempt && shard.Transactions.Decided.ContainsKey(step.Transaction))
         {
-            // Its coordinator has given up, and does not read this answer.
+            // Its coordinator has given up, or another shard of a parallel commit has.
+            return new StepResult(Decision.Abort);
+        }
+
+        if (ParallelCommitRules.ReservedNameOf(step) is { } name
+            && !shard.Sessions(scope).CanReserve(name, time, limits))
+        {
+            // This may be a retry. The coordinator finds out with an ordinary commit.
             return new StepResult(Decision.Abort);
         }
 
@@ -167,7 +174,14 @@ internal static class TransactionWrites
             return new StepResult(Decision.None);
         }
 
-        return Finish(step.Transaction, step.Decision, shard, time, limits, scope);
+        if (step.IsParallel)
+        {
+            ParallelCommitRules.Decide(step, key, shard, time, scope);
+        }
+
+        // A retry's commit will get the answer under a reserved id, so it must read like the answer to a commit.
+        var done = Finish(step.Transaction, step.Decision, shard, time, limits, scope);
+        return step.Reserved is null ? done : done with { Attempt = step.Transaction, FoundBytes = step.Found };
     }
 
     private static StepResult Settle(StepView step, ReadOnlyMemory<byte> key, ShardGeneration shard, LogTime time, ApplyScope scope)
@@ -180,7 +194,7 @@ internal static class TransactionWrites
 
         // A part that the decision does not wait for is of another transaction that was sent under the same id, and refused.
         var isPart = step.Keys.Count == 0 || decided.Waiting.Any(waiting => step.Keys.Exists(asking => asking.Span.SequenceEqual(waiting.Span)));
-        return new StepResult(isPart ? decided.Decision : Decision.Abort);
+        return new StepResult(isPart ? decided.Decision : Decision.Abort) { FoundBytes = decided.Found };
     }
 
     /// <summary>That it was aborted is kept for as long as somebody may still want to commit.</summary>
@@ -214,10 +228,12 @@ internal static class TransactionWrites
             {
                 var (id, part) = (StoreKeys.TransactionOf(stored.Span), TransactionRows.ReadPrepared(row));
                 if (TransactionRows.DueOf(id, part) <= time
-                    && TransactionCodec.Read(part.Step) is { Keys: [var decider, ..] } step)
+                    && TransactionCodec.Read(part.Step) is { Keys.Count: > 0 } step)
                 {
                     Key[] keys = [.. step.PartKeys.Select(Key.Of).Distinct()];
-                    found.Add(new UnfinishedTransaction(keys[0], id, Key.Of(decider), [.. keys]));
+                    ImmutableArray<Key> deciders =
+                        step.IsParallel ? [keys[0], .. step.Keys.Select(Key.Of)] : [Key.Of(step.Keys[0])];
+                    found.Add(new UnfinishedTransaction(keys[0], id, deciders, [.. keys]) { Reserved = step.Reserved });
                 }
             }
 
@@ -226,7 +242,7 @@ internal static class TransactionWrites
                 var decision = TransactionRows.ReadDecided(row);
                 if (TransactionRows.DueOf(decision, limits) <= time)
                 {
-                    found.Add(new UnfinishedTransaction(Key.Of(decision.Key), StoreKeys.TransactionOf(stored.Span), null, [.. decision.Waiting.Select(Key.Of)]));
+                    found.Add(new UnfinishedTransaction(Key.Of(decision.Key), StoreKeys.TransactionOf(stored.Span), [], [.. decision.Waiting.Select(Key.Of)]));
                 }
             }
 

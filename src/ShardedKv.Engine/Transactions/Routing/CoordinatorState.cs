@@ -29,7 +29,16 @@ internal abstract record CoordinatorState
     /// <param name="IsLockLost">A shard has refused the fencing token, so the attempt will be aborted.</param>
     internal sealed record PreparingInParallel(
         ImmutableSortedSet<int> Unanswered, ImmutableSortedSet<int> Prepared, bool IsLockLost = false)
-        : CoordinatorState;
+        : CoordinatorState
+    {
+        /// <summary>If it is set, the last shard has been asked too, and <see cref="CommittingInParallel"/> follows if
+        /// every part is prepared.</summary>
+        public ParallelCommit? Commit { get; init; }
+    }
+
+    /// <summary>Every shard has been asked to commit. If all of them have promised not to,
+    /// <see cref="Releasing"/> follows.</summary>
+    internal sealed record CommittingInParallel(ParallelCommit Commit) : CoordinatorState;
 
     /// <summary>The parts of a parallel attempt are being unlocked. The next attempt follows only after
     /// that, because it would otherwise wait for the locks of the old one.</summary>

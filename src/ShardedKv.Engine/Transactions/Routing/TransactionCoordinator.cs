@@ -40,12 +40,20 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
     /// are known to be contended.</summary>
     public bool MayPrepareInParallel { get; init; }
 
+    /// <summary>Whether the first attempt may be a <see cref="ParallelCommit"/>.</summary>
+    public bool MayCommitInParallel { get; init; }
+
     public override int? LockedAttemptsMax => state is PreparingInParallel or Releasing ? 1 : null;
 
     public override bool HasLostReplies =>
         state is RetryingAsLegacy(var legacy) ? legacy.HasLostReplies : base.HasLostReplies;
 
     private int ParticipantCount => Parts.Count - 1;
+
+    /// <summary>The id under which <see cref="LegacyTransactionCoordinator"/> commits its first attempt, so that the
+    /// two coordinators never both apply one transaction. Null if <see cref="digest"/> is.</summary>
+    private ReservedId? OwnId =>
+        field ??= digest is { } own ? new(SessionStamp.StepId(name, (int)StepKind.Commit), own.Value) : null;
 
     private LockingPlan Plan => field ??= new(ParticipantCount, Links, TimeAllowed);
 
@@ -72,12 +80,16 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
             return [NewGatedAttempt()];
         }
 
-        if (MayPrepareInParallel && Parts.Count > 2 && Transaction.Holding is null)
+        var inTwoRounds = MayCommitInParallel && Parts.Count <= ParallelCommit.PartsMax;
+        if (MayPrepareInParallel && (Parts.Count > 2 || inTwoRounds) && Transaction.Holding is null)
         {
             Attempt = newId().Value;
-            List<KvRequest> steps = [.. Participants.Select(part => Prepare(part) with { IsAttempt = true })];
+            var commit = inTwoRounds ? new ParallelCommit(Transaction, Parts, Attempt, OwnId) : null;
+            List<KvRequest> steps = commit is null
+                ? [.. Participants.Select(part => Prepare(part) with { IsAttempt = true })]
+                : [.. Parts.Select(commit.Prepare)];
             steps.AddRange(claims ? [Claim()] : []);
-            state = new PreparingInParallel([.. Enumerable.Range(0, steps.Count)], []);
+            state = new PreparingInParallel([.. Enumerable.Range(0, steps.Count)], []) { Commit = commit };
             return steps;
         }
 
@@ -89,6 +101,7 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
     {
         PreparingGates gates => TakeGate(gates, reply),
         PreparingInParallel parallel => TakeParallel(parallel, part, reply),
+        CommittingInParallel(var commit) => commit.Take(Parts[part], reply) ? EndCommits(commit) : null,
         Releasing releasing => TakeRelease(releasing, part, reply),
         PreparingInOrder ordered => TakeOrdered(ordered, part, reply),
         AwaitingClaim awaiting => TakeLateClaim(awaiting, reply),
@@ -97,6 +110,9 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
         RetryingAsLegacy(var legacy) => Delegate(legacy, part, reply),
         _ => throw new InvalidOperationException($"A transaction got a reply in the state {state}."),
     };
+
+    protected override TransactionStep Apply(TransactionPart part) =>
+        state is CommittingInParallel(var commit) ? commit.Apply(part) : base.Apply(part);
 
     private TransactionStep? TakeGate(PreparingGates gates, KvReply reply)
     {
@@ -133,16 +149,17 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
     private TransactionStep? TakeParallel(PreparingInParallel parallel, int part, KvReply reply)
     {
         var (unanswered, prepared) = (parallel.Unanswered.Remove(part), parallel.Prepared);
-        var isPrepare = part < ParticipantCount;
+        var prepares = parallel.Commit is null ? ParticipantCount : Parts.Count;
+        var isPrepare = part < prepares;
         var isLockLost = parallel.IsLockLost || reply is Rejected { Reason: RejectReason.LockLost };
         if (IsFailure(reply) && !(isPrepare && reply is KeyLocked))
         {
             var uncertain = reply is OutcomeUnknown ? parallel.Unanswered : unanswered;
-            Fail(reply, prepared, uncertain.Where(place => place < ParticipantCount));
+            Fail(reply, prepared, uncertain.Where(place => place < prepares));
             return null;
         }
 
-        if (isPrepare && reply is StepDone done)
+        if (isPrepare && reply is StepDone { Number: (long)Decision.None } done)
         {
             Parts[part].Result = Parts[part].Read(done);
             prepared = prepared.Add(part);
@@ -150,17 +167,59 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
 
         if (!unanswered.IsEmpty)
         {
-            state = new PreparingInParallel(unanswered, prepared, isLockLost);
+            state = parallel with { Unanswered = unanswered, Prepared = prepared, IsLockLost = isLockLost };
             return null;
         }
 
-        if (prepared.Count == ParticipantCount)
+        if (parallel.Commit is { } commit && prepared.Count == Parts.Count)
+        {
+            return BeginCommits(commit, prepared);
+        }
+
+        // If only the last shard is not prepared, an ordinary commit can wait there, or recognize a retry.
+        if (prepared.Count == ParticipantCount && prepared.Max < ParticipantCount)
         {
             return Decide(ParticipantCount, isLockLost);
         }
 
         Plan.PreparedOnly(prepared);
         return BeginReleases(prepared, isLockLost);
+    }
+
+    private TransactionStep? BeginCommits(ParallelCommit commit, ImmutableSortedSet<int> prepared)
+    {
+        var found = Findings(Parts.Select(part => part.Result));
+        if (RefusalIn(found) is not null)
+        {
+            // This is rare, and only an ordinary commit keeps a refusal for retries.
+            return BeginReleases(prepared, isLockLost: false);
+        }
+
+        state = new CommittingInParallel(commit);
+        foreach (var step in commit.Commits(found).Index())
+        {
+            Asks.Enqueue(step);
+        }
+
+        return null;
+    }
+
+    private TransactionStep? EndCommits(ParallelCommit commit)
+    {
+        if (Parts.Exists(part => part.HasDecided))
+        {
+            ApplyTheRest(commit.Outcome);
+            return null;
+        }
+
+        if (commit.Failure is null)
+        {
+            return BeginReleases([.. Enumerable.Range(0, Parts.Count)], isLockLost: false);
+        }
+
+        Result = Failure(commit.Failure, mayCommit: true);
+        Leave(commit.Recoveries);
+        return null;
     }
 
     private TransactionStep? BeginReleases(ImmutableSortedSet<int> prepared, bool isLockLost)
@@ -301,12 +360,10 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
         return UnderOwnId(Commit(found) with { Found = found.Encode() });
     }
 
-    /// <summary>The id is the one under which <see cref="LegacyTransactionCoordinator"/> commits its first attempt, so
-    /// that the two coordinators never both apply one transaction.</summary>
     private TransactionStep UnderOwnId(TransactionStep step) => step with
     {
         IsAttempt = true,
-        Id = digest is null ? null : SessionStamp.StepId(name, (int)StepKind.Commit),
+        Id = OwnId?.Id,
         Number = Transaction.Number,
         TransactionDigest = digest?.Value,
     };

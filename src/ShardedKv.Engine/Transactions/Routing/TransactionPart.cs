@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Sessions;
 
 namespace ShardedKv.Engine.Transactions;
 
@@ -24,8 +25,11 @@ internal sealed class TransactionPart(Transaction transaction, Key key)
 
     public bool IsResolved { get; set; }
 
+    /// <summary>The shard keeps the decision until it is told that all other parts are resolved.</summary>
+    public bool HasDecided { get; private set; }
+
     /// <summary>Another node has resolved the part, and the shard has not kept the results.</summary>
-    public bool IsLost => IsResolved && Result!.Decision == Decision.None;
+    public bool IsLost => IsResolved && !Result!.IsCommit;
 
     /// <returns>In the order of the shards.</returns>
     public static IEnumerable<TransactionPart> Split(
@@ -52,6 +56,9 @@ internal sealed class TransactionPart(Transaction transaction, Key key)
         }
     }
 
+    /// <summary>The shard has committed the transaction, and has applied this part.</summary>
+    public void Decided(StepResult result) => (Result, IsResolved, HasDecided) = (result, true, true);
+
     /// <summary>The places of the part's operations in one branch of the transaction.</summary>
     public IReadOnlyList<int> PlacesIn(Decision branch) => branch == Decision.Then ? then : otherwise;
 
@@ -61,6 +68,18 @@ internal sealed class TransactionPart(Transaction transaction, Key key)
         var result = StepResult.Of(answer);
         return result.ConflictPlace is { } place ? result with { ConflictPlace = compares[place] } : result;
     }
+
+    /// <summary>The step that applies or drops the prepared part.</summary>
+    public TransactionStep Resolve(Decision decision, Guid attempt) =>
+        new(key, StepKind.Resolve, attempt) { Decision = decision, Keys = Keys };
+
+    /// <summary>Gives the step an id if the transaction has one, so that the shard keeps its answer for a retry.
+    /// </summary>
+    /// <param name="id">The step's id is derived from it.</param>
+    public static TransactionStep Named(TransactionStep step, Guid id, Transaction transaction) =>
+        transaction.Id is null
+            ? step
+            : step with { Id = SessionStamp.StepId(id, (int)step.Kind), Number = transaction.Number };
 
     /// <summary>A step that carries the whole part.</summary>
     public TransactionStep Step(StepKind kind, Guid attempt) => new(key, kind, attempt)

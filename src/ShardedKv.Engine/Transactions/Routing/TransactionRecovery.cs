@@ -13,7 +13,13 @@ namespace ShardedKv.Engine.Transactions;
 internal sealed class TransactionRecovery(UnfinishedTransaction left, int level) : Coordinator
 {
     private int missing;
+    private int aborts;
     private TransactionStep? named;
+
+    /// <summary>The place of the decider whose answer has told the outcome. The further steps have that place too.
+    /// </summary>
+    private int? resolver;
+    private bool isResolved;
     private KvReply? answer;
 
     public override bool IsScan => false;
@@ -22,7 +28,7 @@ internal sealed class TransactionRecovery(UnfinishedTransaction left, int level)
 
     public override IReadOnlyList<KvRequest> Begin(Configuration configuration, KeyHashing hashing)
     {
-        KvRequest[] questions = left.Decider is { } decider ? [Step(decider, StepKind.Settle) with { Keys = level < FeatureLevels.TransactionParts ? [] : left.Keys }]
+        KvRequest[] questions = !left.Deciders.IsEmpty ? [.. left.Deciders.Select(Settle)]
             : left.Keys.IsEmpty ? [Confirm(left.Key)]
             : [.. left.Keys.Select(key => Step(key, StepKind.Ask))];
         missing = questions.Length;
@@ -31,8 +37,12 @@ internal sealed class TransactionRecovery(UnfinishedTransaction left, int level)
 
     public override KvRequest? Take(int part, KvReply reply)
     {
-        var asked = named;
-        named = null;
+        TransactionStep? asked = null;
+        if (part == resolver)
+        {
+            (asked, named) = (named, null);
+        }
+
         if (reply is StepDone done && Next(part, StepResult.Of(done)) is { } next)
         {
             return next;
@@ -50,28 +60,44 @@ internal sealed class TransactionRecovery(UnfinishedTransaction left, int level)
 
     private TransactionStep? Next(int part, StepResult result)
     {
-        if (left.Decider is not { } decider)
+        if (left.Deciders.IsEmpty)
         {
             // A part that still waits is a matter of its own shard.
             return !left.Keys.IsEmpty && result.Decision == Decision.None && Confirmed.Add(part) ? Confirm(left.Keys[part]) : null;
         }
 
-        return Steps++ switch
+        // One shard that has committed decides. An abort needs the promise of every shard that could commit.
+        if (resolver is null && (result.IsCommit || ++aborts == left.Deciders.Length))
         {
-            0 => Resolve(result.Decision),
-            1 => Step(decider, StepKind.Confirm) with { Keys = [left.Key] },
-            _ => null,
-        };
+            resolver = part;
+            return Resolve(result);
+        }
+
+        if (part != resolver || isResolved)
+        {
+            return null;
+        }
+
+        isResolved = true;
+        return Step(left.Deciders[part], StepKind.Confirm) with { Keys = [left.Key] };
     }
 
-    private TransactionStep Resolve(Decision decision)
+    private TransactionStep Settle(Key decider) =>
+        Step(decider, StepKind.Settle) with { Keys = level < FeatureLevels.TransactionParts ? [] : left.Keys };
+
+    private TransactionStep Resolve(StepResult settled)
     {
-        var resolve = Step(left.Key, StepKind.Resolve) with { Decision = decision, Keys = left.Keys };
-        named = decision is Decision.Then or Decision.Else ? resolve with { Id = SessionStamp.StepId(left.Transaction, (int)StepKind.Resolve) } : null;
-        return named ?? resolve;
-    }
+        var resolve = Step(left.Key, StepKind.Resolve) with { Decision = settled.Decision, Keys = left.Keys };
+        if (!settled.IsCommit)
+        {
+            return resolve;
+        }
 
-    private int Steps { get; set; }
+        // A part that has reserved an id is never applied without it, because a retry would then be applied too.
+        return left.Reserved is { } reserved
+            ? resolve.Under(reserved, settled.FoundBytes)
+            : named = resolve with { Id = SessionStamp.StepId(left.Transaction, (int)StepKind.Resolve) };
+    }
 
     private HashSet<int> Confirmed { get; } = [];
 

@@ -17,6 +17,7 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
 {
     private int unresolved;
     private Decision decided;
+    private Key? firstConflict;
     private SessionToken seen = SessionToken.Empty;
 
     public override bool IsScan => false;
@@ -45,10 +46,15 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
     /// <param name="newId">Gives identifiers that are unique in the cluster.</param>
     /// <param name="level">The cluster's feature level.</param>
     /// <param name="inParallel">As <see cref="TransactionCoordinator.MayPrepareInParallel"/>.</param>
+    /// <param name="inTwoRounds">As <see cref="TransactionCoordinator.MayCommitInParallel"/>.</param>
     public static TwoPhaseCommit For(
-        Transaction transaction, Func<SessionId> newId, int level, bool inParallel = false) =>
+        Transaction transaction, Func<SessionId> newId, int level, bool inParallel = false, bool inTwoRounds = false) =>
         level >= FeatureLevels.TransactionAttempts
-            ? new TransactionCoordinator(transaction, newId) { MayPrepareInParallel = inParallel }
+            ? new TransactionCoordinator(transaction, newId)
+            {
+                MayPrepareInParallel = inParallel,
+                MayCommitInParallel = inTwoRounds && level >= FeatureLevels.ParallelCommits,
+            }
             : new LegacyTransactionCoordinator(transaction, FirstId(transaction, newId));
 
     public override IReadOnlyList<KvRequest> Begin(Configuration configuration, KeyHashing hashing)
@@ -104,15 +110,12 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
         ElseIsRefused = found.ElseRefused is not null,
     };
 
-    protected TransactionStep Resolve(TransactionPart part, Decision decision) =>
-        new(part.Key, StepKind.Resolve, Attempt) { Decision = decision, Keys = part.Keys };
+    protected TransactionStep Resolve(TransactionPart part, Decision decision) => part.Resolve(decision, Attempt);
 
-    /// <summary>Gives the step an id if the transaction has one, so that the shard keeps its answer for a retry.
-    /// </summary>
-    /// <param name="id">The step's id is derived from it.</param>
-    protected TransactionStep Named(TransactionStep step, Guid id) => transaction.Id is null
-        ? step
-        : step with { Id = SessionStamp.StepId(id, (int)step.Kind), Number = transaction.Number };
+    protected TransactionStep Named(TransactionStep step, Guid id) => TransactionPart.Named(step, id, transaction);
+
+    /// <summary>The step that applies a part after another shard has committed.</summary>
+    protected virtual TransactionStep Apply(TransactionPart part) => Named(Resolve(part, decided), Attempt);
 
     /// <summary>Unlocks the keys of these parts. Only for an attempt that can no longer commit.</summary>
     protected void Release(IEnumerable<TransactionPart> parts) =>
@@ -121,7 +124,7 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
     /// <summary>Unlocks the keys of these parts after asking the deciding shard, which aborts the attempt unless it has
     /// committed. For an attempt whose commit may still be on its way.</summary>
     protected void Settle(IEnumerable<TransactionPart> parts) =>
-        Leave(parts.Select(part => new UnfinishedTransaction(part.Key, Attempt, Decider.Key, part.Keys)));
+        Leave(parts.Select(part => new UnfinishedTransaction(part.Key, Attempt, [Decider.Key], part.Keys)));
 
     /// <returns>Null: no operation of the chosen branch was refused.</returns>
     protected static TransactionRefused? RefusalIn(StepResult found) =>
@@ -145,10 +148,19 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
     /// <param name="commit">The deciding shard's answer, with the transaction's first conflict.</param>
     protected void Committed(StepResult commit)
     {
-        (decided, Decider.Result, unresolved) = (commit.Decision, commit, Parts.Count - 1);
-        foreach (var (place, part) in Participants.Index())
+        Decider.Decided(commit);
+        ApplyTheRest(commit);
+    }
+
+    /// <summary>At least one shard has committed the attempt, and the others are to follow.</summary>
+    /// <param name="outcome">The decision, with the transaction's first conflict.</param>
+    protected void ApplyTheRest(StepResult outcome)
+    {
+        (decided, firstConflict) = (outcome.Decision, outcome.Conflict);
+        foreach (var (place, part) in Parts.Index().Where(one => !one.Item.IsResolved))
         {
-            Asks.Enqueue((place, Named(Resolve(part, decided), Attempt)));
+            unresolved++;
+            Asks.Enqueue((place, Apply(part)));
         }
 
         if (unresolved == 0)
@@ -170,7 +182,7 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
             Result = new OutcomeUnknown("the transaction was applied, but a shard did not return its results in time");
 
             // Otherwise their keys would stay locked until the shards finish the transaction by themselves.
-            Leave(Participants.Where(left => !left.IsResolved).Select(left => Named(Resolve(left, decided), Attempt)));
+            Leave(Parts.Where(left => !left.IsResolved).Select(Apply));
             return;
         }
 
@@ -182,15 +194,17 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
         }
     }
 
+    /// <summary>It has no id: nobody waits for it, and repeating it changes nothing.</summary>
+    private TransactionStep Confirm(TransactionPart decider) => new(decider.Key, StepKind.Confirm, Attempt)
+    {
+        Keys = [.. Parts.Where(part => part != decider).Select(part => part.Key)],
+    };
+
     private void Finish()
     {
         if (Parts.Count > 1)
         {
-            // It has no id: nobody waits for it, and repeating it changes nothing.
-            Leave(new TransactionStep(Decider.Key, StepKind.Confirm, Attempt)
-            {
-                Keys = [.. Participants.Select(part => part.Key)],
-            });
+            Leave(Parts.Where(part => part.HasDecided).Select(Confirm));
         }
 
         if (HasLostReplies)
@@ -217,6 +231,6 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
             }
         }
 
-        Result = new TransactionDone(Decider.Result!.Conflict, [.. replies]) { Seen = seen };
+        Result = new TransactionDone(firstConflict, [.. replies]) { Seen = seen };
     }
 }

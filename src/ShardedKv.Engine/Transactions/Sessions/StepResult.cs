@@ -9,7 +9,7 @@ using ShardedKv.Engine.Sessions;
 namespace ShardedKv.Engine.Transactions;
 
 /// <summary>What a shard says to its part of a transaction: StepResultMessage of store.proto. Kept with the session, so it has no words of refusals.</summary>
-/// <param name="Decision">Commit, Settle: how it was decided. Prepare: Abort when that was decided already, else None. Resolve: None when there is no such part any more.</param>
+/// <param name="Decision">Commit, Settle: how it was decided. Prepare: Abort when nothing was prepared, else None. Resolve: None when there is no such part any more.</param>
 internal sealed record StepResult(Decision Decision)
 {
     /// <summary>The first key whose comparison does not hold here.</summary>
@@ -36,6 +36,9 @@ internal sealed record StepResult(Decision Decision)
 
     /// <summary>What the other shards found when <see cref="Attempt"/> prepared them.</summary>
     public StepResult Found => Of(new StepDone((long)Decision.None, FoundBytes));
+
+    /// <summary>Whether the decision is for one of the two branches.</summary>
+    public bool IsCommit => Decision is Decision.Then or Decision.Else;
 
     public StoredReply ToStored() => new(ReplyKind.StepDone, (long)Decision, Encode());
 

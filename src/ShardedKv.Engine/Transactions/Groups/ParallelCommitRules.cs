@@ -1,0 +1,53 @@
+using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Sessions;
+
+namespace ShardedKv.Engine.Transactions;
+
+/// <summary>What a shard does for a parallel commit, beyond <see cref="TransactionWrites"/>.</summary>
+internal static class ParallelCommitRules
+{
+    /// <returns>Null if the Prepare reserves no id.</returns>
+    public static SessionId? ReservedNameOf(StepView prepare) => prepare is { Reserved.Id: var id, PartKeys.Length: > 0 }
+        ? SessionStamp.NameOf(id, prepare.PartKeys[0].Span)
+        : null;
+
+    /// <summary>Whether another attempt has reserved the command's id, so that the command has to wait.</summary>
+    public static bool IsIdReserved(in CommandView command, ShardGeneration shard)
+    {
+        if (command.Digest is null || !shard.Transactions.HasLocks)
+        {
+            return false;
+        }
+
+        var name = command.Name ?? command.Session.Session;
+        foreach (var (attempt, part) in shard.Transactions.Prepared)
+        {
+            if (part.ReservedName == name)
+            {
+                return attempt != command.Request.Step?.Transaction;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Whether this Resolve must do nothing, not even use up its id. Either its part is gone, or it would
+    /// decide an attempt although the shard has promised a Settle that it never will.</summary>
+    public static bool IsTooLate(in RequestView request, ShardGeneration shard) =>
+        request.Step is { Kind: StepKind.Resolve } step
+        && (step.IsParallel || step.Reserved is not null)
+        && (!shard.Transactions.Prepared.ContainsKey(step.Transaction)
+            || (step.IsParallel && shard.Transactions.Decided.ContainsKey(step.Transaction)));
+
+    /// <summary>Records the decision until all other shards have applied their parts.</summary>
+    public static void Decide(
+        StepView resolve, ReadOnlyMemory<byte> key, ShardGeneration shard, LogTime time, ApplyScope scope)
+    {
+        var others = shard.Transactions.Prepared[resolve.Transaction].View.Keys
+            .ConvertAll(other => (ReadOnlyMemory<byte>)other.ToArray());
+        var decided = new DecidedTransaction(time, key.ToArray(), resolve.Decision, others);
+        shard.Transactions.Decide(resolve.Transaction, decided with { Found = resolve.Found.ToArray() }, scope);
+    }
+}
