@@ -25,6 +25,14 @@ public sealed class SettingsTests
         Assert.Equal((TimeSpan.FromMilliseconds(150), isFitted), (replica.WriteHoldMax, replica.FitsWriteHold));
     }
 
+    [Theory, InlineData("auto", null), InlineData("on", true), InlineData("off", false)]
+    public void Parallel_commits_follow_their_setting(string value, bool? expected)
+    {
+        var config = ConfigurationFactory.ParseString($"{Good}\nsharded-kv.region.parallel-commits = {value}");
+
+        Assert.Equal(expected, ShardedKvSettings.From(config).Region.Router.ParallelCommits);
+    }
+
     [Fact]
     public void The_defaults_hold_where_nothing_is_said()
     {

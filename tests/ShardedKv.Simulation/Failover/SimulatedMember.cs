@@ -41,7 +41,12 @@ internal sealed class SimulatedMember
         (Id, Endpoint) = (MemberId.Of(Name, number), world.Nodes.Count + (number % world.Regions.Count));
         _clock = new NodeClock(world.Time, world.Scenario.ClockRate(random), random.Next(1_000_000));
         Lease = new MemberLease(Id, world.Scenario.Failover!.Timeout, unreachableAfter: 4_000);
-        var options = new RouterOptions { AttemptTimeout = world.Scenario.AttemptTimeout, Standing = () => Lease.Standing };
+        var options = new RouterOptions
+        {
+            AttemptTimeout = world.Scenario.AttemptTimeout,
+            Standing = () => Lease.Standing,
+            ParallelCommits = number % 2 == 0,
+        };
         _router = new(options, () => new SessionId(run.NewId()), firstNumber: (long)number << NumberBits);
         world.Time.After(random.UpTo(4 * TickInterval), () => world.Time.Every(TickInterval, Tick));
     }
