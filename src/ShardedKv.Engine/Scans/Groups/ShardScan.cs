@@ -132,9 +132,10 @@ internal static class ShardScan
         Scan scan, ListedShard[] shards, int rowBytesMax, IStoreSnapshot snapshot)
     {
         // Few shards have more than their share and twice its deviation. One more row shows where a shard goes on.
+        // With more shards than wanted rows, the first row of most shards is already beyond the page.
         var wanted = scan.Content == ScanContent.Count ? CountMax : scan.Limit;
         var share = (double)wanted / shards.Length;
-        var rowsExpected = Math.Min(wanted, (int)Math.Ceiling(share + (2 * Math.Sqrt(share)))) + 1;
+        var rowsExpected = share < 1 ? 1 : Math.Min(wanted, (int)Math.Ceiling(share + (2 * Math.Sqrt(share)))) + 1;
         var cursors = Array.ConvertAll(shards, shard => RowsOf(shard.Owned.ValuePrefix).GetEnumerator());
         var heads = new PriorityQueue<int, Key>(shards.Length, scan.Descending ? Descending : Ascending);
         try
