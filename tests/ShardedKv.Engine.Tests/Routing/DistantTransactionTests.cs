@@ -56,7 +56,7 @@ public sealed class DistantTransactionTests
     [Fact]
     public void The_shards_wait_for_a_lost_coordinator_no_longer_than_its_deadline_and_two_seconds()
     {
-        _bench.IsDelayed = request => request is TransactionStep { Kind: StepKind.Commit or StepKind.Resolve };
+        _bench.IsDelayed = request => request is TransactionStep { Kind: StepKind.Resolve, IsParallel: true };
         _bench.Ask("rival", Counting(Keys[5], Keys[^1]), region: 1);
         _bench.Settle();
         _bench.Ask("lost", Counting(Keys[..11]), deadline: TimeSpan.FromSeconds(1));
