@@ -56,6 +56,14 @@ public sealed record Transaction(ImmutableArray<Compare> If, ImmutableArray<KvRe
     /// </summary>
     public const int OperationsMax = 1000;
 
+    /// <summary>The sender only asks whether it has committed, and otherwise reads its keys and starts again. So it may
+    /// end with any conflict as soon as a comparison fails or a key is locked. If it waited, it would hold up others
+    /// with its own locks, only to find the key changed.</summary>
+    /// <remarks>It needs a comparison. It must never be set in a resend, which would take the first copy's writes for
+    /// a conflict. So it is not encoded, and only goes straight to a region of this process.
+    /// </remarks>
+    internal bool GivesWay { get; init; }
+
     /// <summary>
     /// The largest encoded size of a transaction: 2 MiB. A larger transaction is rejected with
     /// <see cref="RejectReason.BatchBounds"/>.

@@ -82,8 +82,12 @@ public sealed class KvTransaction
         }
     }
 
-    /// <returns>False if something that was read has changed, and nothing was written.</returns>
-    internal async Task<bool> CommitAsync()
+    /// <summary>Ends the attempt, and returns what its commit compares.</summary>
+    internal ImmutableArray<Compare> Comparisons() => End().Comparisons;
+
+    /// <param name="mayGiveWay">Whether the attempt may end at a locked key instead of waiting for it.</param>
+    /// <returns>False if something that was read has changed or is locked, and nothing was written.</returns>
+    internal async Task<bool> CommitAsync(bool mayGiveWay = false)
     {
         var (comparisons, writes) = End();
 
@@ -93,7 +97,11 @@ public sealed class KvTransaction
             return true;
         }
 
-        var request = new Transaction(comparisons, writes, []);
+        // If a key is only read or only written, another transaction can lock it without causing a conflict.
+        var request = new Transaction(comparisons, writes, [])
+        {
+            GivesWay = mayGiveWay && _store.Region is not null && _read.Keys.SequenceEqual(_written.Keys),
+        };
         return await _store.SendAsync(request, _cancellation).ConfigureAwait(false)
             is TransactionDone { Conflict: null };
     }

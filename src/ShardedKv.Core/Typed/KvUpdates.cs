@@ -116,6 +116,7 @@ public static class KvUpdates
         ArgumentNullException.ThrowIfNull(body);
         var view = KvStore.LinearizableOf(store);
         ImmutableArray<Key> readTogether = [];
+        ImmutableArray<Compare> lastCompared = [];
         return RepeatAsync(view, "The transaction", TryAsync, cancellation);
 
         async Task<(bool, T)> TryAsync(UpdateTurns.Call call)
@@ -139,7 +140,16 @@ public static class KvUpdates
             }
 
             readTogether = transaction.KeysToReadAhead();
-            return (transaction.HasTurn(call) && await transaction.CommitAsync().ConfigureAwait(false), result);
+            if (!transaction.HasTurn(call))
+            {
+                return (false, result);
+            }
+
+            // If nothing has changed, the last commit gave way in vain. This one waits, or readers could starve it.
+            var compared = transaction.Comparisons();
+            var mayGiveWay = call.TakesTurns && !compared.SequenceEqual(lastCompared);
+            lastCompared = compared;
+            return (await transaction.CommitAsync(mayGiveWay).ConfigureAwait(false), result);
         }
     }
 #pragma warning restore RS0026

@@ -35,6 +35,10 @@ internal abstract class Coordinator
     /// <summary>After so many attempts a part is answered that its key is locked; null: it waits until the key is free.</summary>
     public virtual int? LockedAttemptsMax => null;
 
+    /// <summary>Whether a part is told at once that its key is locked, if none of its attempts can be applied.
+    /// </summary>
+    public bool GivesWay { get; protected set; }
+
     /// <summary>Of the part that is asked next.</summary>
     /// <param name="whole">That of the whole.</param>
     public long DeadlineOf(long whole, MonotonicTime now) => StepTimeout is { } timeout ? Math.Min(whole, now.Milliseconds + (long)timeout.TotalMilliseconds) : whole;

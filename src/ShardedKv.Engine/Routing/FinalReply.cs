@@ -20,6 +20,7 @@ internal static class FinalReply
 
         // The request that this is a part of does not wait for a locked key: it goes on as a transaction.
         KeyLocked when request.Attempts >= request.Whole?.Coordinator!.LockedAttemptsMax => reply,
+        KeyLocked when request is { MayBeDone: false, Whole.Coordinator.GivesWay: true } => reply,
 
         // An attempt before may have been applied and its answer lost; the session that would say so is gone.
         Rejected { Reason: RejectReason.SessionExpired or RejectReason.SessionWindow or RejectReason.SessionInFuture } refused when request.MayBeDone =>

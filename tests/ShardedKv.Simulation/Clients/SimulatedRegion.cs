@@ -33,6 +33,7 @@ internal sealed class SimulatedRegion
     private readonly AdmissionProfile _limits;
     private readonly SimulatedMemory _memory;
     private readonly SeededRandom _random;
+    private readonly SeededRandom _commits;
     private TimeSpan _closedUntil;
     private int _sessions;
     private long _leaptMilliseconds;
@@ -46,6 +47,7 @@ internal sealed class SimulatedRegion
         _limits = world.Scenario.Admission ?? AdmissionProfile.Ample;
         _memory = new SimulatedMemory(world.Time, _limits.MemoryBytes);
         _random = world.Source($"admission {endpoint}");
+        _commits = world.Source($"commits {endpoint}");
         Check = new AdmissionCheck(endpoint, Held);
         var options = new RouterOptions
         {
@@ -54,7 +56,7 @@ internal sealed class SimulatedRegion
             Lanes = _limits.Lanes,
             AttemptTimeout = world.Scenario.AttemptTimeout,
             FitsAttemptTimeout = world.Links is not null,
-            ParallelCommits = world.Source($"commits {endpoint}").Chance(50),
+            ParallelCommits = _commits.Chance(50),
             SessionLifetime = world.Scenario.Limits.SessionLifetime,
             SessionSpanMax = Math.Min(2048, world.Scenario.Limits.SessionRepliesMax),
         };
@@ -91,6 +93,13 @@ internal sealed class SimulatedRegion
 
     public void Accept(ClientCall call, TimeSpan deadline)
     {
+        if (_world.Scenario.Mixed is not null && call.Call.Request is Transaction { Id: null, If.Length: > 0 } whole
+            && _commits.Chance(50))
+        {
+            AcceptGivingWay(call, whole, deadline);
+            return;
+        }
+
         Check.Arrived(call);
         if (_limits.HttpPercent > 0 && _random.Chance(_limits.HttpPercent))
         {
@@ -132,6 +141,31 @@ internal sealed class SimulatedRegion
         CarryOut();
     }
 
+    /// <summary>A transaction that has given way is sent once more, as the typed methods would. The reference model
+    /// notices if its first attempt has done anything.</summary>
+    private void AcceptGivingWay(ClientCall call, Transaction transaction, TimeSpan deadline)
+    {
+        var began = _world.Time.Now;
+        var first = call with { Answered = Answered };
+        Check.Arrived(first);
+        Offer(first, deadline, default, transaction with { GivesWay = true });
+
+        void Answered(KvReply reply)
+        {
+            if (reply is not TransactionDone { Conflict: not null, Replies.IsEmpty: true })
+            {
+                call.Answered(reply);
+                return;
+            }
+
+            _world.Time.After(TimeSpan.Zero, () =>
+            {
+                Check.Arrived(call);
+                Offer(call, RequestAdmission.TimeLeft(deadline, _world.Time.Now - began), default);
+            });
+        }
+    }
+
     private void AcceptOverHttp(ClientCall call, TimeSpan deadline)
     {
         var (bytes, began) = (1 + _random.Next(BodyBytesMax), _world.Time.Now);
@@ -151,10 +185,10 @@ internal sealed class SimulatedRegion
         });
     }
 
-    private void Offer(ClientCall call, TimeSpan deadline, ArrivalFacts facts)
+    private void Offer(ClientCall call, TimeSpan deadline, ArrivalFacts facts, KvRequest? instead = null)
     {
         facts = facts with { Refusal = _world.Time.Now < _closedUntil ? Closed : null };
-        if (_router.Admission.Accept(call, call.Call.Request, deadline, facts, Now) is { } refusal)
+        if (_router.Admission.Accept(call, instead ?? call.Call.Request, deadline, facts, Now) is { } refusal)
         {
             _world.Trace.Line("region", $"{_endpoint} refuses at once: {refusal}");
             Answer(call, refusal);

@@ -41,7 +41,8 @@ internal abstract record CoordinatorState
     internal sealed record CommittingInParallel(ParallelCommit Commit) : CoordinatorState;
 
     /// <summary>The parts of a parallel attempt are being unlocked. The next attempt follows only after
-    /// that, because it would otherwise wait for the locks of the old one.</summary>
+    /// that, because it would otherwise wait for the locks of the old one. A transaction that gives way ends
+    /// then.</summary>
     /// <param name="Locked">The parts whose release has not been answered.</param>
     /// <param name="IsLockLost">A shard has refused the fencing token, so <see cref="Deciding"/> follows.</param>
     internal sealed record Releasing(ImmutableSortedSet<int> Locked, bool IsLockLost) : CoordinatorState;

@@ -81,14 +81,17 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
         }
 
         var inTwoRounds = MayCommitInParallel && Parts.Count <= ParallelCommit.PartsMax;
-        if (MayPrepareInParallel && (Parts.Count > 2 || inTwoRounds) && Transaction.Holding is null)
+        if (MayPrepareInParallel && (Parts.Count > 2 || inTwoRounds || Transaction.GivesWay)
+            && Transaction.Holding is null)
         {
-            Attempt = newId().Value;
+            (Attempt, GivesWay) = (newId().Value, Transaction.GivesWay);
             var commit = inTwoRounds ? new ParallelCommit(Transaction, Parts, Attempt, OwnId) : null;
             List<KvRequest> steps = commit is null
                 ? [.. Participants.Select(part => Prepare(part) with { IsAttempt = true })]
                 : [.. Parts.Select(commit.Prepare)];
-            steps.AddRange(claims ? [Claim()] : []);
+
+            // One that gives way has a new random id, which no other transaction can have used.
+            steps.AddRange(claims && !GivesWay ? [Claim()] : []);
             state = new PreparingInParallel([.. Enumerable.Range(0, steps.Count)], []) { Commit = commit };
             return steps;
         }
@@ -106,6 +109,8 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
         PreparingInOrder ordered => TakeOrdered(ordered, part, reply),
         AwaitingClaim awaiting => TakeLateClaim(awaiting, reply),
         Deciding deciding when reply is StepDone done => Decided(deciding, Decider.Read(done)),
+        Deciding when GivesWay && reply is KeyLocked =>
+            BeginReleases([.. Enumerable.Range(0, ParticipantCount)], isLockLost: false),
         Deciding deciding => CommitFailed(deciding, reply),
         RetryingAsLegacy(var legacy) => Delegate(legacy, part, reply),
         _ => throw new InvalidOperationException($"A transaction got a reply in the state {state}."),
@@ -159,6 +164,8 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
             return null;
         }
 
+        // A shard that has no room for the id declines, and the sender must hear that reason instead of a conflict.
+        GivesWay &= reply is not StepDone { Number: (long)Decision.Abort };
         if (isPrepare && reply is StepDone { Number: (long)Decision.None } done)
         {
             Parts[part].Result = Parts[part].Read(done);
@@ -169,6 +176,11 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
         {
             state = parallel with { Unanswered = unanswered, Prepared = prepared, IsLockLost = isLockLost };
             return null;
+        }
+
+        if (GivesWay && (prepared.Count < prepares || Parts.Exists(one => one.Result?.Conflict is not null)))
+        {
+            return BeginReleases(prepared, isLockLost: false);
         }
 
         if (parallel.Commit is { } commit && prepared.Count == Parts.Count)
@@ -192,6 +204,7 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
         if (RefusalIn(found) is not null)
         {
             // This is rare, and only an ordinary commit keeps a refusal for retries.
+            GivesWay = false;
             return BeginReleases(prepared, isLockLost: false);
         }
 
@@ -248,6 +261,12 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
         state = releasing;
         if (!releasing.Locked.IsEmpty)
         {
+            return null;
+        }
+
+        if (GivesWay)
+        {
+            Result = new TransactionDone(Transaction.If[0].Key, []);
             return null;
         }
 
@@ -317,6 +336,7 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
 
     private TransactionStep NewAttempt(bool isClaiming = false, bool isLockLost = false)
     {
+        GivesWay = false;
         if (Plan.UsesGates && !isLockLost)
         {
             return NewGatedAttempt();
