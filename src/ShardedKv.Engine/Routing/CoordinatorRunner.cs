@@ -21,7 +21,8 @@ internal sealed class CoordinatorRunner<TClient>(
     /// <returns>Null if one shard answers the request in one step.</returns>
     public Coordinator? CoordinatorOf(KvRequest request) =>
         RequestPlans.ShortcutOf(request, routes)
-        ?? RequestPlans.CoordinatorOf(request, newId, routes.Meta.FeatureLevel, options.CommitsInParallel(caller.Links));
+        ?? RequestPlans.CoordinatorOf(
+            request, newId, routes.Meta.FeatureLevel, options.CommitsInParallel(caller.Links));
 
     public bool HasRoomFor(Coordinator coordinator) =>
         !coordinator.IsScan || _scans < options.ScansMaxOver(routes.Configuration.Shards.Length);

@@ -88,7 +88,8 @@ internal sealed class AtMostOnceCheck(ReferenceStore reference, Configuration co
 
             // Whoever finishes a transaction does so under its sender's id, also after that is forgotten. There is nothing left to do then.
             var isOver = command.Request is TransactionStep { Kind: StepKind.Resolve } && reply is StepDone { Number: (long)Decision.None };
-            Must(refusedNow || isOver || IsTooLate(command, reply) || reply == first.Reply, command, $"is answered {first.Reply} at {first.At} and {reply} at {index}");
+            isOver |= IsTooLate(command, reply);
+            Must(refusedNow || isOver || reply == first.Reply, command, $"is answered {first.Reply} at {first.At} and {reply} at {index}");
             return;
         }
 

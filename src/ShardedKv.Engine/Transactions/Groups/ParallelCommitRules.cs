@@ -9,9 +9,8 @@ namespace ShardedKv.Engine.Transactions;
 internal static class ParallelCommitRules
 {
     /// <returns>Null if the Prepare reserves no id.</returns>
-    public static SessionId? ReservedNameOf(StepView prepare) => prepare is { Reserved.Id: var id, PartKeys.Length: > 0 }
-        ? SessionStamp.NameOf(id, prepare.PartKeys[0].Span)
-        : null;
+    public static SessionId? ReservedNameOf(StepView prepare) =>
+        prepare is { Reserved.Id: var id, PartKeys: [var first, ..] } ? SessionStamp.NameOf(id, first.Span) : null;
 
     /// <summary>Whether another attempt has reserved the command's id, so that the command has to wait.</summary>
     public static bool IsIdReserved(in CommandView command, ShardGeneration shard)

@@ -24,7 +24,8 @@ internal sealed record PreparedPart(LogTime Time, ReadOnlyMemory<byte> Step)
 /// <param name="Time">The shard's, when it was decided.</param>
 /// <param name="Key">One of the shard's, by which it is found.</param>
 /// <param name="Waiting">One key of each shard that has not resolved its part, as far as is known.</param>
-internal sealed record DecidedTransaction(LogTime Time, ReadOnlyMemory<byte> Key, Decision Decision, List<ReadOnlyMemory<byte>> Waiting)
+internal sealed record DecidedTransaction(
+    LogTime Time, ReadOnlyMemory<byte> Key, Decision Decision, List<ReadOnlyMemory<byte>> Waiting)
 {
     /// <summary>In a parallel commit: as <see cref="TransactionStep.Found"/>.</summary>
     public ReadOnlyMemory<byte> Found { get; init; }

@@ -17,6 +17,8 @@ namespace ShardedKv.Engine.Transactions;
 /// entry knows what the others have said, decides and does its own part at once. Then the others do theirs.</para>
 /// <para>Where nobody is left to go on, each shard that is prepared asks the one that decides (<see cref="StepKind.Settle"/>). Has that decided nothing, it never will: it notes so, for as long as
 /// a late step could come (<see cref="TransactionRows.DueOf(DecidedTransaction, StoreLimits)"/>).</para>
+/// <para>In a parallel commit the last shard prepares too, and every shard may decide
+/// (<see cref="ParallelCommitRules"/>).</para>
 /// </remarks>
 internal static class TransactionWrites
 {

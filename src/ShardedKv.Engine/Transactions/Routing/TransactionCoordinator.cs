@@ -17,6 +17,8 @@ namespace ShardedKv.Engine.Transactions;
 /// attempt that was decided. So a retry is applied whole or not at all, and it does not replay aborted attempts.</para>
 /// <para>Rejected: to ask the deciding shard first whether the transaction is a retry. Every transaction with an id
 /// would pay a round for what is rare.</para>
+/// <para>All transitions of <see cref="CoordinatorState"/> are in this one class, because each faster way of locking
+/// falls back to the slower ones.</para>
 /// </remarks>
 internal sealed class TransactionCoordinator(Transaction transaction, Func<SessionId> newId)
     : TwoPhaseCommit(transaction)
