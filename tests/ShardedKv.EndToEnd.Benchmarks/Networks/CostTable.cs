@@ -14,6 +14,10 @@ internal static class CostTable
     private const int WarmupPasses = 20;
     private const int Passes = 5;
 
+    /// <summary>Nodes take up to this long to notice that their links have become slower, and to commit in parallel.
+    /// </summary>
+    private static readonly TimeSpan AdaptTime = TimeSpan.FromMinutes(1);
+
     private static readonly string[] Columns = ["Leader here", "Leader elsewhere", "etcd's leader", "etcd's follower"];
 
     public static async Task RunAsync(DistantCluster cluster, TextWriter output)
@@ -33,6 +37,7 @@ internal static class CostTable
         foreach (var roundTrip in RoundTrips)
         {
             await cluster.DelayAsync(roundTrip);
+            await Task.Delay(roundTrip == RoundTrips[1] ? AdaptTime : TimeSpan.Zero, cluster.Stop);
             times.Add(await MeasureAsync(cluster, etcd, operations, Passes));
         }
 
@@ -62,6 +67,7 @@ internal static class CostTable
             .Where(operation => operation.Name.StartsWith("Transaction in two", StringComparison.Ordinal))];
         await MeasureAsync(cluster, etcd, operations, WarmupPasses);
         await cluster.DelayAsync(Near);
+        await Task.Delay(AdaptTime, cluster.Stop);
         var near = await MeasureAsync(cluster, etcd, operations, Passes);
         await cluster.DelayAsync(Far);
         var far = await MeasureAsync(cluster, etcd, operations, Passes);
