@@ -169,7 +169,8 @@ public static class FeatureLevels
     /// <summary>One short command appends to a journal, and one request lists the shards of a group.</summary>
     internal const int FewerSteps = 49;
 
-    /// <summary>All shards of a transaction can commit it in the same round.</summary>
+    /// <summary>All shards of a transaction can commit it in the same round. A session that is full of values still
+    /// takes its oldest write.</summary>
     internal const int ParallelCommits = 50;
 
     /// <summary>The highest level that this program applies; new clusters begin at it.</summary>

@@ -17,9 +17,9 @@ namespace ShardedKv.Core.Requests;
 /// that you read (<see cref="IfRevision"/>).
 /// </para>
 /// <para>
-/// A transaction within one shard is one log entry. Across n shards it takes n + 1 consecutive rounds of replication,
-/// and locks its keys meanwhile. It writes 2n log entries, and sometimes one more to record its id. Keys with the same
-/// text in braces are in the same shard (<see cref="KeyHashing.Tag"/>).
+/// A transaction within one shard is one log entry. Across n shards it takes three rounds of replication and 2n log
+/// entries, or between distant nodes two rounds and 3n entries, and more if its keys are contended. It locks its keys
+/// meanwhile. Keys with the same text in braces are in the same shard (<see cref="KeyHashing.Tag"/>).
 /// </para>
 /// <para>
 /// With a <see cref="KvWrite.Id"/>, an unchanged retry within <see cref="StoreLimits.SessionLifetime"/> is applied at

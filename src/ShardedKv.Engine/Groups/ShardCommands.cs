@@ -23,7 +23,8 @@ internal static class ShardCommands
 
         state.ShardGenerations.Touch(shard);
         var sessions = shard.Sessions(scope);
-        if ((sessions.Judge(command, time, state.Limits) ?? Undecided(command, shard, state, scope)) is { } judged)
+        if ((sessions.Judge(command, time, state.Limits, scope.Level)
+            ?? Undecided(command, shard, state, scope)) is { } judged)
         {
             return judged.At(shard.Shard, shard.Revision, judged.ShardTime ?? time);
         }

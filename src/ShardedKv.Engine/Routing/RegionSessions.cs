@@ -102,6 +102,17 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
         }
     }
 
+    /// <summary>Makes a write say which replies have arrived since it was encoded. A shard that has refused it for lack
+    /// of room can then forget them.</summary>
+    private static void UpdateLowWater<TClient>(PendingRequest<TClient> write, SessionTicket ticket)
+    {
+        var (sent, stamp) = (CommandCodec.Decode(write.Bytes), ticket.Session.Stamp(ticket));
+        if (stamp != sent.Stamp)
+        {
+            write.Bytes = CommandCodec.Encode(sent with { Stamp = stamp, Level = CommandLevel.Of(write.Bytes) });
+        }
+    }
+
     /// <summary>A shard's answer tells its time; or, where it refuses that of a client's session, the right one.</summary>
     public void Heard<TClient>(PendingRequest<TClient> request, KvReply reply, MonotonicTime now)
     {
@@ -111,6 +122,11 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
             var isFirst = FoundLockedField.Of(request.Bytes) is null;
             request.Bytes = isFirst ? FoundLockedField.AddTo(request.Bytes.Span, lockedAt) : request.Bytes;
             return;
+        }
+
+        if (reply is Busy { ShardTime: not null } && request.Ticket is { } ticket)
+        {
+            UpdateLowWater(request, ticket);
         }
 
         var shard = request.Shard;

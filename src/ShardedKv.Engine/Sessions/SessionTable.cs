@@ -1,3 +1,4 @@
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
@@ -23,7 +24,7 @@ internal sealed class SessionTable(byte[] prefix)
 
     /// <summary>Value bytes in one session's kept replies, at which a new sequence is answered Busy; the last reply may pass it, by
     /// one value. A reply with a value is the previous one's of a PutHash or a refused condition's.</summary>
-    /// <remarks>A constant of <see cref="Core.Groups.FeatureLevels.ConditionalWrites"/> and no limit of the cluster: the first level has fixed those.</remarks>
+    /// <remarks>A constant of <see cref="FeatureLevels.ConditionalWrites"/> and no limit of the cluster: the first level has fixed those.</remarks>
     internal const int ReplyValueBytesMax = 1 << 20;
 
     /// <summary>The same for all requests with ids of their own together, since each of them stays for its whole lifetime.</summary>
@@ -67,7 +68,7 @@ internal sealed class SessionTable(byte[] prefix)
     }
 
     /// <summary>Judges a stamp. Null: the command is new and must be done, and <see cref="Remember"/> be called for it.</summary>
-    public KvReply? Judge(in CommandView command, LogTime now, StoreLimits limits)
+    public KvReply? Judge(in CommandView command, LogTime now, StoreLimits limits, int level)
     {
         if (command.Name is { } name && JudgeNumbered(command, name, now, limits) is { } known)
         {
@@ -129,8 +130,17 @@ internal sealed class SessionTable(byte[] prefix)
             return reply.ToReply();
         }
 
-        return session.Count >= limits.SessionRepliesMax || session.ValueBytes >= ReplyValueBytesMax ? new Busy(RetryAfter) : null;
+        return session.Count >= limits.SessionRepliesMax || !HasRoomForValue(command, session, level)
+            ? new Busy(RetryAfter)
+            : null;
     }
+
+    /// <summary>A session forgets no reply until its oldest write is answered. So that write must get through a full
+    /// session, and so must the step that unlocks a key for which it may be waiting.</summary>
+    private static bool HasRoomForValue(in CommandView command, SessionReplies session, int level) =>
+        session.ValueBytes < ReplyValueBytesMax
+        || (level >= FeatureLevels.ParallelCommits
+            && (command.Sequence == session.LowWater + 1 || command.Request.Step?.Kind == StepKind.Resolve));
 
     /// <summary>What <see cref="Judge"/> would answer to a write that was applied before. Changes nothing.</summary>
     /// <returns>Null: no answer is kept for this write.</returns>
@@ -187,7 +197,9 @@ internal sealed class SessionTable(byte[] prefix)
         }
         else
         {
-            session.Add(command.Sequence, reply);
+            // A full session keeps no further value, because its row must fit into a piece of a hand-off.
+            var isKept = reply.Value.IsEmpty || session.ValueBytes < ReplyValueBytesMax;
+            session.Add(command.Sequence, isKept ? reply : StoredReply.Rejected(RejectReason.SessionWindow));
         }
 
         Touch(command.Session, session);
