@@ -93,7 +93,9 @@ internal sealed class SimulatedRegion
 
     public void Accept(ClientCall call, TimeSpan deadline)
     {
-        if (_world.Scenario.Mixed is not null && call.Call.Request is Transaction { Id: null, If.Length: > 0 } whole
+        // Worlds with distant links check how long a request takes, and allow no time for a second one.
+        if (_world.Scenario is { Mixed: not null, Links: null }
+            && call.Call.Request is Transaction { Id: null, If.Length: > 0 } whole
             && _commits.Chance(50))
         {
             AcceptGivingWay(call, whole, deadline);
@@ -161,7 +163,8 @@ internal sealed class SimulatedRegion
             _world.Time.After(TimeSpan.Zero, () =>
             {
                 Check.Arrived(call);
-                Offer(call, RequestAdmission.TimeLeft(deadline, _world.Time.Now - began), default);
+                var left = (began + deadline - _world.Time.Now).TotalMilliseconds;
+                Offer(call, TimeSpan.FromMilliseconds(Math.Max(1, left)), default);
             });
         }
     }
