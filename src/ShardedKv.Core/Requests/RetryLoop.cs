@@ -50,7 +50,7 @@ internal sealed class RetryLoop(RetryPolicy policy, TimeSpan? timeout = null, Ti
                 return unknown ?? reply;
             }
 
-            request = request is Transaction { GivesWay: true } sent ? sent with { GivesWay = false } : request;
+            request = request.ForResend();
             await Task.Delay(pause, time ?? BlockingCall.Time, cancellation).ConfigureAwait(awaiting);
             if (policy.ReturnsWhenCancelled && cancellation.IsCancellationRequested)
             {

@@ -86,6 +86,8 @@ public sealed record Transaction(ImmutableArray<Compare> If, ImmutableArray<KvRe
         Else = WithPrefix(Else, prefix),
     };
 
+    internal override KvRequest ForResend() => GivesWay ? this with { GivesWay = false } : this;
+
     internal override ImmutableArray<Compare> Comparisons => If;
 
     internal override IEnumerable<KvRequest> Parts => [.. Then.AsSpan(), .. Else.AsSpan()];
