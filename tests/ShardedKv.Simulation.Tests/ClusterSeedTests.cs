@@ -23,7 +23,7 @@ public sealed class ClusterSeedTests(ITestOutputHelper output)
     [InlineData(65200675, "a node that stood still can hand in an attempt after its retry was refused")]
     public void A_seed_that_found_something_is_clean(int seed, string found)
     {
-        var result = SeedRun.Run((ulong)seed, worlds: WorldKind.Cluster);
+        var result = SeedRun.RunInThreeRounds((ulong)seed, worlds: WorldKind.Cluster);
 
         Assert.True(result.Violation is null, $"{result.Violation?.Message}; this seed once found that {found}");
     }

@@ -34,7 +34,7 @@ public sealed class MixedSeedTests(ITestOutputHelper output)
     [InlineData(1074, "the judge tried every order in which range deletes could pass over absent keys")]
     public void A_seed_that_found_something_is_clean(long seed, string found)
     {
-        var result = SeedRun.Run((ulong)seed, worlds: WorldKind.Mixed);
+        var result = SeedRun.RunInThreeRounds((ulong)seed, worlds: WorldKind.Mixed);
 
         Assert.True(result.Violation is null, $"{result.Violation?.Message}; this seed once found that {found}");
     }

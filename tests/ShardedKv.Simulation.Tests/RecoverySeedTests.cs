@@ -21,7 +21,7 @@ public sealed class RecoverySeedTests
     [InlineData(404, "two survivors never learned where the third one was, though it knew")]
     public void A_seed_that_found_something_is_clean(int seed, string found)
     {
-        var result = SeedRun.Run((ulong)seed, worlds: WorldKind.Recovery);
+        var result = SeedRun.RunInThreeRounds((ulong)seed, worlds: WorldKind.Recovery);
 
         Assert.True(result.Violation is null, $"{result.Violation?.Message}; this seed once found that {found}");
     }
@@ -32,7 +32,7 @@ public sealed class RecoverySeedTests
     [InlineData(19, 2, "only two read-only nodes survive")]
     public void A_cluster_is_recovered_from_the_copies_on_read_only_nodes(int seed, int promoted, string disaster)
     {
-        var result = SeedRun.Run((ulong)seed, worlds: WorldKind.Recovery, readOnlyPercent: 100);
+        var result = SeedRun.RunInThreeRounds((ulong)seed, worlds: WorldKind.Recovery, readOnlyPercent: 100);
 
         Assert.True(result.Violation is null, $"{result.Violation?.Message}; in this seed, {disaster}");
         Assert.True(result.IsRecovered);
@@ -42,7 +42,7 @@ public sealed class RecoverySeedTests
 
     [Fact]
     public void An_operation_that_has_just_been_proposed_is_not_refused_by_an_older_state() =>
-        Assert.Null(SeedRun.Run(600040, worlds: WorldKind.Recovery, readOnlyPercent: 100).Violation);
+        Assert.Null(SeedRun.RunInThreeRounds(600040, worlds: WorldKind.Recovery, readOnlyPercent: 100).Violation);
 
     private static void Run(ulong first, long seeds)
     {

@@ -21,7 +21,7 @@ public sealed class SeedTests(ITestOutputHelper output)
     [Theory, MemberData(nameof(FoundSeeds.All), MemberType = typeof(FoundSeeds))]
     public void A_seed_that_found_something_is_clean(ulong seed, string what)
     {
-        var result = SeedRun.Run(seed);
+        var result = SeedRun.RunInThreeRounds(seed);
 
         Assert.True(result.Violation is null, $"seed {seed} once found that {what}; now {result.Violation?.Message}");
     }

@@ -56,7 +56,7 @@ internal sealed class SimulatedRegion
             Lanes = _limits.Lanes,
             AttemptTimeout = world.Scenario.AttemptTimeout,
             FitsAttemptTimeout = world.Links is not null,
-            ParallelCommits = _commits.Chance(50),
+            ParallelCommits = world.Scenario.VariesCommits && _commits.Chance(50),
             SessionLifetime = world.Scenario.Limits.SessionLifetime,
             SessionSpanMax = Math.Min(2048, world.Scenario.Limits.SessionRepliesMax),
         };
@@ -94,7 +94,7 @@ internal sealed class SimulatedRegion
     public void Accept(ClientCall call, TimeSpan deadline)
     {
         // Worlds with distant links check how long a request takes, and allow no time for a second one.
-        if (_world.Scenario is { Mixed: not null, Links: null }
+        if (_world.Scenario is { Mixed: not null, Links: null, VariesCommits: true }
             && call.Call.Request is Transaction { Id: null, If.Length: > 0 } whole
             && _commits.Chance(50))
         {

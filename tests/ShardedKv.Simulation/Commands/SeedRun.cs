@@ -11,7 +11,15 @@ internal static class SeedRun
 {
     /// <param name="readOnlyPercent">The share of mixed, cluster and recovery worlds that get read-only nodes.</param>
     public static SeedResult Run(
-        ulong seed, TextWriter? trace = null, WorldKind worlds = WorldKind.Any, int readOnlyPercent = 0) => Run(
+        ulong seed, TextWriter? trace = null, WorldKind worlds = WorldKind.Any, int readOnlyPercent = 0) =>
+        Run(Draw(seed, worlds, readOnlyPercent), trace);
+
+    /// <summary>Runs a seed that was chosen for what happens in it while all transactions take three rounds. Other
+    /// commits would change its course.</summary>
+    public static SeedResult RunInThreeRounds(ulong seed, WorldKind worlds = WorldKind.Any, int readOnlyPercent = 0) =>
+        Run(Draw(seed, worlds, readOnlyPercent) with { VariesCommits = false });
+
+    private static Scenario Draw(ulong seed, WorldKind worlds, int readOnlyPercent) =>
         worlds switch
         {
             WorldKind.Links => LinkWorlds.Of(seed),
@@ -24,8 +32,7 @@ internal static class SeedRun
             WorldKind.Members => MemberWorlds.Of(seed),
             WorldKind.Moves => MoveWorlds.Of(seed),
             _ => ScenarioDraw.Of(seed),
-        },
-        trace);
+        };
 
     public static SeedResult Run(Scenario scenario, TextWriter? trace = null)
     {

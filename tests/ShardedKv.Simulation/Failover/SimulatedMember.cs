@@ -45,7 +45,7 @@ internal sealed class SimulatedMember
         {
             AttemptTimeout = world.Scenario.AttemptTimeout,
             Standing = () => Lease.Standing,
-            ParallelCommits = number % 2 == 0,
+            ParallelCommits = world.Scenario.VariesCommits && number % 2 == 0,
         };
         _router = new(options, () => new SessionId(run.NewId()), firstNumber: (long)number << NumberBits);
         world.Time.After(random.UpTo(4 * TickInterval), () => world.Time.Every(TickInterval, Tick));

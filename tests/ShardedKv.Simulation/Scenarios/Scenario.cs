@@ -106,6 +106,9 @@ internal sealed record Scenario
     /// <summary>After which a region gives one attempt up and tries another replica.</summary>
     public required TimeSpan AttemptTimeout { get; init; }
 
+    /// <summary>Whether some transactions commit in parallel or give way. Otherwise all take three rounds.</summary>
+    public bool VariesCommits { get; init; } = true;
+
     /// <summary>Self is set for each replica.</summary>
     public required ReplicaOptions Raft { get; init; }
 
