@@ -21,7 +21,9 @@ internal static class KeyRequests
         var key = (QueryNames.Key64, TextOf(request.Key));
         if (request.ReadAt is { } tier)
         {
-            return NodeRequest.To(KeyRoutes.List, default, [key, .. QueryOf(tier)]).With(StoreHeaders.Object, "head");
+            return NodeRequest.To(KeyRoutes.List, default, [key, .. QueryOf(tier)])
+                .With(StoreHeaders.Object, "head")
+                .With(StoreHeaders.UpdateTurn, request.Turn?.ToText());
         }
 
         var (type, operands) = (request.Type, request.Operands);

@@ -107,7 +107,7 @@ internal sealed class Shortcuts
         {
             offers?.Forget();
         }
-        else if (request.Keyed?.AsPlainRead is not null
+        else if (request.Keyed is { AsPlainRead: not null } or { Turn: not null }
             && answer is NodeAnswer.Answered { Status: 200, Body.Length: var bytes }
             && bytes > BatchedCall.ItemBytesMax != _readsLargeValues)
         {
@@ -137,7 +137,7 @@ internal sealed class Shortcuts
                 case StoreHeaders.WriteNumber:
                     call = call with { WriteNumber = value };
                     break;
-                case StoreHeaders.Object:
+                case StoreHeaders.Object or StoreHeaders.UpdateTurn:
                     break;
                 default:
                     return null;

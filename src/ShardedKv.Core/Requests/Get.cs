@@ -22,10 +22,23 @@ public sealed record Get(Key Key) : KvRequest(Key)
 
     internal override KvRequest WithTier(ReadTier tier) => this with { Tier = tier };
 
-    internal override Get? AsPlainRead => Holding is null ? this : null;
+    internal override Get? AsPlainRead => Holding is null && OwnTurn is null ? this : null;
+
+    /// <summary>A fenced get has none, because it goes through the log.</summary>
+    internal override ReadTurn? Turn => Holding is null ? OwnTurn : null;
+
+    private ReadTurn? OwnTurn { get; init; }
+
+    internal override KvRequest WithTurn(ReadTurn? turn) => turn == OwnTurn ? this : this with { OwnTurn = turn };
 
     internal override RequestType Type => RequestTypes.Get;
 
     internal override KvRequest ForShard(ShardId shard) =>
         Tier is ReadTier.SessionTier ? this with { Tier = Tier.ForShard(shard) } : this;
+
+    /// <summary>Compares the key, the tier and the fencing token.</summary>
+    public bool Equals(Get? other) => other is not null && base.Equals(other) && Tier == other.Tier;
+
+    /// <inheritdoc />
+    public override int GetHashCode() => HashCode.Combine(base.GetHashCode(), Tier);
 }

@@ -64,6 +64,12 @@ public abstract record KvRequest
     /// <summary>This request, if one row in a replica's memory can answer it; otherwise null.</summary>
     internal virtual Get? AsPlainRead => null;
 
+    /// <summary>Null unless this is a get that belongs to an update.</summary>
+    internal virtual ReadTurn? Turn => null;
+
+    /// <summary>The same get with another <see cref="Turn"/>. Other requests return themselves.</summary>
+    internal virtual KvRequest WithTurn(ReadTurn? turn) => this;
+
     /// <summary>This request, if it is a listing; otherwise null.</summary>
     internal virtual Scan? AsScan => null;
 

@@ -24,6 +24,7 @@ public sealed class KvTransaction
 {
     private readonly Lock _lock = new();
     private readonly KvStore _store;
+    private readonly UpdateReads _reads;
     private readonly CancellationToken _cancellation;
 
     /// <summary>Null stands for an absent key.</summary>
@@ -35,8 +36,8 @@ public sealed class KvTransaction
     private readonly Dictionary<Key, Found?> _ahead = [];
     private bool _hasEnded;
 
-    internal KvTransaction(KvStore store, CancellationToken cancellation) =>
-        (_store, _cancellation) = (store, cancellation);
+    internal KvTransaction(KvStore store, UpdateReads reads, CancellationToken cancellation) =>
+        (_store, _reads, _cancellation) = (store, reads, cancellation);
 
     /// <summary>Reads a key. It sees this transaction's own writes, and gives the same result when repeated.</summary>
     /// <returns>The value, or the type's default if the key is absent.</returns>
@@ -47,7 +48,7 @@ public sealed class KvTransaction
         {
             var found = _ahead.TryGetValue(name, out var ahead)
                 ? ahead
-                : await _store.ReadAsync(name, _cancellation).ConfigureAwait(false);
+                : await _reads.ReadAsync(name, _cancellation).ConfigureAwait(false);
             lock (_lock)
             {
                 CheckOpen();

@@ -10,8 +10,8 @@ namespace ShardedKv;
 /// <remarks>
 /// After a conflict these methods start again, so their callbacks can run several times and should have no other
 /// effects. They throw a <see cref="KvConflictException"/> if the conflicts last until the store's deadline. Their
-/// writes are retried as <see cref="KvWrites"/> describes. Of the calls in one process that conflict with each other,
-/// the oldest goes first.
+/// writes are retried as <see cref="KvWrites"/> describes. Of the calls that conflict with each other, the oldest goes
+/// first.
 /// </remarks>
 public static class KvUpdates
 {
@@ -22,7 +22,7 @@ public static class KvUpdates
     /// <summary>Replaces the value of a key with a function of it, atomically. The key keeps its time to
     /// live.</summary>
     /// <remarks>
-    /// If the new value is stored in parts, the key's time to live does not run during the upload.
+    /// If the new value is stored in parts, the key's time to live does not run while the parts are transferred.
     /// </remarks>
     /// <param name="update">
     /// Gets the current value, or the type's default if the key is absent. If it throws, nothing is changed.
@@ -35,16 +35,16 @@ public static class KvUpdates
         var (view, name) = (KvStore.LinearizableOf(store), TextKeys.Of(key));
         return RepeatAsync(view, $"The update of '{name}'", TryAsync, cancellation);
 
-        async Task<(bool, T)> TryAsync(UpdateTurns.Call call)
+        async Task<(bool, T)> TryAsync(UpdateTurns.Call call, UpdateReads reads)
         {
             if (!call.MayWrite([name], [name]))
             {
                 return (false, default!);
             }
 
+            var entry = await reads.ReadAsync(name, cancellation).ConfigureAwait(true);
             var readAt = Stopwatch.GetTimestamp();
-            var entry = await view.GetEntryAsync<T>(key, cancellation).ConfigureAwait(true);
-            var value = update(entry is null ? default : entry.Value);
+            var value = update(entry is null ? default : view.Options.Serializer.Decode<T>(key, entry.Value));
             var bytes = view.Options.Serializer.Encode(name, value);
             Condition unchanged = entry is null ? new IfAbsent() : new IfRevision(entry.Revision);
             if (entry?.ExpiresIn is null)
@@ -71,21 +71,22 @@ public static class KvUpdates
         return RepeatAsync(view, $"The deletion of '{name}'", TryAsync, cancellation);
 
         // The request GetAndDelete would save a round trip, but it would lose a value that cannot be converted.
-        async Task<(bool, T?)> TryAsync(UpdateTurns.Call call)
+        async Task<(bool, T?)> TryAsync(UpdateTurns.Call call, UpdateReads reads)
         {
             if (!call.MayWrite([name], [name]))
             {
                 return (false, default);
             }
 
-            if (await view.GetEntryAsync<T>(key, cancellation).ConfigureAwait(false) is not { } entry)
+            if (await reads.ReadAsync(name, cancellation).ConfigureAwait(false) is not { } entry)
             {
                 return (true, default);
             }
 
+            var value = view.Options.Serializer.Decode<T>(key, entry.Value);
             var deletion = new CompareAndDelete(name, new IfRevision(entry.Revision));
             var reply = await view.SendAsync(deletion, cancellation).ConfigureAwait(false);
-            return (reply is not ConditionFailed, reply is Done ? entry.Value : default);
+            return (reply is not ConditionFailed, reply is Done ? value : default);
         }
     }
 
@@ -119,9 +120,9 @@ public static class KvUpdates
         ImmutableArray<Compare> lastCompared = [];
         return RepeatAsync(view, "The transaction", TryAsync, cancellation);
 
-        async Task<(bool, T)> TryAsync(UpdateTurns.Call call)
+        async Task<(bool, T)> TryAsync(UpdateTurns.Call call, UpdateReads reads)
         {
-            var transaction = new KvTransaction(view, cancellation);
+            var transaction = new KvTransaction(view, reads, cancellation);
             await transaction.ReadAheadAsync(readTogether).ConfigureAwait(true);
             T result;
             try
@@ -157,16 +158,17 @@ public static class KvUpdates
     private static async Task<T> RepeatAsync<T>(
         KvStore store,
         string what,
-        Func<UpdateTurns.Call, Task<(bool IsDone, T Result)>> attempt,
+        Func<UpdateTurns.Call, UpdateReads, Task<(bool IsDone, T Result)>> attempt,
         CancellationToken cancellation)
     {
         var inTurn = new RetryLoop(InTurn, store.Timeout);
         var backingOff = new RetryLoop(RetryPolicy.Default, store.Timeout);
         using var call = UpdateTurns.Shared.Begin(store.Options.Prefix, store.Timeout);
+        using var reads = new UpdateReads(store, call);
         for (var attempts = 1; ; attempts++)
         {
             // The caller's context is kept, because the callback may use the state of an actor or a window.
-            if (await attempt(call).ConfigureAwait(true) is (true, var result))
+            if (await attempt(call, reads).ConfigureAwait(true) is (true, var result))
             {
                 return result;
             }
@@ -179,6 +181,7 @@ public static class KvUpdates
                         + "Try again, or have the writers take a lock.");
             call.Lost();
             await call.WaitAsync(pause, cancellation).ConfigureAwait(true);
+            reads.BeginRetry();
         }
     }
 }

@@ -11,7 +11,8 @@ internal static class StoredValues
 {
     /// <returns>Null if the key is absent.</returns>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public static async ValueTask<Found?> ReadAsync(this KvStore store, Key key, CancellationToken cancellation)
+    public static async ValueTask<Found?> ReadAsync(
+        this KvStore store, Key key, CancellationToken cancellation, ReadTurn? turn = null)
     {
         if (store.Options.Fence is not null)
         {
@@ -21,7 +22,7 @@ internal static class StoredValues
             store = new KvStore(store.Whole, store.Options with { Fence = null, Tier = null });
         }
 
-        var found = await store.SendAsync(new Get(key), cancellation).ConfigureAwait(false) as Found;
+        var found = await store.SendAsync(new Get(key).WithTurn(turn), cancellation).ConfigureAwait(false) as Found;
         return found is not null && ObjectHead.IsHead(found.Value.Span)
             ? found with { Value = await store.ContentOfAsync(key, found.Value, cancellation).ConfigureAwait(false) }
             : found;

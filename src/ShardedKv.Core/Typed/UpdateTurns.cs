@@ -1,4 +1,5 @@
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Core.Typed;
 
@@ -26,7 +27,7 @@ internal sealed class UpdateTurns(TimeProvider time)
     /// <summary>The claims on each key, oldest first.</summary>
     private readonly Dictionary<Key, List<Claim>> _claims = [];
     private readonly TimeProvider _time = time;
-    private long _calls;
+    private long _lastNumber;
     private volatile bool _hasClaims;
 
     /// <summary>One for the process, because its callers may reach one cluster through different stores. Calls that
@@ -37,7 +38,17 @@ internal sealed class UpdateTurns(TimeProvider time)
     /// <param name="timeout">After half of it, the call no longer waits for others. With a very short one it never
     /// does, because there might be no time left for another attempt.</param>
     public Call Begin(KeyPrefix? prefix, TimeSpan timeout) =>
-        new(this, Interlocked.Increment(ref _calls), prefix, timeout < TimeoutMin ? TimeSpan.Zero : timeout / 2);
+        new(this, NextNumber(), prefix, timeout < TimeoutMin ? TimeSpan.Zero : timeout / 2);
+
+    /// <summary>The time of day, made unique, so that leaders put this process's calls in the same order.</summary>
+    private long NextNumber()
+    {
+        var now = _time.GetUtcNow().UtcTicks;
+        lock (_lock)
+        {
+            return _lastNumber = Math.Max(_lastNumber + 1, now);
+        }
+    }
 
     /// <returns>A task that ends with a claim of an older call on one of the keys; null if there is no such claim.
     /// </returns>
@@ -92,7 +103,16 @@ internal sealed class UpdateTurns(TimeProvider time)
         /// <summary>Whether the call still waits for older ones.</summary>
         public bool TakesTurns => PatienceLeft > TimeSpan.Zero;
 
-        private TimeSpan PatienceLeft => patience - turns._time.GetElapsedTime(_began);
+        public TimeSpan Age => turns._time.GetElapsedTime(_began);
+
+        /// <summary>The keys that the last attempt was going to write.</summary>
+        public IEnumerable<Key> Written => _written;
+
+        private TimeSpan PatienceLeft => patience - Age;
+
+        /// <summary>The turn for a read that is sent now.</summary>
+        public ReadTurn TurnOf(TurnUse use) =>
+            new(number, ReadTurn.Clamp(Age.TotalMilliseconds), ReadTurn.Clamp(PatienceLeft.TotalMilliseconds), use);
 
         /// <summary>Notes the keys of the current attempt, which must not change any more.</summary>
         /// <returns>False if an older call goes first, and the attempt must end as it would after a conflict.</returns>

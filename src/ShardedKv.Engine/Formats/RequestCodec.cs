@@ -70,9 +70,16 @@ public static class RequestCodec
 
     private static KvRequest DecodeLogged(ReadOnlyMemory<byte> bytes)
     {
-        var request = RequestView.Of(bytes).ToRequest();
-        return request is Get get && ReadTierView.Of(bytes) is { Kind: not ReadTierKind.Linearizable } tier
-            ? get with { Tier = tier.ToTier() }
+        var view = RequestView.Of(bytes);
+        var request = view.ToRequest();
+        if (request is not Get)
+        {
+            return request;
+        }
+
+        request = request.WithTurn(ReadTurn.Parse(Encoding.ASCII.GetString(view.Value.Span)));
+        return ReadTierView.Of(bytes) is { Kind: not ReadTierKind.Linearizable } tier
+            ? request.WithTier(tier.ToTier())
             : request;
     }
 
@@ -173,7 +180,7 @@ public static class RequestCodec
         return new Operands(view.Value, condition, ExpiryField.ToTime(view.ExpiresAfter), number);
     }
 
-    /// <summary>Numbers, holders and ranges all travel in the field for the value.</summary>
+    /// <summary>Numbers, holders, ranges and turns all travel in the field for the value.</summary>
     private static ReadOnlyMemory<byte> ValueOf(KvRequest request, in Operands operands) => request switch
     {
         _ when request.Type.Has(OperandKinds.Number) => CounterText.Of(operands.Number),
@@ -183,6 +190,7 @@ public static class RequestCodec
         AwaitLock wait => LockCodec.HolderOf(wait.Holder),
         GetLock { Owner: { } owner } => LockCodec.OwnerOf(owner),
         CutStep step => CutCodec.ValueOf(step),
+        { Turn: { } turn } => Encoding.ASCII.GetBytes(turn.ToText()),
         _ => operands.Value,
     };
 }

@@ -31,6 +31,7 @@ internal sealed class GroupReplica<TOrigin>
     private readonly GroupNodes nodes;
     private readonly ClientRequests<TOrigin> requests;
     private readonly LockedWrites<TOrigin> locked;
+    private readonly KeyClaims claims = new();
     private readonly WriteHold<TOrigin> hold;
     private readonly TimeKeeping timeKeeping;
     private readonly ConfigurationFollower configurations = new();
@@ -173,6 +174,7 @@ internal sealed class GroupReplica<TOrigin>
         }
 
         locked.Tick(now);
+        claims.Tick(now);
         nodes.Look();
         FollowMembers(status);
         FollowShards(status);
@@ -243,7 +245,13 @@ internal sealed class GroupReplica<TOrigin>
             return;
         }
 
-        requests.Read(origin, read, now);
+        if (read.Turn is { } turn && life.Leads && !claims.Admit(read.Key, turn, Links, now))
+        {
+            requests.Refuse(origin, KeyLocked.Instance);
+            return;
+        }
+
+        requests.Read(origin, read.WithTurn(null), now);
         if (read is ShardQuery { WasLocked: true } again)
         {
             locked.ReadAgain(origin, again, cluster?.Limits.Hashing ?? default, now);

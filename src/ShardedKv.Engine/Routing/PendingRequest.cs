@@ -136,6 +136,9 @@ public sealed class PendingRequest<TClient>
 
     internal bool InFlight { get; set; }
 
+    /// <summary>When a read's <see cref="Bytes"/> were made, which is when the times in its turn were true.</summary>
+    internal long EncodedAt { get; set; }
+
     /// <summary>When the newest attempt went out.</summary>
     internal long SentAt { get; set; }
 

@@ -24,7 +24,7 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
     {
         if (!request.IsWrite)
         {
-            request.Bytes = RequestCodec.Encode(request.Request.ForShard(request.Shard));
+            EncodeRead(request, now);
             return true;
         }
 
@@ -124,6 +124,14 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
             return;
         }
 
+        if (reply is KeyLocked && request.Request.Turn is { } turn)
+        {
+            var later = turn.After(now.Milliseconds - request.EncodedAt, request.Deadline - now.Milliseconds);
+            request.Request = request.Request.WithTurn(later);
+            EncodeRead(request, now);
+            return;
+        }
+
         if (reply is Busy { ShardTime: not null } && request.Ticket is { } ticket)
         {
             UpdateLowWater(request, ticket);
@@ -166,6 +174,9 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
             }
         }
     }
+
+    private static void EncodeRead<TClient>(PendingRequest<TClient> read, MonotonicTime now) =>
+        (read.Bytes, read.EncodedAt) = (RequestCodec.Encode(read.Request.ForShard(read.Shard)), now.Milliseconds);
 
     private static long AfterOf<TClient>(PendingRequest<TClient> write) => write.Predecessor?.Ticket!.Sequence ?? 0;
 

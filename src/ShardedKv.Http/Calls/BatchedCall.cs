@@ -40,8 +40,13 @@ internal readonly record struct BatchedCall(
 
     private long TimeoutMilliseconds => (long)Timeout.GetValueOrDefault().TotalMilliseconds;
 
+    /// <summary>A get has its turn in place of a value. A node that knows no turns has it sent again by itself.
+    /// </summary>
+    private ReadOnlyMemory<byte> Value =>
+        Request!.Turn is { } turn ? Encoding.ASCII.GetBytes(turn.ToText()) : Request.Operands.Value;
+
     private int Size => WireWriter.SizeOfNumber(KindOf(Request!))
-        + WireWriter.SizeOfBytes(Request!.Key.Memory.Length) + WireWriter.SizeOfBytes(Request.Operands.Value.Length)
+        + WireWriter.SizeOfBytes(Request!.Key.Memory.Length) + WireWriter.SizeOfBytes(Value.Length)
         + WireWriter.SizeOfNumber(ExpiresAfter) + WireWriter.SizeOfBytes(IdempotencyKey?.Length ?? 0)
         + WireWriter.SizeOfBytes(WriteNumber?.Length ?? 0) + WireWriter.SizeOfNumber(TimeoutMilliseconds);
 
@@ -58,7 +63,7 @@ internal readonly record struct BatchedCall(
         writer.Message(1, size);
         writer.Number(1, KindOf(Request!));
         writer.Bytes(2, Request!.Key.Span);
-        writer.Bytes(3, Request.Operands.Value.Span);
+        writer.Bytes(3, Value.Span);
         writer.Number(4, ExpiresAfter);
         writer.Bytes(5, Encoding.ASCII.GetBytes(IdempotencyKey ?? ""));
         writer.Bytes(6, Encoding.ASCII.GetBytes(WriteNumber ?? ""));
@@ -141,9 +146,10 @@ internal readonly record struct BatchedCall(
         }
 
         var (type, tier) = Kinds[kind - 1];
-        return (!value.IsEmpty && !type.Has(OperandKinds.Value))
+        var turn = tier is null ? null : ReadTurn.Parse(Encoding.ASCII.GetString(value.Span));
+        return (!value.IsEmpty && turn is null && !type.Has(OperandKinds.Value))
             || (expiresAfter is not null && !type.Has(OperandKinds.Expiry)) ? null
-            : tier is not null ? new Get(key) { Tier = tier }
+            : tier is not null ? new Get(key) { Tier = tier }.WithTurn(turn)
             : type.Create!(key, new Operands(value, ExpiresAfter: expiresAfter));
     }
 

@@ -14,6 +14,7 @@ internal static class StoreHeaders
     public const string ReprDigest = "Repr-Digest";
     public const string RequestedWith = "X-Requested-With";
     public const string SessionToken = "Session-Token";
+    public const string UpdateTurn = "Update-Turn";
     public const string WriteNumber = "Write-Number";
     public const string XAccelBuffering = "X-Accel-Buffering";
 }

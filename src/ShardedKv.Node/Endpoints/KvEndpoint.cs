@@ -72,7 +72,9 @@ internal sealed class KvEndpoint(HttpSettings settings)
             return;
         }
 
-        var reply = await AskAsync(exchange, get, seen, target).ConfigureAwait(false);
+        // A turn that this node cannot read may be that of a later client, and the get is correct without it.
+        var turn = ReadTurn.Parse(exchange.UpdateTurn.ToString());
+        var reply = await AskAsync(exchange, get.WithTurn(turn), seen, target).ConfigureAwait(false);
         if (reply is not Found found)
         {
             await exchange.ProblemAsync(ReplyProblems.Of(reply)).ConfigureAwait(false);

@@ -86,6 +86,8 @@ internal sealed class Exchange(IFeatureCollection features, ClientLimits limits,
 
     public StringValues IdempotencyKey => _request.Headers[StoreHeaders.IdempotencyKey];
 
+    public StringValues UpdateTurn => _request.Headers[StoreHeaders.UpdateTurn];
+
     public StringValues WriteNumber => _request.Headers[StoreHeaders.WriteNumber];
 
     /// <summary>Of a request that is done only for a lock's holder.</summary>

@@ -55,6 +55,9 @@ internal sealed class BankBench
     /// <summary>Requests that it is true of stay on their way, and others pass them.</summary>
     public Func<KvRequest, bool> IsDelayed { get; set; } = _ => false;
 
+    /// <summary>Such a read is refused, as if an older update had claimed its key.</summary>
+    public Func<KvRequest, bool> IsClaimed { get; init; } = _ => false;
+
     /// <summary>The requests that are on their way to the group.</summary>
     public IEnumerable<KvRequest> UnderWay => _sent.Select(sent => sent.Request.Request);
 
@@ -146,7 +149,8 @@ internal sealed class BankBench
         else
         {
             using var snapshot = Group.Store.Snapshot();
-            reply = Group.Machine.Read(RequestCodec.Decode(request.Bytes), snapshot, Group.Now);
+            var read = RequestCodec.Decode(request.Bytes);
+            reply = IsClaimed(read) ? KeyLocked.Instance : Group.Machine.Read(read, snapshot, Group.Now);
         }
 
         region.Replied(request.Correlation, ReplyCodec.Decode(ReplyCodec.Encode(reply)), new MonotonicTime(_time));

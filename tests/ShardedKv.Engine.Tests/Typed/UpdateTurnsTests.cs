@@ -123,6 +123,51 @@ public sealed class UpdateTurnsTests
         Assert.True(_turns.Begin(null, TimeSpan.FromMilliseconds(50)).MayWrite(A, A));
     }
 
+    [Fact]
+    public async Task A_starving_transaction_claims_what_it_writes_or_sees_change_and_releases_that_at_its_end()
+    {
+        var (whole, attempts) = (new BenchStore(), 0);
+        var store = whole.WithPrefix("claims/").WithTimeout(TimeSpan.FromMinutes(1));
+
+        await store.TransactAsync(async transaction =>
+        {
+            await transaction.GetAsync<int>("settings");
+            await transaction.GetAsync<int>("busy");
+            transaction.Put("own", await transaction.GetAsync<int>("own") + 1);
+            await Task.Delay(++attempts == 1 ? 2 * UpdateReads.StarvesAfter : TimeSpan.Zero);
+            if (attempts < 3)
+            {
+                await store.IncrementAsync("busy");
+            }
+        });
+
+        Assert.Equal(["claims/own", "claims/busy", "claims/own"], whole.KeysOf(TurnUse.Claim));
+        Assert.Equal(["claims/busy", "claims/own"], whole.KeysOf(TurnUse.Release).Order());
+    }
+
+    [Fact]
+    public async Task A_call_claims_at_the_leader_only_once_it_starves_and_not_for_ever()
+    {
+        var (store, call) = (new BenchStore(), Begin());
+        using var reads = new UpdateReads(KvStore.Of(store), call);
+        Lose(call, A);
+
+        await RetryOftenAsync();
+        Assert.Empty(store.KeysOf(TurnUse.Claim));
+        _time.Pass(UpdateReads.StarvesAfter);
+        await RetryOftenAsync();
+        Assert.Equal(UpdateReads.ClaimingAttemptsMax, store.KeysOf(TurnUse.Claim).Count());
+
+        async Task RetryOftenAsync()
+        {
+            for (var i = 0; i < 2 * UpdateReads.ClaimingAttemptsMax; i++)
+            {
+                reads.BeginRetry();
+                await reads.ReadAsync(A[0], default);
+            }
+        }
+    }
+
     private static void Lose(UpdateTurns.Call call, Key[] keys)
     {
         call.MayWrite(keys, keys);
@@ -135,12 +180,17 @@ public sealed class UpdateTurnsTests
     private sealed class BenchStore : IKvStore
     {
         private readonly BankBench _bench = new();
+        private readonly List<KvRequest> _requests = [];
+
+        public IEnumerable<string> KeysOf(TurnUse use) =>
+            _requests.Where(request => request.Turn?.Use == use).Select(request => request.Key.ToString());
 
         public Task<KvReply> AskAsync(
             KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default)
         {
             lock (_bench)
             {
+                _requests.Add(request);
                 return Task.FromResult(_bench.Do(request));
             }
         }

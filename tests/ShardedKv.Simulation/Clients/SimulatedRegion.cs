@@ -191,7 +191,7 @@ internal sealed class SimulatedRegion
     private void Offer(ClientCall call, TimeSpan deadline, ArrivalFacts facts, KvRequest? instead = null)
     {
         facts = facts with { Refusal = _world.Time.Now < _closedUntil ? Closed : null };
-        if (_router.Admission.Accept(call, instead ?? call.Call.Request, deadline, facts, Now) is { } refusal)
+        if (_router.Admission.Accept(call, instead ?? WithAnyTurn(call.Call.Request), deadline, facts, Now) is { } refusal)
         {
             _world.Trace.Line("region", $"{_endpoint} refuses at once: {refusal}");
             Answer(call, refusal);
@@ -199,6 +199,15 @@ internal sealed class SimulatedRegion
 
         CarryOut();
     }
+
+    /// <summary>Makes some gets those of updates, which claim their keys and wait for each other. The reference model
+    /// notices if that changes a result.</summary>
+    private KvRequest WithAnyTurn(KvRequest request) =>
+        _world.Scenario is { Mixed: not null, Links: null, VariesCommits: true }
+            && request is Get { Tier: ReadTier.LinearizableTier } && _commits.Chance(50)
+            ? request.WithTurn(new ReadTurn(
+                _commits.Next(4), Age: _commits.Next(1_000), Patience: _commits.Next(100), (TurnUse)_commits.Next(3)))
+            : request;
 
     private bool Tick()
     {

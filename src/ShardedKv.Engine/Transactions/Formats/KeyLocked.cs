@@ -2,7 +2,8 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Engine.Transactions;
 
-/// <summary>From a shard to a router: a transaction has locked a key of the request. Nothing was done.</summary>
+/// <summary>From a shard to a router: a transaction has locked a key of the request, or an older update has claimed
+/// it (<see cref="KeyClaims"/>). Nothing was done.</summary>
 /// <remarks>
 /// For a read, <see cref="KvReply.ShardTime"/> is the time that its next attempt brings back
 /// (<see cref="RetriedRead"/>). Clients, the bytes between nodes and the released API know this reply as a

@@ -16,6 +16,10 @@ internal sealed record RetriedRead(KvRequest Read, LogTime FoundLockedAt) : Shar
 
     internal override ReadTier? ReadAt => Read.ReadAt;
 
+    internal override ReadTurn? Turn => Read.Turn;
+
+    internal override KvRequest WithTurn(ReadTurn? turn) => this with { Read = Read.WithTurn(turn) };
+
     internal override bool IsLongRead => Read.IsLongRead;
 
     internal override IEnumerable<Touch> OwnFootprint => Read.OwnFootprint;

@@ -15,6 +15,13 @@ internal sealed class AuthorizedStore(IKvStore store, AccessControl access, Call
     {
         // An upload or a watch makes many requests, and the caller's rights can change between them.
         var now = access.Refresh(caller);
+        if (request.Turn is { Use: TurnUse.Claim } turn
+            && now.Rights.Missing(Touch.OfKey(request.Key, Access.Write)) != KeyRights.None)
+        {
+            // A user who may only read a key must not hold up its writers.
+            request = request.WithTurn(turn with { Use = TurnUse.Wait });
+        }
+
         if (Uncovered(now, request) is not { } touch)
         {
             return SendAsync(request, deadline, cancellation);
