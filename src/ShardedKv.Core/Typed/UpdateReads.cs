@@ -9,11 +9,16 @@ namespace ShardedKv.Core.Typed;
 /// no message. A claim at a key's leader does, so only a call that starves makes one.</remarks>
 internal sealed class UpdateReads(KvStore store, UpdateTurns.Call call) : IDisposable
 {
-    /// <summary>A call that still loses after so many attempts with claims is losing to plain writes, or is too slow.
-    /// Its claims would hold up others in vain.</summary>
-    public const int ClaimingAttemptsMax = 16;
+    /// <summary>A call that has lost so many attempts with claims is probably losing to plain writes, or is too slow.
+    /// It then makes as many without any, so that it does not hold up the others until its timeout.</summary>
+    public const int ClaimingAttemptsMax = 3;
 
     public static readonly TimeSpan StarvesAfter = TimeSpan.FromMilliseconds(200);
+
+    private static readonly AsyncLocal<UpdateReads?> Retrying = new();
+
+    /// <summary>The call in whose callback this one runs, if that has had a conflict.</summary>
+    private readonly UpdateReads? _outer = Retrying.Value is { _hasEnded: false } outer ? outer : null;
 
     private readonly Lock _lock = new();
 
@@ -26,10 +31,14 @@ internal sealed class UpdateReads(KvStore store, UpdateTurns.Call call) : IDispo
 
     private readonly HashSet<Key> _claimed = [];
     private int _starvingAttempts;
+    private volatile bool _hasEnded;
+
+    private bool LetsOthersPass => (_starvingAttempts - 1) / ClaimingAttemptsMax % 2 == 1;
 
     /// <summary>To be called before each attempt but the first.</summary>
     public void BeginRetry()
     {
+        Retrying.Value = this;
         lock (_lock)
         {
             if (_seen.Count + _contended.Count > 4 * Transaction.OperationsMax)
@@ -42,12 +51,20 @@ internal sealed class UpdateReads(KvStore store, UpdateTurns.Call call) : IDispo
             _contended.UnionWith(call.Written);
             _starvingAttempts += call.Age >= StarvesAfter ? 1 : 0;
         }
+
+        if (LetsOthersPass)
+        {
+            call.DropClaim();
+            ReleaseAll();
+        }
     }
 
     /// <inheritdoc cref="StoredValues.ReadAsync"/>
     public async ValueTask<Found?> ReadAsync(Key key, CancellationToken cancellation)
     {
-        var found = await store.ReadAsync(key, cancellation, call.TurnOf(UseFor(key))).ConfigureAwait(false);
+        // A nested call takes no turn, because it might wait for the very call that waits for it.
+        var turn = _outer is { _hasEnded: false } ? null : call.TurnOf(UseFor(key));
+        var found = await store.ReadAsync(key, cancellation, turn).ConfigureAwait(false);
         lock (_lock)
         {
             if (_seen.TryGetValue(key, out var before) && before != found?.Revision)
@@ -61,13 +78,20 @@ internal sealed class UpdateReads(KvStore store, UpdateTurns.Call call) : IDispo
         return found;
     }
 
-    /// <summary>Releases the claims in the background. One whose release is lost ends by itself.</summary>
     public void Dispose()
+    {
+        _hasEnded = true;
+        ReleaseAll();
+    }
+
+    /// <summary>Releases the claims in the background. One whose release is lost ends by itself.</summary>
+    private void ReleaseAll()
     {
         Key[] claimed;
         lock (_lock)
         {
             claimed = [.. _claimed];
+            _claimed.Clear();
         }
 
         foreach (var key in claimed)
@@ -83,7 +107,7 @@ internal sealed class UpdateReads(KvStore store, UpdateTurns.Call call) : IDispo
     {
         lock (_lock)
         {
-            if (_starvingAttempts is 0 or > ClaimingAttemptsMax || !_contended.Contains(key))
+            if (_starvingAttempts == 0 || LetsOthersPass || !_contended.Contains(key))
             {
                 return TurnUse.Wait;
             }

@@ -156,7 +156,9 @@ internal sealed class UpdateTurns(TimeProvider time)
             }
         }
 
-        public void Dispose()
+        public void Dispose() => DropClaim();
+
+        public void DropClaim()
         {
             _turn?.Dispose();
             if (_claim is not null)

@@ -146,7 +146,7 @@ public sealed class UpdateTurnsTests
     }
 
     [Fact]
-    public async Task A_call_claims_at_the_leader_only_once_it_starves_and_not_for_ever()
+    public async Task A_call_claims_at_the_leader_only_once_it_starves_and_lets_others_pass_if_it_still_loses()
     {
         var (store, call) = (new BenchStore(), Begin());
         using var reads = new UpdateReads(KvStore.Of(store), call);
@@ -157,6 +157,10 @@ public sealed class UpdateTurnsTests
         _time.Pass(UpdateReads.StarvesAfter);
         await RetryOftenAsync();
         Assert.Equal(UpdateReads.ClaimingAttemptsMax, store.KeysOf(TurnUse.Claim).Count());
+        Assert.Single(store.KeysOf(TurnUse.Release));
+        Assert.True(Begin().MayWrite(A, A));
+        await RetryOftenAsync();
+        Assert.Equal(2 * UpdateReads.ClaimingAttemptsMax, store.KeysOf(TurnUse.Claim).Count());
 
         async Task RetryOftenAsync()
         {
@@ -166,6 +170,24 @@ public sealed class UpdateTurnsTests
                 await reads.ReadAsync(A[0], default);
             }
         }
+    }
+
+    [Fact]
+    public async Task A_call_in_the_callback_of_a_retry_does_not_wait_at_the_leader()
+    {
+        var (store, attempts) = (new BenchStore(), 0);
+
+        await store.TransactAsync(async outer =>
+        {
+            outer.Put("outer", await outer.GetAsync<int>("outer") + 1);
+            await (++attempts == 1
+                ? store.IncrementAsync("outer")
+                : store.TransactAsync(inner => inner.GetAsync<long>("nested")));
+        });
+        await store.TransactAsync(later => later.GetAsync<long>("later"));
+
+        Assert.Equal(2, attempts);
+        Assert.Equal(["later"], store.KeysOf(TurnUse.Wait).Except(["outer"]));
     }
 
     private static void Lose(UpdateTurns.Call call, Key[] keys)
