@@ -10,6 +10,7 @@ internal sealed class MutantWorkshop : IDisposable
         ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Http", "ShardedKv.Engine", "ShardedKv.Storage", Backups];
 
     private const string Backups = "ShardedKv.Backups";
+    private const string ActorTests = "ShardedKv.Actors.Tests";
     private const string CoreTests = "ShardedKv.Core.Tests";
 
     private readonly string _root;
@@ -74,7 +75,7 @@ internal sealed class MutantWorkshop : IDisposable
         }
     }
 
-    /// <summary>The tests of backups, of storage or of the core, or else the engine's, over the bug that is
+    /// <summary>The tests of backups, storage, the actors or the core, or else the engine's, over the bug that is
     /// planted now. They are built when first asked for.</summary>
     /// <returns>The path of their assembly.</returns>
     /// <exception cref="InvalidOperationException">They do not build.</exception>
@@ -82,9 +83,9 @@ internal sealed class MutantWorkshop : IDisposable
     {
         var tests = mutation.File.Split('/') switch
         {
+            [_, "ShardedKv.Storage", ..] when HasTests(ActorTests, mutation) => ActorTests,
             [_, (Backups or "ShardedKv.Storage") and var planted, ..] => $"{planted}.Tests",
-            _ when Sources(Path.Combine(_root, "tests", CoreTests))
-                .Any(file => Path.GetFileNameWithoutExtension(file) == mutation.FoundBy) => CoreTests,
+            _ when HasTests(CoreTests, mutation) => CoreTests,
             _ => "ShardedKv.Engine.Tests",
         };
         var folder = Path.Combine(_scratch, tests);
@@ -108,6 +109,9 @@ internal sealed class MutantWorkshop : IDisposable
     }
 
     public void Dispose() => Directory.Delete(_scratch, recursive: true);
+
+    private bool HasTests(string project, Mutation mutation) => Sources(Path.Combine(_root, "tests", project))
+        .Any(file => Path.GetFileNameWithoutExtension(file) == mutation.FoundBy);
 
     private static IEnumerable<string> Sources(string folder) =>
         from file in Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories)
