@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Akka;
 using Akka.Actor;
 using Akka.Configuration;
+using Akka.Event;
 using Akka.Persistence.Journal;
 using Akka.Persistence.Query;
 using Akka.Streams;
@@ -40,7 +41,11 @@ public sealed class KvReadJournal :
     {
         (_journal, _payloads) = (journal, new Payloads(system, defaultSerializer: null));
         _adapters = Akka.Persistence.Persistence.Instance.Apply(system).AdaptersFor(writePlugin);
+        Projections = new KvProjections(journal, EnvelopesOf, Logging.GetLogger(system, typeof(KvProjections)));
     }
+
+    /// <summary>The projections of this journal's events.</summary>
+    public KvProjections Projections { get; }
 
     /// <inheritdoc cref="ShardedKvPersistence.DefaultConfiguration"/>
     public static Config DefaultConfiguration() => ShardedKvPersistence.DefaultConfiguration();
@@ -93,7 +98,7 @@ public sealed class KvReadJournal :
 
     private Source<EventEnvelope, NotUsed> Indexed(string? tag, Offset? offset, bool isLive)
     {
-        var list = new IndexList(tag is null ? _journal.Keys.Index.AllEvents : _journal.Keys.Index.Tagged(tag), tag);
+        var list = IndexList.Of(_journal.Keys, tag);
         return SourceOf<IndexedEvent, EventEnvelope>(
             isLive,
             offset switch

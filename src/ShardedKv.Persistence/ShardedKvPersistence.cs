@@ -32,6 +32,9 @@ public sealed class ShardedKvPersistence : IExtension
     /// <summary>The queries over the default journal.</summary>
     public KvReadJournal ReadJournal => PersistenceQuery.Get(_system).ReadJournalFor<KvReadJournal>(KvReadJournal.Identifier);
 
+    /// <summary>The projections of the default journal.</summary>
+    public KvProjections Projections => ReadJournal.Projections;
+
     /// <summary>The default plugins, as the source or target of a <see cref="JournalCopy"/>.</summary>
     public PersistencePlugins Plugins => new(JournalPluginId, SnapshotPluginId, ReadJournal);
 

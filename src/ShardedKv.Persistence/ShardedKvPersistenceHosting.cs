@@ -4,6 +4,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
 using Akka.Persistence.Hosting;
+using Akka.Persistence.Query;
 using ShardedKv.Persistence.Access;
 
 namespace ShardedKv.Persistence;
@@ -79,6 +80,19 @@ public static class ShardedKvPersistenceHosting
         return (Journals.TryGetValue(builder, out var journals) ? journals.Find(name, FirstNameIn(builder)) : null)
             ?? throw new InvalidOperationException(
                 $"There is no journal '{name}'. Call WithShardedKvPersistence with this Name first.");
+    }
+
+    /// <summary>Lets this member run a projection. Call it after <see cref="WithShardedKvPersistence"/>.</summary>
+    /// <param name="journal">The name of the journal whose events it follows. Null means the first journal.</param>
+    /// <exception cref="InvalidOperationException">No earlier call has added that journal.</exception>
+    public static AkkaConfigurationBuilder WithProjection(
+        this AkkaConfigurationBuilder builder, KvProjection projection, string? journal = null)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ArgumentNullException.ThrowIfNull(projection);
+        var queries = builder.GetShardedKvPlugins(journal ?? FirstNameIn(builder)).ReadJournalPluginId;
+        return builder.AddStartup((system, _) =>
+            PersistenceQuery.Get(system).ReadJournalFor<KvReadJournal>(queries).Projections.Start(projection));
     }
 
     private static HostedJournals Begin(AkkaConfigurationBuilder builder)

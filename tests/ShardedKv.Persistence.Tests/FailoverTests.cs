@@ -19,6 +19,10 @@ public sealed class FailoverTests
         var first = new JournalDriver(cluster[0].System, "first");
         await first.Write(first.Event(1));
         var system = cluster[1].System;
+        var log = new KvProjection("log", tag: null, ProjectionTests.AppendAsync) { Slices = 2 };
+        ShardedKvPersistence.Get(cluster[0].System).Projections.Start(log);
+        await ShardedKvPersistence.Get(cluster[0].System).Projections.WaitAsync("log", TimeSpan.FromSeconds(90));
+        ShardedKvPersistence.Get(system).Projections.Start(log);
         var live = ShardedKvPersistence.Get(system).ReadJournal.AllEvents(Offset.NoOffset())
             .Take((Ids * Events) + 1).RunWith(Sink.Seq<EventEnvelope>(), system);
         JournalDriver[] journals = [.. Enumerable.Range(0, Ids).Select(id => new JournalDriver(cluster[1 + (id % 2)].System, $"p{id}"))];
@@ -34,6 +38,10 @@ public sealed class FailoverTests
             envelopes.Skip(1).GroupBy(envelope => envelope.PersistenceId, envelope => envelope.SequenceNr),
             ofOne => Assert.Equal(numbers, ofOne));
         await Task.WhenAll(journals.Select(journal => journal.ExpectEvents(numbers, Events)));
+        await ShardedKvPersistence.Get(system).Projections.WaitAsync("log", TimeSpan.FromSeconds(90));
+        Assert.Equal(
+            Enumerable.Repeat(ProjectionTests.Numbers(Events), Ids),
+            await cluster[1].Store.ScanAsync<string>("log/p").Select(entry => entry.Value).ToListAsync());
 
         Task WriteAsync(int from) => Task.WhenAll(journals.Select(async journal =>
         {

@@ -46,15 +46,7 @@ public sealed class KvTransaction
         var name = TextKeys.Of(key);
         if (!TryRecall(name, out var bytes))
         {
-            var found = _ahead.TryGetValue(name, out var ahead)
-                ? ahead
-                : await _reads.ReadAsync(name, _cancellation).ConfigureAwait(false);
-            lock (_lock)
-            {
-                CheckOpen();
-                _read.TryAdd(name, found);
-                bytes = _read[name]?.Value;
-            }
+            bytes = (await ReadAsync(name).ConfigureAwait(false))?.Value;
         }
 
         return bytes is { } value ? _store.Options.Serializer.Decode<T>(name, value) : default;
@@ -71,6 +63,24 @@ public sealed class KvTransaction
 
     /// <summary>Deletes a key when the transaction commits. The key may be absent.</summary>
     public void Delete(string key) => Keep(null, new Delete(TextKeys.Of(key)));
+
+    /// <summary>Reads any key from the store, without regard to the transaction's own writes. The commit compares it.
+    /// </summary>
+    internal async Task<Found?> ReadAsync(Key key)
+    {
+        var found = _ahead.TryGetValue(key, out var ahead)
+            ? ahead
+            : await _reads.ReadAsync(key, _cancellation).ConfigureAwait(false);
+        lock (_lock)
+        {
+            CheckOpen();
+            _read.TryAdd(key, found);
+            return _read[key];
+        }
+    }
+
+    /// <summary>Stores bytes under any key when the transaction commits.</summary>
+    internal void Write(Key key, ReadOnlyMemory<byte> value) => Keep(value, new Put(key, value));
 
     /// <summary>Ends the attempt. One that only reads or only writes cannot starve, so it takes no turns.</summary>
     /// <returns>False if it must not commit, because an older call goes first.</returns>

@@ -7,7 +7,12 @@ using ShardedKv.Persistence.Index;
 namespace ShardedKv.Persistence.Queries;
 
 /// <summary>The pages of the index that point to the events with a tag, or to all events if it is null.</summary>
-internal sealed record IndexList(NumberedKeys Pages, string? Tag);
+internal sealed record IndexList(NumberedKeys Pages, string? Tag)
+{
+    /// <exception cref="ArgumentException">The tag is empty, too long or not valid Unicode.</exception>
+    public static IndexList Of(JournalKeys keys, string? tag) =>
+        new(tag is null ? keys.Index.AllEvents : keys.Index.Tagged(tag), tag);
+}
 
 internal readonly record struct IndexedEvent(string PersistenceId, NumberedEvent Numbered, long Offset);
 
@@ -70,6 +75,33 @@ internal sealed class QueryReader(StoreCalls store, JournalKeys keys, IndexInter
             {
                 events.RemoveAll(indexed => indexed.Offset <= after);
                 yield return events;
+            }
+        }
+    }
+
+    /// <summary>Yields the events of some persistence IDs, and the offset up to which there are no others. That offset
+    /// also passes the events of other IDs, which are not read.</summary>
+    public async IAsyncEnumerable<(List<IndexedEvent> Events, long UpTo)> SliceAfterAsync(
+        IndexList list, long after, Func<string, bool> isWanted)
+    {
+        await OffsetCheck.RunAsync(store, keys, interest, after).ConfigureAwait(false);
+        await foreach (var pointers in PointersAsync(list.Pages, after, long.MaxValue).ConfigureAwait(false))
+        {
+            var wanted = pointers.FindAll(pointer => isWanted(pointer.PersistenceId));
+            List<IndexedEvent> last = [];
+            await foreach (var events in _events.ReadAsync(wanted, list.Tag).ConfigureAwait(false))
+            {
+                if (last.Count > 0)
+                {
+                    yield return (last, last[^1].Offset);
+                }
+
+                last = events.FindAll(indexed => indexed.Offset > after);
+            }
+
+            if (pointers.Count > 0)
+            {
+                yield return (last, pointers[^1].LastOffset);
             }
         }
     }

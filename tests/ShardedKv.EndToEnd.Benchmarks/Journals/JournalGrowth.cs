@@ -7,6 +7,7 @@ using Akka.Persistence.Query;
 using Akka.Streams.Dsl;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using ShardedKv.Actors;
 using ShardedKv.Hosting;
 using ShardedKv.Persistence;
 
@@ -181,6 +182,7 @@ internal sealed class JournalGrowth(ActorSystem system, TextWriter output)
             new("All events, from the start", () => QueryAsync(QueriedEvents, () => All(Offset.NoOffset()))),
             new("All events, near the end", () => QueryAsync(QueriedEvents, () => All(nearEnd))),
             new("Persistence IDs, the first ones", () => QueryAsync(EdgeIds, _queries.CurrentPersistenceIds)),
+            new("Projection into 100 counters", ProjectAsync),
         ];
 
         static int Oldest() => Random.Shared.Next(EdgeIds);
@@ -202,6 +204,25 @@ internal sealed class JournalGrowth(ActorSystem system, TextWriter output)
     {
         var workloads = new JournalWorkloads(system, ShardedKvPersistence.JournalPluginId, () => _queries);
         return (await workloads.PersistAsync(actors, Phase)).EventsPerSecond;
+    }
+
+    /// <summary>Lets a new projection count events from the start for one phase, and checks its counters.</summary>
+    private async Task<double> ProjectAsync()
+    {
+        var (name, projections, began) = ($"{Guid.NewGuid():n}", _queries.Projections, Stopwatch.GetTimestamp());
+        projections.Start(new KvProjection(name, tag: null, async (envelope, transaction) =>
+        {
+            var key = $"{{{name}}}/{envelope.SequenceNr % 100}";
+            transaction.Put(key, await transaction.GetAsync<long>(key) + 1);
+        }));
+        await Task.Delay(Phase);
+        await projections.PauseAsync(name);
+        var seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
+        var counters = await ShardedKvExtension.Get(system).Store.ScanAsync<long>($"{{{name}}}/").ToListAsync();
+        var (counted, offset) = (counters.Sum(one => one.Value), (await projections.GetStatusAsync(name)).Offset);
+        return counted == offset
+            ? counted / seconds
+            : throw new InvalidOperationException($"A projection has counted {counted} of {offset} events.");
     }
 
     private async Task<long> RecoverAsync(int number)

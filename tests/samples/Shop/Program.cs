@@ -25,10 +25,10 @@ builder.Services.AddAkka("shop", akka => akka
     .WithShardedKv(settings.GetSection("Store"))
     .WithShardRegionNearStore<CartActor>("carts", (_, _, services) => id => services.Props<CartActor>(id), AddProduct.ToCart)
     .WithShardedKvPersistence()
+    .WithProjection(SalesProjection.Definition)
     .WithShardRegionNearStore<OrderActor>("orders", (_, _, _) => OrderActor.PropsOf, OrderActor.BesideItsEvents)
     .AddHocon(settings.GetSection("Akka"), HoconAddMode.Prepend));
 builder.Services.AddShardedKvStore();
-builder.Services.AddHostedService<SalesProjection>();
 builder.Services.AddHealthChecks();
 
 var app = builder.Build();

@@ -1,0 +1,199 @@
+using System.Collections.Concurrent;
+using System.Text;
+using Akka.Event;
+using Akka.Persistence.Query;
+using ShardedKv.Core.Requests;
+using ShardedKv.Persistence.Access;
+using ShardedKv.Persistence.Formats;
+using ShardedKv.Persistence.Projections;
+using ShardedKv.Persistence.Queries;
+
+namespace ShardedKv.Persistence;
+
+/// <summary>Starts, awaits, inspects and controls the projections of one journal. It is thread-safe.</summary>
+/// <remarks>
+/// All methods but <see cref="Start"/> concern the whole cluster, and also work on a member that does not run the
+/// projection. They throw a <see cref="KvPersistenceException"/> if no member has started it, or the store fails.
+/// </remarks>
+public sealed class KvProjections
+{
+    private static readonly RetryPolicy Polling = new() { PauseMax = TimeSpan.FromMilliseconds(100) };
+
+    private readonly ConcurrentDictionary<string, KvProjection> _started = new(StringComparer.Ordinal);
+    private readonly JournalAccess _journal;
+    private readonly Func<IndexedEvent, IEnumerable<EventEnvelope>> _envelopesOf;
+    private readonly ILoggingAdapter _log;
+
+    internal KvProjections(
+        JournalAccess journal, Func<IndexedEvent, IEnumerable<EventEnvelope>> envelopesOf, ILoggingAdapter log) =>
+        (_journal, _envelopesOf, _log) = (journal, envelopesOf, log);
+
+    /// <summary>
+    /// Lets this member run a projection until its actor system stops. It returns at once, and the projection waits for
+    /// the store.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">
+    /// This member has started a projection with the same name, or with an overlapping prefix.
+    /// </exception>
+    public void Start(KvProjection projection)
+    {
+        ArgumentNullException.ThrowIfNull(projection);
+        if (_started.Values.FirstOrDefault(other => Covers(other, projection) || Covers(projection, other)) is { } rival
+            && rival.Name != projection.Name)
+        {
+            throw new InvalidOperationException(
+                $"The prefixes of the projections '{rival.Name}' and '{projection.Name}' overlap, so a rebuild of one "
+                + "would delete keys of the other.");
+        }
+
+        if (!_started.TryAdd(projection.Name, projection))
+        {
+            throw new InvalidOperationException($"This member has already started a projection '{projection.Name}'.");
+        }
+
+        _journal.RunUntilShutdown(new ProjectionRunner(projection, _journal, _envelopesOf, _log).RunAsync);
+
+        static bool Covers(KvProjection one, KvProjection other) => one.ReadModelPrefix is { } prefix
+            && other.ReadModelPrefix?.StartsWith(prefix, StringComparison.Ordinal) == true;
+    }
+
+    /// <summary>Waits until a projection has handled every event that was persisted before this call.</summary>
+    /// <exception cref="TimeoutException">It has not got so far in time. The message says why.</exception>
+    public async Task WaitAsync(string name, TimeSpan timeout, CancellationToken cancellation = default)
+    {
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        end.CancelAfter(timeout);
+        var reason = "The store has not answered, or has not yet given the newest events their offsets.";
+        try
+        {
+            var (rows, stored) = await FindAsync(name, end.Token).ConfigureAwait(false);
+            var reader = await ReaderAsync(rows.Store).ConfigureAwait(false);
+            var last = await reader.LastEventsAsync(IndexList.Of(_journal.Keys, stored.Tag), count: 1)
+                .SelectMany(events => events).LastOrDefaultAsync(end.Token).ConfigureAwait(false);
+            var polls = new RetryLoop(Polling);
+            while (await ProgressAsync(name, rows, stored).ConfigureAwait(false) is var status
+                && (status.Offset < last.Offset || stored.Row.IsClearing))
+            {
+                reason = status.Error
+                    ?? (status.IsPaused ? "It is paused." : $"It is at offset {status.Offset} of {last.Offset}.");
+                await polls.PauseAsync(null, end.Token).ConfigureAwait(false);
+                (rows, stored) = await FindAsync(name, end.Token).ConfigureAwait(false);
+            }
+        }
+        catch (OperationCanceledException) when (end.IsCancellationRequested && !cancellation.IsCancellationRequested)
+        {
+            throw new TimeoutException($"The projection '{name}' has not caught up in time. {reason}");
+        }
+    }
+
+    /// <summary>Returns how far a projection has got, and what stops it.</summary>
+    public async Task<KvProjectionStatus> GetStatusAsync(string name, CancellationToken cancellation = default)
+    {
+        var (rows, stored) = await FindAsync(name, cancellation).ConfigureAwait(false);
+        var status = await ProgressAsync(name, rows, stored).ConfigureAwait(false);
+        var reader = await ReaderAsync(rows.Store).ConfigureAwait(false);
+        var waiting = await reader.EventsAfterAsync(IndexList.Of(_journal.Keys, stored.Tag), status.Offset)
+            .FirstOrDefaultAsync(events => events.Count > 0, cancellation).ConfigureAwait(false);
+
+        // The writer's clock may be ahead, but only a projection that has caught up has no lag.
+        var ticks = waiting is null ? 0 : Math.Max(1, DateTime.UtcNow.Ticks - waiting[0].Numbered.Event.Timestamp);
+        return status with { Lag = TimeSpan.FromTicks(ticks) };
+    }
+
+    /// <summary>Returns the status of every projection that any member has started, ordered by name.</summary>
+    public async Task<IReadOnlyList<KvProjectionStatus>> ListAsync(CancellationToken cancellation = default)
+    {
+        var store = await StoreAsync(cancellation).ConfigureAwait(false);
+        var names = new SortedSet<string>(_started.Keys, StringComparer.Ordinal);
+        var scan = new Scan(ProjectionKeys.ListOf(_journal.Settings.Name));
+        await foreach (var rows in store.PagesAsync(scan, cancellation).ConfigureAwait(false))
+        {
+            names.UnionWith(rows.Select(row => Encoding.UTF8.GetString(row.Value.Span)));
+        }
+
+        List<KvProjectionStatus> all = [];
+        foreach (var name in names)
+        {
+            all.Add(await GetStatusAsync(name, cancellation).ConfigureAwait(false));
+        }
+
+        return all;
+    }
+
+    /// <summary>
+    /// Pauses a projection, also across restarts. It commits nothing after this has returned, though a handler with
+    /// outside effects can run until its member has heard of the pause.
+    /// </summary>
+    public Task PauseAsync(string name, CancellationToken cancellation = default) =>
+        ChangeAsync(name, row => new(row) { IsPaused = true }, startsAnew: false, cancellation);
+
+    /// <summary>Lets a paused projection go on, or a failing one try again at once.</summary>
+    public Task ResumeAsync(string name, CancellationToken cancellation = default) =>
+        ChangeAsync(name, row => new(row) { IsPaused = false, FoundKeys = false }, startsAnew: false, cancellation);
+
+    /// <summary>
+    /// Has a projection delete the keys under its <see cref="KvProjection.ReadModelPrefix"/>, and handle all events
+    /// again. If this member has started the projection, its definition replaces the stored one. It returns when the
+    /// order is stored, and <see cref="WaitAsync"/> waits for the result.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">The projection writes to the store, but has no prefix.</exception>
+    public Task RebuildAsync(string name, CancellationToken cancellation = default)
+    {
+        return ChangeAsync(name, Rebuilt, startsAnew: true, cancellation);
+
+        ProjectionRow Rebuilt(ProjectionRow stored)
+        {
+            var row = _started.GetValueOrDefault(name)?.ToRow() ?? new(stored) { IsPaused = false, FoundKeys = false };
+            row.IsClearing = row.ReadModelPrefix.Length > 0;
+            return row.IsClearing || !row.IsExactlyOnce ? row : throw new InvalidOperationException(
+                $"The projection '{name}' has no ReadModelPrefix, so a rebuild could not delete its keys, and every "
+                + "event would count twice. Give it one, and call this on a member that has started it.");
+        }
+    }
+
+    private async Task ChangeAsync(
+        string name, Func<ProjectionRow, ProjectionRow> change, bool startsAnew, CancellationToken cancellation)
+    {
+        var retries = new RetryLoop(RetryPolicy.Default, _journal.Settings.Timeout);
+        while (await FindAsync(name, cancellation).ConfigureAwait(false) is var (rows, stored)
+            && !await rows.ReplaceAsync(stored, change(stored.Row), startsAnew).ConfigureAwait(false))
+        {
+            var pause = retries.NextPause()
+                ?? throw new KvPersistenceException($"Other callers keep changing the projection '{name}'.");
+            await Task.Delay(pause, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    /// <returns>The status without its lag.</returns>
+    private async Task<KvProjectionStatus> ProgressAsync(string name, ProjectionRows rows, StoredProjection stored)
+    {
+        var slices = await Task.WhenAll(Enumerable.Range(0, stored.Row.Slices).Select(rows.ReadSliceAsync))
+            .ConfigureAwait(false);
+        return new KvProjectionStatus
+        {
+            Name = name,
+            IsPaused = stored.Row.IsPaused,
+            Offset = slices.Min(slice => slice.Offset),
+            Error = _started.GetValueOrDefault(name)?.ObstacleIn(stored.Row) ?? stored.Obstacle
+                ?? Array.Find(slices, slice => slice.Error.Length > 0)?.Error,
+        };
+    }
+
+    private async Task<(ProjectionRows Rows, StoredProjection Stored)> FindAsync(
+        string name, CancellationToken cancellation)
+    {
+        var keys = new ProjectionKeys(_journal.Settings.Name, KvProjection.CheckedName(name));
+        var rows = new ProjectionRows(await StoreAsync(cancellation).ConfigureAwait(false), keys);
+        var stored = await rows.ReadAsync(_started.GetValueOrDefault(name)).ConfigureAwait(false);
+        return (rows, stored ?? throw new KvPersistenceException($"No member has started a projection '{name}'."));
+    }
+
+    private async Task<StoreCalls> StoreAsync(CancellationToken cancellation)
+    {
+        var open = await _journal.OpenAsync().WaitAsync(cancellation).ConfigureAwait(false);
+        return open.Store with { Cancellation = cancellation };
+    }
+
+    private async Task<QueryReader> ReaderAsync(StoreCalls store) =>
+        new(store, _journal.Keys, (await _journal.OpenAsync().ConfigureAwait(false)).Interest, isLive: false);
+}

@@ -1,0 +1,140 @@
+using System.Diagnostics;
+using Akka.Persistence.Query;
+using Google.Protobuf;
+using ShardedKv.Persistence.Formats;
+using ShardedKv.Persistence.Queries;
+
+namespace ShardedKv.Persistence.Projections;
+
+/// <summary>The projection was paused or rebuilt, or another member has moved the slice's offset.</summary>
+internal sealed class SliceTakenOverException() : Exception("Its stored state has changed.");
+
+/// <summary>Gives the events of one slice to the handler, and commits their offset.</summary>
+internal sealed class SliceWriter(
+    KvProjection projection,
+    ProjectionRows rows,
+    StoredProjection stored,
+    int slice,
+    Func<IndexedEvent, IEnumerable<EventEnvelope>> envelopesOf)
+{
+    private const int BatchEventsMax = 1_000;
+
+    /// <summary>A batch ends after this, so that a slow handler's progress is stored and little is repeated.</summary>
+    private static readonly TimeSpan BatchTimeMax = TimeSpan.FromMilliseconds(250);
+
+    private readonly KvStore _store = projection.Serializer is { } serializer
+        ? rows.Store.Store.WithSerializer(serializer)
+        : KvStore.Of(rows.Store.Store);
+
+    private readonly CancellationToken _stop = rows.Store.Cancellation;
+    private int _batchEvents = BatchEventsMax;
+
+    /// <summary>The offset that is stored.</summary>
+    public required long Offset { get; set; }
+
+    /// <param name="upTo">The slice has no other events up to this offset.</param>
+    /// <exception cref="KvPersistenceException">An event cannot be handled. Those before it are committed.</exception>
+    public async Task HandleAsync(List<IndexedEvent> events, long upTo)
+    {
+        for (var done = 0; Offset < upTo;)
+        {
+            var part = events.GetRange(done, Math.Min(_batchEvents, events.Count - done));
+            var batch = new EventBatch(part, done + part.Count == events.Count ? upTo : part[^1].Offset);
+            done += await (projection.Handler is null ? DeliverAsync(batch) : ApplyAsync(batch)).ConfigureAwait(false);
+        }
+    }
+
+    private static KvPersistenceException FailureAt(IndexedEvent failed, Exception cause) => new(
+        $"Event {failed.Numbered.SequenceNr} of '{failed.PersistenceId}', at offset {failed.Offset}, has failed with "
+        + $"{cause.GetType().Name}: {cause.Message}",
+        cause);
+
+    /// <summary>A batch that fails is halved. That finds the event at fault, and also a size at which the handler's
+    /// writes fit into a transaction.</summary>
+    /// <returns>How many events are done.</returns>
+    private async Task<int> ApplyAsync(EventBatch batch)
+    {
+        try
+        {
+            await CommitAsync(batch, transaction => RunAsync(batch, one => projection.Handler!(one, transaction)))
+                .ConfigureAwait(false);
+            _batchEvents = Math.Min(BatchEventsMax, _batchEvents + (_batchEvents / 16) + 1);
+            return batch.Handled;
+        }
+        catch (Exception failure)
+            when (batch.Events.Count > 0 && !_stop.IsCancellationRequested && !ProjectionRunner.IsInterruption(failure))
+        {
+            var tried = Math.Min(batch.Events.Count, batch.Handled + 1);
+            _batchEvents = tried > 1 ? tried / 2 : throw FailureAt(batch.Events[0], failure);
+            return 0;
+        }
+    }
+
+    /// <returns>How many events are done.</returns>
+    private async Task<int> DeliverAsync(EventBatch batch)
+    {
+        KvPersistenceException? failure = null;
+        try
+        {
+            await RunAsync(batch, one => projection.Effect!(one, _stop)).ConfigureAwait(false);
+        }
+        catch (Exception cause) when (!_stop.IsCancellationRequested)
+        {
+            failure = FailureAt(batch.Events[batch.Handled], cause);
+        }
+
+        if (failure is null || batch.Handled > 0)
+        {
+            await CommitAsync(batch, _ => Task.CompletedTask).ConfigureAwait(false);
+        }
+
+        return failure is null ? batch.Handled : throw failure;
+    }
+
+    private async Task RunAsync(EventBatch batch, Func<EventEnvelope, Task> handle)
+    {
+        var began = Stopwatch.GetTimestamp();
+        for (batch.Handled = 0; batch.Handled < batch.Events.Count; batch.Handled++)
+        {
+            if (batch.Handled > 0 && Stopwatch.GetElapsedTime(began) > BatchTimeMax)
+            {
+                return;
+            }
+
+            // An event adapter can make several envelopes of one event. They share its offset, and so its batch.
+            foreach (var envelope in envelopesOf(batch.Events[batch.Handled]))
+            {
+                _stop.ThrowIfCancellationRequested();
+                await handle(envelope).WaitAsync(_stop).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private async Task CommitAsync(EventBatch batch, Func<KvTransaction, Task> body)
+    {
+        await _store.TransactAsync(AttemptAsync, _stop).ConfigureAwait(false);
+        Offset = batch.Reached;
+
+        async Task AttemptAsync(KvTransaction transaction)
+        {
+            var key = rows.Keys.Slice(slice);
+            var read = await Task.WhenAll(transaction.ReadAsync(rows.Keys.Control), transaction.ReadAsync(key))
+                .ConfigureAwait(false);
+            if (read[0]?.Revision != stored.Revision || ProjectionRows.SliceIn(read[1]).Offset != Offset)
+            {
+                throw new SliceTakenOverException();
+            }
+
+            await body(transaction).ConfigureAwait(false);
+            transaction.Write(key, new SliceRow { Offset = batch.Reached }.ToByteArray());
+        }
+    }
+
+    /// <param name="End">The offset once all of its events are handled.</param>
+    private sealed record EventBatch(List<IndexedEvent> Events, long End)
+    {
+        public int Handled { get; set; }
+
+        public long Reached => Handled == Events.Count ? End : Events[Handled - 1].Offset;
+    }
+}
