@@ -15,6 +15,8 @@ public static class KvStoreLocks
     /// <summary>The default time to live of a lock: 15 seconds.</summary>
     public static readonly TimeSpan Usual = TimeSpan.FromSeconds(15);
 
+    private static readonly RetryPolicy Waiting = RetryPolicy.Patient with { ReturnsWhenCancelled = true };
+
 #pragma warning disable RS0030 // It decides nothing: it waits for the store, as its callers would.
     /// <summary>
     /// Waits for a lock in first-come, first-served order, and renews it until it is disposed. The wait has no timeout
@@ -38,12 +40,15 @@ public static class KvStoreLocks
     public static async Task<HeldLock> LockAsync(this IKvStore store, Key name, TimeSpan? lasts = null, CancellationToken cancellation = default)
     {
         var request = new AcquireLock(name, LockHolder.New(), lasts ?? Usual) { Label = LockLabels.OfThisProcess };
+        Task<KvReply>? asking = null;
         try
         {
             while (true)
             {
-                var (asked, retries) = (TimeProvider.System.GetTimestamp(), new RetryLoop(RetryPolicy.Patient));
-                switch (await retries.AskAsync(store, request, cancellation).ConfigureAwait(false))
+                cancellation.ThrowIfCancellationRequested();
+                var asked = TimeProvider.System.GetTimestamp();
+                asking = new RetryLoop(Waiting).AskAsync(store, request, cancellation);
+                switch (await asking.WaitAsync(cancellation).ConfigureAwait(false))
                 {
                     case LockHeld held:
                         return new HeldLock(store, request, held, asked, TimeProvider.System);
@@ -56,8 +61,16 @@ public static class KvStoreLocks
         }
         catch (OperationCanceledException)
         {
+            _ = asking is { IsCompleted: false } ? ReleaseAfterAsync(asking) : null;
             await ReleaseAsync(store, request).ConfigureAwait(false);
             throw;
+        }
+
+        // The region goes on with the request, and joins the line again. Nobody would use or release what it gets.
+        async Task ReleaseAfterAsync(Task abandoned)
+        {
+            await abandoned.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ReleaseAsync(store, request).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
