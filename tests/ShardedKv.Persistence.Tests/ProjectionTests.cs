@@ -198,6 +198,31 @@ public sealed class ProjectionTests : DoubleSpec
     }
 
     [Fact]
+    public async Task A_write_outside_the_prefix_is_an_error()
+    {
+        await WriteAsync("p", 1, 3);
+
+        Projections.Start(new("log", "t", AppendAsync) { ReadModelPrefix = "{log}/" });
+
+        Assert.Contains("writes 'log/p'", (await FailureAsync()).Error, StringComparison.Ordinal);
+        Assert.Null(await LogOfAsync("p"));
+    }
+
+    [Fact]
+    public async Task A_rebuild_spares_the_keys_of_another_members_projection()
+    {
+        await WriteAsync("p", 1, 3);
+        Projections.Start(Log());
+        await Projections.WaitAsync("log", Patience);
+        Start();
+        Projections.Start(new("wider", "t", AppendAsync) { ReadModelPrefix = "lo" });
+
+        await Assert.ThrowsAsync<InvalidOperationException>(() => Projections.RebuildAsync("wider"));
+
+        Assert.Equal(Numbers(3), await LogOfAsync("p"));
+    }
+
+    [Fact]
     public async Task Mistakes_fail_at_the_call()
     {
         Projections.Start(Log());

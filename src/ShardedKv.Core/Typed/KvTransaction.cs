@@ -82,6 +82,15 @@ public sealed class KvTransaction
     /// <summary>Stores bytes under any key when the transaction commits.</summary>
     internal void Write(Key key, ReadOnlyMemory<byte> value) => Keep(value, new Put(key, value));
 
+    /// <summary>The keys that it has put or deleted so far.</summary>
+    internal Key[] WrittenKeys()
+    {
+        lock (_lock)
+        {
+            return [.. _written.Keys];
+        }
+    }
+
     /// <summary>Ends the attempt. One that only reads or only writes cannot starve, so it takes no turns.</summary>
     /// <returns>False if it must not commit, because an older call goes first.</returns>
     internal bool HasTurn(UpdateTurns.Call call)

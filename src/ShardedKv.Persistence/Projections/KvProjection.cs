@@ -57,7 +57,7 @@ public sealed class KvProjection
 
     /// <summary>
     /// The prefix of the keys that the handler writes. A rebuild deletes all keys that begin with it, and is refused
-    /// without one. The handler still names its keys in full.
+    /// without one. The handler still names its keys in full, and fails if it writes any other.
     /// </summary>
     public string? ReadModelPrefix
     {

@@ -38,8 +38,8 @@ public sealed class KvProjections
     public void Start(KvProjection projection)
     {
         ArgumentNullException.ThrowIfNull(projection);
-        if (_started.Values.FirstOrDefault(other => Covers(other, projection) || Covers(projection, other)) is { } rival
-            && rival.Name != projection.Name)
+        var rival = _started.Values.FirstOrDefault(other => Overlap(other.ToRow(), projection.ToRow()));
+        if (rival is not null && rival.Name != projection.Name)
         {
             throw new InvalidOperationException(
                 $"The prefixes of the projections '{rival.Name}' and '{projection.Name}' overlap, so a rebuild of one "
@@ -52,9 +52,6 @@ public sealed class KvProjections
         }
 
         _journal.RunUntilShutdown(new ProjectionRunner(projection, _journal, _envelopesOf, _log).RunAsync);
-
-        static bool Covers(KvProjection one, KvProjection other) => one.ReadModelPrefix is { } prefix
-            && other.ReadModelPrefix?.StartsWith(prefix, StringComparison.Ordinal) == true;
     }
 
     /// <summary>Waits until a projection has handled every event that was persisted before this call.</summary>
@@ -103,16 +100,8 @@ public sealed class KvProjections
     /// <summary>Returns the status of every projection that any member has started, ordered by name.</summary>
     public async Task<IReadOnlyList<KvProjectionStatus>> ListAsync(CancellationToken cancellation = default)
     {
-        var store = await StoreAsync(cancellation).ConfigureAwait(false);
-        var names = new SortedSet<string>(_started.Keys, StringComparer.Ordinal);
-        var scan = new Scan(ProjectionKeys.ListOf(_journal.Settings.Name));
-        await foreach (var rows in store.PagesAsync(scan, cancellation).ConfigureAwait(false))
-        {
-            names.UnionWith(rows.Select(row => Encoding.UTF8.GetString(row.Value.Span)));
-        }
-
         List<KvProjectionStatus> all = [];
-        foreach (var name in names)
+        foreach (var name in await NamesAsync(cancellation).ConfigureAwait(false))
         {
             all.Add(await GetStatusAsync(name, cancellation).ConfigureAwait(false));
         }
@@ -136,10 +125,25 @@ public sealed class KvProjections
     /// again. If this member has started the projection, its definition replaces the stored one. It returns when the
     /// order is stored, and <see cref="WaitAsync"/> waits for the result.
     /// </summary>
-    /// <exception cref="InvalidOperationException">The projection writes to the store, but has no prefix.</exception>
-    public Task RebuildAsync(string name, CancellationToken cancellation = default)
+    /// <exception cref="InvalidOperationException">
+    /// The projection writes to the store but has no prefix, or its prefix overlaps that of another one that is not
+    /// paused.
+    /// </exception>
+    public async Task RebuildAsync(string name, CancellationToken cancellation = default)
     {
-        return ChangeAsync(name, Rebuilt, startsAnew: true, cancellation);
+        var own = Rebuilt((await FindAsync(name, cancellation).ConfigureAwait(false)).Stored.Row);
+        foreach (var other in (await NamesAsync(cancellation).ConfigureAwait(false)).Where(other => other != name))
+        {
+            var (_, rival) = await FindAsync(other, cancellation).ConfigureAwait(false);
+            if (!rival.Row.IsPaused && Overlap(own, rival.Row))
+            {
+                throw new InvalidOperationException(
+                    $"A rebuild of '{name}' would delete keys of the projection '{other}', because their prefixes "
+                    + $"overlap. If you no longer use '{other}', pause it first.");
+            }
+        }
+
+        await ChangeAsync(name, Rebuilt, startsAnew: true, cancellation).ConfigureAwait(false);
 
         ProjectionRow Rebuilt(ProjectionRow stored)
         {
@@ -149,6 +153,23 @@ public sealed class KvProjections
                 $"The projection '{name}' has no ReadModelPrefix, so a rebuild could not delete its keys, and every "
                 + "event would count twice. Give it one, and call this on a member that has started it.");
         }
+    }
+
+    private static bool Overlap(ProjectionRow one, ProjectionRow other) =>
+        Math.Min(one.ReadModelPrefix.Length, other.ReadModelPrefix.Length) is > 0 and var shorter
+        && one.ReadModelPrefix[..shorter] == other.ReadModelPrefix[..shorter];
+
+    private async Task<SortedSet<string>> NamesAsync(CancellationToken cancellation)
+    {
+        var store = await StoreAsync(cancellation).ConfigureAwait(false);
+        var names = new SortedSet<string>(_started.Keys, StringComparer.Ordinal);
+        var scan = new Scan(ProjectionKeys.ListOf(_journal.Settings.Name));
+        await foreach (var rows in store.PagesAsync(scan, cancellation).ConfigureAwait(false))
+        {
+            names.UnionWith(rows.Select(row => Encoding.UTF8.GetString(row.Value.Span)));
+        }
+
+        return names;
     }
 
     private async Task ChangeAsync(

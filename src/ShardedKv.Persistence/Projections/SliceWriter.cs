@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Akka.Persistence.Query;
 using Google.Protobuf;
+using ShardedKv.Core.Keys;
 using ShardedKv.Persistence.Formats;
 using ShardedKv.Persistence.Queries;
 
@@ -126,7 +127,19 @@ internal sealed class SliceWriter(
             }
 
             await body(transaction).ConfigureAwait(false);
+            CheckPrefix(transaction);
             transaction.Write(key, new SliceRow { Offset = batch.Reached }.ToByteArray());
+        }
+    }
+
+    private void CheckPrefix(KvTransaction transaction)
+    {
+        var readModel = KeyRange.Prefix(projection.ReadModelPrefix ?? "");
+        if (Array.FindAll(transaction.WrittenKeys(), key => !readModel.Contains(key)) is [var outside, ..])
+        {
+            throw new InvalidOperationException(
+                $"The handler writes '{outside}', which does not begin with the ReadModelPrefix "
+                + $"'{projection.ReadModelPrefix}', so a rebuild would not delete it.");
         }
     }
 
