@@ -191,7 +191,8 @@ internal sealed class SimulatedRegion
     private void Offer(ClientCall call, TimeSpan deadline, ArrivalFacts facts, KvRequest? instead = null)
     {
         facts = facts with { Refusal = _world.Time.Now < _closedUntil ? Closed : null };
-        if (_router.Admission.Accept(call, instead ?? WithAnyTurn(call.Call.Request), deadline, facts, Now) is { } refusal)
+        var request = instead ?? WithAnyTurn(call.Call.Request);
+        if (_router.Admission.Accept(call, request, deadline, facts, Now) is { } refusal)
         {
             _world.Trace.Line("region", $"{_endpoint} refuses at once: {refusal}");
             Answer(call, refusal);
