@@ -30,7 +30,7 @@ public sealed class UpdateClaimTests(SecuredNodes nodes)
     [Fact]
     public async Task A_user_who_may_only_read_holds_up_no_update()
     {
-        using var reader = nodes.Client(await nodes.GrantedAsync("onlooker", "unclaimed", "read"));
+        using var reader = nodes.Client(await nodes.GrantedAsync("claim-reader", "unclaimed", "read"));
         using var client = nodes.Client(nodes.Admin);
         var claim = new Get(Key.FromText("unclaimed")).WithTurn(Ancient);
         await client.PutAsync("unclaimed", 1);
