@@ -10,8 +10,10 @@ using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Metrics;
 using ShardedKv.Actors.Nodes;
+using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Placements;
 using ShardedKv.Actors.Regions;
+using ShardedKv.Actors.Security;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Status;
 using ShardedKv.Actors.Threads;
@@ -77,8 +79,10 @@ public sealed class ShardedKvClientNode : IExtension
         var requests = Requests = new RequestInstruments(Meter);
         var partitions = RegionPartitions.Start(system, settings, clock, requests, gate);
         var region = Region = partitions.First;
+        var (calls, known) = (new NodeCalls(settings.Node), new KnownAccess());
         _client = system.SystemActorOf(
-            Props.Create(() => new ClientActor(settings, unnamed, links, partitions, clock, fence, placement, requests)),
+            Props.Create(() =>
+                new ClientActor(settings, unnamed, links, partitions, clock, fence, placement, requests, calls, known)),
             NodeActor.ActorName);
         if (search is not null)
         {
@@ -88,7 +92,8 @@ public sealed class ShardedKvClientNode : IExtension
 
         _readiness = new ReadinessWatch(_client, EndAsync(_client), gate);
         _ = _readiness.RunAsync(Logging.GetLogger(system, typeof(ReadinessWatch)));
-        Store = new RegionStore(partitions, system, settings.Region.Deadline, _readiness);
+        var timeOfDay = new ClusterClock(calls, () => known.State);
+        Store = new RegionStore(partitions, system, settings.Region.Deadline, timeOfDay, _readiness);
         _stopped = new Lazy<Task>(StopClientAsync);
         OrderlyEnd.Register(system, region, ("sharded-kv-client-downed", () => Task.CompletedTask), ("sharded-kv-client-stop", StopAsync));
     }

@@ -117,7 +117,8 @@ public sealed class ShardedKvExtension : IExtension
             Ended = EndAsync(_node, end, door);
             _readiness = new ReadinessWatch(_node, Ended, gate);
             _ = _readiness.RunAsync(Logging.GetLogger(system, typeof(ReadinessWatch)));
-            Store = new RegionStore(Partitions, system, settings.Region.Deadline, _readiness);
+            var timeOfDay = new ClusterClock(calls, () => condition.Access.State);
+            Store = new RegionStore(Partitions, system, settings.Region.Deadline, timeOfDay, _readiness);
             _ = new ObjectCleaning(Store, condition, clock, Logging.GetLogger(system, typeof(ObjectCleaning))).RunAsync(Ended);
             _backups = Task.WhenAll(
                 new StartRestore(this, condition, calls, Logging.GetLogger(system, typeof(StartRestore))).RunAsync(),

@@ -9,7 +9,8 @@ using ShardedKv.Core.Typed;
 namespace ShardedKv.Hosting;
 
 /// <summary>The store for services that are made before the actor system starts: requests wait for the region until their deadline.</summary>
-internal sealed class HostedStore(IServiceProvider services) : IServesBlockingCalls, IHasDeadline, IReportsReadiness
+internal sealed class HostedStore(IServiceProvider services)
+    : IServesBlockingCalls, IHasDeadline, IReportsReadiness, ITellsTime
 {
     private const string NotStarted =
         "the application's actor system has not started the store yet. Use AddShardedKv, or "
@@ -30,6 +31,14 @@ internal sealed class HostedStore(IServiceProvider services) : IServesBlockingCa
         ?? (services.GetRequiredService<IReadOnlyActorRegistry>().TryGet<ShardedKvRegion>(out _)
             ? StoreOf(services.GetRequiredService<ActorSystem>())
             : null);
+
+    public static IKvStore Of(ActorSystem system, IReadOnlyActorRegistry registry) =>
+        system.HasExtension<ShardedKvClientNode>() ? ShardedKvClientNode.Get(system).Store
+        : system.HasExtension<ShardedKvExtension>() ? ShardedKvExtension.Get(system).Store
+        : new ActorStore(registry.Get<ShardedKvRegion>());
+
+    public Task<TimeBounds?> GetTimeAsync() =>
+        Started is { } store ? ITellsTime.OfAsync(store) : Task.FromResult<TimeBounds?>(null);
 
     public Task<Unready?> CheckAsync(TimeSpan wait, CancellationToken cancellation) => Started is { } store
         ? KvReadiness.CheckAsync(store, wait, cancellation)
@@ -54,8 +63,6 @@ internal sealed class HostedStore(IServiceProvider services) : IServesBlockingCa
         return await BlockingCall.AskAsync(StoreOf(system), request, left, cancellation).ConfigureAwait(false);
     }
 
-    private IKvStore StoreOf(ActorSystem system) => _store ??=
-        system.HasExtension<ShardedKvClientNode>() ? ShardedKvClientNode.Get(system).Store
-        : system.HasExtension<ShardedKvExtension>() ? ShardedKvExtension.Get(system).Store
-        : new ActorStore(services.GetRequiredService<IReadOnlyActorRegistry>().Get<ShardedKvRegion>());
+    private IKvStore StoreOf(ActorSystem system) =>
+        _store ??= Of(system, services.GetRequiredService<IReadOnlyActorRegistry>());
 }

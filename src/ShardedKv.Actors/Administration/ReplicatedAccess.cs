@@ -30,9 +30,6 @@ internal sealed class ReplicatedAccess
     /// <summary>How long a change waits for each node to confirm it.</summary>
     private static readonly TimeSpan SpreadTimeMax = TimeSpan.FromSeconds(2);
 
-    /// <summary>How long a change that needs room waits for each node's time of day.</summary>
-    private static readonly TimeSpan ClockWaitMax = TimeSpan.FromSeconds(2);
-
     private readonly ShardedKvExtension _extension;
     private readonly IActorRef _node;
     private readonly NodeCalls _calls;
@@ -141,21 +138,7 @@ internal sealed class ReplicatedAccess
     /// <returns>The time of day on each voting node; null for a node that does not answer, or is too old to know the
     /// call.</returns>
     public Task<DateTimeOffset?[]> ReadClocksAsync() =>
-        Task.WhenAll((Known.State?.VotingNodes.Keys ?? []).Select(ReadClockAsync));
-
-    private async Task<DateTimeOffset?> ReadClockAsync(NodeName node)
-    {
-        try
-        {
-            var answer = await _calls.CallAsync(node, NodeCallKind.TimeOfDay, [], ClockWaitMax, CancellationToken.None)
-                .ConfigureAwait(false);
-            return JsonSerializer.Deserialize<DateTimeOffset>(answer.Span);
-        }
-        catch (NodeCallException)
-        {
-            return null;
-        }
-    }
+        Task.WhenAll((Known.State?.VotingNodes.Keys ?? []).Select(node => ClusterClock.ReadAsync(_calls, node)));
 
     private static StoredAccess Of(MetaState state) =>
         new(state.Access.Version, state.Access.Content, state.FeatureLevel >= FeatureLevels.Logins);

@@ -10,6 +10,7 @@ using ShardedKv.Actors.Nodes;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Placements;
 using ShardedKv.Actors.Regions;
+using ShardedKv.Actors.Security;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Status;
 using ShardedKv.Actors.Stores;
@@ -44,6 +45,8 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
     private readonly CertificateFiles? _certificates;
     private readonly RequestInstruments _requests;
     private readonly PeerTable _peers;
+    private readonly NodeCalls _calls;
+    private readonly KnownAccess _known;
     private readonly PeerConnections _connections;
     private readonly PlacementFeed _placements;
     private readonly NodeClock _clock;
@@ -56,8 +59,10 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
     /// <param name="unnamed">Nodes that are known by their actor systems' addresses only, beside those that the settings name.</param>
     public ClientActor(
         ShardedKvSettings settings, IReadOnlyList<Address> unnamed, ILinkTransport links, RegionPartitions regions,
-        NodeClock clock, SharedFence fence, SharedPlacement placement, RequestInstruments requests)
+        NodeClock clock, SharedFence fence, SharedPlacement placement, RequestInstruments requests, NodeCalls calls,
+        KnownAccess known)
     {
+        (_calls, _known) = (calls, known);
         _requests = requests;
         _clock = clock;
         _unnamed = unnamed;
@@ -66,6 +71,7 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
         _fence = fence;
         _certificates = links.Certificates;
         _peers = new PeerTable(clock, settings.Node);
+        calls.SendThrough(_peers);
         _connections = new PeerConnections(Context, settings, clock, region, _peers, links, _log)
         {
             Failover = regions.Failover,
@@ -107,6 +113,9 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
                 break;
             case PeerMessage { Kind: PeerMessageKind.MetaState } peerMessage:
                 Read(peerMessage);
+                break;
+            case PeerMessage { Kind: PeerMessageKind.CallAnswer } answer:
+                _calls.Read(answer);
                 break;
             case PeerWire.Hello node:
                 _connections.Introduce(node.Identity, _self, _none);
@@ -199,6 +208,7 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
         Follow();
         _region.Tell(meta);
         _placements.Take(meta);
+        _known.Follow(meta);
     }
 
     private void Follow()

@@ -9,8 +9,8 @@ namespace ShardedKv.Actors.Regions;
 /// <param name="usual">The deadline of requests that bring none.</param>
 /// <param name="readiness">Null for a region without a node, which is always ready.</param>
 internal sealed class RegionStore(
-    RegionPartitions region, ActorSystem system, TimeSpan usual, IReportsReadiness? readiness = null)
-    : IServesBlockingCalls, IHasDeadline, IReportsReadiness, IRegionStore
+    RegionPartitions region, ActorSystem system, TimeSpan usual, ITellsTime clock, IReportsReadiness? readiness = null)
+    : IServesBlockingCalls, IHasDeadline, IReportsReadiness, IRegionStore, ITellsTime
 {
     private static readonly TimeSpan DeadlineMax = TimeSpan.FromDays(1);
 
@@ -26,6 +26,8 @@ internal sealed class RegionStore(
 
     public Task<Unready?> CheckAsync(TimeSpan wait, CancellationToken cancellation) =>
         readiness?.CheckAsync(wait, cancellation) ?? Task.FromResult<Unready?>(null);
+
+    public Task<TimeBounds?> GetTimeAsync() => clock.GetTimeAsync();
 
     public KvReply? TryReadAtOnce(Get request) =>
         system.WhenTerminated.IsCompleted ? null : region.Direct.TryReadAtOnce(request);

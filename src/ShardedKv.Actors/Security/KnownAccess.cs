@@ -2,7 +2,7 @@ using ShardedKv.Core.Meta;
 
 namespace ShardedKv.Actors.Security;
 
-/// <summary>Passes the meta group's state from the node actor to the code that checks logins. Any thread.</summary>
+/// <summary>Passes the meta group's state to the code that checks logins or reads clocks. Any thread.</summary>
 internal sealed class KnownAccess
 {
     private volatile TaskCompletionSource _next = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -11,7 +11,7 @@ internal sealed class KnownAccess
     /// <summary>Null until the node knows its cluster.</summary>
     public MetaState? State => _state;
 
-    /// <summary>Only the node actor calls this.</summary>
+    /// <summary>Only the actor of the node or client calls this.</summary>
     public void Follow(MetaState state)
     {
         var waiting = _next;

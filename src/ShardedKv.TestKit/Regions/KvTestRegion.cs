@@ -1,5 +1,6 @@
 using Akka.Actor;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Typed;
 using ShardedKv.TestKit.Regions;
 
 namespace ShardedKv.TestKit;
@@ -10,9 +11,10 @@ namespace ShardedKv.TestKit;
 /// </summary>
 /// <remarks>It is thread-safe, and applies requests one at a time.</remarks>
 /// <param name="time">
-/// The clock for TTLs, the deadlines of watches, and the expiry of write ids after an hour. Null uses the system clock.
+/// The clock for TTLs, reminders, the deadlines of watches, and the expiry of write ids after an hour. Null uses the
+/// system clock.
 /// </param>
-public sealed class KvTestRegion(TimeProvider? time = null) : IKvStore, IServesBlockingCalls
+public sealed class KvTestRegion(TimeProvider? time = null) : IKvStore, IServesBlockingCalls, ITellsTime
 {
     /// <summary>Of a watch that names none, as in the real region's settings.</summary>
     private static readonly TimeSpan WatchDeadline = TimeSpan.FromSeconds(10);
@@ -106,6 +108,8 @@ public sealed class KvTestRegion(TimeProvider? time = null) : IKvStore, IServesB
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(deadline ?? TimeSpan.MaxValue, TimeSpan.Zero, nameof(deadline));
         return cancellation.IsCancellationRequested ? Task.FromCanceled<KvReply>(cancellation) : Answer(request, deadline, cancellation);
     }
+
+    Task<TimeBounds?> ITellsTime.GetTimeAsync() => Task.FromResult<TimeBounds?>(TimeBounds.Of(_time));
 
     /// <summary>A blocking call overtakes all collected requests at once, because collecting needs the thread pool.
     /// </summary>

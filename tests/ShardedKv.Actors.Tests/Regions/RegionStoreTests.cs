@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using Akka.Actor;
 using Akka.Configuration;
 using ShardedKv.Actors.Metrics;
+using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Regions;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Keys;
@@ -108,7 +109,8 @@ public sealed class RegionStoreTests : IAsyncDisposable
         var actor = _system.ActorOf(Props.Create(() => new Region(region)).OnRequestThreads());
         var gate = new NodeGate(new SharedFence(new ApplicationFence(_system.Name, false)));
         var direct = new DirectReads(gate, new RequestInstruments(_meter));
-        return new(new RegionPartitions(1, direct, (_, _) => actor), _system, usual: TimeSpan.FromSeconds(7));
+        var clock = new ClusterClock(new NodeCalls(new("n1")), () => null);
+        return new(new RegionPartitions(1, direct, (_, _) => actor), _system, usual: TimeSpan.FromSeconds(7), clock);
     }
 
     private sealed class Asking : ReceiveActor
