@@ -10,8 +10,8 @@ public sealed class FolderLayerTests
     {
         ["ShardedKv.Core"] =
         [
-            ["Failures"], ["Wire"], ["Keys"], ["Configurations"], ["Requests"], ["Objects"], ["Typed"], ["Recoveries"],
-            ["Status"], ["Operations"], ["Security"],
+            ["Failures"], ["Wire"], ["Keys"], ["Configurations"], ["Requests"], ["Objects"], ["Typed"], ["Collections"],
+            ["Recoveries"], ["Status"], ["Operations"], ["Security"],
         ],
         ["ShardedKv.Engine"] =
         [

@@ -14,6 +14,7 @@ internal sealed class BackedUpJournals
 {
     private readonly ConcurrentDictionary<string, byte[]> _layouts = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<Key, Revision> _tips = [];
+    private readonly ConcurrentDictionary<string, Key> _collections = new(StringComparer.Ordinal);
 
     /// <summary>Whether any row of a journal has been seen.</summary>
     public bool AreThere { get; private set; }
@@ -23,6 +24,17 @@ internal sealed class BackedUpJournals
     {
         foreach (var row in rows.Where(row => PersistenceKeys.IsProtected(row.Key.Span)))
         {
+            if (CollectionKeys.NameInDefinition(row.Key) is { } collection)
+            {
+                _collections[collection] = Key.Of(row.Key.Span.ToArray());
+            }
+
+            // Collections and reminders have a dot in place of a journal's name.
+            if (row.Key.Span[(ReservedKeys.Prefix.Length + 1)..] is [(byte)'.', ..])
+            {
+                continue;
+            }
+
             AreThere = true;
 
             // A key has a letter, the journal's name, a hash tag, and a letter for the kind of row.
@@ -44,8 +56,22 @@ internal sealed class BackedUpJournals
         }
     }
 
-    /// <returns>The name of one that the cluster has too, with other events or another layout; null if there is none.
-    /// </returns>
+    /// <returns>The name of a typed collection that the cluster has too; null if there is none.</returns>
+    public async Task<string?> FindSharedCollectionAsync(IBackupCluster cluster, CancellationToken cancellation)
+    {
+        foreach (var (name, definition) in _collections)
+        {
+            if (await cluster.GetAsync(definition, cancellation).ConfigureAwait(false) is not null)
+            {
+                return name;
+            }
+        }
+
+        return null;
+    }
+
+    /// <returns>The name of a journal that the cluster has too, with other events or another layout; null if there
+    /// is none.</returns>
     public async Task<string?> FindDivergedAsync(IBackupCluster cluster, CancellationToken cancellation)
     {
         foreach (var (name, layout) in _layouts)

@@ -59,6 +59,17 @@ internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
                 + "application starts persistent actors, queries or shard regions that remember entities.");
         }
 
+        // A restore of single shards repairs a loss, so it must not be refused.
+        if (written.Count > 0 && Shards is null
+            && await backup.Survey.Journals.FindSharedCollectionAsync(cluster, cancellation)
+                .ConfigureAwait(false) is { } collection)
+        {
+            throw new BackupException(
+                BackupFailure.Refused,
+                $"the cluster and the backup both have the collection '{collection}', and a mix of the two would have "
+                + "wrong indexes. Nothing was changed. Restore into a new cluster.");
+        }
+
         // A node may be about to delete the very parts that the restore brings back.
         var mayBeCleaned = backup.Survey.HasLargeValues && written.Count > 0
             && target.FeatureLevel >= FeatureLevels.Objects;

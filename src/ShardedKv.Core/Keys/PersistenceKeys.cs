@@ -3,7 +3,7 @@ using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Core.Keys;
 
-/// <summary>The reserved keys in which the Akka.Persistence plugin keeps its data.</summary>
+/// <summary>The reserved keys of the Akka.Persistence plugin, of reminders and of typed collections.</summary>
 /// <remarks>Only transactions change them. Like all reserved keys, they are part of backups, and listings and range
 /// deletes pass over them.</remarks>
 internal static class PersistenceKeys

@@ -47,8 +47,12 @@ public sealed record GetMany(ImmutableArray<Key> Keys) : KvRequest(Keys.IsDefaul
 
     public override bool IsWrite => false;
 
+    /// <summary>Saves the second read of each key. It is not encoded, so only a region of this process sees it.
+    /// </summary>
+    internal bool NeedsNoSnapshot { get; init; }
+
     /// <summary>Whether its answer is a snapshot.</summary>
-    internal bool IsOfOneMoment => Keys.Length <= MomentKeysMax && !Tier.AnyReplica;
+    internal bool IsOfOneMoment => Keys.Length <= MomentKeysMax && !Tier.AnyReplica && !NeedsNoSnapshot;
 
     internal override ReadTier? ReadAt => Tier;
 

@@ -76,10 +76,13 @@ public static class KvReads
         return ((Scanned)await KvStore.Of(store).SendAsync(scan, cancellation).ConfigureAwait(false)).Count;
     }
 
-    private static async IAsyncEnumerable<ScannedRow> RowsAsync(
-        KvStore store, string prefix, ScanContent content, [EnumeratorCancellation] CancellationToken cancellation)
+    private static IAsyncEnumerable<ScannedRow> RowsAsync(
+        KvStore store, string prefix, ScanContent content, CancellationToken cancellation) =>
+        store.RowsAsync(new Scan(TextKeys.RangeOf(prefix)) { Content = content }, cancellation);
+
+    internal static async IAsyncEnumerable<ScannedRow> RowsAsync(
+        this KvStore store, Scan scan, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var scan = new Scan(TextKeys.RangeOf(prefix)) { Content = content };
         do
         {
             var page = (Scanned)await store.SendAsync(scan, cancellation).ConfigureAwait(false);

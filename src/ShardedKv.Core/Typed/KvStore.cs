@@ -83,6 +83,11 @@ public sealed class KvStore : IKvStore, IScopedStore, IServesBlockingCalls
     internal static KvStore LinearizableOf(IKvStore store) =>
         Of(store) is var view && view.Options.Tier is null ? view : new(view.Whole, view.Options with { Tier = null });
 
+    internal KvStore WithoutPrefix() => Options.Prefix is null ? this : new(Whole, Options with { Prefix = null });
+
+    /// <summary>The keys of reminders and collections lie outside of any prefix. No string names such a key.</summary>
+    internal KvStore ViewFor(Key key) => PersistenceKeys.IsProtected(key.Span) ? WithoutPrefix() : this;
+
     private static async Task<KvReply> AddAsync(ViewSession session, Task<KvReply> asked)
     {
         var reply = await asked.ConfigureAwait(false);

@@ -39,17 +39,19 @@ public sealed class KvTransaction
     internal KvTransaction(KvStore store, UpdateReads reads, CancellationToken cancellation) =>
         (_store, _reads, _cancellation) = (store, reads, cancellation);
 
+    internal KvStore Store => _store;
+
+    /// <summary>Hold it to recall and write several keys in one step.</summary>
+    internal Lock Gate => _lock;
+
     /// <summary>Reads a key. It sees this transaction's own writes, and gives the same result when repeated.</summary>
     /// <returns>The value, or the type's default if the key is absent.</returns>
     public async Task<T?> GetAsync<T>(string key)
     {
         var name = TextKeys.Of(key);
-        if (!TryRecall(name, out var bytes))
-        {
-            bytes = (await ReadAsync(name).ConfigureAwait(false))?.Value;
-        }
-
-        return bytes is { } value ? _store.Options.Serializer.Decode<T>(name, value) : default;
+        return await GetAsync(name).ConfigureAwait(false) is { } value
+            ? _store.Options.Serializer.Decode<T>(name, value)
+            : default;
     }
 
     /// <summary>Stores a value when the transaction commits.</summary>
@@ -63,6 +65,14 @@ public sealed class KvTransaction
 
     /// <summary>Deletes a key when the transaction commits. The key may be absent.</summary>
     public void Delete(string key) => Keep(null, new Delete(TextKeys.Of(key)));
+
+    /// <summary>Reads any key, and sees the transaction's own writes. A protected key gets no prefix.</summary>
+    internal async Task<ReadOnlyMemory<byte>?> GetAsync(Key key) =>
+        TryRecall(key, out var bytes) ? bytes : (await ReadAsync(key).ConfigureAwait(false))?.Value;
+
+    /// <summary>The present value of a key that the transaction has read.</summary>
+    internal ReadOnlyMemory<byte>? Recall(Key key) =>
+        TryRecall(key, out var bytes) ? bytes : throw new InvalidOperationException($"'{key}' has not been read.");
 
     /// <summary>Reads any key from the store, without regard to the transaction's own writes. The commit compares it.
     /// </summary>
@@ -79,8 +89,18 @@ public sealed class KvTransaction
         }
     }
 
-    /// <summary>Stores bytes under any key when the transaction commits.</summary>
-    internal void Write(Key key, ReadOnlyMemory<byte> value) => Keep(value, new Put(key, value));
+    /// <summary>Stores bytes under any key when the transaction commits. Null deletes the key.</summary>
+    internal void Write(Key key, byte[]? value)
+    {
+        if (value is null)
+        {
+            Keep(null, new Delete(key));
+        }
+        else
+        {
+            Keep(value, new Put(key, value));
+        }
+    }
 
     /// <summary>The keys that it has put or deleted so far.</summary>
     internal Key[] WrittenKeys()
@@ -117,12 +137,21 @@ public sealed class KvTransaction
             return true;
         }
 
+        var store = _store;
+        if (store.Options.Prefix is { } prefix && _read.Keys.Concat(_written.Keys).Any(IsProtected))
+        {
+            store = store.WithoutPrefix();
+            writes = [.. writes.Select(write => IsProtected(write.Key) ? write : write.WithPrefix(prefix))];
+            comparisons =
+                [.. comparisons.Select(one => IsProtected(one.Key) ? one : one with { Key = prefix.Add(one.Key) })];
+        }
+
         // If a key is only read or only written, another transaction can lock it without causing a conflict.
         var request = new Transaction(comparisons, writes, [])
         {
             GivesWay = mayGiveWay && _store.Region is not null && _read.Keys.SequenceEqual(_written.Keys),
         };
-        return await _store.SendAsync(request, _cancellation).ConfigureAwait(false)
+        return await store.SendAsync(request, _cancellation).ConfigureAwait(false)
             is TransactionDone { Conflict: null };
     }
 
@@ -161,8 +190,13 @@ public sealed class KvTransaction
     /// <summary>To be called before the callback. If it fails, the keys are read one by one.</summary>
     internal async Task ReadAheadAsync(ImmutableArray<Key> keys)
     {
-        if (!keys.IsEmpty
-            && await _store.AskAsync(new GetMany(keys), cancellation: _cancellation).ConfigureAwait(false)
+        if (keys.IsEmpty)
+        {
+            return;
+        }
+
+        var get = new GetMany([.. keys.Select(key => _store.ViewFor(key).Options.Prefix?.Add(key) ?? key)]);
+        if (await _store.WithoutPrefix().AskAsync(get, cancellation: _cancellation).ConfigureAwait(false)
                 is ManyAnswered { Replies: var replies }
             && replies.All(reply => reply is NotFound or Found))
         {
@@ -177,6 +211,8 @@ public sealed class KvTransaction
             }
         }
     }
+
+    private static bool IsProtected(Key key) => PersistenceKeys.IsProtected(key.Span);
 
     private (ImmutableArray<Compare> Comparisons, ImmutableArray<KvRequest> Writes) End()
     {

@@ -7,6 +7,8 @@ namespace ShardedKv.Core.Typed;
 /// <summary>Converts between strings and keys.</summary>
 internal static class TextKeys
 {
+    private const int NameLengthMax = 100;
+
     /// <summary>It throws for half of a surrogate pair. Replacing it would give two strings the same key.</summary>
     public static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
@@ -21,6 +23,16 @@ internal static class TextKeys
         ArgumentNullException.ThrowIfNull(prefix);
         return prefix.Length == 0 ? KeyRange.All : KeyRange.Prefix(Of(prefix));
     }
+
+    /// <summary>Checks the name of an index, a projection or a queue of reminders.</summary>
+    public static string CheckedName(string name, string what) =>
+        name is { Length: > 0 and <= NameLengthMax }
+            && name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '-' or '_')
+            ? name
+            : throw new ArgumentException(
+                $"The name of {what} must have 1 to {NameLengthMax} ASCII letters, digits, dots, hyphens or "
+                + "underscores.",
+                nameof(name));
 
     /// <summary>The key as a message shows it.</summary>
     public static string Excerpt(Key key) => QuotedText.Excerpt(TextOf(key));

@@ -64,7 +64,7 @@ internal sealed class UpdateReads(KvStore store, UpdateTurns.Call call) : IDispo
     {
         // A nested call takes no turn, because it might wait for the very call that waits for it.
         var turn = _outer is { _hasEnded: false } ? null : call.TurnOf(UseFor(key));
-        var found = await store.ReadAsync(key, cancellation, turn).ConfigureAwait(false);
+        var found = await store.ViewFor(key).ReadAsync(key, cancellation, turn).ConfigureAwait(false);
         lock (_lock)
         {
             if (_seen.TryGetValue(key, out var before) && before != found?.Revision)
@@ -119,7 +119,7 @@ internal sealed class UpdateReads(KvStore store, UpdateTurns.Call call) : IDispo
 
     private async Task ReleaseAsync(Key key)
     {
-        var unfenced = new KvStore(store.Whole, store.Options with { Fence = null });
+        var unfenced = new KvStore(store.Whole, store.Options with { Fence = null }).ViewFor(key);
         await unfenced.AskAsync(new Get(key).WithTurn(call.TurnOf(TurnUse.Release))).ConfigureAwait(false);
     }
 }

@@ -1,0 +1,99 @@
+using System.Runtime.CompilerServices;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Typed;
+
+namespace ShardedKv.Core.Collections;
+
+/// <summary>Changes values and their index entries in one transaction.</summary>
+internal sealed class CollectionWriter<T>(KvCollection<T> collection, KvTransaction transaction)
+{
+    private readonly CollectionKeys _keys = collection.KeysIn(transaction.Store);
+
+    /// <summary>Any copy will do, because they all change together. A transaction keeps to one.</summary>
+    public async Task<StoredCollection?> DefinitionAsync()
+    {
+        var copy = (int)((uint)RuntimeHelpers.GetHashCode(transaction) % CollectionKeys.DefinitionCopies);
+        return StoredCollection.Decode(await transaction.GetAsync(_keys.Definition(copy)).ConfigureAwait(false));
+    }
+
+    public async Task<StoredValue?> ReadAsync(Key id) =>
+        StoredValue.Decode(await transaction.GetAsync(_keys.Value(id.Span)).ConfigureAwait(false));
+
+    /// <summary>Stores this program's new indexes.</summary>
+    public async Task<StoredCollection> DefineAsync()
+    {
+        var stored = await DefinitionAsync().ConfigureAwait(false);
+        var definition = collection.Extend(stored);
+        if (definition != stored)
+        {
+            definition.WriteTo(transaction, _keys);
+        }
+
+        return definition;
+    }
+
+    public async Task PutAsync(Key id, ReadOnlyMemory<byte> payload)
+    {
+        // The fields come from the stored form, because a lookup or a later build has nothing else.
+        var value = transaction.Store.Options.Serializer.Decode<T>(id, payload);
+        var defining = DefineAsync();
+        await Task.WhenAll(defining, ReadAsync(id)).ConfigureAwait(false);
+        var entries = (
+            from stored in (await defining.ConfigureAwait(false)).Indexes
+            let index = collection.Own(stored)
+            let entry = index.EntryOf(stored, id, value)
+            where entry is not null
+            select (Index: index, Entry: entry.Value, Key: _keys.Entry(entry.Value.Span))).ToList();
+        var unique = entries.FindAll(one => one.Index.IsUnique);
+        await Task.WhenAll(unique.Select(one => transaction.GetAsync(one.Key))).ConfigureAwait(false);
+        lock (transaction.Gate)
+        {
+            unique.ForEach(one => CheckFree(one.Index, one.Key, id));
+            Replace(id, new StoredValue(payload, [.. entries.Select(one => one.Entry)]));
+        }
+    }
+
+    public async Task<bool> DeleteAsync(Key id)
+    {
+        await ReadAsync(id).ConfigureAwait(false);
+        lock (transaction.Gate)
+        {
+            return Replace(id, null);
+        }
+    }
+
+    private void CheckFree(KvIndex<T> index, Key entry, Key id)
+    {
+        if (transaction.Recall(entry) is { } bytes && Key.Of(bytes) is var owner && owner != id)
+        {
+            throw new KvIndexException(
+                index.Name,
+                $"The index '{index.Name}' of '{collection.Name}' is unique, but '{TextKeys.Excerpt(id)}' has the same "
+                + $"field as '{TextKeys.Excerpt(owner)}'.")
+            { ConflictingId = TextKeys.TextOf(owner) };
+        }
+    }
+
+    /// <returns>Whether the ID had a value.</returns>
+    private bool Replace(Key id, StoredValue? next)
+    {
+        var key = _keys.Value(id.Span);
+        var before = StoredValue.Decode(transaction.Recall(key));
+        var bytes = next?.Encode();
+        if (bytes?.Length > StoreLimits.ValueBytesCeiling)
+        {
+            throw new KvValueException(
+                $"The value '{TextKeys.Excerpt(id)}' of '{collection.Name}' has {bytes.Length} bytes with its index "
+                + $"entries, but a collection allows {StoreLimits.ValueBytesCeiling}.");
+        }
+
+        transaction.Write(key, bytes);
+        var (old, wanted) = (before?.Entries ?? [], next?.Entries ?? []);
+        foreach (var entry in old.Except(wanted).Concat(wanted.Except(old)))
+        {
+            transaction.Write(_keys.Entry(entry.Span), wanted.Contains(entry) ? id.Span.ToArray() : null);
+        }
+
+        return before is not null;
+    }
+}

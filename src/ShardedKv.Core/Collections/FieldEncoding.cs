@@ -1,0 +1,80 @@
+using System.Buffers.Binary;
+using System.Globalization;
+using System.Numerics;
+using System.Runtime.CompilerServices;
+using ShardedKv.Core.Typed;
+
+namespace ShardedKv.Core.Collections;
+
+/// <summary>Encodes the fields of indexes so that their bytes sort as they do, and none is a prefix of another. This is
+/// part of the stored format.</summary>
+internal static class FieldEncoding
+{
+    public const int BytesMax = 1_024;
+
+    private const int DecimalScaleMax = 28;
+
+    /// <summary>A name that types share if their encodings are the same.</summary>
+    /// <exception cref="ArgumentException">The type cannot be indexed.</exception>
+    public static string KindOf(Type type) => Type.GetTypeCode(type) switch
+    {
+        _ when Nullable.GetUnderlyingType(type) is { } inner => KindOf(inner),
+        TypeCode.String => "text",
+        TypeCode.Boolean or (>= TypeCode.SByte and <= TypeCode.UInt64) => "integer",
+        TypeCode.Single or TypeCode.Double => "real",
+        TypeCode.Decimal => "decimal",
+        _ when type == typeof(DateTime) || type == typeof(DateTimeOffset) => "time",
+        _ when type == typeof(TimeSpan) || type == typeof(TimeOnly) => "duration",
+        _ when type == typeof(DateOnly) => "date",
+        _ when type == typeof(Guid) => "guid",
+        _ when type.IsGenericType && type.IsAssignableTo(typeof(ITuple)) =>
+            $"({string.Join(',', type.GenericTypeArguments.Select(KindOf))})",
+        _ => throw new ArgumentException(
+            $"A field of the type {type.Name} cannot be indexed. Use a string, a number, an enum, a bool, a Guid, a "
+            + "date, a time, or a tuple of these."),
+    };
+
+    /// <returns>Null if the field, or an item of its tuple, is null.</returns>
+    public static byte[]? Encode(object? field) => field switch
+    {
+        null => null,
+
+        // UTF-8 has no byte 0xFF, so adding one frees the zero for the end.
+        string text => [.. TextKeys.Strict.GetBytes(text).Select(letter => (byte)(letter + 1)), 0],
+        float number => OfReal(number),
+        double number => OfReal(number),
+        decimal number => OfDecimal(number),
+        DateTime time => OfInteger((time.Kind == DateTimeKind.Local ? time.ToUniversalTime() : time).Ticks),
+        DateTimeOffset time => OfInteger(time.UtcTicks),
+        TimeSpan time => OfInteger(time.Ticks),
+        TimeOnly time => OfInteger(time.Ticks),
+        DateOnly date => OfInteger(date.DayNumber),
+        Guid id => id.ToByteArray(bigEndian: true),
+        ITuple tuple => OfTuple([.. Enumerable.Range(0, tuple.Length).Select(place => Encode(tuple[place]))]),
+        _ => OfInteger((BigInteger)Convert.ToDecimal(field, CultureInfo.InvariantCulture)),
+    };
+
+    public static byte[] OfIndexNumber(int number)
+    {
+        var bytes = new byte[sizeof(int)];
+        BinaryPrimitives.WriteInt32BigEndian(bytes, number);
+        return bytes;
+    }
+
+    private static byte[]? OfTuple(byte[]?[] items) =>
+        Array.Exists(items, item => item is null) ? null : [.. items.SelectMany(item => item!)];
+
+    private static byte[] OfInteger(BigInteger number, int bytes = 9) =>
+        (number + (BigInteger.One << ((8 * bytes) - 1))).ToByteArray(isUnsigned: true, isBigEndian: true);
+
+    /// <summary>As in <see cref="double.CompareTo(double)"/>, NaN comes first, and both zeros are equal.</summary>
+    private static byte[] OfReal(double number) => OfInteger(
+        double.IsNaN(number) ? long.MinValue : Math.Sign(number) * BitConverter.DoubleToInt64Bits(Math.Abs(number)));
+
+    private static byte[] OfDecimal(decimal number)
+    {
+        var bits = decimal.GetBits(number);
+        var digits = (BigInteger)new decimal(bits[0], bits[1], bits[2], number < 0, scale: 0);
+        return OfInteger(digits * BigInteger.Pow(10, DecimalScaleMax - number.Scale), bytes: 24);
+    }
+}

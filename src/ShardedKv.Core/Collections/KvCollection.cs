@@ -1,0 +1,161 @@
+using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
+using ShardedKv.Core.Collections;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Typed;
+
+namespace ShardedKv;
+
+/// <summary>
+/// Values of one type under string IDs, with indexes that change in the same transaction as the values. This object is
+/// only the definition, so keep it in a static field. It uses the prefix and the serializer of the store that it gets.
+/// </summary>
+/// <remarks>The values are not ordinary keys, because a put or a delete that passed the collection would leave its
+/// indexes wrong. The methods throw a <see cref="KvException"/> if they fail.</remarks>
+[SuppressMessage("Naming", "CA1711", Justification = "Document databases use this term.")]
+public sealed class KvCollection<T>
+{
+    private const int IndexesMax = 16;
+    private const int NameBytesMax = 256;
+    private const int IdBytesMax = 1_024;
+
+    private readonly Key _name;
+
+    /// <param name="name">Up to 256 bytes. With a hash tag in it, the whole collection is in one shard.</param>
+    /// <param name="indexes">Up to 16, with different names.</param>
+    /// <exception cref="ArgumentException">The name or the list of indexes is invalid.</exception>
+    public KvCollection(string name, params KvIndex<T>[] indexes)
+    {
+        ArgumentNullException.ThrowIfNull(indexes);
+        (Name, _name, Indexes) = (name, Checked(name, NameBytesMax, "A collection's name"), [.. indexes]);
+        if (Array.Exists(indexes, index => index is null))
+        {
+            throw new ArgumentException(
+                "An index is null. Declare static indexes above their collection.", nameof(indexes));
+        }
+
+        if (indexes.Length > IndexesMax || indexes.DistinctBy(index => index.Name).Count() < indexes.Length)
+        {
+            throw new ArgumentException(
+                $"A collection can have {IndexesMax} indexes, and their names must differ.", nameof(indexes));
+        }
+    }
+
+    /// <summary>The name under which the collection is stored.</summary>
+    public string Name { get; }
+
+    internal ImmutableArray<KvIndex<T>> Indexes { get; }
+
+    /// <summary>Adds or replaces a value, which may take 1 MiB together with its index entries.</summary>
+    /// <param name="id">Up to 1,024 bytes.</param>
+    /// <exception cref="KvIndexException">A unique field is taken, or this program lacks a stored index.</exception>
+    public Task PutAsync(IKvStore store, string id, T value, CancellationToken cancellation = default) =>
+        store.TransactAsync(transaction => PutAsync(transaction, id, value), cancellation);
+
+    /// <inheritdoc cref="PutAsync(IKvStore, string, T, CancellationToken)"/>
+    public Task PutAsync(KvTransaction transaction, string id, T value) =>
+        WriterIn(transaction).PutAsync(IdOf(id), transaction.Store.Options.Serializer.Encode(IdOf(id), value));
+
+    /// <summary>Deletes a value with its index entries.</summary>
+    /// <returns>False if there was none.</returns>
+    public Task<bool> DeleteAsync(IKvStore store, string id, CancellationToken cancellation = default) =>
+        store.TransactAsync(transaction => DeleteAsync(transaction, id), cancellation);
+
+    /// <inheritdoc cref="DeleteAsync(IKvStore, string, CancellationToken)"/>
+    public Task<bool> DeleteAsync(KvTransaction transaction, string id) => WriterIn(transaction).DeleteAsync(IdOf(id));
+
+    /// <summary>Reads a value.</summary>
+    /// <returns>The value, or the type's default if there is none.</returns>
+    public Task<T?> GetAsync(IKvStore store, string id, CancellationToken cancellation = default) =>
+        new CollectionReader<T>(this, store).GetAsync(IdOf(id), cancellation);
+
+    /// <inheritdoc cref="GetAsync(IKvStore, string, CancellationToken)"/>
+    public async Task<T?> GetAsync(KvTransaction transaction, string id) =>
+        await WriterIn(transaction).ReadAsync(IdOf(id)).ConfigureAwait(false) is { } stored
+            ? transaction.Store.Options.Serializer.Decode<T>(id, stored.Payload)
+            : default;
+
+    /// <summary>Lists all values in the order of their IDs, which are the entries' keys.</summary>
+    public IAsyncEnumerable<KvEntry<T>> ListAsync(IKvStore store, CancellationToken cancellation = default) =>
+        new CollectionReader<T>(this, store).ListAsync(cancellation);
+
+    /// <summary>
+    /// Lists the values that match a query, in the order of its index. Each matched when it was read. One whose field
+    /// changes during the listing can be missed, or appear at both places.
+    /// </summary>
+    /// <exception cref="KvIndexException">The index is not complete, or differs from the stored one.</exception>
+    public IAsyncEnumerable<KvEntry<T>> FindAsync(
+        IKvStore store, KvQuery<T> query, CancellationToken cancellation = default)
+    {
+        ArgumentNullException.ThrowIfNull(query);
+        return Indexes.Any(index => index.Name == query.Index.Name)
+            ? new CollectionReader<T>(this, store).FindAsync(query, cancellation)
+            : throw new ArgumentException(
+                $"The collection '{Name}' was created without the index '{query.Index.Name}'.", nameof(query));
+    }
+
+    /// <summary>Returns the indexes that the store has. It has none before the first put.</summary>
+    public async Task<IReadOnlyList<KvIndexStatus>> GetIndexesAsync(
+        IKvStore store, CancellationToken cancellation = default)
+    {
+        var stored = await new CollectionReader<T>(this, store).DefinitionAsync(cancellation).ConfigureAwait(false);
+        return [.. stored?.Indexes.Select(index => new KvIndexStatus(index.Name, index.IsComplete)) ?? []];
+    }
+
+    /// <summary>
+    /// Adds this definition's new indexes to the store, and completes when they have all existing values. Writes go on
+    /// meanwhile. One process builds at a time, and the others wait for it. Call it again after a failure.
+    /// </summary>
+    /// <exception cref="KvIndexException">A value does not fit an index, or this program lacks one.</exception>
+    public Task BuildIndexesAsync(IKvStore store, CancellationToken cancellation = default) =>
+        new IndexUpkeep<T>(this, store).BuildAsync(cancellation);
+
+    /// <summary>
+    /// Removes an index and its entries from the store. A program that still defines it adds it again, unless it is
+    /// <see cref="KvIndex{T}.IsOptional"/> there.
+    /// </summary>
+    /// <returns>False if the store had no such index.</returns>
+    public Task<bool> DropIndexAsync(IKvStore store, string name, CancellationToken cancellation = default) =>
+        new IndexUpkeep<T>(this, store).DropAsync(TextKeys.CheckedName(name, "an index"), cancellation);
+
+    internal CollectionKeys KeysIn(KvStore view) => new(view.Options.Prefix?.Add(_name) ?? _name);
+
+    /// <returns>This program's definition of a stored index.</returns>
+    internal KvIndex<T> Own(StoredIndex stored) => Indexes.FirstOrDefault(own => own.Name == stored.Name) switch
+    {
+        null => throw new KvIndexException(
+            stored.Name,
+            $"The collection '{Name}' has the index '{stored.Name}', which this program does not define, so its puts "
+            + "are refused. Use a version that defines it, or call DropIndexAsync."),
+        var own when own.Kind != stored.Kind => throw new KvIndexException(
+            stored.Name,
+            $"The index '{stored.Name}' of '{Name}' is stored as '{stored.Kind}', but this program defines it as "
+            + $"'{own.Kind}'. Add the changed index under a new name, and drop the old one."),
+        var own => own,
+    };
+
+    /// <summary>The stored definition with this program's new indexes. Those of a new collection are complete.
+    /// </summary>
+    internal StoredCollection Extend(StoredCollection? stored)
+    {
+        var next = stored ?? new StoredCollection(1, []);
+        foreach (var added in Indexes.Except(next.Indexes.Select(Own)).Where(index => !index.IsOptional))
+        {
+            var index = new StoredIndex(next.NextNumber, added.Name, added.Kind, IsComplete: stored is null);
+            next = new(next.NextNumber + 1, next.Indexes.Add(index));
+        }
+
+        return next;
+    }
+
+    private static Key IdOf(string id) => Checked(id, IdBytesMax, "An ID");
+
+    private static Key Checked(string text, int bytesMax, string what) =>
+        TextKeys.Strict.GetBytes(text ?? "") is var bytes && bytes.Length > 0 && bytes.Length <= bytesMax
+            ? Key.Of(bytes)
+            : throw new ArgumentException($"{what} must have 1 to {bytesMax} bytes, but this one has {bytes.Length}.");
+
+    private CollectionWriter<T> WriterIn(KvTransaction transaction) =>
+        new(this, transaction ?? throw new ArgumentNullException(nameof(transaction)));
+}
