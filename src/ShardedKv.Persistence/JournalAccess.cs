@@ -23,14 +23,12 @@ internal sealed class JournalAccess
 
     private readonly ActorSystem _system;
     private readonly CancellationToken _terminated;
-    private readonly CancellationToken _stopsWork;
     private readonly SeparateJournal? _separate;
 
     // Null if the application has supplied the journal's store.
     private readonly StoreComparison? _stores;
     private readonly Lock _lock = new();
     private Task<OpenJournal>? _opening;
-    private Task _work = Task.CompletedTask;
 
     public JournalAccess(ActorSystem system, JournalSettings settings, string path)
     {
@@ -43,18 +41,15 @@ internal sealed class JournalAccess
         }
 
         var terminated = new CancellationTokenSource();
-        var stopsWork = CancellationTokenSource.CreateLinkedTokenSource(terminated.Token);
-        (_terminated, _stopsWork) = (terminated.Token, stopsWork.Token);
+        _terminated = terminated.Token;
         system.WhenTerminated.ContinueWith(_ => terminated.Cancel(), TaskScheduler.Default);
 
-        // Entities have stopped by then, and the store still serves, so the locks pass on at once.
-        CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseClusterShutdown, $"{path}.index", async () =>
-        {
-            await stopsWork.CancelAsync().ConfigureAwait(false);
-            await Task.WhenAny(_work, Task.Delay(HealthTimeout)).ConfigureAwait(false);
-            return Akka.Done.Instance;
-        });
+        // Entities have stopped by then.
+        Background = new BackgroundWork(system, CoordinatedShutdown.PhaseClusterShutdown, $"{path}.index");
     }
+
+    /// <summary>Runs the indexer and the projections.</summary>
+    public BackgroundWork Background { get; }
 
     public JournalSettings Settings { get; }
 
@@ -76,16 +71,6 @@ internal sealed class JournalAccess
         }
 
         return _stores is null || (opening.IsCompleted && _stores.IsClear) ? opening : CompareAsync(opening, _stores);
-    }
-
-    /// <summary>Starts the indexer or a projection. A shutdown cancels it, and waits a moment for its end.</summary>
-    public void RunUntilShutdown(Func<CancellationToken, Task> work)
-    {
-        var started = work(_stopsWork);
-        lock (_lock)
-        {
-            _work = Task.WhenAll(_work, started);
-        }
     }
 
     public async Task<PersistenceHealthCheckResult> CheckHealthAsync(CancellationToken cancellation)
@@ -154,7 +139,8 @@ internal sealed class JournalAccess
     private async Task<OpenJournal> PrepareAsync()
     {
         var found = _separate?.Store
-            ?? await StoreSearch.WaitAsync(_system, Settings, _terminated).ConfigureAwait(false);
+            ?? await StoreSearch.WaitAsync(_system, Settings.Start, Settings.Timeout, _terminated)
+                .ConfigureAwait(false);
         await WaitForStartAsync(found).ConfigureAwait(false);
         if (await SeparateJournalCheck.ProblemAsync(_system, Settings.Timeout, _terminated).ConfigureAwait(false)
             is { } problem)
@@ -165,7 +151,7 @@ internal sealed class JournalAccess
         var store = new StoreCalls(found, Settings.Timeout, _terminated);
         await JournalLayout.PrepareAsync(store, Keys, isSeparate: _separate is not null).ConfigureAwait(false);
         var log = Logging.GetLogger(_system, typeof(Indexer));
-        RunUntilShutdown(stop => Indexer.RunAsync(store with { Cancellation = stop }, Keys, Settings, log));
+        Background.Run(stop => Indexer.RunAsync(store with { Cancellation = stop }, Keys, Settings, log));
         return new OpenJournal(store, new EventWriter(store, Keys, Settings), new IndexInterest(store, Keys.Index));
     }
 }

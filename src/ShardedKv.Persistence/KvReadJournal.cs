@@ -2,7 +2,6 @@ using System.Runtime.CompilerServices;
 using Akka;
 using Akka.Actor;
 using Akka.Configuration;
-using Akka.Event;
 using Akka.Persistence.Journal;
 using Akka.Persistence.Query;
 using Akka.Streams;
@@ -41,7 +40,7 @@ public sealed class KvReadJournal :
     {
         (_journal, _payloads) = (journal, new Payloads(system, defaultSerializer: null));
         _adapters = Akka.Persistence.Persistence.Instance.Apply(system).AdaptersFor(writePlugin);
-        Projections = new KvProjections(journal, EnvelopesOf, Logging.GetLogger(system, typeof(KvProjections)));
+        Projections = new KvProjections(journal, EnvelopesOf, system);
     }
 
     /// <summary>The projections of this journal's events.</summary>
@@ -49,6 +48,20 @@ public sealed class KvReadJournal :
 
     /// <inheritdoc cref="ShardedKvPersistence.DefaultConfiguration"/>
     public static Config DefaultConfiguration() => ShardedKvPersistence.DefaultConfiguration();
+
+    /// <summary>
+    /// Erases persistence IDs with their events, snapshots, tags and index entries. Stop their actors first. A call
+    /// reads the journal's whole index once, however many IDs it has. Backups and read models are not changed.
+    /// </summary>
+    /// <exception cref="ArgumentException">An ID is empty or longer than 1,024 bytes. Nothing was erased.</exception>
+    /// <exception cref="KvPersistenceException">The erasure is incomplete. Repeat the call.</exception>
+    public async Task EraseAsync(IEnumerable<string> persistenceIds, CancellationToken cancellation = default)
+    {
+        EntityKeys[] entities = [.. persistenceIds.Distinct().Select(_journal.Keys.Of)];
+        var open = await OpenAsync(isLive: false, cancellation).ConfigureAwait(false);
+        await new Erasure(_journal, open.Store with { Cancellation = cancellation }, open.Interest).RunAsync(entities)
+            .ConfigureAwait(false);
+    }
 
     /// <summary>Each persistence ID that has, or once had, an event or a snapshot, and then each new one.</summary>
     public Source<string, NotUsed> PersistenceIds() => Ids(isLive: true);

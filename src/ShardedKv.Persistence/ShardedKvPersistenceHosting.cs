@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using Akka.Actor;
@@ -85,14 +86,25 @@ public static class ShardedKvPersistenceHosting
     /// <summary>Lets this member run a projection. Call it after <see cref="WithShardedKvPersistence"/>.</summary>
     /// <param name="journal">The name of the journal whose events it follows. Null means the first journal.</param>
     /// <exception cref="InvalidOperationException">No earlier call has added that journal.</exception>
+    [SuppressMessage("ApiDesign", "RS0026", Justification = "The overloads differ in a required parameter.")]
     public static AkkaConfigurationBuilder WithProjection(
         this AkkaConfigurationBuilder builder, KvProjection projection, string? journal = null)
+    {
+        ArgumentNullException.ThrowIfNull(projection);
+        return builder.WithProjection(_ => projection, journal);
+    }
+
+    /// <summary>Lets this member run a projection that needs the actor system, as for reminders or services.</summary>
+    /// <inheritdoc cref="WithProjection(AkkaConfigurationBuilder, KvProjection, string)"/>
+    [SuppressMessage("ApiDesign", "RS0026", Justification = "The overloads differ in a required parameter.")]
+    public static AkkaConfigurationBuilder WithProjection(
+        this AkkaConfigurationBuilder builder, Func<ActorSystem, KvProjection> projection, string? journal = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(projection);
         var queries = builder.GetShardedKvPlugins(journal ?? FirstNameIn(builder)).ReadJournalPluginId;
         return builder.AddStartup((system, _) =>
-            PersistenceQuery.Get(system).ReadJournalFor<KvReadJournal>(queries).Projections.Start(projection));
+            PersistenceQuery.Get(system).ReadJournalFor<KvReadJournal>(queries).Projections.Start(projection(system)));
     }
 
     private static HostedJournals Begin(AkkaConfigurationBuilder builder)

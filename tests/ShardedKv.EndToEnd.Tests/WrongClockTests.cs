@@ -1,4 +1,7 @@
 using System.Net;
+using Akka.Actor;
+using ShardedKv.Actors;
+using ShardedKv.Persistence;
 
 namespace ShardedKv.EndToEnd.Tests;
 
@@ -30,12 +33,14 @@ public class WrongClockTests
         using var http = NodeHttp.Client(TimeSpan.FromSeconds(15));
 
         var first = await WriteAsync(http, cluster, "first");
+        await RemindAsync(cluster);
 
         clocks["n1"].Set("-2d");
         clocks["n2"].Set("+400d");
         await SeesAsync(http, cluster[0], TimeSpan.FromDays(-2));
         await SeesAsync(http, cluster[1], TimeSpan.FromDays(400));
         await WriteAsync(http, cluster, "second");
+        await RemindAsync(cluster);
 
         await cluster.StopAsync();
         foreach (var node in cluster.All)
@@ -51,6 +56,36 @@ public class WrongClockTests
         foreach (var (key, revision) in first)
         {
             Assert.Equal(revision, await PutAsync(http, cluster[2], key));
+        }
+    }
+
+    /// <summary>A client node's reminders follow the median of the clocks, which is right.</summary>
+    private static async Task RemindAsync(TestNodes cluster)
+    {
+        var status = await cluster.Status.WaitForAsync(cluster[0].Address, "it has leaders", StatusClient.HasLeaders);
+        var system = ActorSystem.Create("sharded-kv", $$"""
+            akka { loglevel = OFF, actor.provider = remote, remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 } }
+            sharded-kv.bootstrap.nodes = ["n1@{{status.Nodes[0].RemotingAddress}}"]
+            """);
+        try
+        {
+            var (patience, delay) = (TimeSpan.FromSeconds(60), TimeSpan.FromSeconds(2));
+            await ShardedKvClientNode.Get(system).Store.WaitUntilReadyAsync(patience);
+            using var inbox = Inbox.Create(system);
+            var (queue, due) = (new KvReminders(system, $"{Guid.NewGuid()}"), DateTimeOffset.UtcNow + delay);
+            queue.Start(inbox.Receiver);
+            await queue.SetAsync("a", "in an hour", KvSchedule.At(due.AddHours(1)));
+            await queue.SetAsync("b", "at", KvSchedule.At(due));
+            Assert.Equal(("at", true), (await inbox.ReceiveAsync(patience), DateTimeOffset.UtcNow >= due));
+            await queue.CancelAsync("b");
+
+            due = DateTimeOffset.UtcNow + delay;
+            await queue.SetAsync("c", "after", KvSchedule.After(delay));
+            Assert.Equal(("after", true), (await inbox.ReceiveAsync(patience), DateTimeOffset.UtcNow >= due));
+        }
+        finally
+        {
+            await system.Terminate();
         }
     }
 

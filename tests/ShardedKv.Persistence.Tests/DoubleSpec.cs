@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Streams.Dsl;
+using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.TestKit;
 
@@ -34,6 +35,13 @@ public abstract class DoubleSpec : IAsyncLifetime
 
     protected async Task<T[]> AllOf<T>(Source<T, Akka.NotUsed> source) =>
         [.. await source.RunWith(Sink.Seq<T>(), System).WaitAsync(Patience)];
+
+    /// <summary>The rows that ordinary listings pass over.</summary>
+    protected static ValueTask<List<ScannedRow>> ReservedRowsAsync(IKvStore store)
+    {
+        var reserved = Key.Of(Convert.FromHexString("00736B769E1B5DC407F362A83FD1742C"));
+        return store.ScanAsync(new Scan(KeyRange.Prefix(reserved))).ToListAsync();
+    }
 
     protected static async Task UntilAsync(Func<Task<bool>> holds)
     {

@@ -1,11 +1,12 @@
 using System.Text;
 using ShardedKv.Core.Requests;
 using ShardedKv.Persistence.Formats;
+using ShardedKv.Persistence.Projections;
 
 namespace ShardedKv.Persistence.Access;
 
 /// <summary>Reads a journal without an actor system, and so without deserializing its events.</summary>
-internal sealed class JournalBrowser(StoreCalls store, JournalKeys keys)
+internal sealed class JournalBrowser(StoreCalls store, JournalKeys keys, string journal)
 {
     private static readonly Comparer<byte[]> ByBytes =
         Comparer<byte[]>.Create(static (one, other) => one.AsSpan().SequenceCompareTo(other));
@@ -13,8 +14,21 @@ internal sealed class JournalBrowser(StoreCalls store, JournalKeys keys)
     /// <returns>Null if the store has no journal of this name.</returns>
     public static async Task<JournalBrowser?> OpenAsync(StoreCalls store, string name) =>
         await JournalLayout.ReadAsync(store, new JournalKeys(name, partitions: 0).Index).ConfigureAwait(false) is { } layout
-            ? new JournalBrowser(store, new JournalKeys(name, layout.Partitions))
+            ? new JournalBrowser(store, new JournalKeys(name, layout.Partitions), name)
             : null;
+
+    public async IAsyncEnumerable<KvProjectionStatus> ProjectionsAsync(string? after)
+    {
+        var names = ProjectionRows.NamesAsync(store, journal).Where(name => string.CompareOrdinal(name, after) > 0);
+        await foreach (var name in names.ConfigureAwait(false))
+        {
+            var rows = new ProjectionRows(store, new ProjectionKeys(journal, name));
+            if (await rows.ReadAsync().ConfigureAwait(false) is { } stored)
+            {
+                yield return await rows.StatusAsync(name, stored, keys).ConfigureAwait(false);
+            }
+        }
+    }
 
     /// <summary>Yields the persistence IDs with their highest sequence numbers, in the order of their bytes.</summary>
     public async IAsyncEnumerable<(string Id, long Highest)> IdsAsync(string prefix)

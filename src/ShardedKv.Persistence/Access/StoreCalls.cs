@@ -46,14 +46,14 @@ internal sealed record StoreCalls(IKvStore Store, TimeSpan Timeout, Cancellation
         await GetAsync(key).ConfigureAwait(false) is { } found ? JournalKeys.NumberOf(found.Value.Span) : null;
 
     /// <returns>Null for each key that is absent.</returns>
-    public async Task<Found?[]> GetManyAsync(ImmutableArray<Key> keys)
+    public async Task<Found?[]> GetManyAsync(ImmutableArray<Key> keys, bool needsSnapshot = true)
     {
         if (keys.Length <= 1)
         {
             return keys.IsEmpty ? [] : [await GetAsync(keys[0]).ConfigureAwait(false)];
         }
 
-        var get = new GetMany(keys);
+        var get = new GetMany(keys) { NeedsNoSnapshot = !needsSnapshot };
         var answer = await ExpectAsync<ManyAnswered>(get).ConfigureAwait(false);
         return [.. answer.Replies.Select(reply => FoundIn(get, reply))];
     }
@@ -78,6 +78,10 @@ internal sealed record StoreCalls(IKvStore Store, TimeSpan Timeout, Cancellation
         }
         while (scan.After is not null);
     }
+
+    /// <returns>Null if the listing is empty.</returns>
+    public async Task<ScannedRow?> FirstAsync(Scan scan) => await PagesAsync(scan with { Limit = 1 })
+        .SelectMany(rows => rows.Cast<ScannedRow?>()).FirstOrDefaultAsync().ConfigureAwait(false);
 
     /// <summary>The comparison that holds while a key stays as it was read.</summary>
     public static Compare Unchanged(Key key, Revision? read) =>

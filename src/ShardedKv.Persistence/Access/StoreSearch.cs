@@ -10,22 +10,23 @@ internal static class StoreSearch
 {
     public const string NoStore =
         "This actor system has no store for Akka.Persistence. Call WithShardedKv or WithShardedKvClient. Without "
-        + $"Akka.Hosting, set {JournalSettings.DefaultPath}.start to node or client.";
+        + $"Akka.Hosting, set {JournalSettings.DefaultPath}.start to node or client. In a test, set the option Store.";
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
     /// <summary>Waits for the application to start it, because persistent actors may be started first.</summary>
-    public static async Task<IKvStore> WaitAsync(ActorSystem system, JournalSettings settings, CancellationToken cancellation)
+    public static async Task<IKvStore> WaitAsync(
+        ActorSystem system, StoreStart start, TimeSpan timeout, CancellationToken cancellation)
     {
         var began = Stopwatch.GetTimestamp();
         while (true)
         {
-            if (Find(system, settings.Start) is { } store)
+            if (Find(system, start) is { } store)
             {
                 return store;
             }
 
-            if (Stopwatch.GetElapsedTime(began) > settings.Timeout)
+            if (Stopwatch.GetElapsedTime(began) > timeout)
             {
                 throw new KvPersistenceException(NoStore);
             }

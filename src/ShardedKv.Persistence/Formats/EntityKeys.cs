@@ -9,7 +9,7 @@ internal sealed class EntityKeys(string id, byte[] idBytes, PartitionKeys partit
 
     public PartitionKeys Partition => partition;
 
-    /// <summary>Holds the highest sequence number, which is 0 if there are only snapshots. It is never deleted.
+    /// <summary>Holds the highest sequence number, which is 0 if there are only snapshots. Only an erasure deletes it.
     /// </summary>
     public Key Head { get; } = partition.Head(idBytes);
 
@@ -21,4 +21,8 @@ internal sealed class EntityKeys(string id, byte[] idBytes, PartitionKeys partit
 
     /// <summary>Each holds a <see cref="SnapshotRow"/>.</summary>
     public NumberedKeys Snapshots => partition.Snapshots(idBytes);
+
+    /// <summary>An empty value that refuses an actor which has outlived its erasure. It has only 16 bits of a hash of
+    /// the ID, which identify nobody, and the highest sequence number.</summary>
+    public Key ErasedAt(long highest) => partition.Erased((ushort)(RoutingKey.Of(idBytes).Value >> 16))[highest];
 }

@@ -39,6 +39,8 @@ internal sealed class PartitionKeys(int number, KeySpace space)
 
     public NumberedKeys Snapshots(byte[] id) => new(space.Stored('s', JournalKeys.WithLength(id)));
 
+    public NumberedKeys Erased(ushort hash) => new(space.Stored('g', [(byte)(hash >> 8), (byte)hash]));
+
     public string IdOfHead(Key head) => Encoding.UTF8.GetString(head.Span[Tip.Span.Length..]);
 
     public string IdOfEventRow(Key row) =>

@@ -11,7 +11,7 @@ namespace ShardedKv.Persistence.Index;
 /// show persistence IDs and tags.</summary>
 internal static class IndexCleaner
 {
-    private const int PagesAtOnce = 32;
+    public const int PagesAtOnce = 32;
 
     /// <summary>After each step it rests this many times as long, to leave the store to its clients.</summary>
     private const int RestFactor = 9;
@@ -44,9 +44,34 @@ internal static class IndexCleaner
         }
     }
 
+    /// <summary>Removes pointers from pages. It compares them, so that it cannot undo another process's removal.
+    /// </summary>
+    public static async Task RemoveAsync(StoreCalls store, IEnumerable<ScannedRow> rows, Func<RowPointer, bool> isGone)
+    {
+        var (comparisons, writes) = (new List<Compare>(), new List<KvRequest>());
+        foreach (var row in rows)
+        {
+            var pointers = IndexPage.Parser.ParseFrom(row.Value.Span).Pointers;
+            var kept = new IndexPage { Pointers = { pointers.Where(pointer => !isGone(pointer)) } };
+            if (kept.Pointers.Count < pointers.Count)
+            {
+                comparisons.Add(StoreCalls.Unchanged(row.Key, row.Revision));
+                writes.Add(kept.Pointers.Count == 0 ? new Delete(row.Key) : new Put(row.Key, kept.ToByteArray()));
+            }
+        }
+
+        if (writes.Count > 0 && !await store.CommitAsync(comparisons, writes).ConfigureAwait(false))
+        {
+            var found = await store.GetManyAsync([.. writes.Select(write => write.Key)]).ConfigureAwait(false);
+            var again = writes.Zip(found).Where(page => page.Second is not null)
+                .Select(page => new ScannedRow(page.First.Key, page.Second!.Revision, page.Second.Value));
+            await RemoveAsync(store, again, isGone).ConfigureAwait(false);
+        }
+    }
+
     private static async Task CleanAsync(StoreCalls store, JournalKeys keys, ImmutableArray<ScannedRow> rows)
     {
-        var pages = rows.Select(row => (row.Key, IndexPage.Parser.ParseFrom(row.Value.Span).Pointers)).ToArray();
+        var pages = rows.Select(row => IndexPage.Parser.ParseFrom(row.Value.Span));
         var deletedTo = new Dictionary<string, long>();
         var ids = pages.SelectMany(page => page.Pointers).Select(pointer => pointer.PersistenceId).Distinct();
         foreach (var some in ids.Chunk(GetMany.MomentKeysMax))
@@ -58,19 +83,6 @@ internal static class IndexCleaner
             }
         }
 
-        var operations = new List<KvRequest>();
-        foreach (var (key, pointers) in pages)
-        {
-            var kept = new IndexPage { Pointers = { pointers.Where(one => one.LastSequenceNr > deletedTo[one.PersistenceId]) } };
-            if (kept.Pointers.Count < pointers.Count)
-            {
-                operations.Add(kept.Pointers.Count == 0 ? new Delete(key) : new Put(key, kept.ToByteArray()));
-            }
-        }
-
-        if (operations.Count > 0)
-        {
-            await store.CommitAsync([], operations).ConfigureAwait(false);
-        }
+        await RemoveAsync(store, rows, one => one.LastSequenceNr <= deletedTo[one.PersistenceId]).ConfigureAwait(false);
     }
 }

@@ -1,18 +1,18 @@
 using Akka.Persistence.Query;
+using ShardedKv.Core.Typed;
 using ShardedKv.Persistence.Formats;
 
 namespace ShardedKv.Persistence;
 
 /// <summary>
 /// Says which events a projection follows, and what it does with them. Start it on every member, with
-/// <see cref="ShardedKvPersistenceHosting.WithProjection"/> or <see cref="KvProjections.Start"/>.
+/// <c>WithProjection</c> or <see cref="KvProjections.Start"/>.
 /// </summary>
 public sealed class KvProjection
 {
     /// <summary>The largest number of <see cref="Slices"/>.</summary>
     public const int SlicesMax = 32;
 
-    private const int NameLengthMax = 100;
     private const int PrefixBytesMax = 1_024;
 
     /// <summary>
@@ -57,7 +57,8 @@ public sealed class KvProjection
 
     /// <summary>
     /// The prefix of the keys that the handler writes. A rebuild deletes all keys that begin with it, and is refused
-    /// without one. The handler still names its keys in full, and fails if it writes any other.
+    /// without one. The handler still names its keys in full, and fails if it writes any other. The same holds for
+    /// the names of typed collections.
     /// </summary>
     public string? ReadModelPrefix
     {
@@ -90,14 +91,7 @@ public sealed class KvProjection
         string name, string? tag, Func<EventEnvelope, CancellationToken, Task> handler, int slices = 1) =>
         new(name, tag) { Effect = handler ?? throw new ArgumentNullException(nameof(handler)), Slices = slices };
 
-    internal static string CheckedName(string name) =>
-        name is { Length: > 0 and <= NameLengthMax }
-            && name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '-' or '_')
-            ? name
-            : throw new ArgumentException(
-                $"A projection's name must have 1 to {NameLengthMax} ASCII letters, digits, dots, hyphens or "
-                + "underscores.",
-                nameof(name));
+    internal static string CheckedName(string name) => TextKeys.CheckedName(name, "a projection");
 
     internal ProjectionRow ToRow() => new()
     {

@@ -1,10 +1,11 @@
 using System.Collections.Concurrent;
-using System.Text;
+using Akka.Actor;
 using Akka.Event;
 using Akka.Persistence.Query;
 using ShardedKv.Core.Requests;
 using ShardedKv.Persistence.Access;
 using ShardedKv.Persistence.Formats;
+using ShardedKv.Persistence.Index;
 using ShardedKv.Persistence.Projections;
 using ShardedKv.Persistence.Queries;
 
@@ -22,11 +23,11 @@ public sealed class KvProjections
     private readonly ConcurrentDictionary<string, KvProjection> _started = new(StringComparer.Ordinal);
     private readonly JournalAccess _journal;
     private readonly Func<IndexedEvent, IEnumerable<EventEnvelope>> _envelopesOf;
-    private readonly ILoggingAdapter _log;
+    private readonly ActorSystem _system;
 
     internal KvProjections(
-        JournalAccess journal, Func<IndexedEvent, IEnumerable<EventEnvelope>> envelopesOf, ILoggingAdapter log) =>
-        (_journal, _envelopesOf, _log) = (journal, envelopesOf, log);
+        JournalAccess journal, Func<IndexedEvent, IEnumerable<EventEnvelope>> envelopesOf, ActorSystem system) =>
+        (_journal, _envelopesOf, _system) = (journal, envelopesOf, system);
 
     /// <summary>
     /// Lets this member run a projection until its actor system stops. It returns at once, and the projection waits for
@@ -51,7 +52,10 @@ public sealed class KvProjections
             throw new InvalidOperationException($"This member has already started a projection '{projection.Name}'.");
         }
 
-        _journal.RunUntilShutdown(new ProjectionRunner(projection, _journal, _envelopesOf, _log).RunAsync);
+        var log = Logging.GetLogger(_system, typeof(KvProjections));
+        _journal.Background.Run(new ProjectionRunner(projection, _journal, _envelopesOf, log).RunAsync);
+        _journal.Background.Run(stop => JobMetrics.ReportProjectionAsync(
+            _system, _journal.Settings.Name, projection.Name, () => GetStatusAsync(projection.Name, stop), stop));
     }
 
     /// <summary>Waits until a projection has handled every event that was persisted before this call.</summary>
@@ -87,14 +91,9 @@ public sealed class KvProjections
     public async Task<KvProjectionStatus> GetStatusAsync(string name, CancellationToken cancellation = default)
     {
         var (rows, stored) = await FindAsync(name, cancellation).ConfigureAwait(false);
-        var status = await ProgressAsync(name, rows, stored).ConfigureAwait(false);
-        var reader = await ReaderAsync(rows.Store).ConfigureAwait(false);
-        var waiting = await reader.EventsAfterAsync(IndexList.Of(_journal.Keys, stored.Tag), status.Offset)
-            .FirstOrDefaultAsync(events => events.Count > 0, cancellation).ConfigureAwait(false);
-
-        // The writer's clock may be ahead, but only a projection that has caught up has no lag.
-        var ticks = waiting is null ? 0 : Math.Max(1, DateTime.UtcNow.Ticks - waiting[0].Numbered.Event.Timestamp);
-        return status with { Lag = TimeSpan.FromTicks(ticks) };
+        var open = await _journal.OpenAsync().ConfigureAwait(false);
+        await IndexProgress.CurrentAsync(rows.Store, _journal.Keys, open.Interest).ConfigureAwait(false);
+        return await ProgressAsync(name, rows, stored).ConfigureAwait(false);
     }
 
     /// <summary>Returns the status of every projection that any member has started, ordered by name.</summary>
@@ -162,14 +161,9 @@ public sealed class KvProjections
     private async Task<SortedSet<string>> NamesAsync(CancellationToken cancellation)
     {
         var store = await StoreAsync(cancellation).ConfigureAwait(false);
-        var names = new SortedSet<string>(_started.Keys, StringComparer.Ordinal);
-        var scan = new Scan(ProjectionKeys.ListOf(_journal.Settings.Name));
-        await foreach (var rows in store.PagesAsync(scan, cancellation).ConfigureAwait(false))
-        {
-            names.UnionWith(rows.Select(row => Encoding.UTF8.GetString(row.Value.Span)));
-        }
-
-        return names;
+        var stored = await ProjectionRows.NamesAsync(store, _journal.Settings.Name).ToListAsync(cancellation)
+            .ConfigureAwait(false);
+        return new(stored.Concat(_started.Keys), StringComparer.Ordinal);
     }
 
     private async Task ChangeAsync(
@@ -185,19 +179,10 @@ public sealed class KvProjections
         }
     }
 
-    /// <returns>The status without its lag.</returns>
     private async Task<KvProjectionStatus> ProgressAsync(string name, ProjectionRows rows, StoredProjection stored)
     {
-        var slices = await Task.WhenAll(Enumerable.Range(0, stored.Row.Slices).Select(rows.ReadSliceAsync))
-            .ConfigureAwait(false);
-        return new KvProjectionStatus
-        {
-            Name = name,
-            IsPaused = stored.Row.IsPaused,
-            Offset = slices.Min(slice => slice.Offset),
-            Error = _started.GetValueOrDefault(name)?.ObstacleIn(stored.Row) ?? stored.Obstacle
-                ?? Array.Find(slices, slice => slice.Error.Length > 0)?.Error,
-        };
+        var status = await rows.StatusAsync(name, stored, _journal.Keys).ConfigureAwait(false);
+        return status with { Error = _started.GetValueOrDefault(name)?.ObstacleIn(stored.Row) ?? status.Error };
     }
 
     private async Task<(ProjectionRows Rows, StoredProjection Stored)> FindAsync(

@@ -1,9 +1,11 @@
+using System.Collections.Immutable;
 using System.Text;
 using Google.Protobuf;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Persistence.Access;
 using ShardedKv.Persistence.Formats;
+using ShardedKv.Persistence.Queries;
 
 namespace ShardedKv.Persistence.Projections;
 
@@ -26,6 +28,37 @@ internal sealed record ProjectionRows(StoreCalls Store, ProjectionKeys Keys)
 {
     /// <summary>So many of the longest keys fit into a transaction.</summary>
     private const int KeysClearedAtOnce = 200;
+
+    /// <summary>The names of a journal's projections, in order.</summary>
+    public static IAsyncEnumerable<string> NamesAsync(StoreCalls store, string journal) => store
+        .PagesAsync(new Scan(ProjectionKeys.ListOf(journal)))
+        .SelectMany(rows => rows.Select(row => Encoding.UTF8.GetString(row.Value.Span)));
+
+    /// <summary>It reads no event, and so needs no actor system.</summary>
+    public async Task<KvProjectionStatus> StatusAsync(string name, StoredProjection stored, JournalKeys journal)
+    {
+        var found = await Store.GetManyAsync([.. Enumerable.Range(0, stored.Row.Slices).Select(Keys.Slice)])
+            .ConfigureAwait(false);
+        var slices = Array.ConvertAll(found, SliceIn);
+        var offset = slices.Min(slice => slice.Offset);
+        var waiting = await FirstAfterAsync(offset, stored, journal).ConfigureAwait(false);
+        return new KvProjectionStatus
+        {
+            Name = name,
+            IsPaused = stored.Row.IsPaused,
+            Offset = offset,
+
+            // The writer's clock may be ahead, but only a projection that has caught up has no lag.
+            Lag = TimeSpan.FromTicks(waiting is null ? 0 : Math.Max(1, DateTime.UtcNow.Ticks - waiting.Stamp)),
+            Error = stored.Obstacle ?? Array.Find(slices, slice => slice.Error.Length > 0)?.Error,
+        };
+    }
+
+    /// <returns>Null if the projection has no event after the offset.</returns>
+    public ValueTask<RowPointer?> FirstAfterAsync(long offset, StoredProjection stored, JournalKeys journal) => Store
+        .PagesAsync(new Scan(IndexList.Of(journal, stored.Tag).Pages.Between(offset + 1)) { Limit = 1 })
+        .SelectMany(pages => pages.SelectMany(page => IndexPage.Parser.ParseFrom(page.Value.Span).Pointers))
+        .FirstOrDefaultAsync(pointer => pointer.LastOffset > offset);
 
     /// <param name="own">It is stored if the projection is new. Null if this member does not run it.</param>
     /// <returns>Null if no member has started the projection.</returns>
@@ -70,7 +103,7 @@ internal sealed record ProjectionRows(StoreCalls Store, ProjectionKeys Keys)
     /// <summary>Deletes the read model for a rebuild. A range delete could arrive late, and hit the new one.</summary>
     public async Task ClearAsync(StoredProjection read)
     {
-        await foreach (var rows in Store.PagesAsync(ReadModelOf(read.Row)).ConfigureAwait(false))
+        await foreach (var rows in ReadModelOf(read.Row).ConfigureAwait(false))
         {
             var deletes = rows.Select(row => new Delete(row.Key));
             if (!await Store.CommitAsync([Unchanged(read)], deletes).ConfigureAwait(false))
@@ -91,8 +124,13 @@ internal sealed record ProjectionRows(StoreCalls Store, ProjectionKeys Keys)
         }
     }
 
-    private static Scan ReadModelOf(ProjectionRow row) =>
-        new(KeyRange.Prefix(row.ReadModelPrefix)) { Content = ScanContent.Keys, Limit = KeysClearedAtOnce };
+    private IAsyncEnumerable<ImmutableArray<ScannedRow>> ReadModelOf(ProjectionRow row)
+    {
+        var scan =
+            new Scan(KeyRange.Prefix(row.ReadModelPrefix)) { Content = ScanContent.Keys, Limit = KeysClearedAtOnce };
+        var collections = scan with { Range = CollectionKeys.ContentsUnder(row.ReadModelPrefix) };
+        return Store.PagesAsync(scan).Concat(Store.PagesAsync(collections));
+    }
 
     private Compare Unchanged(StoredProjection read) => StoreCalls.Unchanged(Keys.Control, read.Revision);
 
@@ -100,7 +138,7 @@ internal sealed record ProjectionRows(StoreCalls Store, ProjectionKeys Keys)
     {
         var row = own.ToRow();
         row.IsPaused = row.FoundKeys = own.ReadModelPrefix is not null
-            && await Store.PagesAsync(ReadModelOf(row)).AnyAsync(rows => !rows.IsEmpty).ConfigureAwait(false);
+            && await ReadModelOf(row).AnyAsync(rows => !rows.IsEmpty).ConfigureAwait(false);
         Put[] puts = [new(Keys.Control, row.ToByteArray()), new(Keys.Listed, Encoding.UTF8.GetBytes(own.Name))];
         await Store.CommitAsync([StoreCalls.Unchanged(Keys.Control, null)], puts).ConfigureAwait(false);
     }

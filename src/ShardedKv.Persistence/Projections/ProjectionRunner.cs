@@ -105,6 +105,13 @@ internal sealed class ProjectionRunner(
                 await Task.Delay(Timeout.Infinite, end.Token).ConfigureAwait(false);
             }
 
+            if (start.Error.Length > 0
+                && await rows.FirstAfterAsync(start.Offset, stored, journal.Keys).ConfigureAwait(false) is null)
+            {
+                // The failing event was deleted or erased, and no commit is coming that would clear its error.
+                await rows.NoteErrorAsync(stored, slice, new SliceRow { Offset = start.Offset }).ConfigureAwait(false);
+            }
+
             var pages = new QueryReader(rows.Store, journal.Keys, open.Interest, isLive: true).SliceAfterAsync(
                 IndexList.Of(journal.Keys, projection.Tag),
                 start.Offset,

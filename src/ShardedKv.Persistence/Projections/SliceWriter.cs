@@ -1,7 +1,9 @@
+using System.Collections.Immutable;
 using System.Diagnostics;
 using Akka.Persistence.Query;
 using Google.Protobuf;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Typed;
 using ShardedKv.Persistence.Formats;
 using ShardedKv.Persistence.Queries;
 
@@ -29,6 +31,11 @@ internal sealed class SliceWriter(
 
     private readonly CancellationToken _stop = rows.Store.Cancellation;
     private int _batchEvents = BatchEventsMax;
+    private Key[] _lastRead = [];
+
+    /// <summary>The keys that both of the last two batches have read. The next one gets them with one request, instead
+    /// of waiting for one after the other.</summary>
+    private ImmutableArray<Key> _usualKeys = [];
 
     /// <summary>The offset that is stored.</summary>
     public required long Offset { get; set; }
@@ -113,11 +120,15 @@ internal sealed class SliceWriter(
 
     private async Task CommitAsync(EventBatch batch, Func<KvTransaction, Task> body)
     {
+        var isFirst = true;
         await _store.TransactAsync(AttemptAsync, _stop).ConfigureAwait(false);
         Offset = batch.Reached;
 
         async Task AttemptAsync(KvTransaction transaction)
         {
+            // After a conflict the keys are read singly, because only such reads take turns with other writers.
+            await transaction.ReadAheadAsync(isFirst ? _usualKeys : []).ConfigureAwait(false);
+            isFirst = false;
             var key = rows.Keys.Slice(slice);
             var read = await Task.WhenAll(transaction.ReadAsync(rows.Keys.Control), transaction.ReadAsync(key))
                 .ConfigureAwait(false);
@@ -129,13 +140,19 @@ internal sealed class SliceWriter(
             await body(transaction).ConfigureAwait(false);
             CheckPrefix(transaction);
             transaction.Write(key, new SliceRow { Offset = batch.Reached }.ToByteArray());
+            Key[] compared = [.. transaction.Comparisons().Select(comparison => comparison.Key)];
+            (_usualKeys, _lastRead) = ([.. compared.Intersect(_lastRead)], compared);
         }
     }
 
     private void CheckPrefix(KvTransaction transaction)
     {
-        var readModel = KeyRange.Prefix(projection.ReadModelPrefix ?? "");
-        if (Array.FindAll(transaction.WrittenKeys(), key => !readModel.Contains(key)) is [var outside, ..])
+        var outside = transaction.WrittenKeys()
+            .Select(key =>
+                PersistenceKeys.IsProtected(key.Span) ? CollectionKeys.NameInContent(key) : TextKeys.TextOf(key))
+            .FirstOrDefault(name =>
+                name?.StartsWith(projection.ReadModelPrefix ?? "", StringComparison.Ordinal) == false);
+        if (outside is not null)
         {
             throw new InvalidOperationException(
                 $"The handler writes '{outside}', which does not begin with the ReadModelPrefix "

@@ -8,7 +8,7 @@ namespace ShardedKv.Persistence.Queries;
 internal sealed class PointedEvents(StoreCalls store, JournalKeys keys)
 {
     /// <summary>Well below what <see cref="GetMany"/> allows, in keys and in bytes of values.</summary>
-    private const int RowsAtOnce = 500;
+    private const int RowsAtOnce = 1_000;
 
     private const int BytesAtOnce = 2 << 20;
 
@@ -33,7 +33,7 @@ internal sealed class PointedEvents(StoreCalls store, JournalKeys keys)
     {
         var entities = pointers.ConvertAll(pointer => keys.Of(pointer.PersistenceId));
         var rowKeys = pointers.Select((pointer, place) => entities[place].Events[pointer.LastSequenceNr]).ToArray();
-        var rows = await store.GetManyAsync([.. rowKeys]).ConfigureAwait(false);
+        var rows = await store.GetManyAsync([.. rowKeys], needsSnapshot: false).ConfigureAwait(false);
         var events = new List<IndexedEvent>(pointers.Count);
         foreach (var (place, pointer) in pointers.Index())
         {

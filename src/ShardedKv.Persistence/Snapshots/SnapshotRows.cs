@@ -79,7 +79,14 @@ internal sealed class SnapshotRows(StoreCalls store, EntityKeys entity)
 
             if (head is null)
             {
-                transaction.AddNewId(entity);
+                transaction.AddNewId(
+                    await store.GetAsync(entity.ErasedAt(snapshot.SequenceNr)).ConfigureAwait(false) is null
+                        ? entity
+                        : throw KvPersistenceException.Erased(entity.Id));
+            }
+            else
+            {
+                transaction.Expect(new Compare(entity.Head, new IfPresent()));
             }
 
             if (await store.ExpectAsync<TransactionDone>(transaction.Build()).ConfigureAwait(false) is { Conflict: null })

@@ -29,7 +29,10 @@ internal static class EventDeletion
 
         while (!await TryFinishAsync(store, entity, to, inlineBytesMax).ConfigureAwait(false))
         {
-            store.Cancellation.ThrowIfCancellationRequested();
+            if (await store.GetAsync(entity.Head).ConfigureAwait(false) is null)
+            {
+                return;
+            }
         }
     }
 
@@ -55,7 +58,7 @@ internal static class EventDeletion
     }
 
     /// <summary>Shortens the row that has both deleted and remaining events, and records the deletion.</summary>
-    /// <returns>False if another deletion has changed that row meanwhile.</returns>
+    /// <returns>False if another deletion has changed that row meanwhile, or the ID was erased.</returns>
     private static async Task<bool> TryFinishAsync(StoreCalls store, EntityKeys entity, long to, int inlineBytesMax)
     {
         var transaction = new JournalTransaction(entity.Partition);
@@ -84,6 +87,7 @@ internal static class EventDeletion
             }
         }
 
+        transaction.Expect(new Compare(entity.Head, new IfPresent()));
         transaction.Put(entity.DeletedTo, JournalKeys.BytesOf(to), null);
         transaction.Put(entity.Partition.LastDeletion, [], null);
         return await store.ExpectAsync<TransactionDone>(transaction.Build()).ConfigureAwait(false) is { Conflict: null };

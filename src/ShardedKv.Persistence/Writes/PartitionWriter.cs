@@ -170,6 +170,14 @@ internal sealed class PartitionWriter(StoreCalls store, PartitionKeys partition)
         await Task.WhenAll(batch.Select(async (pending, place) =>
         {
             long? head = heads[place] is { } found ? JournalKeys.NumberOf(found.Value.Span) : null;
+            var entity = pending.Write.Entity;
+            if ((head ?? 0) < pending.Known
+                && await calls.GetAsync(entity.ErasedAt(pending.Known)).ConfigureAwait(false) is not null)
+            {
+                pending.TrySetException(KvPersistenceException.Erased(entity.Id));
+                return;
+            }
+
             if (head is null || head <= pending.Known)
             {
                 pending.ExpectedHead = head;

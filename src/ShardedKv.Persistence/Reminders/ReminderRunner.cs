@@ -1,0 +1,96 @@
+using Akka.Actor;
+using Akka.Event;
+using ShardedKv.Core.Requests;
+using ShardedKv.Persistence.Access;
+
+namespace ShardedKv.Persistence.Reminders;
+
+/// <summary>Runs on every member that has a queue's receiver. It waits for the queue's lock, and delivers while it
+/// holds it.</summary>
+internal sealed class ReminderRunner(KvReminders queue, ICanTell receiver, ActorSystem system, ILoggingAdapter log)
+{
+    /// <summary>When the holder crashes, its reminders wait about this long.</summary>
+    private static readonly TimeSpan LockLifetime = TimeSpan.FromSeconds(4);
+
+    private static readonly TimeSpan FailurePause = TimeSpan.FromSeconds(5);
+
+    private long _nextWarningAt;
+
+    /// <summary>Completes when it has been cancelled and has released the lock.</summary>
+    public async Task RunAsync(CancellationToken stop)
+    {
+        _ = JobMetrics.ReportQueueAsync(system, queue.Queue, () => MeasureAsync(stop), stop);
+        while (!stop.IsCancellationRequested)
+        {
+            try
+            {
+                // A member that does not know the time must not keep the lock from one that does.
+                await queue.NowAsync(stop).ConfigureAwait(false);
+                var store = await queue.StoreAsync(stop).ConfigureAwait(false);
+                var held = await store.LockAsync(queue.Keys.Lock, LockLifetime, stop).ConfigureAwait(false);
+                await using var releasing = held.ConfigureAwait(false);
+                using var end = CancellationTokenSource.CreateLinkedTokenSource(stop, held.Lost);
+                await QueueReader.RunAsync(queue, store, DeliverAsync, end.Token).ConfigureAwait(false);
+            }
+            catch (OperationCanceledException)
+            {
+                log.Debug("This member has stopped delivering the reminders of '{0}'.", queue.Queue);
+            }
+            catch (Exception failure)
+            {
+                Warn($"This member cannot deliver now, and will try again. {failure.Message}");
+                await Task.Delay(FailurePause, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+    }
+
+    /// <returns>Null if the receiver has acknowledged the reminder, and otherwise the reason.</returns>
+    private async Task<string?> DeliverAsync(PlacedReminder due, CancellationToken cancellation)
+    {
+        Exception? failure;
+        try
+        {
+            var reminder = queue.WithMessage(due.Name, due.Row!);
+            var message = queue.Options.Prepare is { } prepare ? prepare(reminder) : reminder.Message;
+            var reply = await receiver.Ask<object>(message, queue.Options.AckTimeout, cancellation)
+                .ConfigureAwait(false);
+            failure = reply is Status.Failure status
+                ? status.Cause ?? new InvalidOperationException("The receiver has replied with a failure.")
+                : reply as Exception;
+        }
+        catch (Exception thrown) when (!cancellation.IsCancellationRequested)
+        {
+            failure = thrown;
+        }
+
+        if (failure is null)
+        {
+            return null;
+        }
+
+        var error = failure is AskTimeoutException
+            ? $"The receiver did not reply within {queue.Options.AckTimeout}. Any reply acknowledges a reminder."
+            : QuotedText.Excerpt($"{failure.GetType().Name}: {failure.Message}", QuotedText.MessageCharactersMax);
+        Warn($"Attempt {due.Row!.Failures + 1} of {queue.Options.AttemptsMax} for '{QuotedText.Excerpt(due.Name)}' has "
+            + $"failed. {error}");
+        return error;
+    }
+
+    /// <summary>It logs at most once in ten seconds, because thousands of reminders can fail for one reason.</summary>
+    private void Warn(string problem)
+    {
+        var (now, next) = (Environment.TickCount64, Volatile.Read(ref _nextWarningAt));
+        if (now >= next && Interlocked.CompareExchange(ref _nextWarningAt, now + 10_000, next) == next)
+        {
+            log.Warning("Reminders of '{0}': {1}", queue.Queue, problem);
+        }
+    }
+
+    private async Task<(TimeSpan Overdue, long Failed)> MeasureAsync(CancellationToken stop)
+    {
+        var now = await queue.NowAsync(stop).ConfigureAwait(false);
+        var store = await queue.StoreAsync(stop).ConfigureAwait(false);
+        return await new ReminderRows(new StoreCalls(store, store.Timeout, stop), queue.Keys)
+            .MeasureAsync(now.Earliest.UtcTicks).ConfigureAwait(false);
+    }
+}
