@@ -287,3 +287,19 @@ tests:
     promql_expr_test:
       - { eval_time: 11m, expr: *firing, exp_samples: [] }
       - { eval_time: 30m, expr: *firing, exp_samples: [{ labels: '{alertname="SkvClientsRefused"}', value: 1 }] }
+
+  - name: reminders are late and then fail; a projection fails, and falls behind while it is paused
+    interval: 1m
+    input_series:
+      - *led
+      - { series: 'shardedkv_reminders_overdue_seconds{queue="q",node="n1"}', values: '1x9 90x9 0x60' }
+      - { series: 'shardedkv_reminders_failed{queue="q",node="n1"}', values: '0x19 3x9 0x50' }
+      - { series: 'shardedkv_projection_failing{projection="p",node="n1"}', values: '0x29 1x50' }
+      - { series: 'shardedkv_projection_paused{projection="p",node="n1"}', values: '0x39 1x40' }
+      - { series: 'shardedkv_projection_lag_seconds{projection="p",node="n1"}', values: '0x29 0+60x50' }
+    promql_expr_test:
+      - { eval_time: 9m, expr: *firing, exp_samples: [] }
+      - { eval_time: 18m, expr: *firing, exp_samples: [{ labels: '{alertname="SkvRemindersOverdue"}', value: 1 }] }
+      - { eval_time: 28m, expr: *firing, exp_samples: [{ labels: '{alertname="SkvRemindersFailed"}', value: 1 }] }
+      - { eval_time: 38m, expr: *firing, exp_samples: [{ labels: '{alertname="SkvProjectionFailing"}', value: 1 }] }
+      - { eval_time: 60m, expr: *firing, exp_samples: [{ labels: '{alertname="SkvProjectionBehind"}', value: 1 }] }

@@ -270,3 +270,45 @@ groups:
           description: >-
             Damage to this store could go unnoticed. Raise sharded-kv.store.scrub.bytes-per-second, or reduce the node's
             load.
+
+      # The applications that run reminders and projections report these metrics, so scrape them too.
+      - alert: SkvRemindersOverdue
+        expr: max by (queue) (shardedkv_reminders_overdue_seconds) > 60
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The reminders of {{ $labels.queue }} are {{ $value | humanizeDuration }} late."
+          description: >-
+            Their receiver is too slow or does not reply. Look at 'skv reminders' and at the applications' logs.
+
+      - alert: SkvRemindersFailed
+        expr: max by (queue) (shardedkv_reminders_failed) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} reminders of {{ $labels.queue }} have used up their attempts."
+          description: >-
+            'skv reminders' shows their errors. Remove the cause and run 'skv retry-reminders', or delete them with
+            'skv cancel-reminder'.
+
+      - alert: SkvProjectionFailing
+        expr: max by (journal, projection) (shardedkv_projection_failing unless shardedkv_projection_paused == 1) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The projection {{ $labels.projection }} is stopped by an error."
+          description: >-
+            'skv projections' and the applications' logs name the cause. Deploy a handler that deals with the event.
+
+      - alert: SkvProjectionBehind
+        expr: max by (journal, projection) (shardedkv_projection_lag_seconds) > 300
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The projection {{ $labels.projection }} is {{ $value | humanizeDuration }} behind."
+          description: >-
+            Unless it is paused or being rebuilt, its handler fails, hangs or is too slow. Look at 'skv projections'.

@@ -235,6 +235,7 @@ public sealed class ConsoleTests(BackedUpCluster console)
         {
             ("Shards", "Shards"), ("s0", "Shard s0"), ("n2", "Node n2"), ("Keys", "Keys"),
             ("Busiest and largest keys", "Busiest and largest keys"), ("Locks", "Locks"), ("Events", "Events"),
+            ("Jobs", "Jobs"),
             ("Backups", "Backups"), ("Operations", "Operations"), ("Overview", "✓ Healthy"),
         };
         foreach (var (view, title) in views)

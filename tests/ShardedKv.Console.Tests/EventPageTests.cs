@@ -57,6 +57,29 @@ public sealed class EventPageTests(BackedUpCluster console)
         }
     }
 
+    [SkippableFact]
+    public async Task A_failing_projection_and_failed_and_waiting_reminders_are_shown_as_text()
+    {
+        await using var page = await console.OpenAsync("n1", "#jobs?journal=jobs");
+        await page.SaysAsync("No reminder waits or has failed.");
+        using var client = new KvClient(new KvClientOptions(console.Cluster.Addresses));
+        var setup = BootstrapSetup.Create().WithConfig(Plugins + "\nakka.persistence.sharded-kv.name = jobs");
+        await using var scope = new SystemScope(ActorSystem.Create("shop", setup.And(new KvPersistenceSetup(client))));
+        var journal = new JournalDriver(scope.System, "a");
+        await journal.Write(journal.Event(1));
+        ShardedKvPersistence.Get(scope.System).Projections
+            .Start(new KvProjection("sales", null, (_, _) => throw new FormatException("<b>odd</b>")));
+        var queue =
+            new KvReminders(scope.System, "q", new() { AttemptsMax = 1, AckTimeout = TimeSpan.FromSeconds(0.1) });
+        await queue.SetAsync("<i>\u202e", "m", KvSchedule.Every(TimeSpan.FromHours(1), TimeSpan.Zero));
+        queue.Start(scope.System.DeadLetters);
+
+        foreach (var words in new[] { "<b>odd</b>", "Failed (1 of 1)", "<i>‹U+202E›", "did not reply", "every 01:00" })
+        {
+            await page.SaysAsync(words);
+        }
+    }
+
     private async Task WriteAsync()
     {
         using var client = new KvClient(new KvClientOptions(console.Cluster.Addresses));

@@ -61,9 +61,13 @@ public sealed partial class MonitoringTests
         var known = await prometheus.NamesAsync();
         var asked = Metric().Matches(DeployFiles.Alerts).Select(metric => metric.Value).Distinct();
 
-        // No replica is down, and this cluster has no TLS.
+        // No replica is down, and this cluster has no TLS and no application.
         Assert.Equal(
-            ["shardedkv_certificate_expiry_timestamp_seconds", "shardedkv_replicas_down"],
+            [
+                "shardedkv_certificate_expiry_timestamp_seconds", "shardedkv_projection_failing",
+                "shardedkv_projection_lag_seconds", "shardedkv_projection_paused", "shardedkv_reminders_failed",
+                "shardedkv_reminders_overdue_seconds", "shardedkv_replicas_down",
+            ],
             asked.Where(metric => !known.Contains(metric)).Order(StringComparer.Ordinal));
         Assert.Empty(await prometheus.FailedRulesAsync());
         Assert.Equal(0, await prometheus.CountAsync("ALERTS{alertstate=\"firing\"}"));

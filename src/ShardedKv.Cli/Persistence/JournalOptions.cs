@@ -14,16 +14,17 @@ namespace ShardedKv.Cli.Persistence;
 /// </summary>
 internal sealed class JournalOptions
 {
-    private readonly Option<string> _name = new("--journal")
+    private readonly Option<string> _name = NameOption();
+    private readonly ConnectionOptions _connection = new();
+    private readonly Option<string> _timeout = SharedOptions.Timeout(
+        "How long to wait for each page of results, trying each node in turn.");
+
+    public static Option<string> NameOption() => new("--journal")
     {
         Description = "The journal's name, as in the setting akka.persistence.sharded-kv.name.",
         HelpName = "name",
         DefaultValueFactory = _ => "default",
     };
-
-    private readonly ConnectionOptions _connection = new();
-    private readonly Option<string> _timeout = SharedOptions.Timeout(
-        "How long to wait for each page of results, trying each node in turn.");
 
     public void AddTo(Command command)
     {

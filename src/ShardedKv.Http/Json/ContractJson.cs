@@ -84,6 +84,8 @@ internal static class ContractJson
 [JsonSerializable(typeof(BackupsDocument))]
 [JsonSerializable(typeof(RestorePointDocument))]
 [JsonSerializable(typeof(PersistenceIdsDocument))]
+[JsonSerializable(typeof(ProjectionsDocument))]
+[JsonSerializable(typeof(ReminderQueuesDocument))]
 [JsonSerializable(typeof(EventsDocument))]
 [JsonSerializable(typeof(JoinDocument))]
 [JsonSerializable(typeof(LeaveDocument))]

@@ -3,7 +3,7 @@ using ShardedKv.Http.Json;
 
 namespace ShardedKv.Http.Routes;
 
-/// <summary>The routes that read what persistent actors have written through Akka.Persistence.</summary>
+/// <summary>The routes that read the events of Akka.Persistence, and the state of projections and reminders.</summary>
 internal static class JournalRoutes
 {
     public const string UsualJournal = "default";
@@ -11,6 +11,9 @@ internal static class JournalRoutes
     public const int UsualRows = 50;
 
     public const int RowsMax = 100;
+
+    /// <summary>In one page, where each has up to twice <see cref="RowsMax"/> reminders.</summary>
+    public const int QueuesMax = 5;
 
     /// <summary>A longer payload is cut off, so that a page of events stays small.</summary>
     public const int PayloadBytesMax = 8 << 10;
@@ -74,5 +77,40 @@ internal static class JournalRoutes
             """),
     };
 
-    public static readonly ImmutableArray<HttpRoute> All = [Ids, Events];
+    public static readonly HttpRoute Projections = new("GET", "/v1/projections", Resource.Journal, "listProjections")
+    {
+        Tag = RouteTags.Persistence,
+        Rule = RouteRule.Keys,
+        Summary = "List projections",
+        Description = $"Returns the projections of a journal with their lag and last error. {Rights}",
+        Parameters = [new(Place.Query, QueryNames.After, ValueForms.Text, "Only those after this name."), .. Page],
+        Responses = () => InspectionRoutes.Answer(
+            "One page.",
+            typeof(ProjectionsDocument),
+            """{"projections":[{"name":"sales","paused":false,"offset":17,"lagMs":0}]}"""),
+    };
+
+    public static readonly HttpRoute Reminders = new("GET", "/v1/reminders", Resource.Journal, "listReminders")
+    {
+        Tag = RouteTags.Persistence,
+        Rule = RouteRule.Keys,
+        Summary = "List reminders",
+        Description =
+            $"Returns up to {QueuesMax} queues, each with its first `limit` waiting and failed reminders. {Rights}",
+        Parameters =
+        [
+            new(Place.Query, QueryNames.Prefix, ValueForms.Text, "Only the queues that begin with this text."),
+            new(Place.Query, QueryNames.After, ValueForms.Text, "Only the queues after this one."),
+            .. Page.Where(parameter => parameter.Name != QueryNames.Journal),
+        ],
+        Responses = () => InspectionRoutes.Answer(
+            "One page.",
+            typeof(ReminderQueuesDocument),
+            """
+            {"queues":[{"queue":"orders","overdueMs":0,"failedCount":0,
+            "waiting":[{"name":"expire/42","dueAt":"2026-03-02T14:07:31+00:00","failures":0}],"failed":[]}]}
+            """),
+    };
+
+    public static readonly ImmutableArray<HttpRoute> All = [Ids, Events, Projections, Reminders];
 }

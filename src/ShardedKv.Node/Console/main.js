@@ -5,6 +5,7 @@ import { caller, loadCaller, may, mayList, mustSignIn, prefixesWith } from './ca
 import { cluster, poll, watch } from './cluster.js';
 import { h, show } from './dom.js';
 import { showEvents } from './events.js';
+import { showJobs } from './jobs.js';
 import { healthOf, outageOf } from './judge.js';
 import { showKeys } from './keys.js';
 import { consoleOf, linked } from './links.js';
@@ -35,6 +36,7 @@ const views = {
   top: { ...ofKeys, draw: showTop, under: 'keys' },
   locks: { draw: showLocks, isAllowed: () => prefixesWith('lock').length > 0 },
   events: { draw: showEvents, isAllowed: () => mayList('') },
+  jobs: { draw: showJobs, isAllowed: () => mayList('') },
   backups: { draw: showBackups, isAllowed: () => may('monitor') },
   operations: { ...ofStatus, draw: showOperations },
 };

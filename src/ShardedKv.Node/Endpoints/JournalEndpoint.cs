@@ -18,19 +18,27 @@ internal sealed class JournalEndpoint(HttpSettings settings)
     private static readonly Problem NoId =
         new(ProblemTypes.Malformed, $"Name the persistence ID with the parameter {QueryNames.Id}.");
 
-    public Task IdsAsync(Exchange exchange, RequestQuery query)
-    {
-        var after = query.TextOf(QueryNames.After) is { Length: > 0 } given ? given : null;
-        return SendAsync(
-            exchange, query, ContractJson.Types.PersistenceIdsDocument,
-            pages => pages.IdsAsync(query.TextOf(QueryNames.Prefix) ?? "", after, RowsOf(query)));
-    }
+    public Task IdsAsync(Exchange exchange, RequestQuery query) => SendAsync(
+        exchange, query, ContractJson.Types.PersistenceIdsDocument,
+        pages => pages.IdsAsync(query.TextOf(QueryNames.Prefix) ?? "", AfterIn(query), RowsOf(query)));
+
+    public Task ProjectionsAsync(Exchange exchange, RequestQuery query) => SendAsync(
+        exchange, query, ContractJson.Types.ProjectionsDocument,
+        pages => pages.ReadAsync(journal => JobPages.ProjectionsAsync(journal, AfterIn(query), RowsOf(query))));
+
+    public Task RemindersAsync(Exchange exchange, RequestQuery query) => SendAsync(
+        exchange, query, ContractJson.Types.ReminderQueuesDocument,
+        pages => pages.TryAsync(store =>
+            JobPages.QueuesAsync(store, query.TextOf(QueryNames.Prefix) ?? "", AfterIn(query), RowsOf(query))));
 
     public Task EventsAsync(Exchange exchange, RequestQuery query) => SendAsync(
         exchange, query, ContractJson.Types.EventsDocument,
         pages => query.TextOf(QueryNames.Id) is { Length: > 0 } id
             ? pages.EventsAsync(id, query.NumberOf(QueryNames.From) ?? 1, RowsOf(query))
             : Task.FromResult<(EventsDocument?, Problem?)>((null, NoId)));
+
+    private static string? AfterIn(RequestQuery query) =>
+        query.TextOf(QueryNames.After) is { Length: > 0 } given ? given : null;
 
     private static int RowsOf(RequestQuery query) => (int?)query.NumberOf(QueryNames.Limit) ?? JournalRoutes.UsualRows;
 

@@ -12,7 +12,7 @@ using ShardedKv.Persistence.Formats;
 namespace ShardedKv.Node.Journals;
 
 /// <summary>Reads the documents of <see cref="JournalRoutes"/> from a journal of Akka.Persistence.</summary>
-/// <remarks>Only this class knows the plugin. Payloads stay bytes, so no type is ever loaded for them.</remarks>
+/// <remarks>Payloads stay bytes, so no type is ever loaded for them.</remarks>
 /// <param name="store">The store as the caller may use it. It gets one request at a time.</param>
 /// <param name="timeout">For each request to the store.</param>
 internal sealed class JournalPages(IKvStore store, string name, TimeSpan timeout, CancellationToken cancellation)
@@ -94,14 +94,18 @@ internal sealed class JournalPages(IKvStore store, string name, TimeSpan timeout
     }
 
     /// <returns>An empty page if there is no such journal.</returns>
-    private async Task<(T? Page, Problem? Problem)> ReadAsync<T>(Func<JournalBrowser, Task<T>> read)
-        where T : class, new()
+    public Task<(T? Page, Problem? Problem)> ReadAsync<T>(Func<JournalBrowser, Task<T>> read)
+        where T : class, new() => TryAsync(async calls =>
+            await JournalBrowser.OpenAsync(calls, name).ConfigureAwait(false) is { } journal
+                ? await read(journal).ConfigureAwait(false)
+                : new T());
+
+    public async Task<(T? Page, Problem? Problem)> TryAsync<T>(Func<StoreCalls, Task<T>> read)
+        where T : class
     {
         try
         {
-            var calls = new StoreCalls(store, timeout, cancellation);
-            var journal = await JournalBrowser.OpenAsync(calls, name).ConfigureAwait(false);
-            return (journal is null ? new T() : await read(journal).ConfigureAwait(false), null);
+            return (await read(new StoreCalls(store, timeout, cancellation)).ConfigureAwait(false), null);
         }
         catch (KvPersistenceException failure) when (failure.Reply is { } reply)
         {

@@ -69,6 +69,8 @@ internal sealed class RouteHandlers
         WithQuery(InspectionRoutes.RestorePoint, new RestorePointEndpoint(door).HandleAsync);
         WithQuery(JournalRoutes.Ids, journal.IdsAsync);
         WithQuery(JournalRoutes.Events, journal.EventsAsync);
+        WithQuery(JournalRoutes.Projections, journal.ProjectionsAsync);
+        WithQuery(JournalRoutes.Reminders, journal.RemindersAsync);
     }
 
     private void AddCluster(IStoreDoor door, HttpSettings settings)

@@ -23,7 +23,7 @@ public sealed class AccessMatrixTests(SecuredNodes nodes)
         // These have no valid body here. The other test sends their requests.
         (Users, "getMany putMany batch transaction deleteRange lock sendCalls getKeyInfo"),
         ("read backup+read", "getKey listKeys watchKeys listKeySizes findLargestKeys"),
-        ("read backup+read", "listPersistenceIds listEvents"),
+        ("read backup+read", "listPersistenceIds listEvents listProjections listReminders"),
         ("lock", "listLocks"),
         ("write backup+write", "putKey changeKey deleteKey putKey64 changeKey64 deleteKey64"),
         ("monitor", "getStatus getMetrics listOperations getOperation queryShardMap findHotKeys getSettings"),

@@ -1,0 +1,61 @@
+using System.CommandLine;
+using ShardedKv.Cli.Credentials;
+using ShardedKv.Cli.Keys;
+using ShardedKv.Cli.Options;
+using ShardedKv.Cli.Terminal;
+using ShardedKv.Client;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Typed;
+using ShardedKv.Persistence.Formats;
+using ShardedKv.Persistence.Reminders;
+
+namespace ShardedKv.Cli.Persistence;
+
+/// <summary><c>skv retry-reminders</c> and <c>skv cancel-reminder</c>.</summary>
+internal static class ReminderChangeVerbs
+{
+    public static Command Retry() => Create(
+        new("retry-reminders", "Have failed reminders delivered again. Prints their number. Exit code 1 if it is 0."),
+        new("name") { Description = "Only this reminder, and not all failed ones.", Arity = ArgumentArity.ZeroOrOne },
+        change => change.RetryAsync());
+
+    public static Command Cancel() => Create(
+        new("cancel-reminder", "Delete a waiting or failed reminder. Exit code 1 if there is none."),
+        new("name") { Description = "The reminder's name.", Arity = ArgumentArity.ExactlyOne },
+        change => change.CancelAsync());
+
+    private static Command Create(Command command, Argument<string?> name, Func<ReminderChange, Task<bool>> change)
+    {
+        var queue = new Argument<string>("queue") { Description = "The queue's name, as 'skv reminders' shows it." };
+        var (connection, timeout) = (new ConnectionOptions(), SharedOptions.Timeout("How long to try each change."));
+        command.Arguments.Add(queue);
+        command.Arguments.Add(name);
+        connection.AddTo(command);
+        command.Options.Add(timeout);
+        command.SetAction(async (arguments, cancellation) =>
+        {
+            var patience = DurationOption.Read("--timeout", arguments.GetValue(timeout)!);
+            using var client = new KvClient(connection.Read(arguments) with { Timeout = patience });
+            try
+            {
+                var keys = new ReminderKeys(TextKeys.CheckedName(arguments.GetValue(queue)!, "a queue"));
+                var failed = new Scan(KeyRange.Prefix(keys.Failed(""))) { Content = ScanContent.Keys };
+                var names = arguments.GetValue(name) is { } given
+                    ? AsyncEnumerable.Repeat(given, 1)
+                    : KvStore.Of(client).RowsAsync(failed, cancellation).Select(row => keys.NameOfRow(row.Key));
+                var count = await names.CountAsync(
+                    (one, stop) => new(client.TransactAsync(attempt => change(new(attempt, keys, one)), stop)),
+                    cancellation).ConfigureAwait(false);
+                await Output.LineAsync($"{count}").ConfigureAwait(false);
+                return (int)(count > 0 ? ExitCode.Ok : ExitCode.Failed);
+            }
+            catch (Exception failure) when (failure is KvException or ArgumentException)
+            {
+                var code = failure is KvException { Reply: { } reply } ? StoreVerb.Code(reply) : ExitCode.Refused;
+                throw new UsageException(failure.Message, code);
+            }
+        });
+        return command;
+    }
+}
