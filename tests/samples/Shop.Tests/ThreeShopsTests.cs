@@ -1,6 +1,8 @@
 using System.Diagnostics;
 using System.Net;
+using System.Net.Http.Json;
 using ShardedKv.Testing.Processes;
+using Shop.Orders;
 
 namespace Shop;
 
@@ -23,6 +25,7 @@ public sealed class ThreeShopsTests : IDisposable
 
         // Other tests may keep a shop from running for seconds, and nobody here would restart one that is declared dead.
         start.Environment["Store__Settings__failover.timeout"] = "30s";
+        start.Environment["TimeToPay"] = "0:00:15";
         _shops = Process.Start(start)!;
         _doors = [.. Enumerable.Range(first, 3).Select(port => new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") })];
     }
@@ -40,6 +43,7 @@ public sealed class ThreeShopsTests : IDisposable
         Assert.Equal("""["17"]""", await _doors[1].GetStringAsync("/carts"));
         Assert.Equal(HttpStatusCode.NotFound, (await _doors[2].GetAsync("/carts/18")).StatusCode);
         await OrderAsync();
+        await LetExpireAsync();
     }
 
     public void Dispose()
@@ -58,11 +62,16 @@ public sealed class ThreeShopsTests : IDisposable
             Assert.Equal(HttpStatusCode.NoContent, (await door.PutAsync($"/orders/{item}", null)).StatusCode);
         }
 
-        Assert.Equal(HttpStatusCode.NoContent, (await _doors[2].PostAsync("/orders/42/shipment", null)).StatusCode);
+        foreach (var (door, step) in _doors.Zip(["checkout/dave", "payment", "shipment"]))
+        {
+            Assert.Equal(HttpStatusCode.NoContent, (await door.PostAsync($"/orders/42/{step}", null)).StatusCode);
+        }
+
         Assert.Equal(HttpStatusCode.Conflict, (await _doors[0].PutAsync("/orders/42/2/pen", null)).StatusCode);
         Assert.Equal(HttpStatusCode.NoContent, (await _doors[0].PutAsync("/orders/43/2/pen", null)).StatusCode);
         Assert.Equal(HttpStatusCode.NotFound, (await _doors[0].GetAsync("/orders/44")).StatusCode);
-        Assert.Equal("""{"items":[{"line":"1","product":"book"}],"isShipped":true}""", await _doors[1].GetStringAsync("/orders/42"));
+        var shipped = (await _doors[1].GetFromJsonAsync<Order>("/orders/42"))!;
+        Assert.Equal((new ItemOrdered("1", "book"), true), (Assert.Single(shipped.Items), shipped.IsShipped));
 
         using var patience = new CancellationTokenSource(Patience);
         string sales;
@@ -72,6 +81,20 @@ public sealed class ThreeShopsTests : IDisposable
         }
 
         Assert.Equal("""{"book":2,"pen":1}""", sales);
+    }
+
+    private async Task LetExpireAsync()
+    {
+        await _doors[0].PostAsync("/orders/43/checkout/dave", null);
+        using var patience = new CancellationTokenSource(Patience);
+        while (await _doors[2].GetFromJsonAsync<Billing[]>("/customers/dave/orders")
+            is not [{ OrderId: "42", IsPaid: true }, { OrderId: "43", ExpiredAt: not null }])
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(250), patience.Token);
+        }
+
+        Assert.Equal(HttpStatusCode.Conflict, (await _doors[1].PostAsync("/orders/43/payment", null)).StatusCode);
+        Assert.Equal("[]", await _doors[0].GetStringAsync("/customers/dav/orders"));
     }
 
     private static async Task OpenAsync(HttpClient door)

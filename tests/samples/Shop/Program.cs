@@ -26,6 +26,9 @@ builder.Services.AddAkka("shop", akka => akka
     .WithShardRegionNearStore<CartActor>("carts", (_, _, services) => id => services.Props<CartActor>(id), AddProduct.ToCart)
     .WithShardedKvPersistence()
     .WithProjection(SalesProjection.Definition)
+    .WithProjection(PlacedOrders.ProjectionIn)
+    .WithCollection(PlacedOrders.All)
+    .WithReminders<OrderActor>(PlacedOrders.Reminders)
     .WithShardRegionNearStore<OrderActor>("orders", (_, _, _) => OrderActor.PropsOf, OrderActor.BesideItsEvents)
     .AddHocon(settings.GetSection("Akka"), HoconAddMode.Prepend));
 builder.Services.AddShardedKvStore();

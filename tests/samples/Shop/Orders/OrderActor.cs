@@ -10,6 +10,7 @@ namespace Shop.Orders;
 public sealed class OrderActor : ReceivePersistentActor
 {
     public const string SalesTag = "sales";
+    public const string BillingTag = "billing";
 
     private Order _order = new([], IsShipped: false);
 
@@ -17,11 +18,19 @@ public sealed class OrderActor : ReceivePersistentActor
     {
         PersistenceId = PersistenceIdOf(id);
         Recover<ItemOrdered>(Apply);
+        Recover<Billing>(Apply);
         Recover<OrderShipped>(Apply);
         Command<OrderItem>(
-            item => !_order.IsShipped && !_order.Has(item.Line),
+            item => _order is { IsShipped: false, Billing: null } && !_order.Has(item.Line),
             item => Store(new ItemOrdered(item.Line, item.Product), SalesTag));
-        Command<ShipOrder>(_ => !_order.IsShipped && _order.Items.Length > 0, _ => Store(new OrderShipped()));
+        Command<PlaceOrder>(
+            _ => _order is { IsShipped: false, Items.Length: > 0, Billing: null },
+            place => Store(new Billing(id, place.Customer, place.PayBy), BillingTag));
+        Command<PayOrder>(IsUnpaid, _ => Store(_order.Billing! with { IsPaid = true }, BillingTag));
+        Command<ExpireOrder>(IsUnpaid, _ => Store(_order.Billing! with { ExpiredAt = DateTime.UtcNow }, BillingTag));
+        Command<ShipOrder>(
+            _ => _order is { IsShipped: false, Items.Length: > 0, Billing: null or { IsPaid: true } },
+            _ => Store(new OrderShipped()));
 
         // The other commands change nothing.
         Command<OrderCommand>(_ => Sender.Tell(_order));
@@ -37,6 +46,8 @@ public sealed class OrderActor : ReceivePersistentActor
 
     private static string PersistenceIdOf(string id) => $"order-{id}";
 
+    private bool IsUnpaid(OrderCommand command) => _order.Billing?.IsOpen() == true;
+
     private void Store(object happened, params string[] tags) => Persist(new Tagged(happened, tags), _ =>
     {
         Apply(happened);
@@ -46,6 +57,7 @@ public sealed class OrderActor : ReceivePersistentActor
     private void Apply(object happened) => _order = happened switch
     {
         ItemOrdered item => _order with { Items = [.. _order.Items, item] },
+        Billing billing => _order with { Billing = billing },
         OrderShipped => _order with { IsShipped = true },
         _ => _order,
     };

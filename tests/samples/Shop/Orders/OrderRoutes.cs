@@ -5,7 +5,7 @@ using ShardedKv.Core.Requests;
 
 namespace Shop.Orders;
 
-/// <summary>The HTTP routes for orders and for the projection of sales.</summary>
+/// <summary>The HTTP routes for orders and their read models.</summary>
 internal static class OrderRoutes
 {
     private const int TriesMax = 10;
@@ -16,20 +16,37 @@ internal static class OrderRoutes
     {
         var orders = app.MapGroup("/orders/{id:maxlength(64)}");
         orders.MapPut("/{line:maxlength(64)}/{product:maxlength(64)}", AddAsync);
+        orders.MapPost("/checkout/{customer:maxlength(64)}", PlaceAsync);
+        orders.MapPost("/payment", PayAsync);
         orders.MapPost("/shipment", ShipAsync);
         orders.MapGet("", ShowAsync);
         app.MapGet("/sales", SalesAsync);
+        app.MapGet("/customers/{customer}/orders", (string customer, IKvStore store) =>
+            PlacedOrders.All.FindAsync(store, PlacedOrders.ByCustomer.Is(customer)).Select(found => found.Value));
     }
 
     private static Task<IResult> AddAsync(string id, string line, string product, IRequiredActor<OrderActor> orders) => AskAsync(
         orders,
         new OrderItem(id, line, product),
-        order => order.Has(line)
-            ? Results.NoContent()
-            : Results.Problem("The order has been shipped.", statusCode: StatusCodes.Status409Conflict));
+        order => DoneIf(order.Has(line), "The order has been placed or shipped."));
+
+    private static Task<IResult> PlaceAsync(
+        string id, string customer, IRequiredActor<OrderActor> orders, IConfiguration settings) => AskAsync(
+        orders,
+        new PlaceOrder(id, customer, DateTimeOffset.UtcNow + settings.GetValue("TimeToPay", TimeSpan.FromMinutes(1))),
+        order => DoneIf(order.Billing?.Customer == customer, "The order is empty, shipped or not yours."));
+
+    private static Task<IResult> PayAsync(string id, IRequiredActor<OrderActor> orders) => AskAsync(
+        orders,
+        new PayOrder(id),
+        order => DoneIf(order.Billing is { IsPaid: true }, "The order has expired, or was not placed."));
 
     private static Task<IResult> ShipAsync(string id, IRequiredActor<OrderActor> orders) =>
-        AskAsync(orders, new ShipOrder(id), order => order.IsShipped ? Results.NoContent() : Results.NotFound());
+        AskAsync(orders, new ShipOrder(id), order =>
+            order.Items is [] ? Results.NotFound() : DoneIf(order.IsShipped, "The order is not paid."));
+
+    private static IResult DoneIf(bool isDone, string otherwise) =>
+        isDone ? Results.NoContent() : Results.Problem(otherwise, statusCode: StatusCodes.Status409Conflict);
 
     private static Task<IResult> ShowAsync(string id, IRequiredActor<OrderActor> orders) =>
         AskAsync(orders, new ShowOrder(id), order => order.Items.Length > 0 ? Results.Ok(order) : Results.NotFound());
