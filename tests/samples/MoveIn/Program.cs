@@ -1,0 +1,54 @@
+using Akka.Actor;
+using Akka.Cluster.Sharding;
+using Akka.Hosting;
+using Akka.Persistence.Query;
+using Akka.Persistence.Sql.Hosting;
+using Akka.Persistence.Sql.Query;
+using ShardedKv.Hosting;
+using ShardedKv.Persistence;
+
+if (args is not [var systemName, var node, var provider, var events, .. var sharding] || sharding.Length > 1)
+{
+    Console.Error.WriteLine("Usage: MoveIn SYSTEM NODE@HOST:PORT PROVIDER CONNECTION [CONNECTION-OF-SHARDING]");
+    return 2;
+}
+
+var journals = new Dictionary<string, ShardedKvPlugins>();
+var builder = Host.CreateEmptyApplicationBuilder(null);
+builder.Services.AddAkka(systemName, akka =>
+{
+    // Add your application's serializers here, but not its event adapters.
+    akka.AddHocon("akka.actor.provider = remote\nakka.remote.dot-netty.tcp.port = 0", HoconAddMode.Prepend)
+        .AddHocon($"akka.remote.dot-netty.tcp.hostname = \"{OwnAddress()}\"", HoconAddMode.Prepend)
+        .AddHocon(ClusterSharding.DefaultConfig(), HoconAddMode.Append)
+        .WithShardedKvClient(KvBootstrap.Nodes([node]));
+    foreach (var (name, connection) in sharding.Select(one => ("sharding", one)).Prepend(("default", events)))
+    {
+        // Use the same options as your application, such as its schema and its mode of tags.
+        akka.WithSqlPersistence(
+            connection, provider, autoInitialize: false, pluginIdentifier: $"sql-{name}", isDefaultPlugin: false);
+        akka.WithShardedKvPersistence(options => (options.Name, options.IsDefaultPlugin) = (name, name == "default"));
+        journals[name] = akka.GetShardedKvPlugins(name);
+    }
+});
+
+using var host = builder.Build();
+await host.StartAsync();
+var system = host.Services.GetRequiredService<ActorSystem>();
+var queries = PersistenceQuery.Get(system);
+foreach (var (name, own) in journals)
+{
+    var source = new PersistencePlugins(
+        $"akka.persistence.journal.sql-{name}",
+        $"akka.persistence.snapshot-store.sql-{name}",
+        queries.ReadJournalFor<SqlReadJournal>($"akka.persistence.query.journal.sql-{name}"));
+    var target = new PersistencePlugins(
+        own.JournalPluginId, own.SnapshotPluginId, queries.ReadJournalFor<KvReadJournal>(own.ReadJournalPluginId));
+    Console.WriteLine($"{name}: {await JournalCopy.RunAsync(system, source, target)}");
+}
+
+await host.StopAsync();
+return 0;
+
+// The store's nodes must be able to reach this program.
+static string OwnAddress() => Environment.GetEnvironmentVariable("OWN_ADDRESS") ?? "127.0.0.1";
