@@ -63,7 +63,9 @@ internal static class KeyRequests
         };
 
         // A bound that the scan has passed is left out: three of the longest keys would not fit into a request line.
-        var from = !scan.Descending && scan.After >= scan.Range.From ? null : scan.Range.From;
+        // But only the lower bound shows that the store's own keys are wanted.
+        var isReserved = ReservedKeys.Contains(scan.Range.From.GetValueOrDefault().Span);
+        var from = !scan.Descending && !isReserved && scan.After >= scan.Range.From ? null : scan.Range.From;
         var to = scan.Descending && scan.After <= scan.Range.To ? null : scan.Range.To;
         return NodeRequest.To(
             KeyRoutes.List,

@@ -28,6 +28,15 @@ public sealed class CommandLineTests
         Assert.EndsWith("\"payload64\":\"_wo\"}\n", (await RunAsync("events", "order-1", "--json")).Output, StringComparison.Ordinal);
         Assert.Equal((1, ""), await RunAsync("events", "order-2"));
 
+        // These take several pages of a listing.
+        var longer = new JournalDriver(scope.System, "long");
+        for (var number = 1; number <= 100; number++)
+        {
+            await longer.Write(longer.Event(number, new string('x', 50_000)));
+        }
+
+        Assert.Equal(100, (await RunAsync("events", "long")).Output.Count('\n'));
+
         async Task<(int Code, string Output)> RunAsync(params string[] arguments)
         {
             var (code, output, _) = await SkvProcess.RunAsync([.. arguments, "--address", cluster.Addresses[0].Authority]);

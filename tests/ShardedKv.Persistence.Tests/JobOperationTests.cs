@@ -36,7 +36,11 @@ public sealed class JobOperationTests : DoubleSpec
         await SkvAsync(0, "cancel-reminder", "q1", "later");
         await SkvAsync(1, "cancel-reminder", "q1", "later");
 
-        await new KvCollection<int>("numbers").PutAsync(client, "a", 1);
+        var index = new KvIndex<int, int>("value", value => value);
+        var numbers = new KvCollection<int>("numbers", index);
+        await client.TransactAsync(attempt =>
+            Task.WhenAll(Enumerable.Range(0, 150).Select(number => numbers.PutAsync(attempt, $"{number}", number))));
+        Assert.Equal(150, await numbers.FindAsync(client, index.All()).CountAsync());
         await SkvAsync(0, "backup", "--out", folder.Sub("backup"));
         Assert.Matches(
             "collection 'numbers'", await SkvAsync(3, "restore", "--from", folder.Sub("backup"), "--overwrite"));
