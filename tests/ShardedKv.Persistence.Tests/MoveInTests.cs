@@ -16,7 +16,7 @@ public sealed class MoveInTests
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
 
     [Fact]
-    public async Task A_remembered_entity_comes_back_from_the_store_with_the_events_that_it_wrote_to_SQL()
+    public async Task A_remembered_entity_comes_back_from_the_store_with_its_state_from_SQL_also_without_events()
     {
         using var folder = new TestFolder();
         await using var cluster =
@@ -31,6 +31,9 @@ public sealed class MoveInTests
         await using (var before = new SystemScope(Create(sql, "sql", [.. connections])))
         {
             Assert.Equal(2, await StartRegion(before.System, new()).Ask<long>(new ShardingEnvelope("a", 2), Patience));
+            var emptied = new JournalDriver(before.System, "emptied");
+            await emptied.Write(emptied.Events(1, 3));
+            await emptied.Delete(3);
         }
 
         var program = Path.Combine(AppContext.BaseDirectory, OperatingSystem.IsWindows() ? "MoveIn.exe" : "MoveIn");
@@ -48,6 +51,7 @@ public sealed class MoveInTests
         var recovered = new TaskCompletionSource<long>();
         StartRegion(after.System, recovered);
         Assert.Equal(2, await recovered.Task.WaitAsync(Patience));
+        await new JournalDriver(after.System, "emptied").ExpectEvents([], highest: 3);
     }
 
     /// <param name="settings">For the plugins of the entities, and for those of Akka.Cluster.Sharding.</param>

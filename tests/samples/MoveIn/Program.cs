@@ -4,6 +4,8 @@ using Akka.Hosting;
 using Akka.Persistence.Query;
 using Akka.Persistence.Sql.Hosting;
 using Akka.Persistence.Sql.Query;
+using LinqToDB;
+using LinqToDB.Data;
 using ShardedKv.Hosting;
 using ShardedKv.Persistence;
 
@@ -13,7 +15,7 @@ if (args is not [var systemName, var node, var provider, var events, .. var shar
     return 2;
 }
 
-var journals = new Dictionary<string, ShardedKvPlugins>();
+var journals = new List<(string Name, string Connection, ShardedKvPlugins Own)>();
 var builder = Host.CreateEmptyApplicationBuilder(null);
 builder.Services.AddAkka(systemName, akka =>
 {
@@ -28,7 +30,7 @@ builder.Services.AddAkka(systemName, akka =>
         akka.WithSqlPersistence(
             connection, provider, autoInitialize: false, pluginIdentifier: $"sql-{name}", isDefaultPlugin: false);
         akka.WithShardedKvPersistence(options => (options.Name, options.IsDefaultPlugin) = (name, name == "default"));
-        journals[name] = akka.GetShardedKvPlugins(name);
+        journals.Add((name, connection, akka.GetShardedKvPlugins(name)));
     }
 });
 
@@ -36,15 +38,20 @@ using var host = builder.Build();
 await host.StartAsync();
 var system = host.Services.GetRequiredService<ActorSystem>();
 var queries = PersistenceQuery.Get(system);
-foreach (var (name, own) in journals)
+foreach (var (name, connection, own) in journals)
 {
+    // The plugin does not list actors whose events were all deleted. These are its default tables. If you have a table
+    // journal_metadata, add that too.
+    const string allIds = "select persistence_id from snapshot union select persistence_id from journal";
+    using var database = new DataConnection(new DataOptions().UseConnectionString(provider, connection));
+    var options = new JournalCopyOptions { MorePersistenceIds = [.. database.Query<string>(allIds)] };
     var source = new PersistencePlugins(
         $"akka.persistence.journal.sql-{name}",
         $"akka.persistence.snapshot-store.sql-{name}",
         queries.ReadJournalFor<SqlReadJournal>($"akka.persistence.query.journal.sql-{name}"));
     var target = new PersistencePlugins(
         own.JournalPluginId, own.SnapshotPluginId, queries.ReadJournalFor<KvReadJournal>(own.ReadJournalPluginId));
-    Console.WriteLine($"{name}: {await JournalCopy.RunAsync(system, source, target)}");
+    Console.WriteLine($"{name}: {await JournalCopy.RunAsync(system, source, target, options)}");
 }
 
 await host.StopAsync();
