@@ -18,9 +18,6 @@ public sealed class KvPersistenceException : IOException
 
     internal bool IsTemporary => Reply is not null && Access.StoreCalls.Policy.IsTemporary(Reply);
 
-    internal static KvPersistenceException Erased(string persistenceId) =>
-        new($"Nothing was stored, because '{persistenceId}' was erased after its actor had started. Stop the actor.");
-
     internal static KvPersistenceException Of(string failedAction, KvReply reply) => new(
         $"{failedAction}: " + reply switch
         {

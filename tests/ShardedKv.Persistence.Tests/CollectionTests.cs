@@ -128,9 +128,31 @@ public sealed class CollectionTests : DoubleSpec
     public async Task A_lookup_leaves_out_a_value_that_changed_after_its_entry_was_listed()
     {
         await Old.PutAsync(Store, "1", new User("a", 1));
-        var store = new AfterScan(Store, () => Old.PutAsync(Store, "1", new User("b", 1)));
+        var store = new After<Scan>(Store, () => Old.PutAsync(Store, "1", new User("b", 1)));
 
         Assert.Empty(await IdsAsync(Old, store, ByCity.Is("a")));
+    }
+
+    [Fact]
+    public async Task A_forgotten_await_commits_nothing()
+    {
+        var slow = new After<Get>(Store, () => new TaskCompletionSource().Task);
+        await Assert.ThrowsAsync<InvalidOperationException>(() => slow.TransactAsync(attempt =>
+        {
+            attempt.Put("key", 1);
+            _ = Old.PutAsync(attempt, "1", new User("a", 1));
+            return Task.CompletedTask;
+        }));
+
+        Assert.Equal(0, await Store.CountAsync(""));
+    }
+
+    [Fact]
+    public async Task A_field_that_the_serializer_loses_is_refused()
+    {
+        var lists = new KvCollection<List<int>>("lists", new KvIndex<List<int>, int>("room", list => list.Capacity));
+
+        await RefusedAsync("serialized and read again", () => lists.PutAsync(Store, "1", new List<int>(capacity: 9)));
     }
 
     [Fact]
@@ -178,12 +200,12 @@ public sealed class CollectionTests : DoubleSpec
 
     private sealed record User(string? City, int Number, string? Note = null);
 
-    private sealed class AfterScan(IKvStore store, Func<Task> change) : IKvStore
+    private sealed class After<TRequest>(IKvStore store, Func<Task> change) : IKvStore
     {
         public async Task<KvReply> AskAsync(KvRequest request, TimeSpan? deadline, CancellationToken cancellation)
         {
             var reply = await store.AskAsync(request, deadline, cancellation);
-            await (request is Scan ? change() : Task.CompletedTask);
+            await (request is TRequest ? change() : Task.CompletedTask);
             return reply;
         }
     }

@@ -53,7 +53,11 @@ public sealed class ErasureTests : DoubleSpec
 
         var fresh = new JournalDriver(Start(), "a");
         await fresh.ExpectEvents([], highest: 0);
-        await fresh.Write(fresh.Events(1, 2));
+        await fresh.Write(fresh.Event(1));
+        Assert.IsType<SaveSnapshotFailure>(await SaveAsync("a", 2));
+        Assert.IsType<DeleteMessagesFailure>(
+            await old.Journal.Ask<object>(asker => new DeleteMessagesTo("a", 2, asker), Patience, default));
+        await fresh.Write(fresh.Event(2));
         await fresh.Write(fresh.Event(3));
         Assert.Equal(["a"], await AllOf(Queries.CurrentPersistenceIds()));
         var numbers = await AllOf(Queries.CurrentAllEvents(Offset.NoOffset()).Select(one => one.SequenceNr));

@@ -91,6 +91,21 @@ public sealed class ReminderTests : DoubleSpec
         Assert.Contains("did not reply", (await queue.ListFailedAsync().FirstAsync()).Error, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_burst_does_not_time_out_while_the_receiver_works_through_it()
+    {
+        var queue = _inbox.Start(System, new() { AttemptsMax = 1, AckTimeout = TimeSpan.FromSeconds(6) });
+        await Task.WhenAll(Enumerable.Range(0, 80).Select(name => queue.SetAsync($"{name}", "m", AtOnce)));
+        for (var handled = 0; handled < 80; handled++)
+        {
+            await Task.Delay(100);
+            await _inbox.AnswerAsync();
+        }
+
+        await UntilAsync(async () => !await queue.ListAsync().AnyAsync());
+        Assert.Empty(await queue.ListFailedAsync().ToListAsync());
+    }
+
     [Theory, InlineData(false), InlineData(true)]
     public async Task After_an_outage_a_repeating_reminder_fires_once_though_the_program_sets_it_again(bool isCron)
     {
@@ -177,6 +192,7 @@ public sealed class ReminderTests : DoubleSpec
             ("AttemptsMax", () => Task.FromResult(Options with { AttemptsMax = 0 })),
             ("1024 bytes", () => queue.SetAsync("", "m", AtOnce)),
             ("limit is 65536", () => queue.SetAsync("a", new byte[65_537], AtOnce)),
+            ("would arrive as", () => queue.SetAsync("a", DayOfWeek.Friday, AtOnce)),
             ("cannot be stored", () => queue.SetAsync("a", new MemoryStream(), AtOnce)),
         ];
 

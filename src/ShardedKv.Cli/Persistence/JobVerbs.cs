@@ -79,7 +79,7 @@ internal static class JobVerbs
     ];
 
     private static string TablesOf(ReminderQueuesDocument all) => all.Queues.Length == 0
-        ? "No such reminder waits or has failed." + Environment.NewLine
+        ? "No waiting or failed reminders were found." + Environment.NewLine
         : string.Join(Environment.NewLine, all.Queues.Select(queue =>
             $"Queue {MessageText.Cell(queue.Queue)}: {queue.FailedCount} failed, "
             + (queue.OverdueMs > 0 ? $"overdue by {Cells.Time(queue.OverdueMs)}" : "none overdue")

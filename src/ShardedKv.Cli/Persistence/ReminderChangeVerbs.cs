@@ -48,7 +48,8 @@ internal static class ReminderChangeVerbs
                     (one, stop) => new(client.TransactAsync(attempt => change(new(attempt, keys, one)), stop)),
                     cancellation).ConfigureAwait(false);
                 await Output.LineAsync($"{count}").ConfigureAwait(false);
-                return (int)(count > 0 ? ExitCode.Ok : ExitCode.Failed);
+                return count > 0 ? (int)ExitCode.Ok : throw new UsageException(
+                    "The queue has no such reminder. 'skv reminders' lists those that it has.", ExitCode.Failed);
             }
             catch (Exception failure) when (failure is KvException or ArgumentException)
             {

@@ -32,10 +32,8 @@ internal sealed class CollectionWriter<T>(KvCollection<T> collection, KvTransact
         return definition;
     }
 
-    public async Task PutAsync(Key id, ReadOnlyMemory<byte> payload)
+    public async Task PutAsync(Key id, ReadOnlyMemory<byte> payload, T value)
     {
-        // The fields come from the stored form, because a lookup or a later build has nothing else.
-        var value = transaction.Store.Options.Serializer.Decode<T>(id, payload);
         var defining = DefineAsync();
         await Task.WhenAll(defining, ReadAsync(id)).ConfigureAwait(false);
         var entries = (

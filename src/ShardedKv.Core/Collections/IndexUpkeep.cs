@@ -115,7 +115,7 @@ internal sealed class IndexUpkeep<T>(KvCollection<T> collection, IKvStore store)
             {
                 if (await writer.ReadAsync(id).ConfigureAwait(false) is { } stored)
                 {
-                    await writer.PutAsync(id, stored.Payload).ConfigureAwait(false);
+                    await writer.PutAsync(id, stored.Payload, _reader.ValueOf(id, stored)).ConfigureAwait(false);
                 }
             })).ConfigureAwait(false);
         }

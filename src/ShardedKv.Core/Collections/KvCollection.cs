@@ -54,8 +54,20 @@ public sealed class KvCollection<T>
         store.TransactAsync(transaction => PutAsync(transaction, id, value), cancellation);
 
     /// <inheritdoc cref="PutAsync(IKvStore, string, T, CancellationToken)"/>
-    public Task PutAsync(KvTransaction transaction, string id, T value) =>
-        WriterIn(transaction).PutAsync(IdOf(id), transaction.Store.Options.Serializer.Encode(IdOf(id), value));
+    public Task PutAsync(KvTransaction transaction, string id, T value)
+    {
+        var (writer, key, serializer) = (WriterIn(transaction), IdOf(id), transaction.Store.Options.Serializer);
+        var payload = serializer.Encode(key, value);
+
+        // The fields come from the stored form, because a lookup or a later build has nothing else.
+        var read = serializer.Decode<T>(key, payload);
+        return Indexes.FirstOrDefault(index => index.Differ(value, read)) is { Name: var lost }
+            ? throw new KvIndexException(
+                lost,
+                $"The field of the index '{lost}' changes when '{TextKeys.Excerpt(key)}' is serialized and read again. "
+                + "It must depend only on properties that the serializer both writes and sets.")
+            : transaction.Expect(writer.PutAsync(key, payload, read));
+    }
 
     /// <summary>Deletes a value with its index entries.</summary>
     /// <returns>False if there was none.</returns>
@@ -63,7 +75,8 @@ public sealed class KvCollection<T>
         store.TransactAsync(transaction => DeleteAsync(transaction, id), cancellation);
 
     /// <inheritdoc cref="DeleteAsync(IKvStore, string, CancellationToken)"/>
-    public Task<bool> DeleteAsync(KvTransaction transaction, string id) => WriterIn(transaction).DeleteAsync(IdOf(id));
+    public Task<bool> DeleteAsync(KvTransaction transaction, string id) =>
+        transaction.Expect(WriterIn(transaction).DeleteAsync(IdOf(id)));
 
     /// <summary>Reads a value.</summary>
     /// <returns>The value, or the type's default if there is none.</returns>

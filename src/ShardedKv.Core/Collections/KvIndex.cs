@@ -41,6 +41,9 @@ public abstract class KvIndex<T>
             (byte[])[.. FieldEncoding.OfIndexNumber(stored.Number), .. field, .. IsUnique ? default : id.Span]),
     };
 
+    internal bool Differ(T one, T other) =>
+        !FieldEncoding.Encode(FieldOf(one)).AsSpan().SequenceEqual(FieldEncoding.Encode(FieldOf(other)));
+
     private protected abstract object? FieldOf(T value);
 }
 

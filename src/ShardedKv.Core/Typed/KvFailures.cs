@@ -1,3 +1,4 @@
+using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
 
@@ -38,9 +39,10 @@ internal static class KvFailures
         _ => new KvValueException($"{what} failed: {failure.Message}", failure),
     };
 
-    public static string Describe(KvRequest request) => request.Type.Subject is Subject.Key or Subject.Lock
-        ? $"The {request.Type.Name} request for '{TextKeys.Excerpt(request.Key)}'"
-        : $"The {request.Type.Name} request";
+    public static string Describe(KvRequest request) =>
+        request.Type.Subject is Subject.Key or Subject.Lock && !ReservedKeys.Contains(request.Key.Span)
+            ? $"The {request.Type.Name} request for '{TextKeys.Excerpt(request.Key)}'"
+            : $"The {request.Type.Name} request";
 
     /// <summary>The caller of a typed method has no request id, so advice about one is left out.</summary>
     private static KvUnavailableException Unserved(string what, string why, KvReply reply) =>

@@ -34,6 +34,7 @@ public sealed class KvTransaction
 
     /// <summary>Keys that were read at one instant before the callback began.</summary>
     private readonly Dictionary<Key, Found?> _ahead = [];
+    private List<Task>? _changes;
     private bool _hasEnded;
 
     internal KvTransaction(KvStore store, UpdateReads reads, CancellationToken cancellation) =>
@@ -99,6 +100,30 @@ public sealed class KvTransaction
         else
         {
             Keep(value, new Put(key, value));
+        }
+    }
+
+    /// <summary>Notes a call that reads before it writes. A commit before its end would silently lack it.</summary>
+    internal TTask Expect<TTask>(TTask change)
+        where TTask : Task
+    {
+        lock (_lock)
+        {
+            (_changes ??= []).Add(change);
+            return change;
+        }
+    }
+
+    /// <summary>To be called when the callback has returned.</summary>
+    internal void CheckAwaited()
+    {
+        lock (_lock)
+        {
+            _changes = _changes?.Exists(change => !change.IsCompleted) != true
+                ? null
+                : throw new InvalidOperationException(
+                    "The transaction's callback has returned without awaiting a change of a collection or a reminder. "
+                    + "Nothing was committed.");
         }
     }
 

@@ -128,6 +128,7 @@ public static class KvUpdates
             try
             {
                 result = await body(transaction).ConfigureAwait(false);
+                transaction.CheckAwaited();
             }
             catch (Exception failure) when (failure is not (KvUnavailableException or OperationCanceledException))
             {

@@ -64,7 +64,7 @@ internal sealed class SliceWriter(
     {
         try
         {
-            await CommitAsync(batch, transaction => RunAsync(batch, one => projection.Handler!(one, transaction)))
+            await CommitAsync(batch, transaction => RunAsync(batch, one => HandleOneAsync(one, transaction)))
                 .ConfigureAwait(false);
             _batchEvents = Math.Min(BatchEventsMax, _batchEvents + (_batchEvents / 16) + 1);
             return batch.Handled;
@@ -97,6 +97,12 @@ internal sealed class SliceWriter(
         }
 
         return failure is null ? batch.Handled : throw failure;
+    }
+
+    private async Task HandleOneAsync(EventEnvelope envelope, KvTransaction transaction)
+    {
+        await projection.Handler!(envelope, transaction).ConfigureAwait(false);
+        transaction.CheckAwaited();
     }
 
     private async Task RunAsync(EventBatch batch, Func<EventEnvelope, Task> handle)

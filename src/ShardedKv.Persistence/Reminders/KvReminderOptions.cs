@@ -6,7 +6,10 @@ namespace ShardedKv.Persistence;
 /// <summary>The options of a queue of reminders. Those of the member that delivers apply to a delivery.</summary>
 public sealed record KvReminderOptions
 {
-    /// <summary>How long the receiver has for its reply, up to a day. The default is 10 s.</summary>
+    /// <summary>
+    /// How long the receiver has for its reply, up to a day. It begins anew with each reply to an earlier reminder. The
+    /// default is 10 s.
+    /// </summary>
     public TimeSpan AckTimeout { get; init => field = Checked(value); } = TimeSpan.FromSeconds(10);
 
     /// <summary>The pause after the first failure, which doubles with each further one. The default is 1 s.</summary>

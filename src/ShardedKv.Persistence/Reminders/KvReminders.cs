@@ -82,7 +82,7 @@ public sealed class KvReminders
     /// <summary>Sets a reminder when the transaction commits.</summary>
     /// <inheritdoc cref="SetAsync(string, object, KvSchedule, CancellationToken)"/>
     public Task SetInAsync(KvTransaction transaction, string name, object message, KvSchedule schedule) =>
-        Setting(name, message, schedule, CancellationToken.None)(transaction);
+        transaction.Expect(Setting(name, message, schedule, CancellationToken.None)(transaction));
 
     /// <summary>Deletes a reminder, whether it waits or has failed. A message that is on its way still arrives.
     /// </summary>
@@ -93,7 +93,7 @@ public sealed class KvReminders
     /// <summary>Deletes a reminder when the transaction commits.</summary>
     /// <inheritdoc cref="CancelAsync"/>
     public Task<bool> CancelInAsync(KvTransaction transaction, string name) =>
-        new ReminderChange(transaction, Keys, Checked(name)).CancelAsync();
+        transaction.Expect(new ReminderChange(transaction, Keys, Checked(name)).CancelAsync());
 
     /// <summary>Delivers a failed occurrence again, with its ID and a new round of attempts.</summary>
     /// <returns>False if it is not among the failed reminders.</returns>
@@ -172,10 +172,12 @@ public sealed class KvReminders
                 : _payloads.Serialize(message);
 
             // Akka's JSON serializer writes many objects that it cannot read.
-            _ = bytes.Length <= MessageBytesMax
+            var read = bytes.Length <= MessageBytesMax
                 ? _payloads.Deserialize(type, bytes)
                 : throw new NotSupportedException($"It has {bytes.Length} bytes, and the limit is {MessageBytesMax}.");
-            return (type, bytes);
+            return message is not ValueType || read.GetType() == message.GetType()
+                ? (type, bytes)
+                : throw new NotSupportedException($"It would arrive as {read.GetType().Name}. Wrap it in a record.");
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {

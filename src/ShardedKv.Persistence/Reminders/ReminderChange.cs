@@ -89,7 +89,6 @@ internal sealed class ReminderChange(KvTransaction transaction, ReminderKeys key
 
     private async Task<bool> ChangeAsync(Func<ReminderState, ReminderState> change)
     {
-        ArgumentNullException.ThrowIfNull(transaction);
         var (waiting, failed) = (keys.Waiting(name), keys.Failed(name));
         await Task.WhenAll(transaction.GetAsync(waiting), transaction.GetAsync(failed)).ConfigureAwait(false);
         lock (transaction.Gate)

@@ -14,6 +14,7 @@ internal sealed class ReminderRunner(KvReminders queue, ICanTell receiver, Actor
 
     private static readonly TimeSpan FailurePause = TimeSpan.FromSeconds(5);
 
+    private readonly AwaitedReplies _replies = new(receiver, queue.Options.AckTimeout);
     private long _nextWarningAt;
 
     /// <summary>Completes when it has been cancelled and has released the lock.</summary>
@@ -52,8 +53,7 @@ internal sealed class ReminderRunner(KvReminders queue, ICanTell receiver, Actor
         {
             var reminder = queue.WithMessage(due.Name, due.Row!);
             var message = queue.Options.Prepare is { } prepare ? prepare(reminder) : reminder.Message;
-            var reply = await receiver.Ask<object>(message, queue.Options.AckTimeout, cancellation)
-                .ConfigureAwait(false);
+            var reply = await _replies.AskAsync(message, cancellation).ConfigureAwait(false);
             failure = reply is Status.Failure status
                 ? status.Cause ?? new InvalidOperationException("The receiver has replied with a failure.")
                 : reply as Exception;
@@ -68,9 +68,7 @@ internal sealed class ReminderRunner(KvReminders queue, ICanTell receiver, Actor
             return null;
         }
 
-        var error = failure is AskTimeoutException
-            ? $"The receiver did not reply within {queue.Options.AckTimeout}. Any reply acknowledges a reminder."
-            : QuotedText.Excerpt($"{failure.GetType().Name}: {failure.Message}", QuotedText.MessageCharactersMax);
+        var error = QuotedText.Excerpt($"{failure.GetType().Name}: {failure.Message}", QuotedText.MessageCharactersMax);
         Warn($"Attempt {due.Row!.Failures + 1} of {queue.Options.AttemptsMax} for '{QuotedText.Excerpt(due.Name)}' has "
             + $"failed. {error}");
         return error;

@@ -69,6 +69,13 @@ internal sealed class SnapshotRows(StoreCalls store, EntityKeys entity)
                 return;
             }
 
+            var highest = head is null ? 0 : JournalKeys.NumberOf(head.Value.Span);
+            if (await ErasureCheck.RefusalAsync(store, entity, highest, snapshot.SequenceNr).ConfigureAwait(false)
+                is { } erased)
+            {
+                throw erased;
+            }
+
             var transaction = new JournalTransaction(entity.Partition);
             transaction.Expect(StoreCalls.Unchanged(key, before?.Revision));
             transaction.Put(key, value, BlobOf(row));
@@ -79,10 +86,7 @@ internal sealed class SnapshotRows(StoreCalls store, EntityKeys entity)
 
             if (head is null)
             {
-                transaction.AddNewId(
-                    await store.GetAsync(entity.ErasedAt(snapshot.SequenceNr)).ConfigureAwait(false) is null
-                        ? entity
-                        : throw KvPersistenceException.Erased(entity.Id));
+                transaction.AddNewId(entity);
             }
             else
             {

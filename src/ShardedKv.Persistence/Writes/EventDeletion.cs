@@ -14,7 +14,10 @@ internal static class EventDeletion
 
     public static async Task RunAsync(StoreCalls store, EntityKeys entity, long to, int inlineBytesMax)
     {
-        to = Math.Min(to, await store.GetNumberAsync(entity.Head).ConfigureAwait(false) ?? 0);
+        var head = await store.GetNumberAsync(entity.Head).ConfigureAwait(false) ?? 0;
+        to = await ErasureCheck.RefusalAsync(store, entity, head, to).ConfigureAwait(false) is { } erased
+            ? throw erased
+            : Math.Min(to, head);
         var deleted = await store.GetNumberAsync(entity.DeletedTo).ConfigureAwait(false) ?? 0;
         if (to <= deleted)
         {

@@ -170,11 +170,10 @@ internal sealed class PartitionWriter(StoreCalls store, PartitionKeys partition)
         await Task.WhenAll(batch.Select(async (pending, place) =>
         {
             long? head = heads[place] is { } found ? JournalKeys.NumberOf(found.Value.Span) : null;
-            var entity = pending.Write.Entity;
-            if ((head ?? 0) < pending.Known
-                && await calls.GetAsync(entity.ErasedAt(pending.Known)).ConfigureAwait(false) is not null)
+            if (await ErasureCheck.RefusalAsync(calls, pending.Write.Entity, head, pending.Known).ConfigureAwait(false)
+                is { } erased)
             {
-                pending.TrySetException(KvPersistenceException.Erased(entity.Id));
+                pending.TrySetException(erased);
                 return;
             }
 
