@@ -1,5 +1,3 @@
-using System.Formats.Tar;
-using System.IO.Compression;
 using Akka.Actor;
 using Akka.Persistence;
 using Akka.Persistence.Query;
@@ -26,11 +24,7 @@ public sealed class StoredFormatTests : NodeSpec
     [Theory, MemberData(nameof(Files))]
     public async Task The_journal_of_an_earlier_version_opens_whole_and_takes_more_events(string file)
     {
-        await using (var archive = new GZipStream(File.OpenRead(Path.Combine(Fixtures, file)), CompressionMode.Decompress))
-        {
-            await TarFile.ExtractToDirectoryAsync(archive, Folder, overwriteFiles: false);
-        }
-
+        await StoredFolder.UnpackAsync(Path.Combine(Fixtures, file), Folder);
         await CheckAsync();
     }
 
@@ -46,12 +40,7 @@ public sealed class StoredFormatTests : NodeSpec
         await SaveAsync("only-snapshot", 7, Large);
         await AllOf(Queries.CurrentPersistenceIds());
         await System.Terminate();
-        if (Environment.GetEnvironmentVariable("SKV_JOURNAL_FIXTURE") is { } path)
-        {
-            await using var archive = new GZipStream(File.Create(path), CompressionLevel.SmallestSize);
-            await TarFile.CreateFromDirectoryAsync(Folder, archive, includeBaseDirectory: false);
-        }
-
+        await StoredFolder.PackIfAskedAsync("SKV_JOURNAL_FIXTURE", Folder);
         await Reopen();
         await CheckAsync();
     }

@@ -1,0 +1,73 @@
+using Akka.Persistence;
+using ShardedKv.Actors;
+using ShardedKv.Testing.Journals;
+
+namespace ShardedKv.Persistence.Tests;
+
+/// <summary>The reminders, projections, collections and erasures that earlier versions stored still work.</summary>
+/// <remarks>Each file in Fixtures/Jobs is named after the commit that wrote it. To add one, run this class with that
+/// commit's source, and SKV_JOBS_FIXTURE set to the file's path.</remarks>
+public sealed class StoredJobsTests : NodeSpec
+{
+    private static readonly string Fixtures = Path.Combine(AppContext.BaseDirectory, "Fixtures", "Jobs");
+    private static readonly DateTimeOffset Noon = new(2020, 1, 1, 12, 0, 0, TimeSpan.Zero);
+    private static readonly KvIndex<int, int> Unique = new("unique", number => number) { IsUnique = true };
+
+    private static readonly KvIndex<int, (string, double, decimal, DateTimeOffset, DateOnly, TimeSpan, Guid)> AllKinds =
+        new("all-kinds", one => ($"ä{one}", -1.5, 2.5m, Noon, new(2020, 1, 1), new(7), new(1, 2, 3, new byte[8])));
+
+    private static readonly KvCollection<int> Numbers = new("numbers", Unique, AllKinds);
+
+    public static TheoryData<string> Files => new(Directory.GetFiles(Fixtures).Select(file => Path.GetFileName(file)));
+
+    private KvStore Store => ShardedKvExtension.Get(System).Store.WithTimeout(Patience);
+
+    [Theory, MemberData(nameof(Files))]
+    public async Task Those_of_an_earlier_version_go_on(string file)
+    {
+        await StoredFolder.UnpackAsync(Path.Combine(Fixtures, file), Folder);
+        await CheckAsync();
+    }
+
+    [Fact]
+    public async Task Those_of_this_version_go_on_after_a_restart()
+    {
+        await Numbers.PutAsync(Store, "a", 1);
+        var (inbox, erased) = (new ReminderInbox(), new JournalDriver(System, "erased"));
+        var queue = inbox.Start(System, new() { AttemptsMax = 1, Time = new SetClock(Noon) });
+        await queue.SetAsync("cron", "m", KvSchedule.Cron("@yearly"));
+        await queue.SetAsync("failed", "m", KvSchedule.Every(TimeSpan.FromDays(36_000), TimeSpan.Zero));
+        await inbox.AnswerAsync(new FormatException("bad"));
+        await erased.Write(erased.Event(1));
+        await Queries.EraseAsync(["erased"]);
+        await ProjectAsync(1);
+        await System.Terminate();
+        await StoredFolder.PackIfAskedAsync("SKV_JOBS_FIXTURE", Folder);
+        await Reopen();
+        await CheckAsync();
+    }
+
+    private async Task CheckAsync()
+    {
+        // A lookup fails if a field is now encoded differently.
+        Assert.Equal("a", (await Numbers.FindAsync(Store, AllKinds.All()).SingleAsync()).Key);
+        await Assert.ThrowsAsync<KvIndexException>(() => Numbers.PutAsync(Store, "b", 1));
+
+        var (inbox, erased) = (new ReminderInbox(), new JournalDriver(System, "erased"));
+        var failed = await inbox.Start(System).ListFailedAsync().SingleAsync();
+        Assert.Equal((Noon, "FormatException: bad"), (failed.DueAt, failed.Error));
+        Assert.Equal("every 36000.00:00:00", failed.Repeats);
+        Assert.Equivalent(new { Message = "m", Repeats = "@yearly (UTC)" }, await inbox.AnswerAsync());
+        Assert.Contains(await erased.Send(new AtomicWrite(erased.Event(2))), reply => reply is WriteMessageFailure);
+        await ProjectAsync(2);
+        Assert.Equal("1,2,", await Store.GetAsync<string>("log/a"));
+    }
+
+    private async Task ProjectAsync(int number)
+    {
+        var journal = new JournalDriver(System, "a");
+        await journal.Write(journal.Event(number));
+        Queries.Projections.Start(new("log", null, ProjectionTests.AppendAsync) { Slices = 3 });
+        await Queries.Projections.WaitAsync("log", Patience);
+    }
+}
