@@ -8,6 +8,7 @@ using ShardedKv.EndToEnd.Benchmarks.Failover;
 using ShardedKv.EndToEnd.Benchmarks.Floods;
 using ShardedKv.EndToEnd.Benchmarks.Gaps;
 using ShardedKv.EndToEnd.Benchmarks.Growth;
+using ShardedKv.EndToEnd.Benchmarks.Jobs;
 using ShardedKv.EndToEnd.Benchmarks.Journals;
 using ShardedKv.EndToEnd.Benchmarks.Mixed;
 using ShardedKv.EndToEnd.Benchmarks.Networks;
@@ -206,6 +207,16 @@ switch (args)
     case ["orders", .. var rest] when BankOptions.Read(rest) is { } options:
         return await OrdersRun.RunAsync(options, Console.Out, Console.Error);
 
+    case ["job-faults", .. var rest] when BankOptions.Read(rest) is { } options:
+        return await JobsRun.RunAsync(options, Console.Out);
+
+    case ["jobs", .. var rest] when Count(rest, otherwise: 1_000_000, max: 100_000_000) is { } reminders:
+        {
+            using var folder = new TestFolder(Environment.CurrentDirectory);
+            await JobsMeasurement.RunAsync(reminders, folder.Path, Console.Out);
+            return 0;
+        }
+
     case ["rollouts", .. var rest] when RolloutOptions.Read(rest) is { } options:
         return await RolloutsRun.RunAsync(options, Console.Out);
 
@@ -261,7 +272,7 @@ switch (args)
             LargeValueMeasurement.Usage, GapsMeasurement.Usage, BankOptions.Usage, MixedRun.Usage,
             StartsMeasurement.Usage, EntitiesMeasurement.Usage, ShopsMeasurement.Usage, FailoverOptions.Usage,
             IdleWatchersMeasurement.Usage, GrowthOptions.Usage, OrdersRun.Usage, RolloutOptions.Usage,
-            ReplacementsRun.Usage, JournalComparison.Usage, JournalGrowth.Usage,
+            ReplacementsRun.Usage, JournalComparison.Usage, JournalGrowth.Usage, JobsMeasurement.Usage, JobsRun.Usage,
             CutsMeasurement.Usage, BackupsMeasurement.Usage, SecurityMeasurement.Usage, PeersOptions.Usage,
             BalanceMeasurement.Usage, TopKeysMeasurement.Usage, NetworkOptions.Usage, SoakOptions.Usage));
         return 1;
