@@ -2,6 +2,7 @@ using Cronos;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Typed;
 using ShardedKv.Persistence.Formats;
+using ShardedKv.Persistence.Reminders;
 
 namespace ShardedKv.Persistence;
 
@@ -91,10 +92,7 @@ public sealed class KvSchedule
             return now + repeats?.Interval - ((now - last) % repeats?.Interval);
         }
 
-        var format = repeats.Cron.Split(' ').Length > 5 ? CronFormat.IncludeSeconds : CronFormat.Standard;
-        var zone = TimeZoneInfo.FindSystemTimeZoneById(repeats.Zone);
-        var after = new DateTime(now, DateTimeKind.Utc);
-        return CronExpression.Parse(repeats.Cron, format).GetNextOccurrence(after, zone)?.Ticks;
+        return new ZonedCron(repeats.Cron, TimeZoneInfo.FindSystemTimeZoneById(repeats.Zone)).NextAfter(now);
     }
 
     internal long FirstAfter(TimeBounds now) => _first?.UtcTicks ?? (now.Latest - now.Earliest > UncertaintyMax
