@@ -15,6 +15,8 @@ namespace ShardedKv.Cli.Persistence;
 /// <summary><c>skv retry-reminders</c> and <c>skv cancel-reminder</c>.</summary>
 internal static class ReminderChangeVerbs
 {
+    private const int ChangesAtOnce = 64;
+
     public static Command Retry() => Create(
         new("retry-reminders", "Have failed reminders delivered again. Prints their number. Exit code 1 if it is 0."),
         new("name") { Description = "Only this reminder, and not all failed ones.", Arity = ArgumentArity.ZeroOrOne },
@@ -44,12 +46,17 @@ internal static class ReminderChangeVerbs
                 var names = arguments.GetValue(name) is { } given
                     ? AsyncEnumerable.Repeat(given, 1)
                     : KvStore.Of(client).RowsAsync(failed, cancellation).Select(row => keys.NameOfRow(row.Key));
-                var count = await names.CountAsync(
-                    (one, stop) => new(client.TransactAsync(attempt => change(new(attempt, keys, one)), stop)),
-                    cancellation).ConfigureAwait(false);
+                var count = 0;
+                await foreach (var some in names.Chunk(ChangesAtOnce).ConfigureAwait(false))
+                {
+                    var changes = some.Select(one =>
+                        client.TransactAsync(attempt => change(new(attempt, keys, one)), cancellation));
+                    count += (await Task.WhenAll(changes).ConfigureAwait(false)).Count(isChanged => isChanged);
+                }
+
                 await Output.LineAsync($"{count}").ConfigureAwait(false);
                 return count > 0 ? (int)ExitCode.Ok : throw new UsageException(
-                    "The queue has no such reminder. 'skv reminders' lists those that it has.", ExitCode.Failed);
+                    "No reminder matches. 'skv reminders' lists the queues and their reminders.", ExitCode.Failed);
             }
             catch (Exception failure) when (failure is KvException or ArgumentException)
             {

@@ -18,12 +18,16 @@ internal sealed class IndexUpkeep<T>(KvCollection<T> collection, IKvStore store)
     public async Task BuildAsync(CancellationToken cancellation)
     {
         // An unused collection is left alone, so that a backup can still be restored into a new cluster.
-        if (await _reader.DefinitionAsync(cancellation).ConfigureAwait(false) is not { } stored
-            || collection.Extend(stored).Indexes.All(index => index.IsComplete))
+        while (await _reader.DefinitionAsync(cancellation).ConfigureAwait(false) is { } stored
+            && collection.Extend(stored).Indexes.Any(index => !index.IsComplete))
         {
-            return;
+            await PassAsync(cancellation).ConfigureAwait(false);
         }
+    }
 
+    /// <summary>Completes the indexes, except for one that is dropped and added again meanwhile.</summary>
+    private async Task PassAsync(CancellationToken cancellation)
+    {
         // The lock only saves work. Two builders would do no harm.
         var held = await _whole.LockAsync(_reader.Keys.Definition(0), null, cancellation).ConfigureAwait(false);
         await using var releasing = held.ConfigureAwait(false);

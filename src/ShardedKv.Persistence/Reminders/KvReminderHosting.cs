@@ -30,7 +30,8 @@ public static class KvReminderHosting
         return builder.AddSetup(queues).AddStartup((system, registry) =>
         {
             _ = options?.Store ?? StoreSearch.Find(system, StoreStart.None)
-                ?? throw new ConfigurationException(StoreSearch.NoStore);
+                ?? throw new ConfigurationException(
+                    "WithReminders needs a store. Call WithShardedKv or WithShardedKvClient, or set its option Store.");
             KvReminders.Get(system, queue).Start(registry.TryGet<TKey>(out var receiver)
                 ? receiver
                 : throw new ConfigurationException(

@@ -28,6 +28,8 @@ internal static class Refusals
         var verbs = string.Join(" or ", AccessInput.WordsOf(missing));
         return Forbidden(caller, touch switch
         {
+            _ when PersistenceKeys.IsProtected((touch.Range?.From ?? touch.Key).Span) =>
+                $"may not {verbs} all keys, which journals, reminders and collections require",
             { Subject: Subject.Lock, Range: { } names } => $"may not use all locks{Describe(names)}",
             { Subject: Subject.Lock } => $"may not use the lock {Quoted(touch.Key)}",
             { Range: { } range } => $"may not {verbs} all keys{Describe(range)}",
