@@ -23,6 +23,13 @@ internal sealed class QueueReader(
 
     private const int RowBytesAtOnce = 400 << 10;
 
+    /// <summary>Deliveries go on during a slow commit, until so many outcomes or bytes wait for theirs.</summary>
+    private const int UnstoredMax = 4_000;
+
+    private const int TakenBytesMax = 32 << 20;
+
+    private const int PlacesAtOnce = 3 * ReminderRows.RowsAtOnce;
+
     /// <summary>A listing ends here, or each one could pass over the deleted places of all cancelled reminders.
     /// </summary>
     private const long LookAhead = 30 * TimeSpan.TicksPerSecond;
@@ -41,18 +48,19 @@ internal sealed class QueueReader(
     /// <summary>It has at most one outcome for each place in <see cref="_taken"/>.</summary>
     private readonly ConcurrentQueue<(PlacedReminder Due, string? Error)> _outcomes = new();
 
-    /// <summary>The places whose outcomes are not stored yet.</summary>
-    private readonly HashSet<Key> _taken = [];
+    /// <summary>The places whose outcomes are not stored yet, with the sizes of their rows.</summary>
+    private readonly Dictionary<Key, int> _taken = [];
 
     /// <summary>All earlier places have been taken.</summary>
     private Key _position = rows.Keys.Places[0];
 
+    private int _takenBytes;
     private int _unanswered;
     private int _failuresInARow;
 
-    private int Room => Math.Min(
+    private int Room => _takenBytes > TakenBytesMax ? 0 : Math.Min(
         queue.Options.ConcurrencyMax - Volatile.Read(ref _unanswered),
-        queue.Options.ConcurrencyMax + (2 * OutcomesAtOnce) - _taken.Count);
+        queue.Options.ConcurrencyMax + UnstoredMax - _taken.Count);
 
     /// <summary>Completes when another member should have its turn.</summary>
     /// <param name="stop">After this it waits a moment for the last replies, so that they are not repeated.</param>
@@ -80,7 +88,7 @@ internal sealed class QueueReader(
         using var timer = new Timer(_ => Wake());
         using var stopping = stop.Register(Wake);
         var watching = Task.FromResult(await WatchAsync(null).ConfigureAwait(false));
-        var storing = Task.FromResult<Key[]>([]);
+        var storing = Task.FromResult<Key[][]>([]);
         while (_taken.Count > 0 || !(stop.IsCancellationRequested || _failuresInARow >= FailuresInARowMax))
         {
             var time = await queue.NowAsync(_abort).ConfigureAwait(false);
@@ -95,8 +103,8 @@ internal sealed class QueueReader(
             if (storing.IsCompleted && await storing.ConfigureAwait(false) is var stored
                 && (stored.Length > 0 || !_outcomes.IsEmpty))
             {
-                _taken.ExceptWith(stored);
-                storing = Waking(StoreAsync(NextOutcomes(), now));
+                _takenBytes -= stored.SelectMany(places => places).Sum(Forget);
+                storing = Waking(Task.WhenAll(Batches().Select(outcomes => StoreAsync(outcomes, now))));
                 continue;
             }
 
@@ -131,14 +139,17 @@ internal sealed class QueueReader(
     private async Task TakeAsync(long now)
     {
         var end = rows.Keys.Places[now + LookAhead];
-        var scan = new Scan(new KeyRange(_position, end)) { Limit = Math.Min(Room, ReminderRows.RowsAtOnce) };
+        var scan = new Scan(new KeyRange(_position, end)) { Limit = Math.Min(Room, PlacesAtOnce) };
         var page = await rows.Store.ExpectAsync<Scanned>(scan).ConfigureAwait(false);
         var places = page.Rows.Select(row => row.Key).TakeWhile(place => rows.Keys.TimeOfPlace(place) <= now).ToList();
         _position = places.Count < page.Rows.Length ? page.Rows[places.Count].Key
             : page.Next is { } last ? KeyRange.Only(last).To!.Value
             : end;
-        foreach (var due in await rows.AtAsync(places.FindAll(_taken.Add)).ConfigureAwait(false))
+        var reads =
+            places.Where(place => !_taken.ContainsKey(place)).Chunk(ReminderRows.RowsAtOnce).Select(rows.AtAsync);
+        foreach (var due in (await Task.WhenAll(reads).ConfigureAwait(false)).SelectMany(read => read))
         {
+            _takenBytes += _taken[due.Place] = due.Row?.CalculateSize() ?? 0;
             _ = AttemptAsync(due);
         }
     }
@@ -151,14 +162,27 @@ internal sealed class QueueReader(
         Wake();
     }
 
+    /// <returns>The size of the place's row.</returns>
+    private int Forget(Key place) => _taken.Remove(place, out var bytes) ? bytes : 0;
+
+    /// <summary>All outcomes that wait now, in one batch for each transaction.</summary>
+    private IEnumerable<Dictionary<Key, (PlacedReminder Due, string? Error)>> Batches()
+    {
+        for (var left = _outcomes.Count; left > 0;)
+        {
+            var batch = NextOutcomes();
+            left -= batch.Count;
+            yield return batch;
+        }
+    }
+
     private Dictionary<Key, (PlacedReminder Due, string? Error)> NextOutcomes()
     {
         var (outcomes, bytes) = (new Dictionary<Key, (PlacedReminder, string?)>(), 0);
         while (outcomes.Count < OutcomesAtOnce && bytes < RowBytesAtOnce && _outcomes.TryDequeue(out var next))
         {
             outcomes.Add(next.Due.Place, next);
-            bytes += (next.Due.Row?.CalculateSize() ?? 0) + (3 * next.Due.Place.Span.Length);
-            bytes += 3 * (next.Error?.Length ?? 0);
+            bytes += _taken[next.Due.Place] + (3 * (next.Due.Place.Span.Length + (next.Error?.Length ?? 0)));
             _failuresInARow = next.Error is null ? 0 : _failuresInARow + 1;
         }
 
