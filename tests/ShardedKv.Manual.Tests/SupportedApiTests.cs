@@ -23,7 +23,7 @@ public sealed partial class SupportedApiTests
 
     private static IEnumerable<string> Visible => PublicTypes
         .Where(type => !type.IsNested && !IsHidden(type))
-        .Select(type => type.FullName!.Replace("`1", "<T>"));
+        .Select(type => type.FullName!.Replace("`1", "<T>").Replace("`2", "<,>"));
 
     [Fact]
     public void Every_public_type_is_listed_or_hidden() => AssertNone(
@@ -116,6 +116,7 @@ public sealed partial class SupportedApiTests
     };
 
     /// <summary>A table row that begins with a namespace and a list of types.</summary>
-    [GeneratedRegex(@"^\| `(?<namespace>ShardedKv[\w.]*)` \|(?: `(?<type>\w+(?:<T>)?)`,?)+ \|", RegexOptions.Multiline)]
+    [GeneratedRegex(
+        @"^\| `(?<namespace>ShardedKv[\w.]*)` \|(?: `(?<type>\w+(?:<[T,]>)?)`,?)+ \|", RegexOptions.Multiline)]
     private static partial Regex Row();
 }

@@ -1,3 +1,4 @@
+using Akka.Actor;
 using Akka.Hosting;
 
 namespace ShardedKv.Manual.Tests.Given;
@@ -5,4 +6,6 @@ namespace ShardedKv.Manual.Tests.Given;
 public static class Persistence
 {
     public static AkkaConfigurationBuilder akka => null!;
+
+    public static ActorSystem system => null!;
 }

@@ -1,0 +1,11 @@
+using Akka.Hosting;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.Manual.Tests.Given;
+
+public static class Collections
+{
+    public static AkkaConfigurationBuilder akka => null!;
+
+    public static IKvStore store => null!;
+}
