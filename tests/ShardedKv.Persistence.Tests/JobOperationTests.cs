@@ -33,8 +33,8 @@ public sealed class JobOperationTests : DoubleSpec
         Assert.Matches(@"(?s)(later +waiting.*){7}bad\\\w+ +failed.*no card", await SkvAsync(0, "reminders"));
         Assert.Equal("1\n", await SkvAsync(0, "retry-reminders", "q"));
         Assert.Equal("bad\u001b", (await _inbox.AnswerAsync()).Name);
-        await SkvAsync(0, "cancel-reminder", "q1", "later");
-        await SkvAsync(1, "cancel-reminder", "q1", "later");
+        await SkvAsync(0, "cancel-reminder", "q1", "--name", "later");
+        await SkvAsync(1, "cancel-reminder", "q1", "--name", "later");
 
         var index = new KvIndex<int, int>("value", value => value);
         var numbers = new KvCollection<int>("numbers", index);

@@ -19,20 +19,20 @@ internal static class ReminderChangeVerbs
 
     public static Command Retry() => Create(
         new("retry-reminders", "Have failed reminders delivered again. Prints their number. Exit code 1 if it is 0."),
-        new("name") { Description = "Only this reminder, and not all failed ones.", Arity = ArgumentArity.ZeroOrOne },
+        new("--name") { Description = "Only this reminder, and not all failed ones." },
         change => change.RetryAsync());
 
     public static Command Cancel() => Create(
         new("cancel-reminder", "Delete a waiting or failed reminder. Exit code 1 if there is none."),
-        new("name") { Description = "The reminder's name.", Arity = ArgumentArity.ExactlyOne },
+        new("--name") { Description = "The reminder's name.", Required = true },
         change => change.CancelAsync());
 
-    private static Command Create(Command command, Argument<string?> name, Func<ReminderChange, Task<bool>> change)
+    private static Command Create(Command command, Option<string?> name, Func<ReminderChange, Task<bool>> change)
     {
         var queue = new Argument<string>("queue") { Description = "The queue's name, as 'skv reminders' shows it." };
         var (connection, timeout) = (new ConnectionOptions(), SharedOptions.Timeout("How long to try each change."));
         command.Arguments.Add(queue);
-        command.Arguments.Add(name);
+        command.Options.Add(name);
         connection.AddTo(command);
         command.Options.Add(timeout);
         command.SetAction(async (arguments, cancellation) =>
