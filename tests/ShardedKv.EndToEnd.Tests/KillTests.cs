@@ -47,7 +47,11 @@ public class KillTests(ITestOutputHelper output)
         var rounds = await KillAsync(nodes, clients, new Random(seed));
         foreach (var node in nodes.All)
         {
-            await nodes.Status.WaitForAsync(node.Address, "all nodes catch up", status => nodes.All.All(each => StatusClient.CaughtUp(status, each.Name)));
+            // The clients still write, so one status may never show all replicas at the newest commit.
+            var goal = await nodes.Status.WaitForAsync(node.Address, "there are leaders", StatusClient.HasLeaders);
+            await nodes.Status.WaitForAsync(node.Address, "all nodes catch up", status =>
+                StatusClient.HasLeaders(status) && status.Groups.Zip(goal.Groups).All(group => group.First.Replicas.All(
+                    replica => replica.Role is "leader" or "follower" && replica.Applied >= group.Second.Commit)));
         }
 
         var history = await clients.EndAsync();
