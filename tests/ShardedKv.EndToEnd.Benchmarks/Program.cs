@@ -210,12 +210,17 @@ switch (args)
     case ["job-faults", .. var rest] when BankOptions.Read(rest) is { } options:
         return await JobsRun.RunAsync(options, Console.Out);
 
-    case ["jobs", .. var rest] when Count(rest, otherwise: 1_000_000, max: 100_000_000) is { } reminders:
-        {
-            using var folder = new TestFolder(Environment.CurrentDirectory);
-            await JobsMeasurement.RunAsync(reminders, folder.Path, Console.Out);
-            return 0;
-        }
+    case ["jobs"]:
+        await JobNodes.RunAsync(system => new JobsMeasurement(system, Console.Out).MeasureAsync());
+        return 0;
+
+    case ["reminders", .. var rest] when Count(rest, otherwise: 1_000_000, max: 100_000_000) is { } waiting:
+        await JobNodes.RunAsync(system => new RemindersMeasurement(system, Console.Out).MeasureAsync(waiting));
+        return 0;
+
+    case [RemindersMeasurement.ControlCommand]:
+        await JobNodes.RunAsync(system => new RemindersMeasurement(system, Console.Out).RunControlAsync());
+        return 0;
 
     case ["rollouts", .. var rest] when RolloutOptions.Read(rest) is { } options:
         return await RolloutsRun.RunAsync(options, Console.Out);
@@ -273,6 +278,7 @@ switch (args)
             StartsMeasurement.Usage, EntitiesMeasurement.Usage, ShopsMeasurement.Usage, FailoverOptions.Usage,
             IdleWatchersMeasurement.Usage, GrowthOptions.Usage, OrdersRun.Usage, RolloutOptions.Usage,
             ReplacementsRun.Usage, JournalComparison.Usage, JournalGrowth.Usage, JobsMeasurement.Usage, JobsRun.Usage,
+            RemindersMeasurement.Usage,
             CutsMeasurement.Usage, BackupsMeasurement.Usage, SecurityMeasurement.Usage, PeersOptions.Usage,
             BalanceMeasurement.Usage, TopKeysMeasurement.Usage, NetworkOptions.Usage, SoakOptions.Usage));
         return 1;
