@@ -17,17 +17,11 @@ internal static class JobVerbs
         report.AddTo(command);
         command.SetAction(async (arguments, cancellation) =>
         {
-            using var cluster = report.Connect(arguments);
             var (all, type) = (new ProjectionsDocument(), ContractJson.Types.ProjectionsDocument);
-            do
-            {
-                var target = JournalRoutes.Projections.TargetWith(
-                    (QueryNames.Journal, arguments.GetValue(journal)), (QueryNames.After, all.Next));
-                var page = await report.GetAsync(arguments, cluster, target, type, cancellation).ConfigureAwait(false);
-                (all.Projections, all.Next) = ([.. all.Projections, .. page.Projections], page.Next);
-            }
-            while (all.Next is not null);
-
+            string Target(string? after) => JournalRoutes.Projections.TargetWith(
+                (QueryNames.Journal, arguments.GetValue(journal)), (QueryNames.After, after));
+            all.Projections = await report.ListAsync(
+                arguments, Target, type, page => (page.Projections, page.Next), cancellation).ConfigureAwait(false);
             await report.PrintAsync(arguments, all, type, TableOf).ConfigureAwait(false);
         });
         return command;
@@ -47,19 +41,13 @@ internal static class JobVerbs
         report.AddTo(command);
         command.SetAction(async (arguments, cancellation) =>
         {
-            using var cluster = report.Connect(arguments);
             var (all, type) = (new ReminderQueuesDocument(), ContractJson.Types.ReminderQueuesDocument);
-            do
-            {
-                var target = JournalRoutes.Reminders.TargetWith(
-                    (QueryNames.Prefix, arguments.GetValue(prefix)),
-                    (QueryNames.Limit, $"{arguments.GetValue(limit)}"),
-                    (QueryNames.After, all.Next));
-                var page = await report.GetAsync(arguments, cluster, target, type, cancellation).ConfigureAwait(false);
-                (all.Queues, all.Next) = ([.. all.Queues, .. page.Queues], page.Next);
-            }
-            while (all.Next is not null);
-
+            string Target(string? after) => JournalRoutes.Reminders.TargetWith(
+                (QueryNames.Prefix, arguments.GetValue(prefix)),
+                (QueryNames.Limit, $"{arguments.GetValue(limit)}"),
+                (QueryNames.After, after));
+            all.Queues = await report.ListAsync(
+                arguments, Target, type, page => (page.Queues, page.Next), cancellation).ConfigureAwait(false);
             await report.PrintAsync(arguments, all, type, TablesOf).ConfigureAwait(false);
         });
         return command;

@@ -59,6 +59,29 @@ internal sealed class ReportVerb
             "The response did not come from a node of this store, or a proxy changed it.", ExitCode.Unavailable);
     }
 
+    /// <summary>Reads the rows of all pages.</summary>
+    /// <param name="target">Gets the position of the page, which is null for the first.</param>
+    public async Task<TRow[]> ListAsync<TPage, TRow>(
+        ParseResult arguments,
+        Func<string?, string> target,
+        JsonTypeInfo<TPage> type,
+        Func<TPage, (TRow[] Rows, string? Next)> read,
+        CancellationToken cancellation)
+        where TPage : class
+    {
+        using var cluster = Connect(arguments);
+        var (all, next) = (new List<TRow>(), default(string));
+        do
+        {
+            var page = await GetAsync(arguments, cluster, target(next), type, cancellation).ConfigureAwait(false);
+            (var rows, next) = read(page);
+            all.AddRange(rows);
+        }
+        while (next is not null);
+
+        return [.. all];
+    }
+
     public static string Whole(ReadOnlyMemory<byte> body) => Encoding.UTF8.GetString(body.Span) + Environment.NewLine;
 
     /// <exception cref="UsageException">No node has answered with a success.</exception>
