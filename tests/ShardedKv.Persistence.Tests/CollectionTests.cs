@@ -125,6 +125,20 @@ public sealed class CollectionTests : DoubleSpec
     }
 
     [Fact]
+    public async Task An_index_that_is_dropped_during_its_build_is_built_again()
+    {
+        await Old.PutAsync(Store, "1", new User("a", 1));
+        var drops = 0;
+        var store = new After<Scan>(
+            Store, async () => drops += drops == 0 && await Old.DropIndexAsync(Store, "number") ? 1 : 0);
+
+        await Users.BuildIndexesAsync(store);
+
+        Assert.Equal(1, drops);
+        Assert.Equal(["1"], await IdsAsync(Users, Store, ByNumber.All()));
+    }
+
+    [Fact]
     public async Task A_lookup_leaves_out_a_value_that_changed_after_its_entry_was_listed()
     {
         await Old.PutAsync(Store, "1", new User("a", 1));

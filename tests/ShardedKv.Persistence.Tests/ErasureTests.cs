@@ -3,8 +3,10 @@ using Akka.Persistence;
 using Akka.Persistence.Journal;
 using Akka.Persistence.Query;
 using Akka.Streams.Dsl;
+using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
 using ShardedKv.Testing.Journals;
+using ShardedKv.TestKit;
 
 namespace ShardedKv.Persistence.Tests;
 
@@ -38,6 +40,26 @@ public sealed class ErasureTests : DoubleSpec
             row => row.Key.Span.IndexOf("secret"u8) >= 0 || row.Value.Span.IndexOf("secret"u8) >= 0);
         Assert.Equal(["kept"], await AllOf(Queries.CurrentPersistenceIds()));
         Assert.Equal(3, (await AllOf(Queries.CurrentEventsByTag("shared", Offset.NoOffset()))).Length);
+    }
+
+    [Fact]
+    public async Task No_part_of_a_large_event_or_snapshot_outlasts_the_hour_that_its_readers_get()
+    {
+        var time = new SetClock(DateTimeOffset.UtcNow);
+        var store = new KvTestRegion(time);
+        Start(store: store);
+        var (journal, large) = (new JournalDriver(System, "a"), string.Concat(Enumerable.Repeat("secret", 500_000)));
+        await journal.Write(journal.Event(1, large));
+        Assert.IsType<SaveSnapshotSuccess>(
+            await Snapshots.Ask(new SaveSnapshot(new SnapshotMetadata("a", 1, DateTime.UtcNow), large), Patience));
+        Assert.True((await ReservedRowsAsync(store)).Sum(row => row.Value.Length) > 2 * large.Length);
+
+        await Queries.EraseAsync(["a"]);
+        await ObjectCleaner.RunAsync(store, default);
+        time.Advance(TimeSpan.FromMinutes(61));
+        await ObjectCleaner.RunAsync(store, default);
+
+        Assert.DoesNotContain(await ReservedRowsAsync(store), row => row.Value.Span.IndexOf("secret"u8) >= 0);
     }
 
     [Fact]
