@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using ShardedKv.Core.Failures;
 
 namespace ShardedKv.Actors.Links;
 
@@ -10,7 +11,7 @@ internal static class LinkSocket
 
     public static void Prepare(Socket socket)
     {
-        socket.NoDelay = true;
+        socket.TrySet(SocketOptionLevel.Tcp, SocketOptionName.NoDelay, 1);
         KeepAlive(socket);
         KeepUnsentLow(socket);
     }
@@ -18,19 +19,16 @@ internal static class LinkSocket
     /// <summary>An end that vanished without a word is found within half a minute, also where nobody writes.</summary>
     private static void KeepAlive(Socket socket)
     {
-        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 10);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 4);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, 4);
+        socket.TrySet(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, 1);
+        socket.TrySet(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 10);
+        socket.TrySet(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 4);
+        socket.TrySet(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, 4);
     }
 
     /// <summary>What the system has taken and not sent yet stands before the next heartbeat. On a slow network that is megabytes, unless it is told to take little ahead.</summary>
     private static void KeepUnsentLow(Socket socket)
     {
-        if (OperatingSystem.IsLinux())
-        {
-            const int tcp = 6, notSentLowAt = 25;
-            socket.SetRawSocketOption(tcp, notSentLowAt, BitConverter.GetBytes(UnsentBytesMax));
-        }
+        const int notSentLowAt = 25;
+        socket.TrySetOnLinux(notSentLowAt, UnsentBytesMax);
     }
 }

@@ -7,6 +7,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using ShardedKv.Core.Failures;
 using ShardedKv.Node.Admission;
 using ShardedKv.Node.Certificates;
 using ShardedKv.Node.Door;
@@ -139,13 +140,9 @@ public sealed class StoreListener : IAsyncDisposable
     private static Socket BindSocket(EndPoint endPoint)
     {
         var socket = SocketTransportOptions.CreateDefaultBoundListenSocket(endPoint);
-        if (OperatingSystem.IsLinux())
-        {
-            const int tcp = 6, deferAccept = 9, notSentLowAt = 25;
-            socket.SetRawSocketOption(tcp, deferAccept, BitConverter.GetBytes(SilentSecondsMax));
-            socket.SetRawSocketOption(tcp, notSentLowAt, BitConverter.GetBytes(UnsentBytesMax));
-        }
-
+        const int deferAccept = 9, notSentLowAt = 25;
+        socket.TrySetOnLinux(deferAccept, SilentSecondsMax);
+        socket.TrySetOnLinux(notSentLowAt, UnsentBytesMax);
         return socket;
     }
 

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Akka.Configuration;
+using ShardedKv.Core.Failures;
 
 namespace ShardedKv.Actors.AkkaAdapter;
 
@@ -44,16 +45,16 @@ internal sealed class SocketSettings(Config config)
 
     public void Apply(Socket socket)
     {
-        socket.NoDelay = _noDelay;
-        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, _keepAlive);
+        socket.TrySet(SocketOptionLevel.Tcp, SocketOptionName.NoDelay, _noDelay ? 1 : 0);
+        socket.TrySet(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, _keepAlive ? 1 : 0);
         if (_sendBufferBytes > 0)
         {
-            socket.SendBufferSize = _sendBufferBytes;
+            socket.TrySet(SocketOptionLevel.Socket, SocketOptionName.SendBuffer, _sendBufferBytes);
         }
 
         if (_receiveBufferBytes > 0)
         {
-            socket.ReceiveBufferSize = _receiveBufferBytes;
+            socket.TrySet(SocketOptionLevel.Socket, SocketOptionName.ReceiveBuffer, _receiveBufferBytes);
         }
     }
 }
