@@ -2,20 +2,25 @@ using System.Runtime.InteropServices;
 
 namespace ShardedKv.Actors.Time;
 
-/// <summary>Time that goes on while the machine sleeps. .NET's timestamps stand still then on Linux: a region that woke up would open sessions in the past, which end early, and a
-/// leader would think that it still has its lease.</summary>
+/// <summary>Time that goes on while the machine sleeps. .NET's timestamps stand still then on Linux and macOS: a
+/// region that woke up would open sessions in the past, which end early, and a leader would think that it still has
+/// its lease.</summary>
 /// <remarks>A virtual machine that is paused by its host may know of no time at all; what it says then is late, as after a network cut.</remarks>
 internal sealed class WakingTime : TimeProvider
 {
-    /// <summary>CLOCK_BOOTTIME of Linux.</summary>
-    private const int BootTime = 7;
+    /// <summary>CLOCK_MONOTONIC_RAW of macOS, or CLOCK_BOOTTIME of Linux.</summary>
+    private static readonly int BootTime = OperatingSystem.IsMacOS() ? 4 : 7;
 
     private WakingTime()
     {
     }
 
-    /// <summary>The system's own where timestamps count sleep, or where this cannot be asked.</summary>
-    public static TimeProvider Best { get; } = OperatingSystem.IsLinux() && Environment.Is64BitProcess && Read(out _) ? new WakingTime() : System;
+    /// <summary>The system's own where timestamps count sleep, as on Windows, or where this cannot be asked.
+    /// </summary>
+    public static TimeProvider Best { get; } =
+        (OperatingSystem.IsLinux() || OperatingSystem.IsMacOS()) && Environment.Is64BitProcess && Read(out _)
+            ? new WakingTime()
+            : System;
 
     public override long TimestampFrequency => 1_000_000_000;
 
