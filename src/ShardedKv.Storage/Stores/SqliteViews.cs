@@ -112,6 +112,10 @@ internal sealed class SqliteViews(string path, int readersMax, StoreMemory memor
         {
             closed = true;
             open = current is null ? [.. retired.Keys] : [.. retired.Keys, current];
+            while (idle.TryPop(out var reader))
+            {
+                Close(reader);
+            }
         }
 
         foreach (var view in open)
@@ -176,14 +180,6 @@ internal sealed class SqliteViews(string path, int readersMax, StoreMemory memor
                 {
                     reader.LimitCache(memory.CacheBytesPerConnection);
                     idle.Push(reader);
-                }
-            }
-
-            if (closed)
-            {
-                while (idle.TryPop(out var reader))
-                {
-                    Close(reader);
                 }
             }
 
