@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Akka.Configuration;
 using Akka.Persistence;
 using Akka.Persistence.Sql.Journal;
+using Microsoft.Data.Sqlite;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Core.Life;
 
@@ -14,6 +15,9 @@ internal sealed class SqlJournal(Config config) : SqlWriteJournal(Bounded(config
 {
     // Below the circuit breaker's call-timeout: a connection that is dead frees its place before the calls behind it have waited too long.
     private const int SecondsMax = 5;
+
+    private readonly string? _sqliteConnection =
+        config.GetString("provider-name", "") == "SQLite.MS" ? config.GetString("connection-string") : null;
 
     private volatile Exception? _unsynced;
 
@@ -48,6 +52,18 @@ internal sealed class SqlJournal(Config config) : SqlWriteJournal(Bounded(config
 
             // Where the rollback failed as well, the plugin names it first and what it was for last.
             throw failure is AggregateException { InnerExceptions: [_, var cause] } ? cause : failure;
+        }
+    }
+
+    /// <summary>On Windows, pooled connections would keep a stopped node's directory from being moved or deleted.
+    /// </summary>
+    protected override void PostStop()
+    {
+        base.PostStop();
+        if (OperatingSystem.IsWindows() && _sqliteConnection is not null)
+        {
+            using var connection = new SqliteConnection(_sqliteConnection);
+            SqliteConnection.ClearPool(connection);
         }
     }
 

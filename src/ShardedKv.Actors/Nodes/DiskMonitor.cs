@@ -122,8 +122,7 @@ internal sealed class DiskMonitor(
     {
         try
         {
-            var drive = new DriveInfo(path);
-            return (drive.AvailableFreeSpace, drive.TotalSize);
+            return Storage.Files.DiskSpace.Of(path);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

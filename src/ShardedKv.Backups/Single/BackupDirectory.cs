@@ -61,7 +61,7 @@ internal sealed class BackupDirectory(string path)
             PrivateFiles.CreateHandle(claim, FileMode.CreateNew, FileShare.None).Dispose();
             if (File.Exists(ManifestFile))
             {
-                File.Delete(claim);
+                Patiently.Delete(claim);
                 throw new IOException("It has another backup.");
             }
         }
@@ -78,8 +78,8 @@ internal sealed class BackupDirectory(string path)
     {
         try
         {
-            Array.ForEach(Directory.GetFiles(path, BackupFile.AnyName), File.Delete);
-            File.Delete(ManifestFile + Durably.UnfinishedSuffix);
+            Array.ForEach(Directory.GetFiles(path, BackupFile.AnyName), Patiently.Delete);
+            Patiently.Delete(ManifestFile + Durably.UnfinishedSuffix);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

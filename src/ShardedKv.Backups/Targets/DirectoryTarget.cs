@@ -76,12 +76,12 @@ internal sealed class DirectoryTarget(string root) : IBackupTarget
         {
             var path = PathOf(name);
             var folder = Path.GetDirectoryName(path)!;
-            File.Delete(path);
+            Patiently.Delete(path);
 
             // Only the folders of single points go. Others may be about to get a file from another machine.
             if (name.AsSpan().Count('/') > 2 && !Directory.EnumerateFileSystemEntries(folder).Any())
             {
-                Directory.Delete(folder);
+                Patiently.DeleteDirectory(folder);
             }
 
             return true;
@@ -155,7 +155,7 @@ internal sealed class DirectoryTarget(string root) : IBackupTarget
                 if (_unsynced >= UnsyncedBytesMax)
                 {
                     _unsynced = 0;
-                    file.Flush(flushToDisk: true);
+                    file.SyncToDisk();
                 }
             }
             catch (IOException failure)
@@ -166,7 +166,7 @@ internal sealed class DirectoryTarget(string root) : IBackupTarget
 
         public void Commit() => target.Guarded(() =>
         {
-            file.Flush(flushToDisk: true);
+            file.SyncToDisk();
             file.Dispose();
             Durably.Move(file.Name, path);
             return true;
@@ -177,7 +177,7 @@ internal sealed class DirectoryTarget(string root) : IBackupTarget
             try
             {
                 file.Dispose();
-                File.Delete(file.Name);
+                Patiently.Delete(file.Name);
             }
             catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
             {

@@ -60,7 +60,8 @@ public sealed class KvSchedule
         {
             throw new ArgumentException(
                 $"This machine does not know the time zone '{QuotedText.Excerpt(timeZone)}'. Use an ID such as "
-                + "Europe/Berlin. A container may need the package tzdata.",
+                + "Europe/Berlin. A container may need the package tzdata. On Windows, such IDs need "
+                + "InvariantGlobalization to be off.",
                 nameof(timeZone));
         }
 

@@ -64,6 +64,11 @@ public sealed class DataDirectory : IDisposable
     {
         ArgumentException.ThrowIfNullOrEmpty(node.Value, nameof(node));
         var fullPath = System.IO.Path.TrimEndingDirectorySeparator(System.IO.Path.GetFullPath(path));
+        if (OperatingSystem.IsWindows())
+        {
+            DirectoryDisk.RequireUsableOnWindows(fullPath);
+        }
+
         return DirectoryDisk.Use(fullPath, () =>
         {
             Durably.CreateDirectory(fullPath, isPrivate: true);

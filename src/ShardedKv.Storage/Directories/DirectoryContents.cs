@@ -17,7 +17,7 @@ internal static class DirectoryContents
     {
         foreach (var name in new[] { FormatFile.Name, NodeManifestFile.Name, KeptMetaFile.Name, GatheringFile.Name })
         {
-            File.Delete(Path.Combine(path, name + Durably.UnfinishedSuffix));
+            Patiently.Delete(Path.Combine(path, name + Durably.UnfinishedSuffix));
         }
     }
 

@@ -5,6 +5,30 @@ namespace ShardedKv.Storage.Directories;
 /// <summary>The disk under a data directory: what it refuses is said in the words of the directory.</summary>
 internal static class DirectoryDisk
 {
+    /// <summary>Of the 259 characters that RocksDB can use on Windows, the rest is for the names below the directory.
+    /// </summary>
+    private const int WindowsPathLengthMax = 180;
+
+    /// <summary>RocksDB reports a file whose path Windows cannot use as missing, which would look like damage.
+    /// </summary>
+    /// <param name="path">A full path, in which Windows has already replaced a reserved name by its device.</param>
+    /// <exception cref="DataDirectoryException">The path cannot be that of a data directory.</exception>
+    public static void RequireUsableOnWindows(string path)
+    {
+        var problem = path is ['\\', '\\', '.' or '?', '\\', ..]
+            ? @"it has a name that Windows reserves, such as NUL or CON, or it begins with \\?\"
+            : path.Any(char.IsControl)
+            ? @"it has a control character; in quoted settings \t and \n are such, so write / between folders"
+            : path.Length > WindowsPathLengthMax
+            ? $"its path has {path.Length} characters, and the limit on Windows is {WindowsPathLengthMax}"
+            : null;
+        if (problem is not null)
+        {
+            throw new DataDirectoryException(
+                DataDirectoryRefusal.Unwritable, path, problem, "Choose, or move it to, a path such as C:/skv/data");
+        }
+    }
+
     public static void Use(string path, Action act) => Use(path, () =>
     {
         act();

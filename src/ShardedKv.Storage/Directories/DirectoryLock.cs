@@ -35,7 +35,7 @@ internal sealed class DirectoryLock : IDisposable
         FileStream file;
         try
         {
-            file = Open(lockPath);
+            file = Patiently.Open(() => Open(lockPath));
         }
         catch (IOException failure) when (MeansLocked(failure))
         {
@@ -52,7 +52,7 @@ internal sealed class DirectoryLock : IDisposable
             CheckThatItHolds(directory, lockPath);
 
             // A holder that was killed may have been another user, whose file this one cannot write.
-            File.Delete(holderPath);
+            Patiently.Delete(holderPath);
             File.WriteAllText(holderPath, Environment.ProcessId.ToString(CultureInfo.InvariantCulture));
             PrivateFiles.CloseToOthers(lockPath);
             PrivateFiles.CloseToOthers(holderPath);
@@ -75,7 +75,7 @@ internal sealed class DirectoryLock : IDisposable
     public void Dispose()
     {
         HandOverNewFiles();
-        File.Delete(holderPath);
+        Patiently.Delete(holderPath);
         file.Dispose();
     }
 

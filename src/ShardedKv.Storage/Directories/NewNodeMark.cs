@@ -22,7 +22,7 @@ internal static class NewNodeMark
         }
         else
         {
-            File.Delete(path);
+            Patiently.Delete(path);
             Durably.SyncDirectory(Path.GetDirectoryName(path)!);
         }
     }

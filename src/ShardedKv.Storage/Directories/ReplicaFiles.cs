@@ -162,10 +162,10 @@ public sealed class ReplicaFiles
     {
         if (Directory.Exists(snapshots))
         {
-            Directory.Delete(snapshots, recursive: true);
+            Patiently.DeleteDirectory(snapshots, recursive: true);
         }
 
-        File.Delete(pointer + Durably.UnfinishedSuffix);
+        Patiently.Delete(pointer + Durably.UnfinishedSuffix);
         if (TryPointedTo() is null || !Path.Exists(Store))
         {
             // The pointer of a withdrawn store may be lost. Any store here could then be the group's only copy.

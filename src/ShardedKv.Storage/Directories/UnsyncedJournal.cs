@@ -26,7 +26,7 @@ public static class UnsyncedJournal
     public static void Unmark(string dataDirectory)
     {
         var path = PathOf(dataDirectory);
-        File.Delete(path);
+        Patiently.Delete(path);
         Durably.SyncDirectory(Path.GetDirectoryName(path)!);
     }
 

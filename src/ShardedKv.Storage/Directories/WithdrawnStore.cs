@@ -48,7 +48,7 @@ public static class WithdrawnStore
     /// <summary>Another store is in its place, durably. A crash before leaves the mark, and the store is fetched once more.</summary>
     public static void Unmark(string first)
     {
-        File.Delete(PathOf(first));
+        Patiently.Delete(PathOf(first));
         Durably.SyncDirectory(Path.GetDirectoryName(first)!);
     }
 

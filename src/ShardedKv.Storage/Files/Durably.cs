@@ -1,8 +1,3 @@
-using System.Runtime.InteropServices;
-using System.Runtime.Versioning;
-using System.Text;
-using Microsoft.Win32.SafeHandles;
-
 namespace ShardedKv.Storage.Files;
 
 /// <summary>For tests: what <see cref="Durably"/> has done.</summary>
@@ -29,7 +24,7 @@ internal static class Durably
         using (var file = PrivateFiles.Create(unfinished))
         {
             file.Write(bytes);
-            file.Flush(flushToDisk: true);
+            file.SyncToDisk();
         }
 
         Done?.Invoke(DurableStep.FileSynced, unfinished);
@@ -39,7 +34,7 @@ internal static class Durably
     /// <summary>Renames within one directory. The file's own bytes must be synced already.</summary>
     public static void Move(string from, string to)
     {
-        File.Move(from, to, overwrite: true);
+        Patiently.Move(from, to, overwrite: true);
         Done?.Invoke(DurableStep.Renamed, to);
         SyncDirectory(Path.GetDirectoryName(to)!);
     }
@@ -48,7 +43,7 @@ internal static class Durably
     public static void MoveDirectory(string from, string to)
     {
         SyncDirectory(from);
-        Directory.Move(from, to);
+        Patiently.MoveDirectory(from, to);
         Done?.Invoke(DurableStep.Renamed, to);
         SyncDirectory(Path.GetDirectoryName(to)!);
     }
@@ -63,7 +58,7 @@ internal static class Durably
         CreateDirectory(path, isPrivate ? CreateForOwner : PrivateFiles.CreateDirectory);
 
     private static void CreateForOwner(string path) => _ = OperatingSystem.IsWindows()
-        ? Directory.CreateDirectory(path)
+        ? WindowsFiles.CreatePrivateDirectory(path)
         : Directory.CreateDirectory(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
 
     private static void CreateDirectory(string path, Action<string> create)
@@ -88,64 +83,14 @@ internal static class Durably
 
     public static void DeleteDirectory(string path)
     {
-        Directory.Delete(path, recursive: true);
+        Patiently.DeleteDirectory(path, recursive: true);
         SyncDirectory(Path.GetDirectoryName(path)!);
     }
 
-    /// <summary>Makes the directory's names durable. Windows journals them by itself.</summary>
+    /// <summary>Makes the directory's names durable.</summary>
     public static void SyncDirectory(string path)
     {
-        if (OperatingSystem.IsWindows())
-        {
-            return;
-        }
-
-        // The runtime opens no directory as a file, hence the C library.
-        var descriptor = open(Encoding.UTF8.GetBytes(path + '\0'), 0);
-        if (descriptor < 0)
-        {
-            // The number tells a shortage of descriptors from a sync that failed.
-            var error = Marshal.GetLastPInvokeError();
-            throw new IOException(
-                $"Cannot open the directory '{path}' to sync it: {Marshal.GetPInvokeErrorMessage(error)}", error);
-        }
-
-        if (OperatingSystem.IsMacOS())
-        {
-            // Its fsync leaves the drive's cache as it is; the runtime's asks for more (F_FULLFSYNC).
-            using var directory = new SafeFileHandle(descriptor, ownsHandle: true);
-            RandomAccess.FlushToDisk(directory);
-            Done?.Invoke(DurableStep.DirectorySynced, path);
-            return;
-        }
-
-        try
-        {
-            if (fsync(descriptor) != 0)
-            {
-                throw new IOException($"Cannot sync the directory '{path}': {Marshal.GetLastPInvokeErrorMessage()}");
-            }
-        }
-        finally
-        {
-            _ = close(descriptor);
-        }
-
+        DiskSync.OfDirectory(path);
         Done?.Invoke(DurableStep.DirectorySynced, path);
     }
-
-    [UnsupportedOSPlatform("windows")]
-    [DllImport("libc", SetLastError = true)]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.System32)]
-    private static extern int open(byte[] path, int flags);
-
-    [UnsupportedOSPlatform("windows")]
-    [DllImport("libc", SetLastError = true)]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.System32)]
-    private static extern int fsync(int descriptor);
-
-    [UnsupportedOSPlatform("windows")]
-    [DllImport("libc", SetLastError = true)]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.System32)]
-    private static extern int close(int descriptor);
 }

@@ -31,14 +31,14 @@ internal static class PrivateFiles
             options.UnixCreateMode = NewFile;
         }
 
-        return new FileStream(path, options);
+        return Patiently.Open(() => new FileStream(path, options));
     }
 
     /// <summary>Creates a file for reading and writing. It is closed to others while it is still empty.</summary>
     public static SafeFileHandle CreateHandle(
         string path, FileMode mode, FileShare share, FileOptions options = FileOptions.None)
     {
-        var handle = File.OpenHandle(path, mode, FileAccess.ReadWrite, share, options);
+        var handle = Patiently.Open(() => File.OpenHandle(path, mode, FileAccess.ReadWrite, share, options));
         CloseToOthers(path);
         return handle;
     }

@@ -32,4 +32,8 @@ public sealed class StoreException : Exception
 
     /// <summary>Whether RocksDB could not create a hard link, for another reason than a full disk.</summary>
     internal bool IsRefusedLink { get; set; }
+
+    /// <summary>Whether Windows refused RocksDB a file that exists, as it does while another program holds it.
+    /// </summary>
+    internal bool MayBeHeldFile { get; set; }
 }

@@ -10,11 +10,11 @@ internal static class StorePaths
     {
         if (Directory.Exists(path))
         {
-            Directory.Delete(path, recursive: true);
+            Patiently.DeleteDirectory(path, recursive: true);
         }
         else
         {
-            File.Delete(path);
+            Patiently.Delete(path);
         }
     }
 }

@@ -18,7 +18,7 @@ internal static partial class FlushFiles
     public static string[] Left(string database) =>
         [.. Directory.GetFiles(database, Prefix + "*").Order(StringComparer.Ordinal)];
 
-    public static void Delete(string database) => Array.ForEach(Left(database), File.Delete);
+    public static void Delete(string database) => Array.ForEach(Left(database), TableFile.Unlink);
 
     /// <summary>Opens a database, and restores the files of a flush that it names and lacks.</summary>
     public static RocksDatabase OpenDatabase(string path, Func<RocksDatabase> open)
@@ -63,7 +63,7 @@ internal static partial class FlushFiles
         }
         catch (Exception failure) when (failure is StoreException or IOException)
         {
-            Array.ForEach(names, File.Delete);
+            Array.ForEach(names, Patiently.Delete);
             if (failure is StoreException { Failure: StoreFailure.Corrupt })
             {
                 return null;

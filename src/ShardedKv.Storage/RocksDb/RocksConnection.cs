@@ -33,17 +33,14 @@ internal sealed class RocksConnection : IDisposable
         var cache = memory.EnterBlockCache();
         try
         {
-            var (creates, error) = (mode == RocksMode.Create, nint.Zero);
+            var creates = mode == RocksMode.Create;
             var isOneOfMany = memory.OpenDatabases > RocksOptions.RoomyDatabasesMax;
             Options = RocksOptions.Create(path, cache, creates, cutsAtShards, isForFlushes: false, isOneOfMany);
             FlushOptions = IsWritable
                 ? RocksOptions.Create(path, cache, creates, cutsAtShards: false, isForFlushes: true)
                 : 0;
             Deletions = new DeletionPace(Options);
-            Handle = IsWritable
-                ? rocksdb_open(Options, path, ref error)
-                : rocksdb_open_for_read_only(Options, path, 0, ref error);
-            RocksFailures.ThrowIfSet(path, error);
+            Handle = Patiently.Open(() => Open(path));
             Family = rocksdb_get_default_column_family_handle(Handle);
             if (IsWritable)
             {
@@ -124,6 +121,16 @@ internal sealed class RocksConnection : IDisposable
 
         Deletions?.Dispose();
         memory.LeaveBlockCache();
+    }
+
+    private nint Open(string path)
+    {
+        var error = nint.Zero;
+        var handle = IsWritable
+            ? rocksdb_open(Options, path, ref error)
+            : rocksdb_open_for_read_only(Options, path, 0, ref error);
+        RocksFailures.ThrowIfSet(path, error);
+        return handle;
     }
 }
 

@@ -77,11 +77,11 @@ internal sealed unsafe class RocksDatabase : IDisposable
     {
         try
         {
-            Add(files, links: !lacksHardLinks);
+            Patiently.Run(() => Add(files, links: !lacksHardLinks));
         }
         catch (StoreException refused) when (refused.IsRefusedLink)
         {
-            Add(files, links: false);
+            Patiently.Run(() => Add(files, links: false));
             lacksHardLinks = true;
         }
     }

@@ -8,6 +8,9 @@ internal static class RocksFailures
     private const int NoMemoryCode = 12;
     private const int NoDescriptorCode = 24;
 
+    private static readonly string[] RefusedOnWindows =
+        ["Failed to create", "Failed to open", "Failed to rename", "Failed to delete"];
+
     /// <param name="error">What a function left in its last argument; 0 if it succeeded. It is freed.</param>
     public static void ThrowIfSet(string path, nint error)
     {
@@ -27,6 +30,10 @@ internal static class RocksFailures
         failure.IsRefusedLink = !failure.IsDiskFull
             && (text.Contains("while link file to", StringComparison.Ordinal)
                 || text.Contains("Failed to link", StringComparison.Ordinal));
+
+        // Windows gives its reason in the user's language, so these are RocksDB's own words for the operations.
+        failure.MayBeHeldFile = failure.Failure is StoreFailure.InputOutput or StoreFailure.InUse
+            && RefusedOnWindows.Any(words => text.Contains(words, StringComparison.OrdinalIgnoreCase));
         return failure;
     }
 

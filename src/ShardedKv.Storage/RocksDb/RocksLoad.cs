@@ -116,7 +116,7 @@ internal sealed class RocksLoad : IStoreLoad
         {
             file.Finish();
             database.Ingest(file.Path);
-            File.Delete(file.Path);
+            TableFile.Unlink(file.Path);
         }
     }
 }

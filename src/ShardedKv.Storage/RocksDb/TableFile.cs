@@ -21,7 +21,7 @@ internal sealed class TableFile : IDisposable
         (this.database, Path) = (database, path);
 
         // After a crash this name may be a second link to a file of the database, which must not be written over.
-        File.Delete(path);
+        Unlink(path);
         var (fileOptions, error) = (rocksdb_envoptions_create(), nint.Zero);
         writer = rocksdb_sstfilewriter_create(fileOptions, options);
         rocksdb_envoptions_destroy(fileOptions);
@@ -39,6 +39,22 @@ internal sealed class TableFile : IDisposable
 
     /// <summary>The keys and values so far, before compression.</summary>
     public long Bytes { get; private set; }
+
+    /// <summary>Deletes a name that may be a second link to an open file of the database.</summary>
+    /// <remarks>Windows may keep a deleted name until the file is closed, and Wine even lets it be opened again. A
+    /// rename frees the name at once. If a crash leaves the new one, RocksDB deletes it because of its ending.
+    /// </remarks>
+    public static void Unlink(string path)
+    {
+        if (OperatingSystem.IsWindows() && File.Exists(path))
+        {
+            var trash = $"{System.IO.Path.GetDirectoryName(path)}/link-{Random.Shared.NextInt64():x}.trash";
+            Patiently.Move(path, trash, overwrite: false);
+            path = trash;
+        }
+
+        Patiently.Delete(path);
+    }
 
     public void PutState(RocksState state) => Put(KeySpace.State, [], state.Encode());
 
@@ -96,7 +112,7 @@ internal sealed class TableFile : IDisposable
         rocksdb_sstfilewriter_destroy(writer);
         if (!isFinished)
         {
-            File.Delete(Path);
+            Patiently.Delete(Path);
         }
     }
 

@@ -124,7 +124,7 @@ internal sealed class CheckpointStaging : ISnapshotStaging
                 $"The file {Path.GetFileName(expected.Path)} of {manifest.Id} fails its checksum");
         }
 
-        file.Flush(flushToDisk: true);
+        file.SyncToDisk();
         file.Dispose();
         (stream, headerBytes) = (null, 0);
     }

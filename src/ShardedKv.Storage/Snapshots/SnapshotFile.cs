@@ -1,4 +1,5 @@
 using Microsoft.Win32.SafeHandles;
+using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Storage.Snapshots;
 
@@ -44,6 +45,6 @@ public sealed class SnapshotFile : IDisposable, ISnapshotChunks
     public void Dispose()
     {
         handle.Dispose();
-        File.Delete(path);
+        Patiently.Delete(path);
     }
 }

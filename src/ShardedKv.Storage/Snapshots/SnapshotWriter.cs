@@ -51,7 +51,7 @@ public sealed class SnapshotWriter : IDisposable
         try
         {
             PrivateFiles.CreateDirectory(Path.GetDirectoryName(path)!);
-            file = PrivateFiles.CreateHandle(path, FileMode.Create, FileShare.Read);
+            file = PrivateFiles.CreateHandle(path, FileMode.Create, FileShare.ReadWrite | FileShare.Delete);
             using var writer = new SnapshotWriter(file, chunkBytes, room);
             var hash = writer.Copy(snapshot, stop);
             return new SnapshotFile(path, file, new SnapshotManifest(id, group, snapshot.Applied, chunkBytes, writer.bytes, hash));
@@ -59,7 +59,7 @@ public sealed class SnapshotWriter : IDisposable
         catch (Exception failure)
         {
             file?.Dispose();
-            File.Delete(path);
+            Patiently.Delete(path);
             throw failure switch
             {
                 IOException disk => StoreException.OfDisk(path, disk),

@@ -40,7 +40,8 @@ public sealed class Spool : IDisposable
         try
         {
             PrivateFiles.CreateDirectory(Path.GetDirectoryName(path)!);
-            var file = PrivateFiles.CreateHandle(path, FileMode.Create, FileShare.Read, FileOptions.DeleteOnClose);
+            var file = PrivateFiles.CreateHandle(
+                path, FileMode.Create, FileShare.ReadWrite | FileShare.Delete, FileOptions.DeleteOnClose);
             return new Spool(path, file, pieces, source);
         }
         catch (Exception failure)

@@ -1,4 +1,5 @@
 using ShardedKv.Raft;
+using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Storage.Sqlite;
 
@@ -118,7 +119,7 @@ internal static class StoreFile
     {
         try
         {
-            return new DriveInfo(Path.GetDirectoryName(path)!).AvailableFreeSpace;
+            return DiskSpace.Of(Path.GetDirectoryName(path)!).Free;
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

@@ -11,7 +11,7 @@ internal static class UnfinishedStore
     {
         foreach (var suffix in new[] { "", "-wal", "-shm", "-journal" })
         {
-            File.Delete(PathOf(path) + suffix);
+            Patiently.Delete(PathOf(path) + suffix);
         }
     }
 

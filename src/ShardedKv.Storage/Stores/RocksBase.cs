@@ -229,7 +229,7 @@ internal sealed class RocksBase : IStoreBase
                     ("target_file_size_base", Math.Max(FileBytesMin, bytes / 8)),
                     ("max_compaction_bytes", Math.Max(4 * FileBytesMin, bytes / 2)));
             }
-            catch (StoreException failure) when (failure.IsDiskFull)
+            catch (StoreException failure) when (failure.IsDiskFull || failure.MayBeHeldFile)
             {
                 // The options are in force. Only RocksDB's record of them, which the store never reads, was not written.
             }

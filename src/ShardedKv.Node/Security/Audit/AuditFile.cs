@@ -76,10 +76,10 @@ internal sealed class AuditFile : IAsyncDisposable
         {
             foreach (var age in Enumerable.Range(1, OlderFilesMax - 1).Reverse().Where(age => File.Exists(Older(age))))
             {
-                File.Move(Older(age), Older(age + 1), overwrite: true);
+                Patiently.Move(Older(age), Older(age + 1), overwrite: true);
             }
 
-            File.Move(_path, Older(1), overwrite: true);
+            Patiently.Move(_path, Older(1), overwrite: true);
         }
 
         using var file = Open();

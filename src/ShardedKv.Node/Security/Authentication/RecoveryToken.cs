@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using ShardedKv.Node.Security.Identities;
+using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Node.Security.Authentication;
 
@@ -33,7 +34,7 @@ internal static class RecoveryToken
         return token;
     }
 
-    public static void Delete(string dataDirectory) => File.Delete(Path.Combine(dataDirectory, FileName));
+    public static void Delete(string dataDirectory) => Patiently.Delete(Path.Combine(dataDirectory, FileName));
 
     /// <returns>Null if this is not the node's token.</returns>
     public static Credential? Check(string token, string dataDirectory)

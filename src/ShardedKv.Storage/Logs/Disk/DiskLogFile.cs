@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
 using Microsoft.Win32.SafeHandles;
+using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Storage.Logs.Disk;
 
@@ -52,7 +53,7 @@ internal sealed class DiskLogFile(SafeFileHandle handle) : ILogFile
     {
         if (!OperatingSystem.IsLinux())
         {
-            RandomAccess.FlushToDisk(handle);
+            DiskSync.OfFile(handle, "a file of the log");
         }
         else if (fdatasync(handle) != 0)
         {

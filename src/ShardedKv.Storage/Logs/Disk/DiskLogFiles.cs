@@ -32,9 +32,9 @@ internal sealed class DiskLogFiles(string directory) : ILogFiles
 
     public ILogFile Open(string name, bool writable) => OpenFile(name, writable);
 
-    public void Rename(string from, string to) => File.Move(PathOf(from), PathOf(to), overwrite: true);
+    public void Rename(string from, string to) => Patiently.Move(PathOf(from), PathOf(to), overwrite: true);
 
-    public void Delete(string name) => File.Delete(PathOf(name));
+    public void Delete(string name) => Patiently.Delete(PathOf(name));
 
     public void DeleteInBackground(string name)
     {
@@ -64,8 +64,8 @@ internal sealed class DiskLogFiles(string directory) : ILogFiles
 
     public void SyncDirectory() => Durably.SyncDirectory(directory);
 
-    private DiskLogFile OpenFile(string name, bool writable) => new(
-        File.OpenHandle(PathOf(name), FileMode.Open, writable ? FileAccess.ReadWrite : FileAccess.Read, Shared));
+    private DiskLogFile OpenFile(string name, bool writable) => new(Patiently.Open(() =>
+        File.OpenHandle(PathOf(name), FileMode.Open, writable ? FileAccess.ReadWrite : FileAccess.Read, Shared)));
 
     /// <returns>Null if it cannot be opened, or on a system where <see cref="DiskLogFile.HasNoName"/> is not known.
     /// </returns>
