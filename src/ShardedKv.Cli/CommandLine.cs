@@ -108,6 +108,7 @@ internal static class CommandLine
 
     public static Task<int> RunAsync(string[] args)
     {
+        ConsoleEncoding.UseUtf8();
         BestEffortWriter.WrapStandardError();
         return CommandGuard.RunIfAsked(args) ?? RunVerbAsync(args);
     }

@@ -87,6 +87,15 @@ internal sealed class CertificateDirectory(string directory)
                     $"{paths.Certificate} does not exist. Leave out --renew to create it.", ExitCode.Failed);
             }
 
+            // Windows and macOS also find the file of "bob" for "Bob", who is another user.
+            if (!Directory.EnumerateFiles(Path.GetDirectoryName(paths.Certificate)!).Select(Path.GetFileName)
+                .Contains(Path.GetFileName(paths.Certificate)))
+            {
+                throw new UsageException(
+                    $"{paths.Certificate} exists only in another letter case. Use the name's exact spelling.",
+                    ExitCode.Failed);
+            }
+
             using var old = Read(paths);
             var text = File.ReadAllText(paths.Certificate);
             var first = PemEncoding.Find(text);

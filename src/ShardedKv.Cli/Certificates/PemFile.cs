@@ -1,6 +1,7 @@
 using System.Runtime.Versioning;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
+using ShardedKv.Cli.Files;
 using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Cli.Certificates;
@@ -46,7 +47,7 @@ internal static class PemFile
     [UnsupportedOSPlatform("windows")]
     private static void MakePublic(SafeFileHandle file, string pem)
     {
-        if (pem.Contains("PRIVATE KEY-----", StringComparison.Ordinal))
+        if (HasKey(pem))
         {
             throw new IOException(
                 "The file also holds a key, and this user cannot keep its owner. Renew it as its owner or as root.");
@@ -62,29 +63,28 @@ internal static class PemFile
         }
     }
 
+    private static bool HasKey(string pem) => pem.Contains("PRIVATE KEY-----", StringComparison.Ordinal);
+
     private static void Write(string path, string pem, bool overwrite, Action<SafeFileHandle> setAccess)
     {
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = OwnerOnly;
-        }
-
         var temporary = $"{path}.{Path.GetRandomFileName()}";
         try
         {
-            using (var file = new FileStream(temporary, options))
+            // Windows gives a file its access rules when it is created. On Unix, setAccess opens it to others.
+            using (var file = OperatingSystem.IsWindows() && (overwrite || !HasKey(pem))
+                ? OutputFile.Begin(temporary, path)
+                : PrivateFile.Open(temporary, FileMode.CreateNew))
             {
                 setAccess(file.SafeFileHandle);
                 file.Write(Encoding.UTF8.GetBytes(pem.TrimEnd() + "\n"));
-                file.Flush(flushToDisk: true);
+                file.SyncToDisk();
             }
 
-            File.Move(temporary, path, overwrite);
+            Patiently.Move(temporary, path, overwrite);
         }
         finally
         {
-            File.Delete(temporary);
+            Patiently.Delete(temporary);
         }
     }
 }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using ShardedKv.Cli.Files;
 using ShardedKv.Cli.Terminal;
 using ShardedKv.Core.Keys;
+using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Cli.Export;
 
@@ -81,7 +82,7 @@ internal sealed class UnfinishedExport : IDisposable
         }
 
         _file.Dispose();
-        File.Delete(_file.Name);
+        Patiently.Delete(_file.Name);
         _progress.Delete();
         return false;
     }
@@ -98,7 +99,7 @@ internal sealed class UnfinishedExport : IDisposable
         {
             // This fails while another export is writing it.
             OpenAlone(path).Dispose();
-            File.Delete(path);
+            Patiently.Delete(path);
         }
 
         _progress.Delete();
@@ -108,7 +109,7 @@ internal sealed class UnfinishedExport : IDisposable
     private void SaveNote()
     {
         _sinceNote.Restart();
-        _file.Flush(flushToDisk: true);
+        _file.SyncToDisk();
         _progress.TryWrite(_note);
     }
 

@@ -43,6 +43,11 @@ internal static partial class OutputFile
     /// <summary>Creates the file that is to replace <paramref name="target"/>, for this process alone.</summary>
     public static FileStream Begin(string unfinished, string target)
     {
+        if (OperatingSystem.IsWindows() && File.Exists(target))
+        {
+            return WindowsFiles.CreateLike(unfinished, target);
+        }
+
         var options = new FileStreamOptions
         {
             Mode = FileMode.CreateNew,
@@ -67,9 +72,9 @@ internal static partial class OutputFile
             UnixFiles.CopyAccess(old, file.SafeFileHandle);
         }
 
-        file.Flush(flushToDisk: true);
+        file.SyncToDisk();
         file.Dispose();
-        File.Move(file.Name, target, overwrite: true);
+        Patiently.Move(file.Name, target, overwrite: true);
     }
 
     /// <returns>The absolute path at the end of the links, which need not exist.</returns>
@@ -126,7 +131,7 @@ internal static partial class OutputFile
         {
             if (File.Exists(unfinished))
             {
-                File.Delete(unfinished);
+                Patiently.Delete(unfinished);
             }
         }
     }

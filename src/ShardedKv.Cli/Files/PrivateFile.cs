@@ -1,4 +1,5 @@
 using System.Text;
+using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Cli.Files;
 
@@ -17,14 +18,14 @@ internal static class PrivateFile
             using (file)
             {
                 file.Write(Encoding.UTF8.GetBytes(text));
-                file.Flush(flushToDisk: true);
+                file.SyncToDisk();
             }
 
-            File.Move(temporary, path, overwrite: true);
+            Patiently.Move(temporary, path, overwrite: true);
         }
         finally
         {
-            File.Delete(temporary);
+            Patiently.Delete(temporary);
         }
     }
 
@@ -36,13 +37,11 @@ internal static class PrivateFile
         if (OperatingSystem.IsWindows())
         {
             Directory.CreateDirectory(directory);
-        }
-        else
-        {
-            Directory.CreateDirectory(directory, OwnerOnly | UnixFileMode.UserExecute);
-            options.UnixCreateMode = OwnerOnly;
+            return WindowsFiles.OpenPrivate(path, mode);
         }
 
+        Directory.CreateDirectory(directory, OwnerOnly | UnixFileMode.UserExecute);
+        options.UnixCreateMode = OwnerOnly;
         return new FileStream(path, options);
     }
 }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ShardedKv.Cli.Terminal;
+using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Cli.Files;
 
@@ -36,7 +37,7 @@ internal sealed class ProgressFile(string path)
 
     public bool TryWrite<T>(T progress) => Try(() => PrivateFile.Write(path, JsonSerializer.Serialize(progress, Json)));
 
-    public void Delete() => Try(() => File.Delete(path));
+    public void Delete() => Try(() => Patiently.Delete(path));
 
     private static bool Try(Action change)
     {

@@ -30,6 +30,7 @@ internal sealed class CommandGuard
     private static readonly TimeSpan WaitMax = TimeSpan.FromDays(1);
 
     private readonly TimeSpan _lasts;
+    private readonly WindowsJob? _job = WindowsJob.TryEnter();
     private long _renewedAt = Stopwatch.GetTimestamp();
     private int _ownInterrupts;
     private volatile bool _wasSignalled;
@@ -140,6 +141,10 @@ internal sealed class CommandGuard
         if (closed.IsCompleted || isExpired || _wasSignalled || tree.WasKilled)
         {
             await tree.EndAsync(GraceOf(_lasts)).ConfigureAwait(false);
+        }
+        else
+        {
+            _job?.Release();
         }
 
         return isExpired ? (int)ExitCode.LockTaken : tree.Root.ExitCode;

@@ -83,7 +83,7 @@ internal sealed class ProbeSocket : IDisposable
         }
         catch (SocketException refused) when (refused.SocketErrorCode == SocketError.ConnectionRefused)
         {
-            File.Delete(path);
+            Patiently.Delete(path);
         }
     }
 

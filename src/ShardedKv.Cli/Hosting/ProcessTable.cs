@@ -1,13 +1,33 @@
+using System.Diagnostics;
 using System.Globalization;
 
 namespace ShardedKv.Cli.Hosting;
 
-/// <summary>The processes of this machine. Only Linux lists them; elsewhere the table is empty.</summary>
+/// <summary>The processes of this machine. On Windows the table is empty; see <see cref="WindowsJob"/>.</summary>
 internal static class ProcessTable
 {
-    public static IEnumerable<Row> Read()
+    public static IEnumerable<Row> Read() =>
+        OperatingSystem.IsLinux() ? FromProc() : OperatingSystem.IsMacOS() ? FromPs() : [];
+
+    /// <summary>macOS has no /proc.</summary>
+    public static IEnumerable<Row> FromPs()
     {
-        foreach (var folder in OperatingSystem.IsLinux() ? Directory.EnumerateDirectories("/proc") : [])
+        const string columns = "-A -o pid= -o ppid= -o state= -o lstart=";
+        using var ps = Process.Start(new ProcessStartInfo("/bin/ps", columns) { RedirectStandardOutput = true })!;
+        while (ps.StandardOutput.ReadLine() is { } line)
+        {
+            if (line.Split(' ', 4, StringSplitOptions.RemoveEmptyEntries) is [var own, var parent, var state, var start]
+                && int.TryParse(own, CultureInfo.InvariantCulture, out var id) && id != ps.Id)
+            {
+                yield return new Row(
+                    new Identity(id, start.Trim()), int.Parse(parent, CultureInfo.InvariantCulture), state[0] == 'Z');
+            }
+        }
+    }
+
+    private static IEnumerable<Row> FromProc()
+    {
+        foreach (var folder in Directory.EnumerateDirectories("/proc"))
         {
             // proc_pid_stat(5): after the name come the state, the parent and, as the twentieth, the start time.
             if (int.TryParse(Path.GetFileName(folder), CultureInfo.InvariantCulture, out var id)

@@ -4,7 +4,8 @@ using ShardedKv.Cli.Terminal;
 namespace ShardedKv.Cli.Hosting;
 
 /// <summary>A child process and all processes that descend from it. This process adopts those whose parent has ended,
-/// so none can leave the tree. That needs Linux; elsewhere only the child itself is known.</summary>
+/// so none can leave the tree. That needs Linux. On macOS, such a process is known only if it was seen before.
+/// </summary>
 /// <remarks>Rejected: a process group of the child's own, which would take the terminal and Ctrl-C from it.</remarks>
 internal sealed class ProcessTree : IDisposable
 {
@@ -15,6 +16,9 @@ internal sealed class ProcessTree : IDisposable
 
     /// <summary>Children that a shell started before it ran <c>exec skv</c>.</summary>
     private readonly HashSet<ProcessTable.Identity> _foreign;
+
+    /// <summary>The descendants at the last look. The set is replaced, and never changed.</summary>
+    private volatile HashSet<ProcessTable.Identity> _seen = [];
 
     /// <param name="starting">Is called at the last moment before the child exists.</param>
     /// <exception cref="System.ComponentModel.Win32Exception">The program cannot be started.</exception>
@@ -45,6 +49,8 @@ internal sealed class ProcessTree : IDisposable
         }
         else
         {
+            // The signal may turn the root's children into orphans.
+            _ = OperatingSystem.IsMacOS() ? Descendants() : [];
             Posix.Signal(Root.Id, signal);
         }
     }
@@ -105,8 +111,8 @@ internal sealed class ProcessTree : IDisposable
     private int[] Descendants()
     {
         var children = ProcessTable.Read().Where(row => !_foreign.Contains(row.Self)).ToLookup(row => row.Parent);
-        var found = new HashSet<ProcessTable.Row>();
-        var parents = new Queue<int>([Environment.ProcessId]);
+        var found = children.SelectMany(rows => rows).Where(row => _seen.Contains(row.Self)).ToHashSet();
+        var parents = new Queue<int>([Environment.ProcessId, .. found.Select(row => row.Self.Id)]);
         while (parents.TryDequeue(out var parent))
         {
             foreach (var child in children[parent].Where(found.Add))
@@ -115,6 +121,7 @@ internal sealed class ProcessTree : IDisposable
             }
         }
 
+        _seen = [.. found.Select(row => row.Self)];
         return [.. found.Where(row => !row.HasEnded && row.Self.Id != Root.Id).Select(row => row.Self.Id)];
     }
 }

@@ -106,7 +106,7 @@ internal static class HealthVerb
         if (Outage.HasYielded(status))
         {
             string[] reasons = [$"unavailable: 0 of {nodes} nodes are ready", .. Outage.Lines(status), .. faults, ""];
-            return (ExitCode.Unavailable, string.Join(Environment.NewLine, reasons));
+            return (ExitCode.Unavailable, string.Join('\n', reasons));
         }
 
         var leaderless = string.Join(", ", Serving.Leaderless(status));
@@ -155,7 +155,7 @@ internal static class HealthVerb
                 CultureInfo.InvariantCulture,
                 $"note: {dead.Address} was declared dead at {dead.At.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC, because {dead.Reason}")),
         ];
-        return (code, string.Join(Environment.NewLine, lines) + Environment.NewLine);
+        return (code, string.Join('\n', lines) + '\n');
     }
 
     /// <returns>Null: it has no address that may be asked.</returns>

@@ -11,7 +11,8 @@ internal static class Output
 
     /// <summary>Writes text for people, with control characters escaped.</summary>
     /// <exception cref="OutputException">It cannot be written.</exception>
-    public static Task TextAsync(string text) => WriteAsync(() => Console.Out.WriteAsync(MessageText.Report(text)));
+    public static Task TextAsync(string text) =>
+        WriteAsync(() => Console.Out.WriteAsync(MessageText.Report(text).ReplaceLineEndings()));
 
     /// <summary>Writes the bytes as they are.</summary>
     /// <exception cref="OutputException">They cannot be written.</exception>

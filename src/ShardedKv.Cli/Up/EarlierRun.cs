@@ -1,5 +1,7 @@
+using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
+using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Cli.Up;
 
@@ -12,8 +14,10 @@ internal static class EarlierRun
     /// <summary>Beyond the nodes' own limit for their orderly stop.</summary>
     private static readonly TimeSpan StopTimeMax = TimeSpan.FromSeconds(20);
 
+    private static readonly TimeSpan NoteDelayMax = TimeSpan.FromSeconds(3);
+
     public static void Note(NodePlan plan, int process) =>
-        File.WriteAllText(PidFile(plan), process.ToString(CultureInfo.InvariantCulture));
+        Patiently.Run(() => File.WriteAllText(PidFile(plan), process.ToString(CultureInfo.InvariantCulture)));
 
     /// <exception cref="UpDirectoryException">A node of an earlier run goes on running.</exception>
     public static async Task WaitAsync(IReadOnlyList<NodePlan> plans, TextWriter console)
@@ -46,18 +50,30 @@ internal static class EarlierRun
     {
         try
         {
-            if (!int.TryParse(File.ReadAllText(PidFile(plan)), CultureInfo.InvariantCulture, out var number)
-                || !File.ReadAllText($"/proc/{number}/cmdline").Contains(plan.File, StringComparison.Ordinal))
-            {
-                return null;
-            }
-
-            return Process.GetProcessById(number);
+            return int.TryParse(File.ReadAllText(PidFile(plan)), CultureInfo.InvariantCulture, out var number)
+                && IsNode(number, plan)
+                    ? Process.GetProcessById(number)
+                    : null;
         }
-        catch (Exception gone) when (gone is IOException or UnauthorizedAccessException or ArgumentException)
+        catch (Exception gone) when (gone is IOException or UnauthorizedAccessException or ArgumentException
+            or InvalidOperationException or Win32Exception)
         {
             return null;
         }
+    }
+
+    /// <summary>Only Linux shows a command line readily. Elsewhere, the node has started when its id was noted.
+    /// </summary>
+    private static bool IsNode(int number, NodePlan plan)
+    {
+        if (OperatingSystem.IsLinux())
+        {
+            return File.ReadAllText($"/proc/{number}/cmdline").Contains(plan.File, StringComparison.Ordinal);
+        }
+
+        using var process = Process.GetProcessById(number);
+        return number != Environment.ProcessId
+            && (File.GetLastWriteTime(PidFile(plan)) - process.StartTime).Duration() < NoteDelayMax;
     }
 
     private static string PidFile(NodePlan plan) => Path.Combine(plan.Directory, "pid");

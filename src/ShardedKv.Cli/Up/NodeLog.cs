@@ -45,7 +45,7 @@ internal sealed class NodeLog : IDisposable
             {
                 Keep(line);
             }
-            catch (IOException)
+            catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
             {
                 _lost++;
             }
@@ -76,7 +76,19 @@ internal sealed class NodeLog : IDisposable
         {
             _file.Dispose();
             _file = null;
+            TryRotate();
+        }
+    }
+
+    private void TryRotate()
+    {
+        try
+        {
             File.Move(_path, _path + ".1", true);
+        }
+        catch (Exception held) when (held is IOException or UnauthorizedAccessException)
+        {
+            // On Windows, a program that shows the log may hold it for hours. The next line tries again.
         }
     }
 

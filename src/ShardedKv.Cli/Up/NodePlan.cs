@@ -4,6 +4,7 @@ using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Cli.Certificates;
 using ShardedKv.Cli.Terminal;
 using ShardedKv.Node.Hosting;
+using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Cli.Up;
 
@@ -64,7 +65,7 @@ internal sealed record NodePlan(string Name, string Directory, IPEndPoint Http, 
     public void WriteFile()
     {
         System.IO.Directory.CreateDirectory(Directory);
-        System.IO.File.WriteAllText(File, Text);
+        Patiently.Run(() => System.IO.File.WriteAllText(File, Text));
     }
 
     private NodePlan SecuredWith(CertificateDirectory certificates)

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text;
 using ShardedKv.Cli.Hosting;
 
 namespace ShardedKv.Cli.Up;
@@ -24,6 +25,7 @@ internal sealed class NodeProcess : IDisposable
             .. overrides.SelectMany(text => new[] { "--set", text }),
         ]);
         start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
+        start.StandardOutputEncoding = start.StandardErrorEncoding = Encoding.UTF8;
         var process = new Process { StartInfo = start };
 
         // Several nodes on one machine, and somebody who has just started them: without it they are fast after seconds, with it a tenth or two faster after minutes

@@ -76,7 +76,7 @@ internal sealed class UpDirectory : IDisposable
         var file = System.IO.Path.Combine(path, LockFile);
         try
         {
-            return new FileStream(file, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+            return Patiently.Open(() => File.Open(file, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None));
         }
         catch (IOException) when (File.Exists(file))
         {
@@ -114,7 +114,7 @@ internal sealed class UpDirectory : IDisposable
     private static ClusterShape Write(string file, ClusterShape shape)
     {
         File.WriteAllText(file + ".new", shape.Write());
-        File.Move(file + ".new", file, overwrite: true);
+        Patiently.Move(file + ".new", file, overwrite: true);
         return shape;
     }
 
