@@ -118,7 +118,8 @@ internal sealed class TestCluster : IAsyncDisposable
     private ActorSystem Run(int node, string directory, int port)
     {
         var role = ReadOnlyNodes.Contains(node) ? ", read-only = on" : "";
-        var system = Create($$"""node { name = n{{node + 1}}, data-directory = "{{directory}}"{{role}} }""", port);
+        var system = Create(
+            $$"""node { name = n{{node + 1}}, data-directory = "{{directory.Replace('\\', '/')}}"{{role}} }""", port);
         ShardedKvExtension.Get(system);
         return system;
     }

@@ -29,7 +29,8 @@ public sealed class ProgramTests : IDisposable
     [Fact]
     public async Task The_readmes_example_and_an_application_of_actors_work_in_one_system()
     {
-        var (system, text) = await ReadmeExample.RunAsync(FreePorts.Blocks(1).Remote, _folder.Sub("n1"));
+        var (system, text) =
+            await ReadmeExample.RunAsync(FreePorts.Blocks(1).Remote, _folder.Sub("n1").Replace('\\', '/'));
         try
         {
             Assert.Equal("written at v1", text);
@@ -47,7 +48,8 @@ public sealed class ProgramTests : IDisposable
     [Fact]
     public async Task An_applications_own_events_are_in_a_segmented_log_and_come_back()
     {
-        var config = ConfigurationFactory.ParseString(OrderLog.Settings.Replace("{directory}", _folder.Sub("orders"), StringComparison.Ordinal))
+        var config = ConfigurationFactory.ParseString(OrderLog.Settings.Replace(
+            "{directory}", _folder.Sub("orders").Replace('\\', '/'), StringComparison.Ordinal))
             .WithFallback(ShardedKvExtension.DefaultConfig());
         foreach (var expected in (int[])[1, 2])
         {
@@ -76,7 +78,7 @@ public sealed class ProgramTests : IDisposable
         var file = _folder.Sub("node.conf");
         await File.WriteAllTextAsync(file, $$"""
             sharded-kv {
-              node { name = n1, data-directory = "{{_folder.Sub("n1")}}" }
+              node { name = n1, data-directory = "{{_folder.Sub("n1").Replace('\\', '/')}}" }
               http.port = 0
               bootstrap.nodes = ["n1@127.0.0.1:{{ports.Remote}}"]
             }

@@ -22,7 +22,7 @@ public sealed class StoredLoginTests
             new Release("d557741").Settings("node.conf"),
             ports.Http,
             new Dictionary<string, string>(),
-            $"sharded-kv.node.data-directory=\"{folder.Path}\"",
+            $"sharded-kv.node.data-directory=\"{folder.Path.Replace('\\', '/')}\"",
             $"sharded-kv.http.port={ports.Http}",
             $"akka.remote.dot-netty.tcp.port={ports.Remote}",
             $"sharded-kv.bootstrap.nodes=[\"n1@127.0.0.1:{ports.Remote}\"]");

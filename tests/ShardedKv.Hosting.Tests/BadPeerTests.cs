@@ -44,7 +44,9 @@ public sealed class BadPeerTests : IDisposable
         var file = Path.Combine(_folder["tls"], "own.pfx");
         await File.WriteAllBytesAsync(file, _authority.Issue("app").Export(X509ContentType.Pfx, "secret"));
         var settings = Remoting + $$"""
-            akka.remote.dot-netty.tcp { enable-ssl = on, ssl.certificate { path = "{{file}}", password = secret } }
+            akka.remote.dot-netty.tcp {
+              enable-ssl = on, ssl.certificate { path = "{{file.Replace('\\', '/')}}", password = secret }
+            }
             akka.discovery { method = config, config.services.shop.endpoints = ["127.0.0.1:{{bad.Port}}"] }
             """;
         await using var host = await TestHost.StartAsync(

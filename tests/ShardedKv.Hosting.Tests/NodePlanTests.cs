@@ -12,13 +12,16 @@ public sealed class NodePlanTests
     {
         var plan = NodePlan.Of(Config.Empty, null, Machine);
 
-        Assert.Equal(("till-7-lan-9080", "/home/dave/.local/share/Shop.Web/sharded-kv"), (plan.Node, plan.DataDirectory));
+        Assert.Equal("till-7-lan-9080", plan.Node);
+        Assert.Equal(Path.Combine("/home/dave/.local/share", "Shop.Web", "sharded-kv"), plan.DataDirectory);
         Assert.Equal(["till-7-lan-9080@10.0.0.7:9080"], plan.Nodes.AsEnumerable());
     }
 
     [Fact]
     public void Without_local_data_it_is_beside_the_application() =>
-        Assert.Equal("/srv/shop/sharded-kv-data", NodePlan.Of(Config.Empty, null, Machine with { LocalData = "" }).DataDirectory);
+        Assert.Equal(
+            Path.Combine("/srv/shop", "sharded-kv-data"),
+            NodePlan.Of(Config.Empty, null, Machine with { LocalData = "" }).DataDirectory);
 
     [Fact]
     public void A_directory_keeps_its_nodes_name_whatever_the_machine_is_called_now()

@@ -46,9 +46,10 @@ public sealed class CredentialTests : IDisposable
         Assert.Equal(("AssumeRoleWithWebIdentity-1", "AssumeRoleWithWebIdentity-2"), (first, KeyInUse()));
     }
 
-    [Fact]
+    [SkippableFact]
     public void A_single_sign_on_is_refreshed_after_it_expires()
     {
+        Skip.If(OperatingSystem.IsWindows(), "the AWS SDK looks for sign-ons only in the real user's profile");
         SdkEnvironment.Set("AWS_PROFILE", "sso");
         Identities.SignOn();
 
@@ -59,9 +60,10 @@ public sealed class CredentialTests : IDisposable
         Assert.Equal(("SignOn-1", "SignOn-2"), (first, KeyInUse()));
     }
 
-    [Fact]
+    [SkippableFact]
     public void A_single_sign_on_that_has_ended_says_what_to_do_and_that_helps_without_a_restart()
     {
+        Skip.If(OperatingSystem.IsWindows(), "the AWS SDK looks for sign-ons only in the real user's profile");
         SdkEnvironment.Set("AWS_PROFILE", "sso");
         Identities.SignOn();
         KeyInUse();
@@ -76,9 +78,10 @@ public sealed class CredentialTests : IDisposable
         Assert.Equal("SignOn-2", KeyInUse());
     }
 
-    [Fact]
+    [SkippableFact]
     public void A_single_sign_on_that_was_revoked_says_what_to_do()
     {
+        Skip.If(OperatingSystem.IsWindows(), "the AWS SDK looks for sign-ons only in the real user's profile");
         SdkEnvironment.Set("AWS_PROFILE", "sso");
         Identities.SignOn();
         Identities.Token = "another-token";

@@ -5,7 +5,7 @@ internal sealed class TemporaryDirectory : IDisposable
 {
     public string Path { get; } = Directory.CreateTempSubdirectory("sharded-kv-storage-").FullName;
 
-    public string Of(string name) => System.IO.Path.Combine(Path, name);
+    public string Of(string name) => System.IO.Path.GetFullPath(name, Path);
 
     public void Dispose() => Directory.Delete(Path, recursive: true);
 }

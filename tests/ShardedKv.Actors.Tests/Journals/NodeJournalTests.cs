@@ -121,7 +121,10 @@ public sealed class NodeJournalTests : IAsyncDisposable
         var settings = Kind("application") + $$"""
 
             akka.persistence.journal.plugin = "my.log"
-            my.log { class = "ShardedKv.Actors.Journals.SegmentedLogJournal, ShardedKv.Actors", directory = "{{own}}", segment-bytes = 1MiB, write-bytes-max = 512KiB }
+            my.log {
+              class = "ShardedKv.Actors.Journals.SegmentedLogJournal, ShardedKv.Actors"
+              directory = "{{own.Replace('\\', '/')}}", segment-bytes = 1MiB, write-bytes-max = 512KiB
+            }
             """;
 
         await PutAsync(settings, "k", "v");
@@ -199,7 +202,7 @@ public sealed class NodeJournalTests : IAsyncDisposable
             akka.coordinated-shutdown.exit-clr = off
             akka.coordinated-shutdown.run-by-clr-shutdown-hook = off
             sharded-kv {
-              node { name = n1, data-directory = "{{Data}}" }
+              node { name = n1, data-directory = "{{Data.Replace('\\', '/')}}" }
               bootstrap.nodes = ["n1@127.0.0.1:1"]
               shards = 4
               groups = 1

@@ -18,7 +18,7 @@ public sealed class SegmentedLogJournalTests : JournalContract
         akka.persistence.journal.plugin = "own.log"
         own.log {
           class = "ShardedKv.Actors.Journals.SegmentedLogJournal, ShardedKv.Actors"
-          directory = "{{LogDirectory}}"
+          directory = "{{LogDirectory.Replace('\\', '/')}}"
           segment-bytes = 16MiB
           write-bytes-max = 12MiB
           {{journalSettings}}

@@ -15,11 +15,11 @@ public sealed class SqliteJournalTests : JournalContract
     // SQLITE_IOERR_FSYNC.
     private const int SyncFailed = 1034;
 
-    private string ConnectionString => $"Data Source={Path.Combine(Folder, "journal.db")}";
+    private string ConnectionString => $"Data Source={Path.Combine(Folder, "journal.db").Replace('\\', '/')}";
 
     public override Task InitializeAsync()
     {
-        SqliteJournalFile.Prepare(ConnectionString);
+        SqliteJournalFile.Prepare(ConnectionString + ";Pooling=False");
         return base.InitializeAsync();
     }
 
@@ -42,8 +42,8 @@ public sealed class SqliteJournalTests : JournalContract
         var path = Path.Combine(Folder, "faulty.db");
         using var wal = FileFaults.Of(path + "-wal");
         var connection = $"Data Source=file:{path}?vfs={StoreVfs.Name}";
-        SqliteJournalFile.Prepare(connection);
-        await Reopen(HoconWith($"connection-string = \"{connection}\""));
+        SqliteJournalFile.Prepare(connection + ";Pooling=False");
+        await Reopen(HoconWith($"connection-string = \"{connection.Replace('\\', '/')}\""));
         var (journal, neighbour) = (Driver(), Driver("-neighbour"));
         await journal.Write(journal.Event(1));
         await neighbour.Write(neighbour.Event(1));

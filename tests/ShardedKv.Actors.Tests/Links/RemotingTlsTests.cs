@@ -57,6 +57,10 @@ public sealed class RemotingTlsTests : IDisposable
 
     private static Config Config(TlsSettings tls) => ConfigurationFactory.ParseString($$"""
         akka { loglevel = OFF, stdout-loglevel = OFF, actor.provider = remote, remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 } }
-        sharded-kv.links.tls { certificate = "{{tls.Certificate}}", key = "{{tls.Key}}", authority = "{{tls.Authority}}" }
+        sharded-kv.links.tls {
+          certificate = "{{tls.Certificate.Replace('\\', '/')}}"
+          key = "{{tls.Key.Replace('\\', '/')}}"
+          authority = "{{tls.Authority.Replace('\\', '/')}}"
+        }
         """);
 }

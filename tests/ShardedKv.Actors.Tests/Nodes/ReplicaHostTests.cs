@@ -39,7 +39,7 @@ public sealed class ReplicaHostTests : IDisposable
             akka.persistence.journal.plugin = refusing
             refusing.class = "{{typeof(RefusingJournal).AssemblyQualifiedName}}"
             sharded-kv {
-              node { name = n1, data-directory = "{{_root}}" }
+              node { name = n1, data-directory = "{{_root.Replace('\\', '/')}}" }
               bootstrap.nodes = ["n1@127.0.0.1:1"]
               journal.kind = application
             }

@@ -22,7 +22,7 @@ public sealed class TransportTests
                 akka.remote.dot-netty.tcp {
                   enable-ssl = true
                   ssl {
-                    certificate { path = "{{file}}", password = secret }
+                    certificate { path = "{{file.Replace('\\', '/')}}", password = secret }
                     suppress-validation = true
                   }
                 }

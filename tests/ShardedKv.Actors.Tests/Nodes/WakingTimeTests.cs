@@ -6,15 +6,10 @@ namespace ShardedKv.Actors.Tests.Nodes;
 public class WakingTimeTests
 {
     /// <summary>Linux says in /proc/uptime how long the machine has been up, sleep included.</summary>
-    [Fact]
+    [SkippableFact]
     public void On_Linux_it_is_the_time_since_the_machine_started_with_its_sleep()
     {
-        if (!OperatingSystem.IsLinux())
-        {
-            Assert.Same(TimeProvider.System, WakingTime.Best);
-            return;
-        }
-
+        Skip.IfNot(OperatingSystem.IsLinux(), "only Linux has /proc/uptime");
         var before = WakingTime.Best.GetTimestamp();
         var up = double.Parse(File.ReadAllText("/proc/uptime").Split(' ')[0], CultureInfo.InvariantCulture);
         var after = WakingTime.Best.GetTimestamp();

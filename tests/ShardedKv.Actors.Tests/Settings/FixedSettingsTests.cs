@@ -62,7 +62,7 @@ public sealed class FixedSettingsTests : IDisposable
         var system = ActorSystem.Create("kv", ConfigurationFactory.ParseString($$"""
             akka { loglevel = WARNING, stdout-loglevel = OFF, loggers = [] }
             sharded-kv {
-              node { name = n1, data-directory = "{{_directory}}" }
+              node { name = n1, data-directory = "{{_directory.Replace('\\', '/')}}" }
               bootstrap.nodes = ["n1@127.0.0.1:1"]
               {{settings}}
             }

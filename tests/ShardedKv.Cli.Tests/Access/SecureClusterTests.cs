@@ -29,7 +29,7 @@ public sealed class SecureClusterTests : IClassFixture<SecureCluster>, IDisposab
 
     public void Dispose() => _skv.Dispose();
 
-    [Fact]
+    [SkippableFact]
     public async Task The_printed_commands_work_and_the_login_outlasts_a_restart_until_the_logout()
     {
         _skv.Environment.Remove("SKV_CACERT");
@@ -52,7 +52,7 @@ public sealed class SecureClusterTests : IClassFixture<SecureCluster>, IDisposab
         Assert.Contains("SKV_TOKEN is set but empty", error, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task A_user_with_one_prefix_works_there_and_nowhere_else()
     {
         var output = await RunAsync($"""
@@ -86,7 +86,7 @@ public sealed class SecureClusterTests : IClassFixture<SecureCluster>, IDisposab
         await RefusedAsync("skv bench --clients 1", "status 403");
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task The_role_backup_is_enough_for_a_backup_with_a_certificate_or_a_token()
     {
         var files = new CertificateDirectory(Path.GetDirectoryName(_cluster.Authority)!).CreateClient("nightly");
@@ -103,7 +103,7 @@ public sealed class SecureClusterTests : IClassFixture<SecureCluster>, IDisposab
         await RefusedAsync("SKV_TOKEN_FILE=token skv status", "Check the token in SKV_TOKEN_FILE");
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task A_recovery_token_sets_a_lost_password()
     {
         await _cluster.Admin.ChangeAsync(AuthRoutes.AddUser, new UserChangeDocument { Name = "forgetful" });

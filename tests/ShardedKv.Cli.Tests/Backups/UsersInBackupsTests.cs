@@ -92,7 +92,7 @@ public sealed class UsersInBackupsTests : IAsyncLifetime, IDisposable
         _skv.Write(name + ".conf", $$"""
             akka { loglevel = OFF, stdout-loglevel = OFF, remote.dot-netty.tcp.port = {{ports.Remote}} }
             sharded-kv {
-              node { name = n1, data-directory = "{{Path.Combine(_skv.Folder, name)}}" }
+              node { name = n1, data-directory = "{{Path.Combine(_skv.Folder, name).Replace('\\', '/')}}" }
               bootstrap.nodes = ["n1@127.0.0.1:{{ports.Remote}}"]
               http.port = {{ports.Http}}
               shards = 2

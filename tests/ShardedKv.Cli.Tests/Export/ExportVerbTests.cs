@@ -19,7 +19,7 @@ public sealed class ExportVerbTests(ExportVerbTests.Source source) : IClassFixtu
         _skv.Dispose();
     }
 
-    [Theory]
+    [SkippableTheory]
     [InlineData("set -o pipefail; skv export | skv import -")]
     [InlineData("skv export -o all.json && head -c 1 all.json | grep -qF [ && skv import all.json")]
     [InlineData("skv export -o all.csv && skv import all.csv")]
@@ -44,7 +44,7 @@ public sealed class ExportVerbTests(ExportVerbTests.Source source) : IClassFixtu
         Assert.Contains("\ngröße,größe,,,,,\n", output, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task An_interrupted_export_leaves_the_old_file_and_is_resumed()
     {
         _skv.Write("all.json", "old");
@@ -64,7 +64,7 @@ public sealed class ExportVerbTests(ExportVerbTests.Source source) : IClassFixtu
         Assert.Equal((0, "all.json\n"), (compared.Code, compared.Output));
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task An_export_that_is_not_read_to_its_end_fails()
     {
         var (code, _, error) = await _skv.BashAsync("set -o pipefail; skv export | head -c 1");

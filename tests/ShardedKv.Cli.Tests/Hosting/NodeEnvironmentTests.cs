@@ -30,7 +30,7 @@ public sealed class NodeEnvironmentTests : IDisposable
 
     public void Dispose() => _skv.Dispose();
 
-    [Theory, InlineData("env"), InlineData("nohup")]
+    [SkippableTheory, InlineData("env"), InlineData("nohup")]
     public async Task Without_a_terminal_SIGHUP_reloads_the_certificates_and_reopens_the_audit_file(string wrapper)
     {
         var certificates = UseTls();
@@ -52,7 +52,7 @@ public sealed class NodeEnvironmentTests : IDisposable
         await node.LineAsync("has stopped because it received SIGTERM");
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task In_a_terminal_SIGHUP_stops_the_node()
     {
         var line = $"echo process $$; exec {string.Join(' ', Node)}";
@@ -67,7 +67,7 @@ public sealed class NodeEnvironmentTests : IDisposable
         Assert.Equal(0, await terminal.ExitCodeAsync());
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task A_local_cluster_passes_SIGHUP_on_even_to_a_node_that_is_only_starting()
     {
         using var up = new WatchedProcess(_skv.StartAsJob(
@@ -81,7 +81,7 @@ public sealed class NodeEnvironmentTests : IDisposable
         Assert.Equal(0, await up.ExitCodeAsync());
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task The_probe_needs_neither_the_port_nor_a_client_certificate_and_outlives_a_killed_node()
     {
         UseTls();

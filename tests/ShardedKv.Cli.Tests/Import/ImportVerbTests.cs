@@ -32,7 +32,7 @@ public sealed class ImportVerbTests : IAsyncLifetime
         Assert.StartsWith("skv: Line 2502 (key 'last') has 3 cells", error, StringComparison.Ordinal);
     }
 
-    [Theory, InlineData("rows.csv"), InlineData("- < rows.csv")]
+    [SkippableTheory, InlineData("rows.csv"), InlineData("- < rows.csv")]
     public async Task An_import_resumes_at_the_row_that_was_refused(string input)
     {
         _skv.Write("rows.csv", Rows(2500));
@@ -95,7 +95,7 @@ public sealed class ImportVerbTests : IAsyncLifetime
         }
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task A_large_value_that_is_cut_off_leaves_its_key_as_it_was()
     {
         _store.Put("big", "old");

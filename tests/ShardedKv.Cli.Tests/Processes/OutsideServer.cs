@@ -17,6 +17,7 @@ internal sealed class OutsideServer(Process process) : IDisposable
     /// <summary>Returns once the port takes connections.</summary>
     public static async Task<OutsideServer> StartAsync(string program, int port, params string[] arguments)
     {
+        Skip.IfNot(OperatingSystem.IsLinux(), $"it needs {program} of Linux");
         var process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardError = true })!;
         var log = process.StandardError.ReadToEndAsync();
         var server = new OutsideServer(process);

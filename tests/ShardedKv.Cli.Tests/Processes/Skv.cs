@@ -53,11 +53,14 @@ internal sealed class Skv : IDisposable
             throw;
         }
 
-        return (process.ExitCode, await output, await error);
+        return (process.ExitCode, SkvProcess.WithLineFeeds(await output), SkvProcess.WithLineFeeds(await error));
     }
 
     private Process Start(string program, string[] arguments)
     {
+        Skip.If(
+            !OperatingSystem.IsLinux() && (program != SkvProcess.Program || arguments.Contains("sh")),
+            "it needs the shell and the tools of Linux");
         var start = new ProcessStartInfo(program, arguments)
         {
             WorkingDirectory = Folder,
@@ -65,6 +68,7 @@ internal sealed class Skv : IDisposable
             RedirectStandardOutput = true,
             RedirectStandardError = true,
             StandardOutputEncoding = new UTF8Encoding(false),
+            StandardErrorEncoding = new UTF8Encoding(false),
         };
         foreach (var (name, value) in Environment)
         {

@@ -7,7 +7,7 @@ namespace ShardedKv.Cli.Tests.Verbs;
 /// <summary>Keys that are copied through lines of JSON. The time of the stores stands still.</summary>
 public sealed class ExportTests
 {
-    [Theory, InlineData("scan --json"), InlineData("get login owner --json")]
+    [SkippableTheory, InlineData("scan --json"), InlineData("get login owner --json")]
     public async Task A_copy_expires_when_the_original_does(string export)
     {
         await using var from = await StoreInProcess.StartAsync(4);
@@ -23,7 +23,7 @@ public sealed class ExportTests
         Assert.Equal((0, "never\ndave", ""), await skv.BashAsync($"skv get owner --with-expiry -a {to.Address}"));
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task An_export_warns_while_a_node_of_an_earlier_version_can_serve_it()
     {
         await using var store = await StoreInProcess.StartAsync(1, FeatureLevels.TransactionParts);

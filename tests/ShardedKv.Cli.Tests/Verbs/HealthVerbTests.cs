@@ -184,7 +184,7 @@ public class HealthVerbTests
         var (code, text) = HealthVerb.Verdict(status, [], 1);
 
         Assert.Equal((ExitCode.Ok, "warning: a link is relayed"), (code, text.Split('\n')[1]));
-        Assert.Contains("\nwarning: a link is relayed\n", StatusTable.Of(status), StringComparison.Ordinal);
+        Assert.Contains("warning: a link is relayed", StatusTable.Of(status).Split(Environment.NewLine));
     }
 
     [Fact]

@@ -12,7 +12,7 @@ public sealed partial class LargeValueRepliesTests
     private const int Small = 5_000;
     private const int Large = 1_100_000;
 
-    [Fact]
+    [SkippableFact]
     public async Task Idempotency_keys_conditions_and_session_tokens_work_alike()
     {
         const string Script = """
@@ -29,7 +29,7 @@ public sealed partial class LargeValueRepliesTests
         Assert.Equal(small, large);
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task A_store_that_cannot_write_is_given_up_after_the_timeout()
     {
         const string Script = "skv put k -f a --timeout 1s 2> /dev/null; echo $?";

@@ -31,7 +31,7 @@ public sealed class LargeValueTests : IAsyncLifetime
         await _store.DisposeAsync();
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task A_file_comes_back_as_it_went_also_through_pipes()
     {
         var put = await _skv.RunAsync("put", "disk", "-f", "disk.img", "--expires-after", "1h");
@@ -47,7 +47,7 @@ public sealed class LargeValueTests : IAsyncLifetime
         Assert.Equal((1, false), ((await _skv.RunAsync("get", "absent", "-o", "absent.txt")).Code, File.Exists(Path.Combine(_skv.Folder, "absent.txt"))));
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task Among_other_keys_a_large_value_is_shown_by_its_length()
     {
         var begun = Assert.IsType<Watched>(await _region.AskAsync(new Watch(KeyRange.All)));
@@ -60,7 +60,7 @@ public sealed class LargeValueTests : IAsyncLifetime
         Assert.Equal("\"largeBytes\":2500001\n", (await _skv.BashAsync("skv scan --json | grep -o '.largeBytes[^}]*'")).Output);
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task The_row_of_a_large_value_is_not_taken_for_the_value()
     {
         await _skv.RunAsync("put", "disk", "-f", "disk.img");
@@ -71,7 +71,7 @@ public sealed class LargeValueTests : IAsyncLifetime
         Assert.Contains("Copy a large value by its content", copy.Error, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task The_same_command_goes_on_with_an_upload_that_broke_off()
     {
         var parts = 0;

@@ -28,7 +28,7 @@ public sealed class LockVerbTests : IAsyncLifetime
         await _store.DisposeAsync();
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task A_command_runs_under_the_lock_and_its_code_is_passed_on()
     {
         Assert.Equal((7, "1@nightly\n1\n", ""), await _skv.BashAsync("""export -f skv; skv lock nightly -- bash -c 'echo "$SKV_LOCK_TOKEN"; skv increment runs --holding "$SKV_LOCK_TOKEN"; exit 7'"""));
@@ -40,7 +40,7 @@ public sealed class LockVerbTests : IAsyncLifetime
         Assert.Equal(4, (await _skv.RunAsync("lock", "nightly", "-a", "127.0.0.1:1", "--timeout", "100ms", "--", "true")).Code);
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task Candidates_lead_one_after_the_other_and_a_deposed_one_cannot_announce_itself()
     {
         var begun = Assert.IsType<Watched>(await _region.AskAsync(new Watch(KeyRange.All)));
@@ -77,7 +77,7 @@ public sealed class LockVerbTests : IAsyncLifetime
         Assert.StartsWith("1@nightly\t", (await _skv.RunAsync("lock", "nightly")).Output, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task A_command_whose_lock_is_lost_is_ended_with_what_it_has_started()
     {
         using var runs = _skv.Start("lock", "nightly", "--for", "20s", "--", "sh", "-c", "trap 'echo ends; exit 0' TERM; sleep 600 & echo begins; wait");
@@ -92,7 +92,7 @@ public sealed class LockVerbTests : IAsyncLifetime
         Assert.Contains("was taken away", await runs.StandardError.ReadToEndAsync(), StringComparison.Ordinal);
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task A_signal_goes_to_the_command_which_ends_as_it_pleases_and_leaves_nothing_running()
     {
         using var runs = _skv.Start("lock", "nightly", "--", "sh", "-c", "trap 'exit 9' TERM; (trap '' TERM; echo begins; exec sleep 600) & wait");

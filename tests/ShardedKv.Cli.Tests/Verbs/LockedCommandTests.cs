@@ -34,7 +34,7 @@ public sealed class LockedCommandTests : IAsyncLifetime
         await _store.DisposeAsync();
     }
 
-    [Theory, InlineData(Signals.Kill), InlineData(Quit), InlineData(User1)]
+    [SkippableTheory, InlineData(Signals.Kill), InlineData(Quit), InlineData(User1)]
     public async Task The_command_and_all_its_descendants_end_with_skv(int signal)
     {
         using var skv = Start(Family);
@@ -45,7 +45,7 @@ public sealed class LockedCommandTests : IAsyncLifetime
         Assert.Equal((128 + signal, ""), await EndAsync(skv));
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task The_command_can_clean_up_after_skv_was_killed()
     {
         using var skv = Start("trap 'echo cleans up; exit' TERM; sleep 60 & echo begins; wait", lasts: "100s");
@@ -56,7 +56,7 @@ public sealed class LockedCommandTests : IAsyncLifetime
         Assert.Equal((137, "cleans up\n"), await EndAsync(skv));
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task A_command_runs_for_longer_than_the_locks_time_while_skv_renews_it()
     {
         using var skv = Start("sleep 7; echo done", lasts: "6s");
@@ -64,7 +64,7 @@ public sealed class LockedCommandTests : IAsyncLifetime
         Assert.Equal((0, "done\n"), await EndAsync(skv));
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task The_command_ends_with_the_locks_time_while_skv_is_paused()
     {
         using var skv = Start("trap 'echo ended; exit' TERM; sleep 60 & echo begins; wait", lasts: "6s");
@@ -83,7 +83,7 @@ public sealed class LockedCommandTests : IAsyncLifetime
         Assert.Equal((14, ""), await EndAsync(skv));
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task The_command_ends_and_the_lock_is_released_when_its_guard_is_killed()
     {
         using var skv = Start(Family);
@@ -95,7 +95,7 @@ public sealed class LockedCommandTests : IAsyncLifetime
         Assert.Equal("free\n", (await _skv.RunAsync("lock", "nightly")).Output);
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task An_interrupt_of_skv_alone_reaches_the_command_and_the_program_that_it_waits_for()
     {
         using var skv = Start("trap 'echo interrupted; exit 7' INT; sh -c 'echo begins; exec sleep 60'");
@@ -108,7 +108,7 @@ public sealed class LockedCommandTests : IAsyncLifetime
     }
 
     /// <summary>skv passes signals on in order, so a second SIGINT would come before the SIGHUP.</summary>
-    [Fact]
+    [SkippableFact]
     public async Task An_interrupt_of_the_whole_process_group_reaches_the_command_once()
     {
         using var skv = Start(
@@ -122,7 +122,7 @@ public sealed class LockedCommandTests : IAsyncLifetime
         Assert.Equal((7, ""), await EndAsync(skv));
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task A_command_that_ends_by_itself_may_leave_a_daemon_running()
     {
         var ended = await _skv.BashAsync(
@@ -131,7 +131,7 @@ public sealed class LockedCommandTests : IAsyncLifetime
         Assert.Equal((0, "alive\n", ""), ended);
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task A_job_that_the_shell_started_before_it_became_skv_is_left_alone()
     {
         var ended = await _skv.BashAsync(
@@ -141,7 +141,7 @@ public sealed class LockedCommandTests : IAsyncLifetime
         Assert.Equal((0, "137\nalive\n", ""), ended);
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task Orphans_of_a_running_command_do_not_stay_as_zombies()
     {
         using var skv = Start("orphan=$(sleep 0.1 & echo $!); while test -e /proc/$orphan; do sleep 0.05; done");

@@ -37,7 +37,7 @@ public sealed class ManyKeysTests : IAsyncLifetime
         Assert.Contains("The key 'b' has no value", odd.Error, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task A_listing_of_any_length_goes_back_in_whatever_editor_saved_it()
     {
         var rows = string.Concat(Enumerable.Range(0, 4500).Select(row => $"{{\"key\":\"k{row}\",\"value\":\"ключ {row}\"}}\r\n"));
@@ -94,7 +94,7 @@ public sealed class ManyKeysTests : IAsyncLifetime
         Assert.Equal(2, asked.Count(chunk => chunk.Id == first.Id));
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task A_line_that_is_no_row_and_a_key_that_fails_are_named()
     {
         Assert.Equal((2, "", "skv: Line 2 has no value.\n"), await _skv.BashAsync("printf '{\"key\":\"a\",\"value\":\"1\"}\\n{\"key\":\"b\"}\\n' | skv put-many"));

@@ -7,7 +7,7 @@ namespace ShardedKv.Cli.Tests.Verbs;
 /// <summary>Input that a message repeats cannot control the terminal or flood it.</summary>
 public sealed class MessageTextTests
 {
-    [Theory]
+    [SkippableTheory]
     [InlineData("""printf '%s' '{"key":"a","value":"b","\u001b[2Jx":1}' | skv put-many""")]
     [InlineData("""printf '%s' '{"\u001b[2Jx":[]}' | skv transaction""")]
     [InlineData("""printf '[{"op":"%0500000d"}]' 0 | skv batch""")]
@@ -32,7 +32,7 @@ public sealed class MessageTextTests
         Assert.InRange(error.Length, 1, 1000);
     }
 
-    [Theory, InlineData("2>&-"), InlineData("2>/dev/full")]
+    [SkippableTheory, InlineData("2>&-"), InlineData("2>/dev/full")]
     public async Task A_message_that_cannot_be_written_does_not_change_the_exit_code(string redirection)
     {
         await using var store = await StoreInProcess.StartAsync(1);

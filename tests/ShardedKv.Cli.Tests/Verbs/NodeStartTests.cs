@@ -37,9 +37,10 @@ public sealed class NodeStartTests : IDisposable
     }
 
     /// <summary>The runtime's own switch stands for a file system that keeps no locks.</summary>
-    [Fact]
+    [SkippableFact]
     public async Task Where_no_lock_holds_it_does_not_start()
     {
+        Skip.If(OperatingSystem.IsWindows(), "Windows cannot turn its locks off");
         _skv.Environment["DOTNET_SYSTEM_IO_DISABLEFILELOCKING"] = "1";
 
         var (code, _, error) = await _skv.RunAsync("node", "--config", "n1.conf");

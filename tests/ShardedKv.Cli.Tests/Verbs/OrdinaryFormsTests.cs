@@ -16,7 +16,7 @@ public sealed class OrdinaryFormsTests
     public void A_duration_has_its_units_from_the_largest_to_the_smallest(string text, long? milliseconds) =>
         Assert.Equal(milliseconds, (long?)DurationOption.Read(text, ExpiryBounds.Max)?.TotalMilliseconds);
 
-    [Fact]
+    [SkippableFact]
     public async Task The_command_line_takes_them()
     {
         await using var store = await StoreInProcess.StartAsync(1);
@@ -59,7 +59,7 @@ public sealed class OrdinaryFormsTests
         }
     }
 
-    [Theory, InlineData("--help"), InlineData("help"), InlineData("")]
+    [SkippableTheory, InlineData("--help"), InlineData("help"), InlineData("")]
     public async Task The_list_of_verbs_has_one_short_line_for_each(string line)
     {
         using var skv = new Skv();

@@ -23,12 +23,12 @@ public sealed class OutputFileTests : IAsyncLifetime
         await _store.DisposeAsync();
     }
 
-    [Theory, InlineData("600"), InlineData("775")]
+    [SkippableTheory, InlineData("600"), InlineData("775")]
     public async Task A_file_keeps_its_mode(string mode) => Assert.Equal(
         (0, $"{mode}\nnew", ""),
         await _skv.BashAsync($"echo longer > f; chmod {mode} f; skv get k -o f && stat -c %a f && cat f"));
 
-    [Fact]
+    [SkippableFact]
     public async Task A_new_file_gets_the_usual_mode_and_its_neighbours_are_left_alone() => Assert.Equal(
         (0, "640\nf\nf.unfinished\nnewmine", ""),
         await _skv.BashAsync(
@@ -42,7 +42,7 @@ public sealed class OutputFileTests : IAsyncLifetime
         Assert.Equal((0, "4711:4712\n", ""), await _skv.BashAsync("skv get k -o f && stat -c %u:%g f"));
     }
 
-    [Theory]
+    [SkippableTheory]
     [InlineData("echo old > a/target; ln -s a/target link")]
     [InlineData("ln -s a/target link")]
     [InlineData("echo old > a/target; ln -s ../target a/b/next; ln -s a/b short; ln -s short/next link")]
@@ -50,7 +50,7 @@ public sealed class OutputFileTests : IAsyncLifetime
         (0, "new", ""),
         await _skv.BashAsync($"mkdir -p a/b; {arrange}; skv get k -o link && test -L link && cat a/target"));
 
-    [Fact]
+    [SkippableFact]
     public async Task A_named_pipe_stays_and_its_reader_gets_the_value() => Assert.Equal(
         (0, "new", ""),
         await _skv.BashAsync("mkfifo pipe; timeout 20 cat pipe & skv get k -o pipe && test -p pipe && wait $!"));
@@ -63,14 +63,14 @@ public sealed class OutputFileTests : IAsyncLifetime
         Assert.Equal((0, "", ""), await _skv.BashAsync("skv get k -o null && test -c null"));
     }
 
-    [Theory]
+    [SkippableTheory]
     [InlineData("ln -s /proc/self/fd/1 out; { printf 'a '; skv get k -o out; printf ' z'; } > log; cat log", "a new z")]
     [InlineData("ln -s /proc/self/fd/7 out; printf 'a ' > log; skv get k -o out 7>> log; cat log", "a new")]
     [InlineData("skv get k -o >(cat)", "new")]
     public async Task A_descriptor_from_the_shell_is_written_to(string line, string written) =>
         Assert.Equal((0, written, ""), await _skv.BashAsync(line));
 
-    [Theory, InlineData("mkdir out"), InlineData("ln -s out out"), InlineData("ln -s nowhere/file out")]
+    [SkippableTheory, InlineData("mkdir out"), InlineData("ln -s out out"), InlineData("ln -s nowhere/file out")]
     public async Task A_path_that_cannot_be_written_is_an_error(string arrange)
     {
         var (code, output, error) = await _skv.BashAsync($"{arrange}; skv get k -o out; code=$?; ls -A; exit $code");
@@ -79,7 +79,7 @@ public sealed class OutputFileTests : IAsyncLifetime
         Assert.StartsWith("skv: The value cannot be written to 'out': ", error, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task Half_a_value_is_never_in_the_file_and_never_readable_by_others()
     {
         await _skv.BashAsync("printf old > secret; chmod 600 secret; ln -s secret link");

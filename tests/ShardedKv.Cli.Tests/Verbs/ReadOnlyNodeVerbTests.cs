@@ -54,7 +54,7 @@ public class ReadOnlyNodeVerbTests
         var status = With(Absent);
         var group = status.Groups[1] with { ReadOnlyReplicas = [new ReplicaRow(9, "n4", "read-only", 2, 5, 5)] };
 
-        var text = StatusTable.Of(status with { Groups = [group] });
+        var text = StatusTable.Of(status with { Groups = [group] }).ReplaceLineEndings("\n");
 
         Assert.Contains("no, read-only, 120 entries (45s) behind\n", text, StringComparison.Ordinal);
         Assert.Contains("n1 leader (6), n4 read-only (5)\n", text, StringComparison.Ordinal);

@@ -57,7 +57,7 @@ public sealed class ScanVerbTests : IAsyncLifetime
         }
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task What_a_terminal_could_obey_is_escaped_as_printf_reads_it()
     {
         _store.Put("a\u001b[2J", "one\ntwo\\\u0007");
@@ -75,7 +75,7 @@ public sealed class ScanVerbTests : IAsyncLifetime
     public void Bytes_that_are_no_text_are_numbers() => Assert.Equal("\\xffa\\xd0", Printed([0xFF, (byte)'a', 0xD0]));
 
     /// <summary>As of a store with any number of keys: it never says that this was all.</summary>
-    [Fact]
+    [SkippableFact]
     public async Task A_scan_ends_when_nobody_reads_it_any_more()
     {
         var number = 0;

@@ -135,7 +135,7 @@ public sealed class ShellTests : IAsyncLifetime
     }
 
     /// <summary>As an editor on Windows saves it, and as a pipe gives it.</summary>
-    [Fact]
+    [SkippableFact]
     public async Task A_batch_is_read_as_people_save_it_and_ends_as_its_first_failure_would()
     {
         const string Text = "[\r\n{\"op\":\"increment\",\"key\":\"ключ\"},\r\n{\"op\":\"get\",\"key\":\"ключ\"}\r\n]\r\n";
@@ -155,7 +155,7 @@ public sealed class ShellTests : IAsyncLifetime
     }
 
     /// <summary>The exit code tells a script which list was done.</summary>
-    [Fact]
+    [SkippableFact]
     public async Task A_transaction_is_read_as_people_save_it_and_ends_with_what_was_done()
     {
         _store.Region = new KvTestRegion();
@@ -176,7 +176,7 @@ public sealed class ShellTests : IAsyncLifetime
             await _skv.BashAsync("echo '{\"when\":[]}' | skv txn"));
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task A_revision_goes_from_get_to_cas_with_the_value_that_it_belongs_to()
     {
         _store.Put("k", "line one\nline two");
@@ -209,7 +209,7 @@ public sealed class ShellTests : IAsyncLifetime
         Assert.Equal(4, (await _skv.RunAsync("get", "k", "--proxy", "127.0.0.1:1")).Code);
     }
 
-    [Theory, InlineData("get k"), InlineData("put k v"), InlineData("status"), InlineData("health")]
+    [SkippableTheory, InlineData("get k"), InlineData("put k v"), InlineData("status"), InlineData("health")]
     public async Task Output_into_a_full_disk_is_one_line_and_an_exit_code_of_its_own(string line)
     {
         _store.Put("k", "v");
@@ -238,9 +238,10 @@ public sealed class ShellTests : IAsyncLifetime
     }
 
     /// <summary>Whoever interrupts a write has to be able to ask what became of it.</summary>
-    [Fact]
+    [SkippableFact]
     public async Task A_write_that_is_interrupted_names_its_key_and_ends_as_interrupted()
     {
+        Skip.IfNot(OperatingSystem.IsLinux(), "it sends the signals of Linux");
         using var silent = new TcpListener(IPAddress.Loopback, 0);
         silent.Start();
         using var process = _skv.Start("put", "k", "v", "-a", $"{silent.LocalEndpoint}");
@@ -309,7 +310,7 @@ public sealed class ShellTests : IAsyncLifetime
         Assert.Equal((0, "_skv\n", ""), ended);
     }
 
-    [Theory]
+    [SkippableTheory]
     [InlineData("skv pu", "put put-many puthash")]
     [InlineData("skv get --max", "--max-staleness")]
     [InlineData("skv get k --read e", "eventual")]

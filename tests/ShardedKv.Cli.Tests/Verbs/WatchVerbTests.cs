@@ -30,9 +30,10 @@ public sealed class WatchVerbTests : IAsyncLifetime
         await _store.DisposeAsync();
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task Each_change_is_a_line_at_once_until_it_is_interrupted()
     {
+        Skip.IfNot(OperatingSystem.IsLinux(), "it sends the signals of Linux");
         using var watch = _skv.Start("watch", "--prefix", "cart/", "--show-token");
         var begun = await TokenAsync(watch);
         Put("user/1", "not watched");
@@ -41,10 +42,8 @@ public sealed class WatchVerbTests : IAsyncLifetime
         await _region.AskAsync(new Delete(Key.FromText("cart/1")));
         Assert.Equal("deleted\tcart/1", await watch.StandardOutput.ReadLineAsync().WaitAsync(Soon));
 
-        using (Process.Start("kill", ["-INT", $"{watch.Id}"]))
-        {
-            await watch.WaitForExitAsync().WaitAsync(Soon);
-        }
+        Signals.Send(watch.Id, Signals.Interrupt);
+        await watch.WaitForExitAsync().WaitAsync(Soon);
 
         Assert.Equal(130, watch.ExitCode);
         var ended = await TokenAsync(watch);
@@ -53,7 +52,7 @@ public sealed class WatchVerbTests : IAsyncLifetime
         Assert.Equal((0, "put\tcart/1\n", ""), await _skv.BashAsync($"skv watch --from cart/ --to user/ --keys --since {begun} | head -n 1"));
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task A_line_of_json_has_the_token_to_go_on_behind_it()
     {
         var begun = Assert.IsType<Watched>(await _region.AskAsync(new Watch(KeyRange.All)));

@@ -27,7 +27,8 @@ public sealed class EveryStore : IAsyncLifetime, IDisposable
     {
         var port = FreePorts.Blocks(1).Remote;
         _node = ActorSystem.Create("typed", Settings(port) + $$"""
-            sharded-kv { groups = 2, shards = 8, node { name = n1, data-directory = "{{_folder.Sub("n1")}}" } }
+            sharded-kv { groups = 2, shards = 8 }
+            sharded-kv.node { name = n1, data-directory = "{{_folder.Sub("n1").Replace('\\', '/')}}" }
             """);
         _clientNode = ActorSystem.Create("typed", Settings(0));
         _listener = await StoreInProcess.StartAsync(shards: 8);

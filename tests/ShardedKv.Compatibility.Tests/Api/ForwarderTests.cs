@@ -131,7 +131,8 @@ public sealed class ForwarderTests
     public async Task A_journal_tells_its_highest_sequence_number_without_a_cancellation_token()
     {
         using var folder = new TestFolder();
-        var settings = OrderLog.Settings.Replace("{directory}", folder.Sub("orders"), StringComparison.Ordinal);
+        var settings =
+            OrderLog.Settings.Replace("{directory}", folder.Sub("orders").Replace('\\', '/'), StringComparison.Ordinal);
         var config = ConfigurationFactory.ParseString(settings).WithFallback(ShardedKvExtension.DefaultConfig());
         var system = ActorSystem.Create("orders", config);
         try

@@ -14,7 +14,10 @@ public class FailureTests
         Assert.StartsWith("[asserts] failed: Assert.Equal() Failure", stories["asserts"], StringComparison.Ordinal);
         Assert.Contains(nameof(FailingSpec.All_fail), stories["asserts"], StringComparison.Ordinal);
         AssertEnd("[exits] crashed: its process ended with exit code 0 before its spec did.", "exits is here", stories["exits"]);
-        AssertEnd("[crashes] crashed: its process ended with exit code 137 before its spec did.", "crashes is here", stories["crashes"]);
+        var killed = OperatingSystem.IsWindows() ? -1 : 137;
+        AssertEnd(
+            $"[crashes] crashed: its process ended with exit code {killed} before its spec did.",
+            "crashes is here", stories["crashes"]);
         AssertEnd("[hangs] was killed: it went on for 00:00:02 after", "hangs is here", stories["hangs"]);
     }
 

@@ -40,7 +40,7 @@ public sealed class DnsClusterTests : IAsyncLifetime
         _folder.Dispose();
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task Nodes_wait_for_the_name_and_form_a_cluster_that_others_join_past_stale_addresses()
     {
         NodeHost[] first = [await StartAsync("n1", "127.0.0.1", 2), await StartAsync("n2", "127.0.0.2", 2)];
@@ -55,7 +55,7 @@ public sealed class DnsClusterTests : IAsyncLifetime
         await AssertWrittenAsync(later);
     }
 
-    [Fact]
+    [SkippableFact]
     [Trait("Category", "Long")]
     public async Task A_cluster_that_was_founded_while_the_name_hid_an_older_one_stops_and_its_writes_can_be_saved()
     {
@@ -89,7 +89,7 @@ public sealed class DnsClusterTests : IAsyncLifetime
 
     /// <summary>Akka.Remote would drop a message to the IP address of this member, which announces a host name.
     /// </summary>
-    [Fact]
+    [SkippableFact]
     public async Task A_new_node_with_the_name_joins_a_cluster_that_still_has_a_list()
     {
         var list = Listing($"n1@localhost:{_port}") + "akka.remote.dot-netty.tcp.public-hostname = localhost";
@@ -103,7 +103,7 @@ public sealed class DnsClusterTests : IAsyncLifetime
         await AssertWrittenAsync(added);
     }
 
-    [Fact]
+    [SkippableFact]
     [Trait("Category", "Long")]
     public async Task A_new_cluster_stops_when_the_name_reveals_an_older_one_that_answers_no_greeting()
     {
@@ -128,7 +128,7 @@ public sealed class DnsClusterTests : IAsyncLifetime
         const string reason = "waiting for the first result of node discovery";
         using var system = SystemWith($$"""
             sharded-kv {
-              node { name = n1, data-directory = "{{_folder.Sub("n1")}}" }
+              node { name = n1, data-directory = "{{_folder.Sub("n1").Replace('\\', '/')}}" }
               bootstrap { dns-name = skv, node-count = 1 }
               shards = 4
             }
@@ -149,7 +149,7 @@ public sealed class DnsClusterTests : IAsyncLifetime
         await node.StopAsync();
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task A_node_returns_at_a_new_address_under_the_name_in_its_data_directory()
     {
         _dns.Enter("skv", "127.0.0.1 127.0.0.2");
@@ -191,7 +191,7 @@ public sealed class DnsClusterTests : IAsyncLifetime
     {
         using var system = SystemWith($$"""
             sharded-kv {
-              node { name = n1, data-directory = "{{_folder.Sub("n1")}}" }
+              node { name = n1, data-directory = "{{_folder.Sub("n1").Replace('\\', '/')}}" }
               bootstrap { dns-name = skv, node-count = 1 }
               shards = 4
             }
@@ -259,12 +259,13 @@ public sealed class DnsClusterTests : IAsyncLifetime
 
     private async Task<NodeHost> StartAsync(string name, string address, int count, string more = "")
     {
+        Skip.If(OperatingSystem.IsMacOS() && address != "127.0.0.1", "macOS has only one loopback address");
         var file = HoconParser.Parse($$"""
             akka { loglevel = OFF, stdout-loglevel = OFF }
             akka.remote.retry-gate-closed-for = 200ms
             akka.remote.dot-netty.tcp { hostname = "{{address}}", port = {{_port}} }
             sharded-kv {
-              node { name = {{name}}, data-directory = "{{_folder.Sub(name)}}" }
+              node { name = {{name}}, data-directory = "{{_folder.Sub(name).Replace('\\', '/')}}" }
               bootstrap { dns-name = skv, node-count = {{count}} }
               http.port = 0
               shards = 4

@@ -101,7 +101,7 @@ public sealed class DnsSettingsTests : IDisposable
     {
         var system = ActorSystem.Create("app", ConfigurationFactory.ParseString($$"""
             {{ByName}}
-            sharded-kv.node { name = n1, data-directory = "{{_folder.Sub("data")}}" }
+            sharded-kv.node { name = n1, data-directory = "{{_folder.Sub("data").Replace('\\', '/')}}" }
             akka { loglevel = OFF, actor.provider = {{provider}} }
             {{Remoting}} { hostname = "127.0.0.1", public-hostname = localhost, port = 0 }
             """));
@@ -114,6 +114,6 @@ public sealed class DnsSettingsTests : IDisposable
 
     private NodeSettings Read(string text, string own = "127.0.0.1 ::1 169.254.1.1 fe80::5 10.0.0.5 fd00::5") =>
         NodeSettingsReader.Read(
-            HoconParser.Parse($"sharded-kv.node.data-directory = \"{_folder.Sub("data")}\"\n{text}"),
+            HoconParser.Parse($"sharded-kv.node.data-directory = \"{_folder.Sub("data").Replace('\\', '/')}\"\n{text}"),
             _dns.Resolver(own));
 }

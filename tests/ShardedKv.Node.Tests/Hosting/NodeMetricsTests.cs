@@ -142,7 +142,7 @@ public sealed class NodeMetricsTests : IDisposable
         await File.WriteAllTextAsync(file, $$"""
             akka { loglevel = OFF, stdout-loglevel = OFF, remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{remoting}} } }
             sharded-kv {
-              node { name = n1, data-directory = "{{_folder}}/data" }
+              node { name = n1, data-directory = "{{_folder.Replace('\\', '/')}}/data" }
               bootstrap.nodes = ["n1@127.0.0.1:{{remoting}}"]
               http.port = {{FreePort()}}
               shards = 4

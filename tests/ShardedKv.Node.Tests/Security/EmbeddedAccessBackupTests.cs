@@ -91,7 +91,7 @@ public sealed class EmbeddedAccessBackupTests : IDisposable
         var cluster = await KvTestCluster.StartAsync(nodes: 1, options =>
         {
             (options.Shards, options.Groups) = (2, 1);
-            options.Config = $"sharded-kv.backup {{\n{backup}\n}}";
+            options.Config = $"sharded-kv.backup {{\n{backup.Replace('\\', '/')}\n}}";
         });
         await SecuredNodes.UntilAsync(() =>
             Task.FromResult(cluster[0].Extension.Access.Current is { MayChange: true }));

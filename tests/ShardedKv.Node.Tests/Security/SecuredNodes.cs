@@ -64,12 +64,12 @@ public sealed class SecuredNodes : IAsyncLifetime
         await File.WriteAllTextAsync(file, $$"""
             akka { loglevel = OFF, stdout-loglevel = OFF, remote.dot-netty.tcp.port = {{_ports.Remote + node}} }
             sharded-kv {
-              node { name = n{{node}}, data-directory = "{{DataDirectory(node)}}" }
+              node { name = n{{node}}, data-directory = "{{DataDirectory(node).Replace('\\', '/')}}" }
               bootstrap.nodes = [{{string.Join(", ", all)}}]
               http.port = {{_ports.Http + node}}
               shards = 4
               groups = 1
-              security.audit-file = "{{_folder.Sub($"n{node}.audit")}}"
+              security.audit-file = "{{_folder.Sub($"n{node}.audit").Replace('\\', '/')}}"
             }
             """);
         _hosts[node] = await NodeHost.StartAsync(NodeSettingsReader.Read(NodeFile.Read(file, [])));

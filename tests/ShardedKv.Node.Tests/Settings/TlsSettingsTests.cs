@@ -45,7 +45,7 @@ public sealed class TlsSettingsTests : IDisposable
     {
         new Issuer("public").Install(_folder.Path, "n1", "", days);
 
-        var tls = Read($"http.tls.certificate = \"{_folder.Sub("n1.pem")}\"").Http.Tls;
+        var tls = Read($"http.tls.certificate = \"{_folder.Sub("n1.pem").Replace('\\', '/')}\"").Http.Tls;
 
         Assert.StartsWith(warning, Assert.Single(HttpsCheck.BeforeStart(tls, announced)));
     }

@@ -40,7 +40,7 @@ public sealed class DataDirectoryRefusalTests : IDisposable
     [SkippableFact]
     public void A_disk_that_cannot_be_written_is_unwritable()
     {
-        Skip.IfNot(Directory.Exists("/proc/self"));
+        Skip.IfNot(OperatingSystem.IsLinux() && Directory.Exists("/proc/self"), "only Linux has /proc");
 
         AssertRefused(DataDirectoryRefusal.Unwritable, "/proc/self/n1");
     }
@@ -60,7 +60,7 @@ public sealed class DataDirectoryRefusalTests : IDisposable
     [SkippableFact]
     public void Another_process_that_holds_the_lock_is_refused_with_its_pid()
     {
-        Skip.IfNot(File.Exists("/usr/bin/flock"), "flock of util-linux is needed");
+        Skip.IfNot(OperatingSystem.IsLinux() && File.Exists("/usr/bin/flock"), "flock of util-linux is needed");
         Make();
         using var holder = Process.Start(new ProcessStartInfo("/usr/bin/flock", [Path.Combine(Root, "LOCK"), "sh", "-c", "echo held; read end"])
         {

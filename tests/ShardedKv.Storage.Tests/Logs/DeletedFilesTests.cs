@@ -50,9 +50,10 @@ public sealed class DeletedFilesTests : IDisposable
         Assert.All(files, file => Assert.True(file.Closer.Task.IsCompleted));
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task A_deleted_segment_is_shortened_unless_a_copy_of_the_directory_has_a_hard_link_to_it()
     {
+        Skip.IfNot(OperatingSystem.IsLinux(), "deleted files are shortened only on Linux");
         var files = new DiskLogFiles(Directory.CreateDirectory(directory.Of("journal")).FullName);
         files.Create("linked", 3 * Step).Dispose();
         using var alone = files.Create("alone", 3 * Step);
@@ -69,9 +70,10 @@ public sealed class DeletedFilesTests : IDisposable
         Assert.Empty(files.Names());
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task A_replay_goes_on_when_the_segment_that_it_has_open_is_deleted_and_shortened()
     {
+        Skip.IfNot(OperatingSystem.IsLinux(), "deleted files are shortened only on Linux");
         const int Events = 6;
         var options = new SegmentedLogOptions { SegmentBytes = 2 * Step, WriteBytesMax = Step };
         using var log = SegmentedLog.Open(directory.Of("journal"), options);

@@ -37,7 +37,7 @@ public sealed class DeletionPaceTests : IDisposable
         }
 
         await first.FlushAsync().WaitAsync(Patience);
-        using var watcher = new FileSystemWatcher(StorePath, "*.trash");
+        using var watcher = new FileSystemWatcher(StorePath, "0*.trash");
         var waited = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         watcher.Renamed += (_, _) => waited.TrySetResult();
         watcher.Created += (_, _) => waited.TrySetResult();
@@ -57,5 +57,5 @@ public sealed class DeletionPaceTests : IDisposable
         writer.AssertHolds(store);
     }
 
-    private long OnDisk() => new DirectoryInfo(StorePath).EnumerateFiles().Sum(file => file.Exists ? file.Length : 0);
+    private long OnDisk() => BytesOnDisk(StorePath);
 }

@@ -211,5 +211,5 @@ public sealed class ReclaimTests : IDisposable
         writer.AssertHolds(store);
     }
 
-    private long OnDisk() => new DirectoryInfo(StorePath).EnumerateFiles().Sum(file => file.Exists ? file.Length : 0);
+    private long OnDisk() => BytesOnDisk(StorePath);
 }

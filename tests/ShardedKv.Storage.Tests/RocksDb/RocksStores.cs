@@ -39,6 +39,10 @@ internal static class RocksStores
         }
     }
 
+    /// <summary>Wine still lists the deleted second name of an open file, which takes no room.</summary>
+    public static long BytesOnDisk(string store) => new DirectoryInfo(store).EnumerateFiles()
+        .Sum(file => file.Exists && !file.Name.StartsWith("link-", StringComparison.Ordinal) ? file.Length : 0);
+
     public static async Task UntilAsync(Func<bool> holds, Func<string> otherwise)
     {
         var since = Stopwatch.StartNew();

@@ -149,7 +149,7 @@ public abstract class SnapshotTransferTests(bool isRocksDb) : EngineTests(isRock
     [SkippableFact]
     public async Task A_full_disk_is_named()
     {
-        Skip.IfNot(File.Exists("/dev/full"), "this system has no device that is always full");
+        Skip.IfNot(OperatingSystem.IsLinux(), "this system has no device that is always full");
         using var source = await FilledAsync(new Random(9), 20);
         using var moment = source.Snapshot();
         Directory.CreateDirectory(directory.Of("snapshots"));

@@ -83,7 +83,7 @@ public sealed class SpoolTests : IDisposable
     [SkippableFact]
     public async Task A_full_disk_is_named_and_lets_go_of_the_source()
     {
-        Skip.IfNot(File.Exists("/dev/full"), "this system has no device that is always full");
+        Skip.IfNot(OperatingSystem.IsLinux(), "this system has no device that is always full");
         Directory.CreateDirectory(directory.Of("spools"));
         File.CreateSymbolicLink(FilePath, "/dev/full");
         using var spool = Spool.Begin(FilePath, [Piece(1, 10)], source);

@@ -83,7 +83,8 @@ public sealed class PostgresServer
             : Enumerable.Empty<string>();
         return debian.Select(static d => Path.Combine(d, "bin"))
             .Concat((Environment.GetEnvironmentVariable("PATH") ?? "").Split(':', StringSplitOptions.RemoveEmptyEntries))
-            .FirstOrDefault(static d => File.Exists(Path.Combine(d, "initdb")) && File.Exists(Path.Combine(d, "postgres")));
+            .FirstOrDefault(static d => OperatingSystem.IsLinux()
+                && File.Exists(Path.Combine(d, "initdb")) && File.Exists(Path.Combine(d, "postgres")));
     }
 
     private async Task Answers()

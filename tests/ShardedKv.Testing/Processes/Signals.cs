@@ -18,6 +18,7 @@ public static partial class Signals
 
     public static void Send(int process, int signal)
     {
+        Skip.IfNot(OperatingSystem.IsLinux(), "it sends the signals of Linux");
         if (KillNative(process, signal) != 0)
         {
             throw new InvalidOperationException($"Signal {signal} to process {process} failed with {Marshal.GetLastPInvokeError()}.");

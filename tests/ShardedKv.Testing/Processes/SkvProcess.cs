@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text;
 
 namespace ShardedKv.Testing.Processes;
 
@@ -11,8 +12,18 @@ public static class SkvProcess
 
     public static Process Create(params string[] arguments) => new()
     {
-        StartInfo = new ProcessStartInfo(Program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true },
+        StartInfo = new ProcessStartInfo(Program, arguments)
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            StandardOutputEncoding = new UTF8Encoding(false),
+            StandardErrorEncoding = new UTF8Encoding(false),
+        },
     };
+
+    /// <summary>Tests expect the same line ends on all systems.</summary>
+    public static string WithLineFeeds(string text) =>
+        text.Replace(Environment.NewLine, "\n", StringComparison.Ordinal);
 
     /// <summary>Runs to the end.</summary>
     public static Task<(int Code, string Output, string Error)> RunAsync(params string[] arguments) =>
@@ -41,7 +52,7 @@ public static class SkvProcess
         try
         {
             await process.WaitForExitAsync().WaitAsync(limit);
-            return (process.ExitCode, await output, await error);
+            return (process.ExitCode, WithLineFeeds(await output), WithLineFeeds(await error));
         }
         catch (TimeoutException)
         {
