@@ -55,6 +55,7 @@ need() {
 
 need_programs() {
   need strace strace
+  need ps procps
   need faketime faketime
   need ip iproute2
   need iptables iptables
