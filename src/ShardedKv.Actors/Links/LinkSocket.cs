@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using ShardedKv.Core.Failures;
 
 namespace ShardedKv.Actors.Links;
 

@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
-using ShardedKv.Core.Failures;
+using ShardedKv.Actors.Links;
 using ShardedKv.Node.Admission;
 using ShardedKv.Node.Certificates;
 using ShardedKv.Node.Door;

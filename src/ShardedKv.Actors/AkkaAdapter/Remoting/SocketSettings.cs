@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Akka.Configuration;
-using ShardedKv.Core.Failures;
+using ShardedKv.Actors.Links;
 
 namespace ShardedKv.Actors.AkkaAdapter;
 

@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 
-namespace ShardedKv.Core.Failures;
+namespace ShardedKv.Actors.Links;
 
 /// <summary>Sets socket options without which a connection still works. Older systems, emulators and sandboxes each
 /// lack some, and do not agree on the error for that.</summary>
