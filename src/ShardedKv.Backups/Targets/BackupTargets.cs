@@ -1,3 +1,5 @@
+using ShardedKv.Storage.Files;
+
 namespace ShardedKv.Backups.Targets;
 
 /// <summary>Opens a target by its address, without contacting it.</summary>
@@ -13,7 +15,8 @@ internal static class BackupTargets
     {
         if (!IsUrl(address))
         {
-            return address.Length > 0 && !address.Contains('\0', StringComparison.Ordinal)
+            return FileFailures.MistakeIn(address) is { } mistake ? throw new BackupTargetException(mistake)
+                : address.Length > 0 && !address.Contains('\0', StringComparison.Ordinal)
                 ? new DirectoryTarget(Path.TrimEndingDirectorySeparator(Path.GetFullPath(address)))
                 : throw new BackupTargetException("the path is empty or not valid");
         }

@@ -114,10 +114,12 @@ internal sealed class CommandGuard
     {
         try
         {
+            var program = OperatingSystem.IsWindows() ? WindowsCommand.ProgramOf(command) : command[0];
+
             // A Ctrl-C that came before the command existed has not reached it. The count is cleared before the start,
             // because the command can run, and be interrupted, long before this thread continues.
             return new ProcessTree(
-                new ProcessStartInfo(command[0], command[1..]) { UseShellExecute = false },
+                new ProcessStartInfo(program, command[1..]) { UseShellExecute = false },
                 starting: () => Volatile.Write(ref _ownInterrupts, 0));
         }
         catch (Exception failure) when (failure is Win32Exception or InvalidOperationException)

@@ -60,6 +60,7 @@ internal static class NodeVerb
     {
         var settings = await ReadAsync(file, overrides).ConfigureAwait(false);
         var own = ShardedKvSettings.From(settings.Akka);
+        Storage.Directories.DirectoryDisk.RequireUsablePath(settings.DataDirectory);
         var announced = own.HttpAddress;
         var kind = own.RefusesWrites ? " (read-only, refuses writes)" : own.IsReadOnly ? " (read-only)" : "";
         string?[] warnings =

@@ -42,7 +42,8 @@ internal static class RepairVerb
         if (!SegmentedLog.Exists(log) && !isNode)
         {
             await ErrorOutput.LineAsync(
-                $"'{directory}' is not a node's data directory and does not contain a segmented log.")
+                $"'{directory}' is not a node's data directory and does not contain a segmented log."
+                + (Directory.Exists(Path.Combine(directory, "data", "stores")) ? " Its folder 'data' is one." : ""))
                 .ConfigureAwait(false);
             return (int)ExitCode.DataDirectory;
         }

@@ -61,9 +61,10 @@ internal sealed class LockVerb
             + "If skv is killed, the command and its child processes are stopped. Exits with the command's exit code, "
             + "or with 14 if skv could not acquire the lock, or lost it and stopped the command. "
             + "skv forwards SIGINT, SIGTERM and SIGHUP to the command. To stop it, the helper process lock-guard "
-            + "sends SIGTERM, and SIGKILL after a tenth of --for. Child processes are stopped only on Linux, and "
-            + "one that has left the process group survives a SIGKILL to that group. With logins, the command must "
-            + "use the token as the same user; it inherits variables such as SKV_TOKEN_FILE, but no options.")
+            + "sends SIGTERM, and SIGKILL after a tenth of --for. On Windows it stops them at once. "
+            + "A command that ends by itself can leave a daemon running, and "
+            + "a child that has left the process group survives a SIGKILL to that group. With logins, the command "
+            + "must use the token as the same user; it inherits variables such as SKV_TOKEN_FILE, but no options.")
         {
             _name, _command, _for, _wait, _try, _timeout,
         };

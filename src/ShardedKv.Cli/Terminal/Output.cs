@@ -3,8 +3,10 @@ namespace ShardedKv.Cli.Terminal;
 /// <summary>A verb's result, on standard output. What cannot be written there is an error of its own, and no answer of the store.</summary>
 internal static class Output
 {
-    /// <summary>Whoever read standard output has ended, as 'head' does once it has its lines; what is written is lost, and no error. Unknown on Windows.</summary>
-    public static bool HasNoReader => Posix.IsHungUp(descriptor: 1);
+    /// <summary>Whoever read standard output has ended, as 'head' does once it has its lines; what is written is
+    /// lost, and no error.</summary>
+    public static bool HasNoReader =>
+        OperatingSystem.IsWindows() ? WindowsPipe.HasNoReader() : Posix.IsHungUp(descriptor: 1);
 
     /// <exception cref="OutputException">It cannot be written.</exception>
     public static Task LineAsync(string text) => TextAsync(text + Environment.NewLine);

@@ -16,8 +16,18 @@ internal static class EarlierRun
 
     private static readonly TimeSpan NoteDelayMax = TimeSpan.FromSeconds(3);
 
-    public static void Note(NodePlan plan, int process) =>
-        Patiently.Run(() => File.WriteAllText(PidFile(plan), process.ToString(CultureInfo.InvariantCulture)));
+    /// <summary>A file that cannot be written, because another program holds it, must not stop the cluster.</summary>
+    public static void Note(NodePlan plan, int process, TextWriter console)
+    {
+        try
+        {
+            Patiently.Run(() => File.WriteAllText(PidFile(plan), process.ToString(CultureInfo.InvariantCulture)));
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            console.WriteLine($"{plan.Name} runs as process {process}, but that cannot be noted: {failure.Message}");
+        }
+    }
 
     /// <exception cref="UpDirectoryException">A node of an earlier run goes on running.</exception>
     public static async Task WaitAsync(IReadOnlyList<NodePlan> plans, TextWriter console)

@@ -16,11 +16,7 @@ internal sealed class NodeLog : IDisposable
     private FileStream? _file;
     private long _lost;
 
-    public NodeLog(string name, string path, TextWriter console)
-    {
-        (_name, _path, _console) = (name, path, console);
-        _file = Open();
-    }
+    public NodeLog(string name, string path, TextWriter console) => (_name, _path, _console) = (name, path, console);
 
     /// <summary>The newest line that the node wrote to its standard error; what it ended with, when it failed.</summary>
     public string? LastError { get; private set; }

@@ -64,8 +64,15 @@ internal sealed record NodePlan(string Name, string Directory, IPEndPoint Http, 
 
     public void WriteFile()
     {
-        System.IO.Directory.CreateDirectory(Directory);
-        Patiently.Run(() => System.IO.File.WriteAllText(File, Text));
+        try
+        {
+            System.IO.Directory.CreateDirectory(Directory);
+            Patiently.Run(() => System.IO.File.WriteAllText(File, Text));
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            throw new UpDirectoryException($"The settings of {Name} cannot be written: {failure.Message}");
+        }
     }
 
     private NodePlan SecuredWith(CertificateDirectory certificates)

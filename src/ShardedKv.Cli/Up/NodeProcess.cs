@@ -12,8 +12,14 @@ namespace ShardedKv.Cli.Up;
 internal sealed class NodeProcess : IDisposable
 {
     private readonly Process _process;
+    private readonly Task _output;
 
-    private NodeProcess(Process process) => _process = process;
+    private NodeProcess(Process process, NodeLog log)
+    {
+        _process = process;
+        _output = Task.WhenAll(
+            CopyAsync(process.StandardOutput, log, error: false), CopyAsync(process.StandardError, log, error: true));
+    }
 
     public int Id => _process.Id;
 
@@ -31,18 +37,14 @@ internal sealed class NodeProcess : IDisposable
         // Several nodes on one machine, and somebody who has just started them: without it they are fast after seconds, with it a tenth or two faster after minutes
         // (tests/benchmarks/first-minute.sh).
         process.StartInfo.Environment.TryAdd("DOTNET_TieredPGO", "0");
-        process.OutputDataReceived += (_, line) => log.Write(line.Data, error: false);
-        process.ErrorDataReceived += (_, line) => log.Write(line.Data, error: true);
         process.Start();
-        process.BeginOutputReadLine();
-        process.BeginErrorReadLine();
-        return new NodeProcess(process);
+        return new NodeProcess(process, log);
     }
 
     /// <returns>The exit code; 128 plus the signal's number when a signal ended it.</returns>
     public async Task<int> EndedAsync()
     {
-        await _process.WaitForExitAsync().ConfigureAwait(false);
+        await Task.WhenAll(_process.WaitForExitAsync(), _output).ConfigureAwait(false);
         return _process.ExitCode;
     }
 
@@ -69,4 +71,20 @@ internal sealed class NodeProcess : IDisposable
 
     /// <inheritdoc />
     public void Dispose() => _process.Dispose();
+
+    /// <summary>On Windows, even an asynchronous read of this pipe blocks a thread, and the pool has too few.</summary>
+    private static Task CopyAsync(StreamReader pipe, NodeLog log, bool error) => Task.Factory.StartNew(
+        () =>
+        {
+            using (pipe)
+            {
+                while (pipe.ReadLine() is { } line)
+                {
+                    log.Write(line, error);
+                }
+            }
+        },
+        CancellationToken.None,
+        TaskCreationOptions.LongRunning,
+        TaskScheduler.Default);
 }

@@ -115,7 +115,7 @@ internal sealed class NodeSupervisor(NodePlan plan, IReadOnlyList<string> overri
             }
 
             _process = NodeProcess.Start(plan, overrides, _log);
-            EarlierRun.Note(plan, _process.Id);
+            EarlierRun.Note(plan, _process.Id, console);
             return _process;
         }
     }

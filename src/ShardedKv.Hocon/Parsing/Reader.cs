@@ -183,7 +183,7 @@ internal sealed class Reader(string text)
             'r' => '\r',
             't' => '\t',
             'u' => Unicode(from),
-            _ => throw from.Error("Expected one of \" \\ / b f n r t u after '\\' in a quoted string"),
+            _ => throw from.Error("Expected one of \" \\ / b f n r t u after '\\'; in a path, write / between folders"),
         };
     }
 
@@ -191,7 +191,7 @@ internal sealed class Reader(string text)
     {
         if (_at + 4 > _text.Length || !ushort.TryParse(_text.AsSpan(_at, 4), System.Globalization.NumberStyles.AllowHexSpecifier, null, out var code))
         {
-            throw from.Error("Expected four hexadecimal digits after '\\u'");
+            throw from.Error("Expected four hexadecimal digits after '\\u'; in a path, write / between folders");
         }
 
         for (var i = 0; i < 4; i++)

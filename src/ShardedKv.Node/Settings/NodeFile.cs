@@ -1,4 +1,6 @@
+using System.Text.Json;
 using Hocon;
+using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Node.Settings;
 
@@ -49,7 +51,11 @@ public static class NodeFile
             throw new NodeSettingsException($"'{text}' is not of the form path=value.");
         }
 
-        var line = $"{text[..equals]} = {text[(equals + 1)..]}";
+        // A Windows path is never valid HOCON, and the shells there remove the quotes that would make it so.
+        var value = text[(equals + 1)..];
+        var isPath = value is ['.' or '\\', '\\', ..] or ['.', '.', '\\', ..]
+            || (value is [var drive, ':', '/' or '\\', ..] && char.IsAsciiLetter(drive));
+        var line = $"{text[..equals]} = {(isPath ? JsonSerializer.Serialize(value) : value)}";
         try
         {
             HoconParser.Parse(line);
@@ -68,6 +74,11 @@ public static class NodeFile
         if (kind != HoconCallbackType.File)
         {
             throw new HoconException($"include '{name}': only files can be included");
+        }
+
+        if (FileFailures.MistakeIn(name) is { } mistake)
+        {
+            throw new HoconException($"include '{name}': {mistake}");
         }
 
         // The package's own word for a file that is not there, which only required(...) minds.

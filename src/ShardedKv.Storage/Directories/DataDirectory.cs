@@ -64,11 +64,7 @@ public sealed class DataDirectory : IDisposable
     {
         ArgumentException.ThrowIfNullOrEmpty(node.Value, nameof(node));
         var fullPath = System.IO.Path.TrimEndingDirectorySeparator(System.IO.Path.GetFullPath(path));
-        if (OperatingSystem.IsWindows())
-        {
-            DirectoryDisk.RequireUsableOnWindows(fullPath);
-        }
-
+        DirectoryDisk.RequireUsablePath(fullPath);
         return DirectoryDisk.Use(fullPath, () =>
         {
             Durably.CreateDirectory(fullPath, isPrivate: true);

@@ -13,16 +13,15 @@ internal static class DirectoryDisk
     /// </summary>
     /// <param name="path">A full path, in which Windows has already replaced a reserved name by its device.</param>
     /// <exception cref="DataDirectoryException">The path cannot be that of a data directory.</exception>
-    public static void RequireUsableOnWindows(string path)
+    public static void RequireUsablePath(string path)
     {
         var problem = path is ['\\', '\\', '.' or '?', '\\', ..]
             ? @"it has a name that Windows reserves, such as NUL or CON, or it begins with \\?\"
-            : path.Any(char.IsControl)
-            ? @"it has a control character; in quoted settings \t and \n are such, so write / between folders"
+            : FileFailures.MistakeIn(path) is { } mistake ? mistake
             : path.Length > WindowsPathLengthMax
             ? $"its path has {path.Length} characters, and the limit on Windows is {WindowsPathLengthMax}"
             : null;
-        if (problem is not null)
+        if (OperatingSystem.IsWindows() && problem is not null)
         {
             throw new DataDirectoryException(
                 DataDirectoryRefusal.Unwritable, path, problem, "Choose, or move it to, a path such as C:/skv/data");

@@ -12,4 +12,12 @@ internal static class FileFailures
         ? $"{failure.Message}. Under systemd, add the directory to the unit's ReadWritePaths, create it, "
             + "and restart the node"
         : failure.Message;
+
+    /// <summary>Recognizes a Windows path whose backslashes were read as escapes.</summary>
+    /// <returns>Null if there is no sign of that.</returns>
+    public static string? MistakeIn(string path) =>
+        OperatingSystem.IsWindows() && path.Any(sign => sign is < ' ' or '"')
+            ? "the path has a control character or a quote, probably because a backslash was read as an escape; "
+                + "write / between folders"
+            : null;
 }

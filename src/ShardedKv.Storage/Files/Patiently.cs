@@ -11,7 +11,18 @@ internal static class Patiently
 
     public static void Delete(string file) => Run(() => File.Delete(file));
 
-    public static void Move(string from, string to, bool overwrite) => Run(() => File.Move(from, to, overwrite));
+    public static void Move(string from, string to, bool overwrite)
+    {
+        try
+        {
+            Run(() => File.Move(from, to, overwrite));
+        }
+        catch (UnauthorizedAccessException denied) when (OperatingSystem.IsWindows())
+        {
+            throw new UnauthorizedAccessException(
+                $"'{to}' cannot be replaced. Another program has it open, or this user may not change it.", denied);
+        }
+    }
 
     public static void DeleteDirectory(string path, bool recursive = false) =>
         Run(() => Directory.Delete(path, recursive));

@@ -4,13 +4,15 @@ using System.Security.Principal;
 using ShardedKv.Cli.Certificates;
 using ShardedKv.Cli.Files;
 using ShardedKv.Cli.Tests.Processes;
+using ShardedKv.Testing.Servers;
+using ShardedKv.TestKit;
 
 namespace ShardedKv.Cli.Tests.Hosting;
 
 [Trait("Category", "Windows"), SupportedOSPlatform("windows"), Collection(Skv.RealNodes)]
 public sealed class WindowsTests : IDisposable
 {
-    private const string Reason = "it tests the files of Windows";
+    private const string Reason = "it tests rules that only Windows has";
 
     private readonly Skv _skv = new();
 
@@ -69,6 +71,62 @@ public sealed class WindowsTests : IDisposable
         var renewal = await _skv.RunAsync("cert", "client", "Bob", "--renew", "--directory", ".");
 
         Assert.Contains("another letter case", renewal.Error, StringComparison.Ordinal);
+    }
+
+    [SkippableTheory]
+    [InlineData("", @"sharded-kv.backup.target=C:\backups\nightly", null)]
+    [InlineData("", @"sharded-kv.backup.target=""C:\backups\nightly""", "write / between folders")]
+    [InlineData("", @"sharded-kv.node.data-directory=""C:\temp\n1""", "write / between folders")]
+    [InlineData(@"include ""C:\tls.conf""", "sharded-kv.shards=4", "write / between folders")]
+    public async Task A_path_with_backslashes_works_or_is_explained(string line, string setting, string? reason)
+    {
+        Skip.IfNot(OperatingSystem.IsWindows(), Reason);
+        _skv.Write("n1.conf", $$"""
+            sharded-kv { node { name = n1, data-directory = data }, bootstrap.nodes = ["n1@127.0.0.1:9080"] }
+            {{line}}
+            """);
+
+        var (code, _, error) = await _skv.RunAsync("node", "--config", "n1.conf", "--check", "--set", setting);
+
+        Assert.True(reason is null ? code == 0 : error.Contains(reason, StringComparison.Ordinal), error);
+    }
+
+    [SkippableFact]
+    public async Task A_batch_file_is_found_without_its_ending_and_gets_no_argument_that_cmd_would_run()
+    {
+        Skip.IfNot(OperatingSystem.IsWindows(), Reason);
+        await using var store = await StartStoreAsync();
+        _skv.Write("job.cmd", "@echo got %1");
+
+        Assert.Equal((0, "got a\n", ""), await _skv.RunAsync("lock", "k", "--", "job", "a"));
+        var refused = await _skv.RunAsync("lock", "k", "--", "job.CMD", "a&ver");
+        Assert.Equal((127, ""), (refused.Code, refused.Output));
+    }
+
+    [SkippableFact]
+    public async Task A_watch_ends_when_its_reader_has()
+    {
+        Skip.IfNot(OperatingSystem.IsWindows(), Reason);
+        await using var store = await StartStoreAsync();
+        using var watch = _skv.Start("watch", "k");
+
+        watch.StandardOutput.Close();
+        for (var puts = 0; puts < 20 && !watch.HasExited; puts++)
+        {
+            await _skv.RunAsync("put", "k", "v");
+        }
+
+        watch.Kill();
+        await watch.WaitForExitAsync();
+        Assert.Equal(0, watch.ExitCode);
+    }
+
+    private async Task<StoreInProcess> StartStoreAsync()
+    {
+        var store = await StoreInProcess.StartAsync(1);
+        store.Region = new KvTestRegion();
+        _skv.Environment["SKV_ADDRESS"] = store.Address.Authority;
+        return store;
     }
 
     private string PathOf(string name) => Path.Combine(_skv.Folder, name);
