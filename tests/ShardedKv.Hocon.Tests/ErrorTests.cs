@@ -16,8 +16,10 @@ public class ErrorTests
     [InlineData("a = 1,,b = 2", 1, 7, "Expected a key, found ','")]
     [InlineData("a = \"open\nb = 1", 1, 5, "The quoted string is not closed on its line")]
     [InlineData("a = \"\"\"open", 1, 5, "The triple-quoted string is not closed")]
-    [InlineData("a = \"\\q\"", 1, 7, "Expected one of \" \\ / b f n r t u after '\\'; in a path, write / between folders")]
-    [InlineData("a = \"\\u12\"", 1, 7, "Expected four hexadecimal digits after '\\u'; in a path, write / between folders")]
+    [InlineData(
+        "a = \"\\q\"", 1, 7, "Expected one of \" \\ / b f n r t u after '\\'; in a path, write / between folders")]
+    [InlineData(
+        "a = \"\\u12\"", 1, 7, "Expected four hexadecimal digits after '\\u'; in a path, write / between folders")]
     [InlineData("a = ${b", 1, 8, "Expected '}' to close the substitution, found the end of the text")]
     [InlineData(
         "a = akka.tcp://x", 1, 13,
