@@ -5,7 +5,7 @@ using Akka.Actor.Dsl;
 namespace ShardedKv.Persistence.Tests;
 
 /// <summary>A receiver of reminders that replies when the test says so.</summary>
-internal sealed class ReminderInbox
+internal sealed class ReminderInbox(string queueName = "q")
 {
     private readonly Channel<(KvReminder, IActorRef)> _received = Channel.CreateUnbounded<(KvReminder, IActorRef)>();
 
@@ -14,7 +14,7 @@ internal sealed class ReminderInbox
     public KvReminders Start(ActorSystem system, KvReminderOptions? options = null)
     {
         options ??= new() { AckTimeout = TimeSpan.FromMinutes(5) };
-        var queue = new KvReminders(system, "q", options with { Prepare = due => due });
+        var queue = new KvReminders(system, queueName, options with { Prepare = due => due });
         queue.Start(system.ActorOf(actor =>
             actor.Receive<KvReminder>((due, context) => _received.Writer.TryWrite((due, context.Sender)))));
         return queue;

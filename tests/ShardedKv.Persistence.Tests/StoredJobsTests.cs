@@ -9,6 +9,9 @@ namespace ShardedKv.Persistence.Tests;
 /// commit's source, and SKV_JOBS_FIXTURE set to the file's path.</remarks>
 public sealed class StoredJobsTests : NodeSpec
 {
+    /// <summary>The only fixture that has no <see cref="StoredShop"/>.</summary>
+    private const string FirstFile = "49cdef76.tar.gz";
+
     private static readonly string Fixtures = Path.Combine(AppContext.BaseDirectory, "Fixtures", "Jobs");
     private static readonly DateTimeOffset Noon = new(2020, 1, 1, 12, 0, 0, TimeSpan.Zero);
     private static readonly KvIndex<int, int> Unique = new("unique", number => number) { IsUnique = true };
@@ -27,12 +30,17 @@ public sealed class StoredJobsTests : NodeSpec
     {
         await StoredFolder.UnpackAsync(Path.Combine(Fixtures, file), Folder);
         await CheckAsync();
+        if (file != FirstFile)
+        {
+            await new StoredShop(System).CheckAsync();
+        }
     }
 
     [Fact]
     public async Task Those_of_this_version_go_on_after_a_restart()
     {
         await Numbers.PutAsync(Store, "a", 1);
+        await new StoredShop(System).WriteAsync();
         var (inbox, erased) = (new ReminderInbox(), new JournalDriver(System, "erased"));
         var queue = inbox.Start(System, new() { AttemptsMax = 1, Time = new SetClock(Noon) });
         await queue.SetAsync("cron", "m", KvSchedule.Cron("@yearly"));
@@ -41,10 +49,13 @@ public sealed class StoredJobsTests : NodeSpec
         await erased.Write(erased.Event(1));
         await Queries.EraseAsync(["erased"]);
         await ProjectAsync(1);
+        await Reopen();
+        await new StoredShop(System).WriteUnhandledEventsAsync();
         await System.Terminate();
         await StoredFolder.PackIfAskedAsync("SKV_JOBS_FIXTURE", Folder);
         await Reopen();
         await CheckAsync();
+        await new StoredShop(System).CheckAsync();
     }
 
     private async Task CheckAsync()
