@@ -22,6 +22,7 @@ public sealed class TranscriptTests : IDisposable
             ["SETTINGS"] = release.Settings(""),
             ["HTTP_PORT"] = $"{ports.Http}",
             ["REMOTE_PORT"] = $"{ports.Remote}",
+            ["SKV_PROBE_SOCKET"] = _folder.Sub("probe"),
         });
         await node.ReadyAsync(_http);
 
@@ -36,6 +37,7 @@ public sealed class TranscriptTests : IDisposable
                 ["NODE"] = node.Address.GetLeftPart(UriPartial.Authority),
                 ["NODE_DATA"] = _folder.Sub("solo"),
                 ["SETTINGS"] = release.Settings(""),
+                ["SKV_PROBE_SOCKET"] = _folder.Sub("probe"),
                 ["SKV_CREDENTIALS"] = _folder.Sub("credentials.json"),
             }));
         Assert.Equal(0, await node.StopAsync());

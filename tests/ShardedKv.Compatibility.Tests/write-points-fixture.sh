@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # Writes a fixture of restore points that an older program has begun and a newer one has continued:
 #
-#   tests/ShardedKv.Compatibility.Tests/write-points-fixture.sh OLDER_SKV NEWER_SKV NEWER_COMMIT
+#   tests/ShardedKv.Compatibility.Tests/write-points-fixture.sh OLDER_SKV NEWER_SKV NAME
 #
-# It takes the ports from PORT (24100) on, and needs curl. README.md describes what it leaves in Recoveries/COMMIT.
+# It takes the ports from PORT (24100) on, and needs curl. README.md describes what it leaves in Recoveries/NAME.
+# That folder is replaced, so do not name one of write-recovery-fixture.sh.
 set -euo pipefail
 older=$1 newer=$2
 here=$(cd "$(dirname "$0")" && pwd)
