@@ -4,8 +4,8 @@ using ShardedKv.Compatibility.Tests.Running;
 
 namespace ShardedKv.Compatibility.Tests;
 
-/// <summary>A cluster in which an earlier commit has retired nodes and cancelled an operation still opens whole.
-/// </summary>
+/// <summary>A cluster in which an earlier commit has retired nodes and cancelled an operation still opens whole,
+/// with its read-only node if it has one.</summary>
 [Trait("Category", "Long")]
 public sealed class StoredDeploymentTests : IDisposable
 {
@@ -23,12 +23,13 @@ public sealed class StoredDeploymentTests : IDisposable
     {
         var fixture = Path.Combine(Root, commit);
         await Archives.UnpackAsync(Path.Combine(fixture, "data.tar.gz"), _folder.Path);
-        var ports = FreePorts.Blocks(4);
+        var ports = FreePorts.Blocks(5);
 
         await using var first = Start(0, ports);
         await using var second = Start(1, ports);
         await using var third = Start(2, ports);
-        RunningNode[] nodes = [first, second, third];
+        await using var readOnly = Directory.Exists(_folder.Sub("n5")) ? Start(4, ports, isReadOnly: true) : null;
+        RunningNode[] nodes = readOnly is null ? [first, second, third] : [first, second, third, readOnly];
         await Task.WhenAll(nodes.Select(node => node.ReadyAsync(_http)));
 
         Differences.AreNone(
@@ -39,6 +40,9 @@ public sealed class StoredDeploymentTests : IDisposable
         Assert.Equal(
             ["n1", "n2", "n3"],
             status["groups"]![0]!["replicas"]!.AsArray().Select(replica => (string?)replica!["node"]).Order());
+        Assert.All(status["groups"]!.AsArray(), group => Assert.Equal(
+            readOnly is null ? [] : ["n5"],
+            group!["readOnlyReplicas"]?.AsArray().Select(replica => (string?)replica!["node"]) ?? []));
     }
 
     public void Dispose()
@@ -47,13 +51,17 @@ public sealed class StoredDeploymentTests : IDisposable
         _http.Dispose();
     }
 
-    private RunningNode Start(int index, (int Http, int Remote) ports)
+    private RunningNode Start(int index, (int Http, int Remote) ports, bool isReadOnly = false)
     {
         var founders = Enumerable.Range(0, 4).Select(at => $"\"n{at + 1}@127.0.0.1:{ports.Remote + at}\"");
         return RunningNode.Start(
-            new Release("796674c").Settings($"three-nodes/n{index + 1}.conf"),
+            isReadOnly
+                ? new Release("779c931").Settings("three-nodes/read-only.conf")
+                : new Release("796674c").Settings($"three-nodes/n{index + 1}.conf"),
             ports.Http + index,
-            new Dictionary<string, string> { ["SKV_DATA"] = _folder.Path },
+            new Dictionary<string, string>(),
+            $"sharded-kv.node.name=n{index + 1}",
+            $"sharded-kv.node.data-directory=\"{_folder.Sub($"n{index + 1}").Replace('\\', '/')}\"",
             $"sharded-kv.http.port={ports.Http + index}",
             $"akka.remote.dot-netty.tcp.port={ports.Remote + index}",
             $"sharded-kv.bootstrap.nodes=[{string.Join(',', founders)}]",

@@ -19,15 +19,17 @@ trap 'kill -KILL "${running[@]}" 2> "$work/kill.log" || true; wait; rm -rf "$wor
 rm -rf "$out"
 mkdir -p "$out"
 
+# start NUMBER MORE...
 start() {
   local number=$1
+  shift
   "$skv" node --config "$clone/hocon/three-nodes/n1.conf" \
     --set "sharded-kv.node={name=n$number,data-directory=\"$work/data/n$number\",temporary=on}" \
     --set "sharded-kv.http.port=$((port + number))" --set "akka.remote.dot-netty.tcp.port=$((port + 10 + number))" \
     --set "sharded-kv.bootstrap.nodes=[$(for n in 1 2 3 4; do echo "\"n$n@127.0.0.1:$((port + 10 + n))\""; done)]" \
-    --set sharded-kv.shards=4 --set sharded-kv.groups=2 \
+    --set sharded-kv.shards=4 --set sharded-kv.groups=2 --set sharded-kv.region.parallel-commits=on \
     --set "sharded-kv.journal.segmented-log={segment-bytes=5MiB,write-bytes-max=4MiB}" \
-    > "$work/n$number.log" 2>&1 &
+    "$@" > "$work/n$number.log" 2>&1 &
   running[$number]=$!
 }
 
@@ -63,6 +65,8 @@ await() {
 
 for number in 1 2 3 4; do start $number; done
 for number in 1 2 3 4; do ready $number; done
+start 5 --set sharded-kv.node.read-only=on
+ready 5
 rows 'the first value' 1 30
 
 # n4 hands over, and the meta group shrinks.
@@ -83,6 +87,10 @@ await n3
 rows 'the second value' 21 40
 "$skv" operations --all
 
+# A transaction that commits in all of its shards at once.
+puts=$(seq -s , -f '{"op":"put","key":"row/%g","value":"of a transaction"}' 8)
+curl -sS --fail -o "$work/answer" "$SKV_ADDRESS/v1/transaction" -d "{\"then\":[$puts]}"
+
 for number in $(seq 40); do
   curl -sS --fail -D "$work/head" -o "$work/body" "$SKV_ADDRESS/v1/kv/row/$number"
   printf '/v1/kv/row/%s\t%s\t%s\n' "$number" "$(sed -n 's/^ETag: \(.*\)\r$/\1/p' "$work/head")" \
@@ -92,6 +100,6 @@ done > "$out/keys.tsv"
 # The others are killed, so that their logs still have all of these entries.
 kill -KILL "${running[@]}"
 wait
-tar -C "$work/data" --sort=name --owner=0 --group=0 --numeric-owner -c n1 n2 n3 | gzip -9n > "$out/data.tar.gz"
+tar -C "$work/data" --sort=name --owner=0 --group=0 --numeric-owner -c n1 n2 n3 n5 | gzip -9n > "$out/data.tar.gz"
 
 du -ah "$out"
