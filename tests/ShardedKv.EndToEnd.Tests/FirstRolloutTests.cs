@@ -5,8 +5,9 @@ using Xunit.Abstractions;
 
 namespace ShardedKv.EndToEnd.Tests;
 
-/// <summary>The nodes of the last release know nothing of successors. SKV_OLDER_PROGRAM names that release's skv;
-/// without it, the first nodes run the program under test too.</summary>
+/// <summary>New hosts replace those of a release, which hand nothing over when they stop: they are not temporary, and
+/// up to 796674c5 they know nothing of successors. SKV_OLDER_PROGRAM names that release's skv; without it, the first
+/// nodes run the program under test too.</summary>
 public class FirstRolloutTests(ITestOutputHelper output)
 {
     private const int Keys = 24;

@@ -372,5 +372,5 @@ public class TransactionTests
     }
 }
 
-/// <summary>The same while a node of the previous release keeps the cluster's feature level down.</summary>
+/// <summary>The same while a node of the release d557741 keeps the cluster's feature level down.</summary>
 public sealed class LegacyTransactionTests() : TransactionTests(FeatureLevels.TransactionParts);

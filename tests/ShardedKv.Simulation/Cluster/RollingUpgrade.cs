@@ -10,7 +10,7 @@ namespace ShardedKv.Simulation.Cluster;
 
 /// <summary>
 /// Restarts the founders of a cluster with the new version, one at a time. An old version runs today's code, but
-/// reports the previous feature level and founds the cluster at that level.
+/// reports an earlier feature level and founds the cluster at that level.
 /// </summary>
 internal sealed class RollingUpgrade(World world, SeededRandom random)
 {
@@ -24,7 +24,7 @@ internal sealed class RollingUpgrade(World world, SeededRandom random)
 
     /// <summary>The nodes that still have the old version.</summary>
     public SortedSet<NodeName> Old { get; } =
-        world.Scenario is { Mixed.RaiseAt: not null } or { Deployments.BeginsWithLastRelease: true }
+        world.Scenario is { Mixed.RaiseAt: not null } or { Deployments.BeginsWithOldRelease: true }
             ? [.. world.Nodes.Take(world.Scenario.Founders).Select(node => node.Name)]
             : [];
 

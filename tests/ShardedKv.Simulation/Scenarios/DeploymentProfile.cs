@@ -5,6 +5,7 @@ namespace ShardedKv.Simulation.Scenarios;
 /// <param name="Steps">How many things the operator does. A whole rollout is one of them.</param>
 /// <param name="AreTemporary">Whether the nodes hand over their replicas when they stop.</param>
 /// <param name="HandOverMax">As in the nodes' settings. A node that takes a second longer to stop is killed.</param>
-/// <param name="BeginsWithLastRelease">Whether the founders have a version that knows nothing of deployments.</param>
+/// <param name="BeginsWithOldRelease">Whether the founders have the feature level of the release 796674c5, which knows
+/// nothing of deployments.</param>
 internal sealed record DeploymentProfile(
-    int Founders, int Steps, bool AreTemporary, TimeSpan HandOverMax, bool BeginsWithLastRelease);
+    int Founders, int Steps, bool AreTemporary, TimeSpan HandOverMax, bool BeginsWithOldRelease);

@@ -28,7 +28,7 @@ internal static class DeploymentWorlds
                 Steps: 2 + random.Next(4),
                 AreTemporary: random.Chance(50),
                 HandOverMax: Seconds(1, 4, 25),
-                BeginsWithLastRelease: random.Chance(25)),
+                BeginsWithOldRelease: random.Chance(25)),
         };
 
         TimeSpan Seconds(params int[] choices) => TimeSpan.FromSeconds(random.Pick(choices));

@@ -7,7 +7,8 @@ namespace ShardedKv.Simulation.Scenarios;
 /// <param name="Pace">About how long one log entry takes. Short deadlines and times to live are scaled to it.</param>
 internal sealed record MixedProfile(int Clients, int Requests, TimeSpan ThinkMax, TimeSpan Pace, int LargePercent)
 {
-    /// <summary>The feature level of the previous release.</summary>
+    /// <summary>The feature level of the release d557741, the lowest that a rolling upgrade from a release begins at.
+    /// </summary>
     public const int PreviousLevel = FeatureLevels.TransactionParts;
 
     /// <summary>The cluster starts at the previous level and is raised then. Null: it starts at the newest.</summary>
