@@ -187,6 +187,14 @@ public sealed class WaitingTests : IDisposable
     }
 
     [Fact]
+    public async Task A_last_read_without_time_for_an_answer_does_not_hide_what_the_node_has_said()
+    {
+        var store = new Replying(new Unavailable("no leader"), new Unavailable("no answer within 0.05 s"));
+
+        await FailsWithAsync(": no leader", () => store.WaitUntilReadyAsync(TimeSpan.FromMilliseconds(900)));
+    }
+
+    [Fact]
     public async Task The_wait_does_not_include_the_redundancy_that_a_new_node_waits_for()
     {
         await using var first = await StartAsync(1);

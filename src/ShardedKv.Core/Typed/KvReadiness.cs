@@ -13,7 +13,8 @@ public static class KvReadiness
 {
     private static readonly Key ProbeKey = Key.FromText("ready");
 
-    /// <summary>The time for the one read of a caller who does not want to wait.</summary>
+    /// <summary>The time for the one read of a caller who does not want to wait. With less, a read is likely to end
+    /// before the node's answer has arrived.</summary>
     private static readonly TimeSpan SingleReadMax = TimeSpan.FromSeconds(1);
 
     /// <summary>
@@ -40,15 +41,28 @@ public static class KvReadiness
         ArgumentOutOfRangeException.ThrowIfLessThan(limit, TimeSpan.Zero, nameof(timeout));
         cancellation.ThrowIfCancellationRequested();
         var retries = new RetryLoop(RetryPolicy.Default, limit);
-        while (await CheckAsync(view, Shorter(CheckTime(), view.Timeout), cancellation).ConfigureAwait(false)
-            is { } unready)
+        string? reason = null;
+        while (true)
         {
+            var time = CheckTime();
+            if (await CheckAsync(view, Shorter(time, view.Timeout), cancellation).ConfigureAwait(false)
+                is not { } unready)
+            {
+                return;
+            }
+
+            // The last reads get what little time is left. That they had no answer must not hide what a node has said.
+            if (reason is null || time >= SingleReadMax || view.Whole is IReportsReadiness)
+            {
+                reason = unready.Reason;
+            }
+
             if (unready.IsFinal || retries.NextPause() is not { } pause)
             {
-                var message = unready.IsFinal ? $"The store will not become ready: {unready.Reason}"
-                    : limit == TimeSpan.Zero ? $"The store is not ready: {unready.Reason}"
-                    : $"The store is not ready after {limit.TotalSeconds:0.###} s: {unready.Reason}";
-                throw new KvUnavailableException(message, new Unavailable(unready.Reason));
+                var message = unready.IsFinal ? $"The store will not become ready: {reason}"
+                    : limit == TimeSpan.Zero ? $"The store is not ready: {reason}"
+                    : $"The store is not ready after {limit.TotalSeconds:0.###} s: {reason}";
+                throw new KvUnavailableException(message, new Unavailable(reason));
             }
 
             await Task.Delay(pause, cancellation).ConfigureAwait(false);
