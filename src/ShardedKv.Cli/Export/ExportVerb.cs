@@ -115,7 +115,7 @@ internal sealed class ExportVerb
             throw new OutputException($"The export cannot be written to '{path}': {failure.Message}");
         }
 
-        await check.ConfigureAwait(false);
+        await ExportCheck.FinishAsync(check, cancellation).ConfigureAwait(false);
         var document = new Summary(format.Name, end.Keys, end.Bytes, start.Keys);
         var summary = arguments.GetValue(_json)
             ? JsonSerializer.Serialize(document, JsonSerializerOptions.Web)

@@ -11,11 +11,12 @@ namespace ShardedKv.Cli.Keys;
 /// <summary>Warns when an export may lack expiry times, because a node of an earlier version can serve it.</summary>
 internal static class ExportCheck
 {
-    /// <summary>The check is only advice, so a cluster that does not answer must not hold up the export.</summary>
-    private static readonly TimeSpan TimeMax = TimeSpan.FromSeconds(2);
+    /// <summary>The check is only advice, so it may delay the end of an export by no more than this.</summary>
+    private static readonly TimeSpan DelayMax = TimeSpan.FromSeconds(2);
 
     private static readonly NodeRequest Request = NodeRequest.To(ClusterRoutes.Configuration);
 
+    /// <summary>Runs beside the export, so that a slow first request costs the two the same time.</summary>
     public static async Task WarnAsync(KvClientOptions connection, CancellationToken cancellation)
     {
         var level = await LevelAsync(connection, cancellation).ConfigureAwait(false);
@@ -27,13 +28,18 @@ internal static class ExportCheck
         }
     }
 
+    /// <summary>Waits briefly for a check that is still running when its export has ended.</summary>
+    public static async Task FinishAsync(Task check, CancellationToken cancellation) =>
+        await (await Task.WhenAny(check, Task.Delay(DelayMax, cancellation)).ConfigureAwait(false))
+            .ConfigureAwait(false);
+
     /// <returns>Null if no node tells the cluster's feature level in time.</returns>
     private static async Task<int?> LevelAsync(KvClientOptions connection, CancellationToken cancellation)
     {
         using var cluster = new ClusterHttp(connection);
         try
         {
-            var answer = await cluster.SendAsync(Request, TimeMax, cancellation).ConfigureAwait(false);
+            var answer = await cluster.SendAsync(Request, connection.Timeout, cancellation).ConfigureAwait(false);
             return answer is NodeAnswer.Answered { IsSuccess: true } answered
                 ? ConfigurationJson.Read(answered.Body.Span).FeatureLevel
                 : null;

@@ -114,7 +114,7 @@ internal sealed class ScanVerb
             await Output.BytesAsync(print(part, scan.Content)).ConfigureAwait(false);
             if (isLast || Output.HasNoReader)
             {
-                await check.ConfigureAwait(false);
+                await ExportCheck.FinishAsync(check, cancellation).ConfigureAwait(false);
                 await _session.ShowAsync(arguments, answer).ConfigureAwait(false);
                 return (int)ExitCode.Ok;
             }

@@ -21,9 +21,6 @@ internal sealed class ChangeVerb
         " Exit codes: 0 done; 1 done, but data was still moving after --timeout; 3 refused; 4 nothing was done; "
         + "5 the outcome is unknown, or the change is still in progress.";
 
-    /// <summary>The status before a drain only serves its message, so it may not hold the drain up for long.</summary>
-    private static readonly TimeSpan LookMax = TimeSpan.FromSeconds(2);
-
     private readonly ConnectionOptions _connection = new();
 
     private readonly Option<bool> _json = new("--json") { Description = "Print the node's response as JSON." };
@@ -75,8 +72,9 @@ internal sealed class ChangeVerb
         var body = await find(cluster, patience).ConfigureAwait(false);
         try
         {
+            // This status only serves the drain's notes, so the drain goes on without one.
             var before = body is Drain
-                ? await new StatusReader(cluster).ReadAsync(LookMax, cancellation).ConfigureAwait(false)
+                ? await new StatusReader(cluster).ReadAsync(cancellation).ConfigureAwait(false)
                 : null;
             var change = ChangeAsync(arguments, new ChangeClient(cluster), body, key, patience, cancellation);
             if (_wait is not null && arguments.GetValue(_wait))
