@@ -64,18 +64,22 @@ public class ForeignAnswerTests
     [Theory, InlineData(503, 503), InlineData(501, 404), InlineData(502, 401)]
     public async Task After_a_proxys_failure_the_outcome_of_a_write_stays_unknown(int first, int later)
     {
-        var asked = 0;
-        await using var server = await AnyServer.StartAsync(context =>
-        {
-            context.Response.StatusCode = Interlocked.Increment(ref asked) == 1 ? first : later;
-            return Task.CompletedTask;
-        });
-        using var client = new KvClient(new KvClientOptions([server.Address]) { Timeout = TimeSpan.FromSeconds(1.5) });
-
-        var answer = await client.AskAsync(Write);
+        var (answer, _) = await ShortTimeout.RunAsync(WriteAsync, wasTooShort: write => write.Attempts < 2);
 
         Assert.IsType<OutcomeUnknown>(answer.Reply);
         Assert.NotNull(answer.IdempotencyKey);
+
+        async Task<(KvAnswer Answer, int Attempts)> WriteAsync(TimeSpan timeout)
+        {
+            var asked = 0;
+            await using var server = await AnyServer.StartAsync(context =>
+            {
+                context.Response.StatusCode = Interlocked.Increment(ref asked) == 1 ? first : later;
+                return Task.CompletedTask;
+            });
+            using var client = new KvClient(new KvClientOptions([server.Address]) { Timeout = timeout });
+            return (await client.AskAsync(Write), asked);
+        }
     }
 
     [Fact]

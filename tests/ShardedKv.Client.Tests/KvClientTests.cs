@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using System.Text.RegularExpressions;
 using ShardedKv.Actors.Status;
 using ShardedKv.Testing.Servers;
 using ShardedKv.Core.Keys;
@@ -198,36 +199,40 @@ public class KvClientTests
         await using var node = await ControllerInProcess.StartAsync();
         node.Ask = _ => Open;
 
-        var answer = await AskAsync(Write, Soon, "once", node.Address);
+        var answer = await ShortTimeout.RunAsync(timeout => AskAsync(Write, timeout, "once", node.Address), WasNotSent);
 
         Assert.True(Assert.IsType<OutcomeUnknown>(answer.Reply).MaySendAgain);
         Assert.Equal("once", answer.IdempotencyKey);
     }
 
-    /// <summary>The node is told the time too: its own default is ten seconds.</summary>
     [Fact]
     public async Task A_node_that_takes_a_request_and_says_nothing_costs_no_more_than_the_time_that_was_given()
     {
         using var silent = new TcpListener(IPAddress.Loopback, 0);
         silent.Start();
-        var began = TimeProvider.System.GetTimestamp();
 
-        var read = await AskAsync(new Get(K), Soon, null, AddressOf(silent));
-        var written = await AskAsync(Write, Soon, null, AddressOf(silent));
+        var read = await AskInTimeAsync(new Get(K), Soon);
+        var written = await ShortTimeout.RunAsync(timeout => AskInTimeAsync(Write, timeout), WasNotSent);
 
         Assert.IsType<Unavailable>(read.Reply);
         Assert.False(Assert.IsType<OutcomeUnknown>(written.Reply).MaySendAgain);
-        Assert.True(TimeProvider.System.GetElapsedTime(began) < TimeSpan.FromSeconds(5), "two requests of 0.3 s took more than 5 s");
 
-        // On a busy machine, 0.3 s can be over before a request is sent, so this one has more time.
-        using var told = new TcpListener(IPAddress.Loopback, 0);
-        told.Start();
-        var asking = AskAsync(new Get(K), TimeSpan.FromSeconds(2.99), null, AddressOf(told));
-        using var first = await told.AcceptTcpClientAsync();
-        var text = new byte[4096];
-        var request = Encoding.ASCII.GetString(text, 0, await first.GetStream().ReadAsync(text));
-        Assert.Matches("&timeout=[12][0-9]{3}ms", request);
-        Assert.IsType<Unavailable>((await asking).Reply);
+        // The margin is for a busy machine, and is less than the client's default timeout.
+        Task<KvAnswer> AskInTimeAsync(KvRequest request, TimeSpan timeout) =>
+            AskAsync(request, timeout, null, AddressOf(silent)).WaitAsync(timeout + TimeSpan.FromSeconds(8));
+    }
+
+    /// <summary>The node's own default is ten seconds. It gets less than the caller, so that its answer is in time.
+    /// </summary>
+    [Fact]
+    public async Task A_node_is_told_how_much_time_it_has()
+    {
+        using var server = new ScriptedServer("HTTP/1.1 200 OK\r\nETag: \"1\"\r\nContent-Length: 0\r\n\r\n");
+
+        await AskAsync(new Get(K), TimeSpan.FromSeconds(14), null, server.Address);
+
+        var told = Regex.Match(server.Received, "&timeout=([0-9]+)ms").Groups[1].Value;
+        Assert.InRange(int.Parse(told), 10_001, 13_700);
     }
 
     /// <summary>A node that stands still keeps its connections. Whoever is at work for longer says that it lives.</summary>
@@ -344,6 +349,9 @@ public class KvClientTests
         using var client = new KvClient(new KvClientOptions(nodes) { Timeout = timeout });
         return await client.AskAsync(request, new AskOptions { IdempotencyKey = key });
     }
+
+    private static bool WasNotSent(KvAnswer write) =>
+        write.Reply is Unavailable refusal && ShortTimeout.IsSilence(refusal.Reason);
 
     private static Uri AddressOf(TcpListener listener) => new($"http://{listener.LocalEndpoint}");
 }

@@ -91,11 +91,17 @@ public sealed class ScanTests
     {
         await using var node = await ControllerInProcess.StartAsync();
         var row = new ScannedRow(Key.FromText("a"), new Revision(1), default);
-        node.Ask = before => before == 0 ? new Scanned([row], 1, row.Key) : NoLeader;
-        using var client = new KvClient(new KvClientOptions([node.Address]) { Timeout = TimeSpan.FromSeconds(3) });
+        node.Ask = at => node.Requests[at] is Scan { After: null } ? new Scanned([row], 1, row.Key) : NoLeader;
         var shown = new List<ScannedRow>();
 
-        var ended = await Assert.ThrowsAsync<ScanException>(() => ShownAsync(client, new Scan(KeyRange.All), shown));
+        var ended = await ShortTimeout.RunAsync(
+            async timeout =>
+            {
+                using var client = new KvClient(new KvClientOptions([node.Address]) { Timeout = timeout });
+                shown.Clear();
+                return await Assert.ThrowsAsync<ScanException>(() => ShownAsync(client, new Scan(KeyRange.All), shown));
+            },
+            wasTooShort: failure => ShortTimeout.IsSilence(failure.Message));
 
         Assert.Equal(row, Assert.Single(shown));
         Assert.Equal((NoLeader, row.Key), (ended.Reply, ended.After));

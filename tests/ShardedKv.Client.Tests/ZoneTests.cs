@@ -16,7 +16,7 @@ public sealed class ZoneTests : IDisposable
     private static readonly Get Bounded = new(K) { Tier = ReadTier.Bounded(TimeSpan.FromSeconds(5)) };
     private static readonly Put Write = new(K, "v"u8.ToArray());
 
-    private readonly ManualTime _time = new();
+    private readonly ManualTime _time = new() { StopsTimers = true };
     private readonly Hosts _hosts = new();
 
     [Fact]

@@ -11,7 +11,8 @@ internal sealed class ClusterHttp : IDisposable
     private readonly Shortcuts _shortcuts;
     private volatile bool _waitsForConnection;
 
-    /// <param name="time">Decides when the list of nodes is updated. Null is the system's clock.</param>
+    /// <param name="time">Decides when the list of nodes is updated, and when the wait for one answer ends. Null is the
+    /// system's clock.</param>
     /// <exception cref="ArgumentException">A header, the handler or the zone cannot be used.</exception>
     public ClusterHttp(KvClientOptions options, TimeProvider? time = null)
     {
@@ -22,7 +23,7 @@ internal sealed class ClusterHttp : IDisposable
         }
 
         _waitsForConnection = options.WaitsForFirstConnection;
-        Http = new NodeHttp(options);
+        Http = new NodeHttp(options, time);
         Nodes = new KnownNodes(Http, options.Nodes, asksForStatus: options.LearnsLeaders || !options.IdentifiesUser);
         Updates = new NodeUpdates(Http, Nodes, time ?? TimeProvider.System);
         _shortcuts = new Shortcuts(Http, Nodes.Given, options, TimeProvider.System);

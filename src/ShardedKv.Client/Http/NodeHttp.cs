@@ -29,11 +29,14 @@ internal sealed class NodeHttp : IDisposable
     private readonly ITokenSource? _tokens;
     private readonly Func<int, string>? _accessAdvice;
     private readonly string? _tlsAdvice;
+    private readonly TimeProvider? _time;
 
     /// <param name="options">Null: directly, and without extra headers.</param>
+    /// <param name="time">Ends the wait for an answer. Null is the system's clock.</param>
     /// <exception cref="ArgumentException">A header or the handler cannot be used.</exception>
-    public NodeHttp(KvClientOptions? options = null)
+    public NodeHttp(KvClientOptions? options = null, TimeProvider? time = null)
     {
+        _time = time;
         _http = NodeHandlers.ClientOf(options);
         _blockingHttp = NodeHandlers.BlockingClientOf(options);
         _checks = new NodeChecks(TransmitAsync);
@@ -96,7 +99,8 @@ internal sealed class NodeHttp : IDisposable
     {
         var answerTime = left < request.AnswerTimeMax ? left : request.AnswerTimeMax;
         using var time = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        using var timer = BlockingCall.CancelAfter(time, answerTime > TimeSpan.Zero ? answerTime : TimeSpan.Zero);
+        using var timer = BlockingCall.CancelAfter(
+            time, answerTime > TimeSpan.Zero ? answerTime : TimeSpan.Zero, _time);
         using var content = new WatchedContent(request.Body);
         using var message = new HttpRequestMessage(request.Method, NodeAddress.Resolve(node, request.TargetWithin(left))) { Content = request.Method == HttpMethod.Get ? null : content };
         Authorize(message, token);

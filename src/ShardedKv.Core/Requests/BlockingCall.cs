@@ -42,12 +42,13 @@ internal sealed class BlockingCall : TimeProvider
 
     /// <summary>Like <see cref="CancellationTokenSource.CancelAfter(TimeSpan)"/>, with a timer of <see cref="Time"/>.
     /// </summary>
-    /// <returns>The timer, which the caller disposes; null outside a blocking call.</returns>
-    public static ITimer? CancelAfter(CancellationTokenSource source, TimeSpan delay)
+    /// <param name="time">A test's clock, whose timer is used instead.</param>
+    /// <returns>The timer, which the caller disposes; null if the source's own timer is used.</returns>
+    public static ITimer? CancelAfter(CancellationTokenSource source, TimeSpan delay, TimeProvider? time = null)
     {
-        if (_current is { } call)
+        if ((time ?? _current) is { } clock)
         {
-            return call.CreateTimer(Cancel, source, delay, Timeout.InfiniteTimeSpan);
+            return clock.CreateTimer(Cancel, source, delay, Timeout.InfiniteTimeSpan);
         }
 
         source.CancelAfter(delay);

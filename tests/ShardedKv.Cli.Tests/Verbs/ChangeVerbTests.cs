@@ -77,16 +77,20 @@ public class ChangeVerbTests
         node.Change = _ => new OperationAnswer.Refused("no");
         Assert.Equal(3, await RunAsync(node, "leave g1"));
         node.Change = _ => new OperationAnswer.Unknown("no leader");
-        Assert.Equal(5, await RunAsync(node, "leave g1 --timeout 300ms"));
+        Assert.Equal(5, await RunBrieflyAsync("leave g1", tooShort: [4]));
         node.Change = _ => new OperationAnswer.Pending();
-        Assert.Equal(5, await RunAsync(node, "leave g1 --timeout 300ms"));
+        Assert.Equal(5, await RunBrieflyAsync("leave g1", tooShort: [4]));
         node.Change = _ => new OperationAnswer.Done(new Core.Keys.ConfigNumber(3));
         node.Status = _ => Statuses.Staging;
-        Assert.Equal(1, await RunAsync(node, "leave g7 --wait --timeout 300ms"));
+        Assert.Equal(1, await RunBrieflyAsync("leave g7 --wait", tooShort: [4, 5]));
         node.Status = _ => Statuses.Settled;
         Assert.Equal(0, await RunAsync(node, "leave g7 --wait"));
         Assert.Equal(0, await RunAsync(node, "shards"));
         Assert.Equal(4, await RunAsync(node, "query --timeout 300ms"));
+
+        // The code is 4 if the change was not sent in time, and 5 if it was not answered in time.
+        Task<int> RunBrieflyAsync(string line, int[] tooShort) => ShortTimeout.RunAsync(
+            timeout => RunAsync(node, $"{line} --timeout {ShortTimeout.AsOption(timeout)}"), tooShort.Contains);
     }
 
     [Fact]

@@ -94,7 +94,11 @@ public sealed class ScanVerbTests : IAsyncLifetime
             : after is null ? new Scanned([new ScannedRow(Key.FromText("a"), new Revision(1), default)], 1, Key.FromText("a"))
             : new Unavailable("no leader");
 
-        Assert.Equal((4, "a\n", "skv: Unavailable: no leader\n"), await _skv.RunAsync("keys", "--timeout", "3s"));
+        var ended = await ShortTimeout.RunAsync(
+            timeout => _skv.RunAsync("keys", "--timeout", ShortTimeout.AsOption(timeout)),
+            wasTooShort: run => ShortTimeout.IsSilence(run.Error));
+
+        Assert.Equal((4, "a\n", "skv: Unavailable: no leader\n"), ended);
     }
 
     [Theory]

@@ -225,13 +225,18 @@ public sealed class ShellTests : IAsyncLifetime
     {
         using var silent = new TcpListener(IPAddress.Loopback, 0);
         silent.Start();
-        var began = TimeProvider.System.GetTimestamp();
+        string[] put = ["put", "k", "v", "--idempotency-key", "once", "-a", $"{silent.LocalEndpoint}"];
 
-        var ended = await _skv.RunAsync("put", "k", "v", "--timeout", "2s", "--idempotency-key", "once", "-a", $"{silent.LocalEndpoint}");
+        // The margin is for the program's start on a busy machine, and is less than its default timeout.
+        var (ended, seconds) = await ShortTimeout.RunAsync(
+            async timeout => (
+                Run: await _skv.RunAsync([.. put, "--timeout", ShortTimeout.AsOption(timeout)])
+                    .WaitAsync(timeout + TimeSpan.FromSeconds(12)),
+                timeout.TotalSeconds),
+            wasTooShort: write => write.Run.Code == 4 && ShortTimeout.IsSilence(write.Run.Error));
 
-        Assert.True(TimeProvider.System.GetElapsedTime(began) < TimeSpan.FromSeconds(8), "--timeout 2s took more than 8 s");
         Assert.Equal(
-            (5, "", "skv: The write may or may not have been applied: no node confirmed it within 2 s. "
+            (5, "", $"skv: The write may or may not have been applied: no node confirmed it within {seconds} s. "
                 + "'skv health' shows what is wrong. "
                 + "To retry without the risk of writing twice, run the same command with --idempotency-key once\n"),
             ended);

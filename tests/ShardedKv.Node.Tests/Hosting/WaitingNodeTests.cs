@@ -1,5 +1,6 @@
 using ShardedKv.Client;
 using ShardedKv.Node.Tests.Security;
+using ShardedKv.Testing.Servers;
 
 namespace ShardedKv.Node.Tests.Hosting;
 
@@ -20,8 +21,9 @@ public sealed class WaitingNodeTests : IAsyncLifetime
             return (await ready.Content.ReadAsStringAsync()).Contains(Reason, StringComparison.Ordinal);
         });
 
-        var failure = await Assert.ThrowsAsync<KvUnavailableException>(
-            () => client.WaitUntilReadyAsync(TimeSpan.FromSeconds(2)));
+        var failure = await ShortTimeout.RunAsync(
+            timeout => Assert.ThrowsAsync<KvUnavailableException>(() => client.WaitUntilReadyAsync(timeout)),
+            wasTooShort: failure => ShortTimeout.IsSilence(failure.Message));
 
         Assert.Contains(Reason, failure.Message, StringComparison.Ordinal);
     }
