@@ -15,6 +15,10 @@ public sealed class ClusterSeedTests(ITestOutputHelper output)
     [Fact]
     public void Fixed_seeds_are_clean() => Run(6, seeds: 10);
 
+    [Trait("Category", "Long")]
+    [Fact]
+    public void Fresh_seeds_are_clean() => Run(FreshSeeds.First, seeds: 30, ReadOnlyWorlds.UsualPercent);
+
     /// <summary>As with <see cref="FoundSeeds"/>, a test of the engine tells each story itself.</summary>
     [Theory]
     [InlineData(65, "a new node started its replica of g0 from the wrong first voters")]
@@ -52,10 +56,11 @@ public sealed class ClusterSeedTests(ITestOutputHelper output)
         return text.ToString();
     }
 
-    private void Run(ulong first, long seeds)
+    private void Run(ulong first, long seeds, int readOnlyPercent = 0)
     {
         using var text = new StringWriter(CultureInfo.InvariantCulture);
-        var options = Options.Parse(["--cluster", "--read-only", "0", "--seed", $"{first}", "--seeds", $"{seeds}"]);
+        var options = Options.Parse(
+            ["--cluster", "--read-only", $"{readOnlyPercent}", "--seed", $"{first}", "--seeds", $"{seeds}"]);
 
         var totals = new Campaign(options, text).Run();
 

@@ -13,6 +13,10 @@ public sealed class DeploymentSeedTests
     [Fact]
     public void Fixed_seeds_are_clean() => Run(4, seeds: 12);
 
+    [Trait("Category", "Long")]
+    [Fact]
+    public void Fresh_seeds_are_clean() => Run(FreshSeeds.First, seeds: 15);
+
     private static void Run(ulong first, long seeds)
     {
         using var text = new StringWriter(CultureInfo.InvariantCulture);

@@ -13,6 +13,10 @@ public sealed class FailoverSeedTests
     [Fact]
     public void Fixed_seeds_are_clean() => Run(4, seeds: 20);
 
+    [Trait("Category", "Long")]
+    [Fact]
+    public void Fresh_seeds_are_clean() => Run(FreshSeeds.First, seeds: 20);
+
     [Fact]
     public void A_client_whose_link_is_not_up_yet_gets_no_password_hashes() => Run(65, seeds: 1);
 

@@ -9,6 +9,10 @@ public sealed class LinkSeedTests
     [Fact]
     public void A_few_seeds_are_clean() => Run(1, seeds: 3);
 
+    [Trait("Category", "Long")]
+    [Fact]
+    public void Fresh_seeds_are_clean() => Run(FreshSeeds.First, seeds: 15);
+
     [Fact]
     public void A_node_follows_a_client_that_has_not_returned_to_their_link_yet() => Run(35, seeds: 1);
 

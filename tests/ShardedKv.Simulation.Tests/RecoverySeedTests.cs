@@ -14,6 +14,10 @@ public sealed class RecoverySeedTests
     [Fact]
     public void Fixed_seeds_are_clean() => Run(6, seeds: 30);
 
+    [Trait("Category", "Long")]
+    [Fact]
+    public void Fresh_seeds_are_clean() => Run(FreshSeeds.First, seeds: 30, ReadOnlyWorlds.UsualPercent);
+
     [Theory]
     [InlineData(5, "a replica that took over waited for a read at an index that only the lost nodes had")]
     [InlineData(113, "a change of members that was under way did not end at its target")]
@@ -44,10 +48,11 @@ public sealed class RecoverySeedTests
     public void An_operation_that_has_just_been_proposed_is_not_refused_by_an_older_state() =>
         Assert.Null(SeedRun.RunInThreeRounds(600040, worlds: WorldKind.Recovery, readOnlyPercent: 100).Violation);
 
-    private static void Run(ulong first, long seeds)
+    private static void Run(ulong first, long seeds, int readOnlyPercent = 0)
     {
         using var text = new StringWriter(CultureInfo.InvariantCulture);
-        var options = Options.Parse(["--recovery", "--read-only", "0", "--seed", $"{first}", "--seeds", $"{seeds}"]);
+        var options = Options.Parse(
+            ["--recovery", "--read-only", $"{readOnlyPercent}", "--seed", $"{first}", "--seeds", $"{seeds}"]);
 
         var totals = new Campaign(options, text).Run();
 
