@@ -10,6 +10,8 @@ public sealed class MutationCatalogueTests
 
     public static TheoryData<string> Names => new(Catalogue.Select(mutation => mutation.Name));
 
+    /// <summary>It is fast, but it fails for harmless edits, so it runs only before the bugs are planted.</summary>
+    [Trait("Category", "Long")]
     [Theory]
     [MemberData(nameof(Names))]
     public void A_planted_bug_changes_one_place_of_its_file(string name)
@@ -29,6 +31,18 @@ public sealed class MutationCatalogueTests
         Assert.True(Catalogue.Count >= 40, $"{Catalogue.Count} planted bugs");
         Assert.Equal(Catalogue.Count, Catalogue.DistinctBy(mutation => (mutation.File, mutation.Find, mutation.Replace)).Count());
         Assert.All(Catalogue, mutation => Assert.False(string.IsNullOrWhiteSpace(mutation.Breaks)));
+    }
+
+    [Fact]
+    public void The_shares_together_have_each_bug_once()
+    {
+        int[] bugs = [1, 2, 3, 4, 5];
+
+        Assert.Equal([1, 3, 5], MutationCommand.ShareOf(bugs, "1/2"));
+        Assert.Equal([2, 4], MutationCommand.ShareOf(bugs, "2/2"));
+        Assert.All(
+            ["0/2", "3/2", "2", "1/x"],
+            share => Assert.Throws<FormatException>(() => MutationCommand.ShareOf(bugs, share)));
     }
 
     [Fact]

@@ -13,6 +13,7 @@ internal static class MutationCommand
           --mutations   plant the bugs of Mutations/Catalogue one by one and tell which check finds each; with
             --only A,B  these alone
             --from A    this one and those after it, to go on with a run that was stopped
+            --share I/N the Ith of N equal shares of them
             --seed N    the first seed (default 1)
             --seeds K   how many seeds each at most (default {UsualSeeds})
             --seconds S how long each at most (default {UsualSeconds})
@@ -39,6 +40,7 @@ internal static class MutationCommand
         }
 
         Mutation[] mutations = [.. catalogue.SkipWhile(mutation => from is not null && mutation.Name != from).Where(mutation => only is null || only.Contains(mutation.Name))];
+        mutations = ShareOf(mutations, given.GetValueOrDefault("--share", "1/1"));
         var seed = (ulong)Number(given, "--seed", 1);
         var seeds = Number(given, "--seeds", UsualSeeds);
         var time = TimeSpan.FromSeconds(Number(given, "--seconds", UsualSeconds));
@@ -57,6 +59,14 @@ internal static class MutationCommand
         output.WriteLine($"{found} of {mutations.Length} found");
         return found == mutations.Length ? 0 : 1;
     }
+
+    /// <param name="share">For example, "2/4" takes every fourth item, beginning with the second.</param>
+    /// <exception cref="FormatException">The share has another form.</exception>
+    public static T[] ShareOf<T>(T[] items, string share) =>
+        share.Split('/') is [var first, var second]
+        && int.TryParse(first, out var number) && int.TryParse(second, out var count) && number >= 1 && number <= count
+            ? [.. items.Where((_, place) => place % count == number - 1)]
+            : throw new FormatException($"--share takes a share such as 2/4, not {share}; see --help");
 
     /// <summary>A seed on which the sound cores fail too says nothing about the bug: the hunt goes on after it.</summary>
     private static MutantVerdict Hunt(MutantWorkshop workshop, Mutation mutation, ulong seed, long seeds, TimeSpan time)
@@ -101,7 +111,7 @@ internal static class MutationCommand
         var given = new Dictionary<string, string>(StringComparer.Ordinal);
         for (var place = 0; place < arguments.Length; place += 2)
         {
-            if (arguments[place] is not ("--only" or "--from" or "--seed" or "--seeds" or "--seconds") || place + 1 == arguments.Length)
+            if (arguments[place] is not ("--only" or "--from" or "--share" or "--seed" or "--seeds" or "--seconds") || place + 1 == arguments.Length)
             {
                 throw new FormatException($"{arguments[place]} is not an option of {Name}, or lacks its value; see --help");
             }
