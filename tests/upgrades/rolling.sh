@@ -1,12 +1,19 @@
 #!/usr/bin/env bash
 # Upgrades a cluster node by node from each of these commits to the program built here, while clients write and read:
 #
-#   tests/upgrades/rolling.sh [commit]...
+#   tests/upgrades/rolling.sh [--all-tests] [commit]...
 #
 # Without one it takes all that src/docs/upgrades.md lists as running beside later ones. Each is built in a worktree below TMPDIR, which is removed at the end.
+# With --all-tests, hosts are also replaced, and upgrades are made with TLS and beside backups. That needs 796674c5 or a later commit.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 source tests/upgrades/older.sh
+
+filter=FullyQualifiedName~RollingUpgradeTests
+if [ "${1:-}" = --all-tests ]; then
+  filter+=$(printf '|FullyQualifiedName~%s' FirstRolloutTests CertificateTests OneAddressTests TurningOnTlsTests)
+  shift
+fi
 
 [ $# -gt 0 ] || mapfile -t listed < <(listed_commits)
 commits=("$@" ${listed[@]+"${listed[@]}"})
@@ -28,7 +35,7 @@ for commit in "${commits[@]}"; do
   if ! program=$(build_older "$commit" "$scratch/$commit"); then
     echo "rolling.sh: $commit cannot be built here; the reason stands above. It needs the SDK and the packages of its time" >&2
     failed+=("$commit")
-  elif ! SKV_OLDER_PROGRAM=$program dotnet test -c Release tests/ShardedKv.EndToEnd.Tests --filter FullyQualifiedName~RollingUpgradeTests --logger "console;verbosity=detailed"; then
+  elif ! SKV_OLDER_PROGRAM=$program dotnet test -c Release tests/ShardedKv.EndToEnd.Tests --filter "$filter" --logger "console;verbosity=detailed"; then
     failed+=("$commit")
   fi
 done

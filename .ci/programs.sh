@@ -1,0 +1,73 @@
+# Provides the programs that tests start: Debian's, the last release's skv, and today's skv in precompiled form.
+
+# need PROGRAM:PACKAGE...: installs the Debian packages of the programs that are missing. A program can be a pattern.
+need() {
+  local pair missing=()
+  for pair; do
+    command -v "${pair%:*}" > /dev/null || compgen -G "${pair%:*}" > /dev/null || missing+=("${pair#*:}")
+  done
+  [ ${#missing[@]} -gt 0 ] || return 0
+
+  # Some packages would start services as well; policy-rc.d refuses that in images for containers.
+  announce "installing ${missing[*]}"
+  apt-get install -y --no-install-recommends "${missing[@]}" > /dev/null 2>&1 || {
+    apt-get update > /dev/null && apt-get install -y --no-install-recommends "${missing[@]}" > /dev/null
+  }
+}
+
+need_programs_of_gate() {
+  need tini:tini strace:strace ps:procps ip:iproute2 iptables:iptables '/usr/lib/postgresql/*/bin/initdb:postgresql'
+}
+
+need_all_programs() {
+  need_programs_of_gate
+  need curl:curl faketime:faketime zsh:zsh fish:fish chromium:chromium promtool:prometheus etcd:etcd-server \
+    etcdctl:etcd-client nginx:nginx-light /usr/lib/wine/wine64:wine64 wine:wine
+
+  # SeaweedFS is the S3 server of the tests of backups. Debian does not have it.
+  ! command -v weed > /dev/null || return 0
+  PATH=$PATH:$cache/seaweedfs/bin
+  ! weed version > /dev/null 2>&1 || return 0
+  command -v micromamba > /dev/null || { echo "The tests need SeaweedFS (weed), or micromamba to install it."; exit 1; }
+  rm -rf "$cache/seaweedfs"
+  micromamba create -y -q -p "$cache/seaweedfs" -c conda-forge seaweedfs > /dev/null
+}
+
+# Has the tests of upgrades begin with the last release's skv. A release never changes, so its build is kept.
+use_last_release() {
+  source tests/upgrades/older.sh
+  local release kept program
+  release=$(last_release)
+  kept=$cache/release-$release-sdk-$(dotnet --version)
+  if ! is_here "$release"; then
+    echo "This clone's history does not reach $release, so the tests of upgrades begin with today's program."
+    return
+  fi
+
+  if [ ! -x "$kept/skv" ]; then
+    announce "building the release $release"
+    program=$(build_older "$release" "$work/release")
+    # The build gets its name only when it is complete.
+    mkdir -p "$cache"
+    rm -rf "$kept" "$kept.new"
+    cp -a "$(dirname "$program")" "$kept.new"
+    mv "$kept.new" "$kept"
+  fi
+  export SKV_OLDER_PROGRAM=$kept/skv
+}
+
+# Compiles the built skv ahead of time, as the container image does, and has the tests use it. The processes that they
+# start are then ready much sooner. The tests' own copies of its libraries are replaced too, if they are the very files
+# that skv was built with. The next build puts the plain ones back.
+use_precompiled() {
+  announce "precompiling skv"
+  local plain=src/ShardedKv.Cli/bin/Release/net10.0 copy name
+  dotnet publish -c Release -v quiet --os linux -p:BuildProjectReferences=false src/ShardedKv.Cli -o "$work/skv"
+  export SKV_PROGRAM=$work/skv/skv
+  for copy in tests/{,samples/}*/bin/Release/net10.0/*.dll; do
+    name=${copy##*/}
+    if [ -e "$work/skv/$name" ] && cmp -s "$copy" "$plain/$name"; then
+      cp --remove-destination "$work/skv/$name" "$copy"
+    fi
+  done
+}

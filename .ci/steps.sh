@@ -1,0 +1,97 @@
+# Runs the lines of tests/stages.txt, and counts their results. Each line is one step.
+
+# A step that takes longer than this hangs.
+step_time_max=45m
+
+# Reads those lines from standard input into three arrays: step_stages, step_names and step_commands.
+read_steps() {
+  local stage subject words word selected filter project
+  local -A not_taken=()
+  step_stages=() step_names=() step_commands=()
+  while read -r stage subject words; do
+    [[ -n $stage && $stage != '#'* ]] || continue
+    step_stages+=("$stage")
+    project=tests/ShardedKv.$subject.Tests
+    [ -d "$project" ] || project=tests/samples/$subject.Tests
+    if [ ! -d "$project" ]; then
+      step_names+=("$subject${words:+ $words}")
+      step_commands+=("$subject $words")
+      continue
+    fi
+
+    # The filter leaves out what earlier lines have selected.
+    filter="Category!=Windows${not_taken[$subject]:-}" selected=
+    for word in ${words/\*/}; do
+      case $word in
+        short) selected+="|Category!=Long" not_taken[$subject]+="&Category=Long" ;;
+        *) selected+="|FullyQualifiedName~.$word" not_taken[$subject]+="&FullyQualifiedName!~.$word" ;;
+      esac
+    done
+    step_names+=("$subject")
+    step_commands+=("dotnet test -c Release --no-build $project --filter '$filter${selected:+&(${selected#|})}'")
+  done
+}
+
+# start_step LOG COMMAND: runs the command, and leaves its output in LOG and its exit code in LOG.status.
+start_step() {
+  local log=$1 command=$2 status=0
+  [[ $command != *'dotnet test '* ]] || command+=" -- RunConfiguration.DotNetHostPath='$PWD/.ci/test-host'"
+
+  # timeout gives the command a process group of its own, and kills all of that at the limit. Some tests send Ctrl-C,
+  # which they would ignore if this script was started in the background.
+  SKV_PROCESSOR_TIMES=$work/processor-times timeout --verbose --signal=KILL "$step_time_max" \
+    env --default-signal=INT bash -c "$command" > "$log" 2>&1 < /dev/null &
+  echo $! > "$log.pid"
+  wait $! || status=$?
+  rm "$log.pid"
+  echo "$status" > "$log.status"
+}
+
+# A Ctrl-C does not reach the process groups of steps, so the script ends them itself.
+end_steps() {
+  local file
+  kill $(jobs -p) 2> /dev/null || true
+  for file in "$work"/*.pid; do
+    [ ! -s "$file" ] || kill -KILL -- "-$(< "$file")" 2> /dev/null || true
+  done
+  wait 2> /dev/null
+}
+
+# run_step NAME COMMAND: runs the command, shows its output as it comes, and adds its results to the totals.
+run_step() {
+  announce "$1"
+  local log
+  log=$(mktemp -p "$work" step-XXXXXX)
+  start_step "$log" "$2" &
+  tail --pid=$! --follow --sleep-interval=0.2 --lines=+1 "$log" &
+  wait $!
+  count_step "$1" "$2" "$log"
+}
+
+# count_step NAME COMMAND LOG: adds the results of a step that has ended to the totals.
+count_step() {
+  local name=$1 command=$2 log=$3 status passes=0 failures=0
+  status=$(< "$log.status")
+  if [[ $command != *'dotnet test '* ]]; then
+    passes=$((status == 0))
+  else
+    passes=$(sum_of Passed "$log")
+    failures=$(($(sum_of Failed "$log") + $(sum_of Skipped "$log")))
+    # A filter can rightly select nothing. Otherwise, a run without a result means that the tests were not found.
+    [ $((passes + failures)) -gt 0 ] || grep -aq '^No test matches the given testcase filter' "$log" || failures=1
+  fi
+  [ "$status" -eq 0 ] || [ "$failures" -gt 0 ] || failures=1
+  passed=$((passed + passes))
+  failed=$((failed + failures))
+
+  [ "$failures" -eq 0 ] || {
+    echo "$name ended with $status: $command"
+    grep -aE -A 8 '^ +(Failed|Skipped) |The active test run was aborted|^timeout: ' "$log" || tail -n 10 "$log"
+  } >> "$work/failures"
+}
+
+# sum_of OUTCOME LOG: adds up one column of the lines in which "dotnet test" sums up a project.
+sum_of() {
+  { grep -aE '(Passed|Failed|Skipped)! +- +Failed:' "$2" | grep -aoE "$1: +[0-9]+" || true; } \
+    | awk '{n += $2} END {print n + 0}'
+}
