@@ -56,13 +56,13 @@ use_last_release() {
   export SKV_OLDER_PROGRAM=$kept/skv
 }
 
-# Compiles the built skv ahead of time, as the container image does, and has the tests use it. The processes that they
-# start are then ready much sooner. The tests' own copies of its libraries are replaced too, if they are the very files
-# that skv was built with. The next build puts the plain ones back.
+# use_precompiled [OPTION]...: compiles the built skv ahead of time, as the container image does, and has the tests use
+# it. The processes that they start are then ready much sooner. The tests' own copies of its libraries are replaced too,
+# if they are the very files that skv was built with. The next build puts the plain ones back.
 use_precompiled() {
   announce "precompiling skv"
   local plain=src/ShardedKv.Cli/bin/Release/net10.0 copy name
-  dotnet publish -c Release -v quiet --os linux -p:BuildProjectReferences=false src/ShardedKv.Cli -o "$work/skv"
+  dotnet publish -c Release -v quiet --os linux -p:BuildProjectReferences=false src/ShardedKv.Cli -o "$work/skv" "$@"
   export SKV_PROGRAM=$work/skv/skv
   for copy in tests/{,samples/}*/bin/Release/net10.0/*.dll; do
     name=${copy##*/}

@@ -3,6 +3,9 @@
 # A step that takes longer than this hangs.
 step_time_max=45m
 
+# The runner would otherwise kill test-host after a tenth of a second, before it has recorded a project's time.
+export VSTEST_TESTHOST_SHUTDOWN_TIMEOUT=30000
+
 # Reads those lines from standard input into three arrays: step_stages, step_names and step_commands.
 read_steps() {
   local stage subject words word selected filter project
@@ -24,6 +27,7 @@ read_steps() {
     for word in ${words/\*/}; do
       case $word in
         short) selected+="|Category!=Long" not_taken[$subject]+="&Category=Long" ;;
+        \"*) selected+="|DisplayName~${word//\"}" not_taken[$subject]+="&DisplayName!~${word//\"}" ;;
         *) selected+="|FullyQualifiedName~.$word" not_taken[$subject]+="&FullyQualifiedName!~.$word" ;;
       esac
     done

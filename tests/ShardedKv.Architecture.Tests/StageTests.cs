@@ -35,7 +35,7 @@ public sealed class StageTests
             .ToList();
         var names = Lines.Where(line => line.Subject == project.Key).SelectMany(line => line.Words);
 
-        Assert.All(names.Except(["short", "*"]), name => Assert.True(
+        Assert.All(names.Where(word => char.IsUpper(word[0])), name => Assert.True(
             sources.Exists(new Regex($@"(namespace \S+\.|class |void |Task ){name}").IsMatch),
             $"stages.txt names {name}, but {project.Key} has no such folder, class or method."));
     });

@@ -18,8 +18,13 @@ public sealed class RecoveryTests(ITestOutputHelper output) : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [Theory, InlineData(3, 2), InlineData(5, 3)]
-    public async Task The_runbook_brings_a_cluster_back_that_has_lost_a_majority_under_load(int count, int lostCount)
+    [Fact]
+    public Task The_runbook_brings_three_nodes_back_that_have_lost_a_majority_under_load() => RecoverAsync(3, 2);
+
+    [Fact]
+    public Task The_runbook_brings_five_nodes_back_that_have_lost_a_majority_under_load() => RecoverAsync(5, 3);
+
+    private async Task RecoverAsync(int count, int lostCount)
     {
         await using var nodes = await TestNodes.StartAsync(
             _folder.Sub("nodes"), count, $"sharded-kv {{ groups = {count}, shards = 10, backup.write-hold-max = 1s }}");
