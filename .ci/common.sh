@@ -26,6 +26,9 @@ source .ci/steps.sh
 # Anything that ends the script early, such as the build or a Ctrl-C, counts as one failure.
 finish() {
   [ $? -eq 0 ] || failed=$((failed + 1))
+  # Neither a second Ctrl-C nor a closed output may stop the cleaning up.
+  set +e
+  trap '' INT TERM HUP PIPE
   end_steps
   # Whoever sees only the end of the output still learns what failed.
   [ ! -s "$work/failures" ] || { echo "== what failed"; head -n 80 "$work/failures" | cut -c 1-240; }
@@ -36,6 +39,7 @@ finish() {
 }
 trap finish EXIT
 trap 'echo "The run was interrupted."; exit 1' INT TERM HUP
+trap 'exit 1' PIPE
 
 announce() { echo "== $((SECONDS / 60)) min $((SECONDS % 60)) s: $*"; }
 

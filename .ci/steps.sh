@@ -11,7 +11,7 @@ read_steps() {
   local stage subject words word selected filter project
   local -A not_taken=()
   step_stages=() step_names=() step_commands=()
-  while read -r stage subject words; do
+  while read -r stage subject words || [ -n "$stage" ]; do
     [[ -n $stage && $stage != '#'* ]] || continue
     step_stages+=("$stage")
     project=tests/ShardedKv.$subject.Tests
@@ -53,13 +53,15 @@ start_step() {
 
 # A Ctrl-C does not reach the process groups of steps, so the script ends them itself.
 end_steps() {
-  local file
-  kill $(jobs -p) 2> /dev/null || true
+  local file jobs
+  jobs=$(jobs -p)
+  kill $jobs
   for file in "$work"/*.pid; do
-    [ ! -s "$file" ] || kill -KILL -- "-$(< "$file")" 2> /dev/null || true
+    [ ! -s "$file" ] || kill -KILL -- "-$(< "$file")"
   done
-  wait 2> /dev/null
-}
+  # A "wait" without arguments could also wait for the process that holds a lock until this script has ended.
+  [ -z "$jobs" ] || wait $jobs
+} 2> /dev/null
 
 # run_step NAME COMMAND: runs the command, shows its output as it comes, and adds its results to the totals.
 run_step() {
