@@ -1,5 +1,6 @@
-# What .ci/run and .ci/full share. They source it in the repository's root, and then work in a clone of the last commit.
-# Each ends with one line "N passed, N failed". A test that was skipped for want of an outside program counts as failed.
+# What .ci/run and .ci/full share. They source it after steps.sh in the repository's root, and then work in a clone of
+# the last commit. Each ends with one line "N passed, N failed". A test that was skipped for want of an outside program
+# counts as failed.
 
 export CI=true
 export DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_CLI_UI_LANGUAGE=en
@@ -21,7 +22,6 @@ passed=0
 failed=0
 
 source .ci/programs.sh
-source .ci/steps.sh
 
 # Anything that ends the script early, such as the build or a Ctrl-C, counts as one failure.
 finish() {
@@ -34,7 +34,7 @@ finish() {
   [ ! -s "$work/failures" ] || { echo "== what failed"; head -n 80 "$work/failures" | cut -c 1-240; }
   cd /
   rm -rf "$work"
-  echo "$passed passed, $failed failed"
+  echo "$passed passed, $failed failed" 2> /dev/null
   exit $((failed > 0))
 }
 trap finish EXIT

@@ -6,25 +6,35 @@ step_time_max=45m
 # The runner would otherwise kill test-host after a tenth of a second, before it has recorded a project's time.
 export VSTEST_TESTHOST_SHUTDOWN_TIMEOUT=30000
 
-# Reads those lines from standard input into three arrays: step_stages, step_names and step_commands.
+# The commands that run the rest of a project's tests. Only these may find that no test is left for them.
+declare -A runs_the_rest=()
+
+# Reads those lines from the last commit into three arrays: step_stages, step_names and step_commands.
 read_steps() {
-  local stage subject words word selected filter project
+  local stage subject words word selected command project
   local -A not_taken=()
   step_stages=() step_names=() step_commands=()
-  while read -r stage subject words || [ -n "$stage" ]; do
-    [[ -n $stage && $stage != '#'* ]] || continue
+  while read -r stage subject words; do
     step_stages+=("$stage")
-    project=tests/ShardedKv.$subject.Tests
-    [ -d "$project" ] || project=tests/samples/$subject.Tests
-    if [ ! -d "$project" ]; then
+    if [[ $subject == */* || $subject == dotnet ]]; then
       step_names+=("$subject${words:+ $words}")
       step_commands+=("$subject $words")
       continue
     fi
 
+    project=$(git ls-tree --name-only HEAD "tests/ShardedKv.$subject.Tests" "tests/samples/$subject.Tests")
+    [ -n "$project" ] || refuse_line "'$subject' is neither a test project nor the path of a script."
+    [ -n "$words" ] || refuse_line "It selects no tests. A * selects all of them."
+
     # The filter leaves out what earlier lines have selected.
-    filter="Category!=Windows${not_taken[$subject]:-}" selected=
-    for word in ${words/\*/}; do
+    command="dotnet test -c Release --no-build $project --filter 'Category!=Windows${not_taken[$subject]:-}" selected=
+    if [ "$words" = '*' ]; then
+      [ -z "${not_taken[$subject]:-}" ] || runs_the_rest["$command'"]=1
+      words=
+    fi
+    for word in $words; do
+      [[ $word =~ ^(short|[[:upper:]][[:alnum:]_.]*|\"[[:alnum:]_.-]+\")$ ]] \
+        || refuse_line "'$word' does not select tests in any of the ways that the file's head describes."
       case $word in
         short) selected+="|Category!=Long" not_taken[$subject]+="&Category=Long" ;;
         \"*) selected+="|DisplayName~${word//\"}" not_taken[$subject]+="&DisplayName!~${word//\"}" ;;
@@ -32,8 +42,13 @@ read_steps() {
       esac
     done
     step_names+=("$subject")
-    step_commands+=("dotnet test -c Release --no-build $project --filter '$filter${selected:+&(${selected#|})}'")
-  done
+    step_commands+=("$command${selected:+&(${selected#|})}'")
+  done < <(git show HEAD:tests/stages.txt | awk '{sub(/^\357\273\277/, ""); sub(/\r$/, "")} NF && $1 !~ /^#/')
+}
+
+refuse_line() {
+  echo "The line '$stage $subject${words:+ $words}' of tests/stages.txt is wrong. $1" >&2
+  exit 1
 }
 
 # start_step LOG COMMAND: runs the command, and leaves its output in LOG and its exit code in LOG.status.
@@ -44,9 +59,11 @@ start_step() {
   # timeout gives the command a process group of its own, and kills all of that at the limit. Some tests send Ctrl-C,
   # which they would ignore if this script was started in the background.
   SKV_PROCESSOR_TIMES=$work/processor-times timeout --verbose --signal=KILL "$step_time_max" \
-    env --default-signal=INT bash -c "$command" > "$log" 2>&1 < /dev/null &
+    env --default-signal=INT bash -o pipefail -c "$command" > "$log" 2>&1 < /dev/null &
   echo $! > "$log.pid"
   wait $! || status=$?
+  # Nothing that a step has left running may disturb the next one.
+  kill -KILL -- "-$!" 2> /dev/null || true
   rm "$log.pid"
   echo "$status" > "$log.status"
 }
@@ -83,8 +100,11 @@ count_step() {
   else
     passes=$(sum_of Passed "$log")
     failures=$(($(sum_of Failed "$log") + $(sum_of Skipped "$log")))
-    # A filter can rightly select nothing. Otherwise, a run without a result means that the tests were not found.
-    [ $((passes + failures)) -gt 0 ] || grep -aq '^No test matches the given testcase filter' "$log" || failures=1
+    # "dotnet test" succeeds even if it has not found the tests.
+    ! grep -aqE '^No test is available|Exception filtering tests' "$log" || failures=$((failures + 1))
+    if [ $((passes + failures)) -eq 0 ]; then
+      [ -n "${runs_the_rest[$command]:-}" ] && grep -aq '^No test matches' "$log" || failures=1
+    fi
   fi
   [ "$status" -eq 0 ] || [ "$failures" -gt 0 ] || failures=1
   passed=$((passed + passes))

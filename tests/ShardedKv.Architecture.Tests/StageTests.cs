@@ -76,7 +76,7 @@ public sealed class StageTests
 
     private static IEnumerable<string[]> RowsOf(string file) => File.ReadLines(Path.Combine(Tests, file))
         .Where(line => line.Length > 0 && line[0] != '#')
-        .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries));
+        .Select(line => line.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries));
 
     private static string[] EssentialProjects()
     {
