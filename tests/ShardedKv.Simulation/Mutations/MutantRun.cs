@@ -22,7 +22,11 @@ internal static partial class MutantRun
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,
-            Environment = { ["DOTNET_GCHeapHardLimit"] = HeapBytesMax.ToString("x", CultureInfo.InvariantCulture) },
+            Environment =
+            {
+                ["DOTNET_GCHeapHardLimit"] = HeapBytesMax.ToString("x", CultureInfo.InvariantCulture),
+                [MutationSwitches.Variable] = mutation.Name,
+            },
         };
         foreach (var argument in (string[])
         [

@@ -6,16 +6,15 @@ namespace ShardedKv.Simulation.Mutations;
 /// <summary>Unit tests against one mutant.</summary>
 internal static partial class MutantTests
 {
-    /// <param name="names">Part of the tests' full names.</param>
     /// <returns>Found only where a test has failed: a run that breaks for another reason, or has no tests, shows nothing.</returns>
-    public static MutantVerdict Run(string assembly, string names)
+    public static MutantVerdict Run(string assembly, Mutation mutation)
     {
-        string[] arguments = ["test", assembly, "--filter", $"FullyQualifiedName~{names}"];
+        string[] arguments = ["test", assembly, "--filter", $"FullyQualifiedName~{mutation.FoundBy}"];
         using var tests = Process.Start(new ProcessStartInfo("dotnet", arguments)
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,
-            Environment = { ["DOTNET_CLI_UI_LANGUAGE"] = "en" },
+            Environment = { ["DOTNET_CLI_UI_LANGUAGE"] = "en", [MutationSwitches.Variable] = mutation.Name },
         })!;
         var errors = tests.StandardError.ReadToEndAsync();
         var output = tests.StandardOutput.ReadToEnd() + errors.GetAwaiter().GetResult();

@@ -2,8 +2,8 @@ using System.Diagnostics;
 
 namespace ShardedKv.Simulation.Mutations;
 
-/// <summary>A scratch folder with a copy of the cores' sources and of this program: one core is built with a bug in it and put beside
-/// the program, so that a mutant costs the build of one project.</summary>
+/// <summary>A scratch folder with a copy of this program, and of the libraries that bugs are planted in. Those are
+/// built once, with <see cref="MutationSwitches"/>. A bug without a switch costs another build of its project.</summary>
 internal sealed class MutantWorkshop : IDisposable
 {
     private static readonly string[] Projects =
@@ -15,9 +15,10 @@ internal sealed class MutantWorkshop : IDisposable
 
     private readonly string _root;
     private readonly string _scratch = Directory.CreateTempSubdirectory("shardedkv-mutants-").FullName;
+    private readonly HashSet<Mutation> _switched = [];
 
-    /// <exception cref="InvalidOperationException">The cores do not build without a bug.</exception>
-    public MutantWorkshop(string root)
+    /// <exception cref="InvalidOperationException">The libraries do not build with these bugs.</exception>
+    public MutantWorkshop(string root, IEnumerable<Mutation> mutations)
     {
         _root = root;
         foreach (var file in Directory.EnumerateFiles(_root).Concat(Directory.EnumerateFiles(Path.Combine(_root, "src"))))
@@ -30,11 +31,18 @@ internal sealed class MutantWorkshop : IDisposable
             Copy(file);
         }
 
+        foreach (var ofFile in mutations.GroupBy(mutation => Path.Combine(_scratch, mutation.File)))
+        {
+            var (source, switched) = MutationSwitches.Insert(File.ReadAllText(ofFile.Key), ofFile);
+            File.WriteAllText(ofFile.Key, source);
+            _switched.UnionWith(switched);
+        }
+
         CopyFiles(AppContext.BaseDirectory, ProgramFolder);
         var (built, output) = Build(Projects[^1], dependencies: true);
         if (!built)
         {
-            throw new InvalidOperationException($"the cores do not build:\n{output}");
+            throw new InvalidOperationException($"The libraries do not build with the planted bugs:\n{output}");
         }
 
         CopyFiles(OutputOf(Projects[^1]), SoundFolder);
@@ -46,7 +54,7 @@ internal sealed class MutantWorkshop : IDisposable
 
     private string SoundFolder => Path.Combine(_scratch, "sound");
 
-    /// <summary>The program with this bug and no other.</summary>
+    /// <summary>Gives the program this bug and no other, once <see cref="MutationSwitches.Variable"/> names it.</summary>
     /// <exception cref="InvalidOperationException">It does not build.</exception>
     public void Plant(Mutation mutation)
     {
@@ -55,11 +63,16 @@ internal sealed class MutantWorkshop : IDisposable
             Deploy(project);
         }
 
+        if (_switched.Contains(mutation))
+        {
+            return;
+        }
+
         var path = Path.Combine(_scratch, mutation.File);
         var sound = File.ReadAllText(path);
         try
         {
-            File.WriteAllText(path, mutation.Apply(sound));
+            File.WriteAllText(path, mutation.Apply(File.ReadAllText(Path.Combine(_root, mutation.File))));
             var project = mutation.File.Split('/')[1];
             var (built, output) = Build(project, dependencies: false);
             if (!built)
@@ -75,7 +88,7 @@ internal sealed class MutantWorkshop : IDisposable
         }
     }
 
-    /// <summary>The tests of backups, storage, the actors or the core, or else the engine's, over the bug that is
+    /// <summary>The tests of backups, storage, Raft, the actors or the core, or else the engine's, over the bug that is
     /// planted now. They are built when first asked for.</summary>
     /// <returns>The path of their assembly.</returns>
     /// <exception cref="InvalidOperationException">They do not build.</exception>
@@ -84,7 +97,7 @@ internal sealed class MutantWorkshop : IDisposable
         var tests = mutation.File.Split('/') switch
         {
             [_, "ShardedKv.Storage", ..] when HasTests(ActorTests, mutation) => ActorTests,
-            [_, (Backups or "ShardedKv.Storage") and var planted, ..] => $"{planted}.Tests",
+            [_, (Backups or "ShardedKv.Storage" or "ShardedKv.Raft") and var planted, ..] => $"{planted}.Tests",
             _ when HasTests(CoreTests, mutation) => CoreTests,
             _ => "ShardedKv.Engine.Tests",
         };

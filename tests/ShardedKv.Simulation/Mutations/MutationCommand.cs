@@ -45,13 +45,15 @@ internal static class MutationCommand
         var seeds = Number(given, "--seeds", UsualSeeds);
         var time = TimeSpan.FromSeconds(Number(given, "--seconds", UsualSeconds));
         var found = 0;
-        using var workshop = new MutantWorkshop(root);
+        using var workshop = new MutantWorkshop(root, mutations);
         output.WriteLine("| planted bug | rule that it breaks | found by | after seeds |");
         output.WriteLine("|---|---|---|---|");
         foreach (var mutation in mutations)
         {
             workshop.Plant(mutation);
-            var verdict = mutation.FoundBy is { } tests ? MutantTests.Run(workshop.UnitTests(mutation), tests) : Hunt(workshop, mutation, seed, seeds, time);
+            var verdict = mutation.FoundBy is null
+                ? Hunt(workshop, mutation, seed, seeds, time)
+                : MutantTests.Run(workshop.UnitTests(mutation), mutation);
             found += verdict is MutantVerdict.Found ? 1 : 0;
             output.WriteLine($"| {mutation.Name} | {mutation.Breaks} | {Tell(verdict)} |");
         }
