@@ -11,7 +11,6 @@ namespace ShardedKv.EndToEnd.Tests.Overload;
 /// </summary>
 /// <remarks>They load every core on purpose. Other work beside them can stop a leader for an election timeout.</remarks>
 [Collection(Alone.Name)]
-[Trait("Machine", "Whole")]
 public sealed class OverloadTests : IClassFixture<ScarceCluster>
 {
     private const int Mebibyte = ScarceCluster.Mebibyte;
