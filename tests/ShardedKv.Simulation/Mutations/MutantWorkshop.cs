@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace ShardedKv.Simulation.Mutations;
 
 /// <summary>A scratch folder with a copy of this program, and of the libraries that bugs are planted in. Those are
-/// built once, with <see cref="MutationSwitches"/>. A bug without a switch costs another build of its project.</summary>
+/// built once, with <see cref="MutationSwitches"/>. A bug without a switch costs another build.</summary>
 internal sealed class MutantWorkshop : IDisposable
 {
     private static readonly string[] Projects =
@@ -54,7 +54,7 @@ internal sealed class MutantWorkshop : IDisposable
 
     private string SoundFolder => Path.Combine(_scratch, "sound");
 
-    /// <summary>Gives the program this bug and no other, once <see cref="MutationSwitches.Variable"/> names it.</summary>
+    /// <summary>Gives the program this bug, once <see cref="MutationSwitches.Variable"/> names it.</summary>
     /// <exception cref="InvalidOperationException">It does not build.</exception>
     public void Plant(Mutation mutation)
     {

@@ -57,7 +57,8 @@ internal static class MutationSwitches
     [
         .. CSharpSyntaxTree.ParseText(source).GetRoot().DescendantNodes().Where(node =>
             node is BlockSyntax or ArrowExpressionClauseSyntax
-            && node.Parent is BaseMethodDeclarationSyntax or BasePropertyDeclarationSyntax or AccessorDeclarationSyntax),
+            && node.Parent is BaseMethodDeclarationSyntax or BasePropertyDeclarationSyntax
+                or AccessorDeclarationSyntax),
     ];
 
     private static string AsBlock(SyntaxNode body) => body switch
