@@ -27,6 +27,8 @@ internal sealed class AskedNode
 
     public void Follow(MetaState state) => Do(() => _node.Follow(state));
 
+    public void Tick() => Do(_node.Tick);
+
     /// <summary>With so many groups, one configuration, and g0 on both nodes.</summary>
     public static MetaState StateWith(int groups)
     {
