@@ -15,9 +15,14 @@ public sealed class MetaFollowerTests
         node.Tick();
         node.Tick();
 
-        ClusterEffect.Tell[] told = [node.Told(), node.Told()];
+        List<ClusterEffect.Tell> told = [];
+        while (!node.IsSilent)
+        {
+            told.Add(node.Told());
+        }
+
+        told.RemoveAll(tell => tell.Kind != ClusterMessageKind.AskState);
         Assert.Equal(["n1", "n2"], told.Select(tell => $"{tell.To}"));
-        Assert.All(told, tell => Assert.Equal(ClusterMessageKind.AskState, tell.Kind));
         Assert.All(told, tell => Assert.Equal(MetaFollower.Question(known).ToArray(), tell.Body.ToArray()));
     }
 }

@@ -90,6 +90,25 @@ public sealed class TransactionRetryTests
     }
 
     [Fact]
+    public void A_decision_is_kept_for_a_shard_that_asks_after_another_has_confirmed_it()
+    {
+        _bench.IsLost = request => request is TransactionStep { Kind: StepKind.Resolve };
+        _bench.Ask("client", Order with { Id = null }, deadline: Short);
+        _bench.Settle();
+        _bench.Kill(0);
+        Key? first = null;
+        _bench.IsLost = request =>
+            request is TransactionStep { Kind: StepKind.Settle, Keys: [var asking, ..] } && (first ??= asking) != asking;
+        _bench.Run(milliseconds: 3_000, step: 100);
+        Assert.Equal(1, _bench.LockedKeys);
+
+        _bench.IsLost = _ => false;
+        _bench.Run(milliseconds: 30_000, step: 100);
+
+        Assert.Equal(["2", "2", "2"], Texts(_bench.Do(Order)));
+    }
+
+    [Fact]
     public void A_retry_costs_the_same_however_many_attempts_were_abandoned()
     {
         _bench.IsLost = request => request is TransactionStep { Kind: StepKind.Commit };
