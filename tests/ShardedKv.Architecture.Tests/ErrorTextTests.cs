@@ -63,15 +63,14 @@ public sealed partial class ErrorTextTests
         Assert.Equal(isByText, readings.Any());
     }
 
-    /// <summary>The console decodes the same fault in the same status document as <c>YieldReason</c>.</summary>
     [Fact]
-    public void Only_one_script_of_the_console_looks_into_the_text_of_an_error()
+    public void No_script_of_the_console_looks_into_the_text_of_an_error()
     {
         var scripts = Directory.GetFiles(Path.Combine(NamedType.RootOf("ShardedKv.Node"), "Console"), "*.js");
 
         var readers = scripts.Where(script => ScriptReading().IsMatch(File.ReadAllText(script)));
 
-        Assert.Equal(["judge.js"], readers.Select(script => Path.GetFileName(script)));
+        Assert.Empty(readers);
     }
 
     private static IEnumerable<SyntaxNode> Readings(List<SemanticModel> models)

@@ -11,7 +11,7 @@ public sealed class FolderLayerTests
         ["ShardedKv.Core"] =
         [
             ["Failures"], ["Wire"], ["Keys"], ["Configurations"], ["Requests"], ["Objects"], ["Typed"], ["Collections"],
-            ["Recoveries"], ["Status"], ["Operations"], ["Security"],
+            ["Recoveries"], ["Status"], ["Health"], ["Operations"], ["Security"],
         ],
         ["ShardedKv.Engine"] =
         [

@@ -75,7 +75,8 @@ public sealed class ClusterPageTests(BackedUpCluster console)
 
         status["balance"] = JsonNode.Parse(
             """{"state":"All is even.","moves":[{"at":"2026-03-02T14:07:31+00:00","reason":"s3 leaves busy n2."}]}""");
-        await page.Page.RouteAsync("**/v1/status*", route => route.FulfillAsync(new() { Body = $"{status}" }));
+        var judged = JudgedStatus.Of(status);
+        await page.Page.RouteAsync("**/v1/status*", route => route.FulfillAsync(new() { Body = judged }));
 
         await page.SaysAsync("The nodes run different versions: 1.0 on n1, n3; 1.1 on n2.");
         await page.Link("Operations").ClickAsync();

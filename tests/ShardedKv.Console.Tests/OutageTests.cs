@@ -19,7 +19,7 @@ public sealed partial class OutageTests(ConsoleCluster console) : IClassFixture<
         Array.ForEach(others, process => Signals.Send(process, Signals.Stop));
         try
         {
-            await Expect(overview.Main).ToContainTextAsync("0 of 8 shards served");
+            await Expect(overview.Main).ToContainTextAsync("0 of 8 shards are served");
             await using var keys = await console.OpenAsync("n1", "#keys?prefix=cart/");
             await using var operations = await console.OpenAsync("n1", "#operations");
             await using var locks = await console.OpenAsync("n1", "#locks");
@@ -58,9 +58,10 @@ public sealed partial class OutageTests(ConsoleCluster console) : IClassFixture<
         status["nodes"]!.AsArray().Add(JsonNode.Parse(
             """{"name": "n4", "reachable": false, "isReadOnly": true, "lagEntries": 120, "lagMs": 45000}"""));
 
-        await page.Page.RouteAsync("**/v1/status*", route => route.FulfillAsync(new() { Body = $"{status}" }));
+        var judged = JudgedStatus.Of(status);
+        await page.Page.RouteAsync("**/v1/status*", route => route.FulfillAsync(new() { Body = judged }));
 
-        await Expect(page.Main).ToContainTextAsync("The read-only node n4 does not answer.");
+        await Expect(page.Main).ToContainTextAsync("Read-only node n4: not reachable from n1. Start it");
         await Expect(page.Row("n4")).ToContainTextAsync("no answer, read-only");
         await Expect(page.Row("n4")).ToContainTextAsync("120 entries, 45 seconds");
         await Expect(page.Main).ToContainTextAsync("Healthy");
@@ -112,13 +113,31 @@ public sealed partial class OutageTests(ConsoleCluster console) : IClassFixture<
             status["nodes"]![1]!["isDiskFull"] = true;
             status["nodes"]![2]!["certificateWarning"] = "the certificate expires in 2 days";
             status["groups"]![1]!["refusesWrites"] = true;
-            await route.FulfillAsync(new() { Response = answer, Body = status.ToJsonString() });
+            await route.FulfillAsync(new() { Response = answer, Body = JudgedStatus.Of(status) });
         });
 
-        await Expect(page.Page.GetByRole(AriaRole.Alert)).ToContainTextAsync("writes to g1 are refused");
-        await Expect(page.Main).ToContainTextAsync("The disk of n2 is full.");
+        await Expect(page.Page.GetByRole(AriaRole.Alert)).ToContainTextAsync("Writes are refused by g1.");
+        await Expect(page.Main).ToContainTextAsync("The disk is full on n2.");
         await Expect(page.Main).ToContainTextAsync("n3: the certificate expires in 2 days");
         await page.Page.UnrouteAllAsync(new() { Behavior = UnrouteBehavior.IgnoreErrors });
+    }
+
+    [SkippableFact]
+    public async Task A_finding_of_a_kind_that_the_console_has_never_heard_of_is_shown_as_text()
+    {
+        await using var page = await console.OpenAsync("n1");
+        using var http = new HttpClient();
+        var status = JsonNode.Parse(await http.GetStringAsync(new Uri($"{page.Node}v1/status")))!;
+        status["health"] = JsonNode.Parse(
+            """
+            {"verdict": "degraded", "summary": "all but one thing works", "findings":
+            [{"code": "new", "severity": "degraded", "text": "the <b>thing</b> is off", "remedy": "Turn it on."}]}
+            """);
+
+        await page.Page.RouteAsync("**/v1/status*", route => route.FulfillAsync(new() { Body = $"{status}" }));
+
+        await page.SaysAsync("The <b>thing</b> is off. Turn it on.");
+        await Expect(page.Main).ToContainTextAsync("Degraded");
     }
 
     [SkippableFact]
@@ -137,7 +156,7 @@ public sealed partial class OutageTests(ConsoleCluster console) : IClassFixture<
             "asked": {"nodes": ["n2"]}}]}
             """;
         await page.Page.RouteAsync(
-            "**/v1/status*", route => route.FulfillAsync(new() { Body = status.ToJsonString() }));
+            "**/v1/status*", route => route.FulfillAsync(new() { Body = JudgedStatus.Of(status) }));
         await page.Page.RouteAsync("**/v1/controller/operations*", route => route.FulfillAsync(new() { Body = list }));
 
         await page.Page.GotoAsync($"{page.Node}console/#operations");

@@ -50,6 +50,27 @@ public sealed class HostedNodeTests
     }
 
     [Fact]
+    public async Task The_health_check_shows_the_verdict_on_the_cluster_and_its_findings()
+    {
+        using var folder = new TestFolder();
+        var network = new LinkNetwork();
+        await using var first = await TestHost.StartNodeAsync(network, folder, 1);
+        await using var second = await TestHost.StartNodeAsync(network, folder, 2);
+        await using (await TestHost.StartNodeAsync(network, folder, 3))
+        {
+            await first.HealthAsync(entry => Equals(entry.Data.GetValueOrDefault("verdict"), "healthy"));
+        }
+
+        var entry = await first.HealthAsync(entry =>
+            Equals(entry.Data.GetValueOrDefault("verdict"), "degraded") && entry.Data.ContainsKey("nodes-unreachable"));
+
+        Assert.Equal(
+            "1 of 3 nodes is not reachable from n1. Start n3, or check the network if it is running.",
+            entry.Data["nodes-unreachable"]);
+        Assert.Contains("the cluster is degraded (findings: nodes-unreachable", entry.Description, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Three_hosts_with_the_same_list_are_one_cluster_and_the_first_says_what_it_waits_for()
     {
         using var folder = new TestFolder();

@@ -83,6 +83,9 @@ internal sealed class ClusterWork
     /// <inheritdoc cref="ClusterNode{TAsker}.MayHaveBeenReplaced"/>
     public bool MayHaveBeenReplaced => _node.MayHaveBeenReplaced;
 
+    /// <inheritdoc cref="ClusterNode{TAsker}.WaitingFor"/>
+    public string? WaitingFor => _node.WaitingFor;
+
     /// <summary>The newest first.</summary>
     public IReadOnlyList<BalanceMoveRow> BalanceMoves { get; private set; } = [];
 

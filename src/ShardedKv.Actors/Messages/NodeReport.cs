@@ -18,6 +18,15 @@ internal sealed record NodeReport(string Node, string HttpAddress, string Remoti
     /// <summary>The node is about to stop, and is to lead nothing any more.</summary>
     public bool IsStopping { get; init; }
 
+    /// <summary>As in <see cref="NodeRow"/>.</summary>
+    public bool? IsReady { get; init; }
+
+    /// <summary>As in <see cref="NodeRow"/>.</summary>
+    public string? NotReadyReason { get; init; }
+
+    /// <summary>That of its data directory; null in reports of programs that do not say so.</summary>
+    public Guid? Incarnation { get; init; }
+
     /// <summary>The highest feature level that its program knows; 0 in reports of programs that do not say so.</summary>
     public int FeatureLevel { get; init; }
 

@@ -46,7 +46,26 @@ internal sealed class Availability(IActorRef region, SharedFence fence, ClusterE
         }
     }
 
+    /// <summary>What this node can say of its health without asking another.</summary>
     /// <param name="isMember">As in <see cref="NodeHealth"/>.</param>
+    public NodeHealth Own(MetaState? meta, bool isMember, string? waitingFor, string? fragility)
+    {
+        var known = _isLeaving
+            ? new NodeHealth.NotServing(Stopping) { IsStopping = true }
+            : HealthRules.Of(meta, isMember, entry.WaitingFor, replicas.Leaderless, replicas.Behind, entry.IsOver)
+                .ForRollouts(waitingFor, fragility);
+        if (known is NodeHealth.NotServing missing && !_isLeaving && entry.IsOver is null
+            && peers.Isolation is { } isolation)
+        {
+            known = new NodeHealth.NotServing($"{missing.Reason}; {isolation}");
+        }
+
+        var health = known.Behind(fence.Now);
+        return health is NodeHealth.Serving serving && meta?.IsReadOnly(status.Self) == true
+            ? HealthRules.OfReadOnly(serving, meta, replicas, node => peers.LinkThatIsUp(node) is not null)
+            : health;
+    }
+
     public void Answer(
         IActorRef asker,
         MetaState? meta,
@@ -55,26 +74,11 @@ internal sealed class Availability(IActorRef region, SharedFence fence, ClusterE
         Func<NodeReport> own,
         Func<StatusCollector.Picture> picture)
     {
-        var fragility = status.Network.WithFragility(rollout.Fragility);
-        var known = _isLeaving
-            ? new NodeHealth.NotServing(Stopping) { IsStopping = true }
-            : HealthRules.Of(meta, isMember, entry.WaitingFor, replicas.Leaderless, replicas.Behind, entry.IsOver)
-                .ForRollouts(rollout.WaitingFor, fragility);
-        if (known is NodeHealth.NotServing missing && !_isLeaving && entry.IsOver is null
-            && peers.Isolation is { } isolation)
-        {
-            known = new NodeHealth.NotServing($"{missing.Reason}; {isolation}");
-        }
-
-        var health = known.Behind(fence.Now);
-        if (health is NodeHealth.Serving serving && meta?.IsReadOnly(status.Self) == true)
-        {
-            Tell(HealthRules.OfReadOnly(serving, meta, replicas, node => peers.LinkThatIsUp(node) is not null));
-        }
-        else if (health is NodeHealth.Serving && !replicas.KnowsLeader)
+        var health = Own(meta, isMember, rollout.WaitingFor, status.Network.WithFragility(rollout.Fragility));
+        if (health is NodeHealth.Serving serving && HealthRules.NeedsReports(serving, meta!, status.Self, replicas))
         {
             status.Ask(
-                seen => Tell(HealthRules.Of(seen).ForRollouts(null, fragility).Behind(fence.Now)),
+                seen => Tell(HealthRules.WithReports(serving, seen, replicas.KnowsLeader).Behind(fence.Now)),
                 StatusWait,
                 own,
                 picture);

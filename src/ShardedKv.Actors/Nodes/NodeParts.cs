@@ -7,6 +7,7 @@ using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Placements;
 using ShardedKv.Actors.Recoveries;
 using ShardedKv.Actors.Settings;
+using ShardedKv.Actors.Status;
 using ShardedKv.Actors.Stores;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Bootstrap;
@@ -295,6 +296,8 @@ internal sealed class NodeParts : IDisposable
             _timers.StartSingleTimer(NodeDue.Direct, NodeDue.Direct, SoonInterval);
         }
     }
+
+    public NodeHealth OwnHealth() => Availability.Own(Meta, Self.Cluster is not null, Cluster.WaitingFor, null);
 
     public NodeReport OwnReport() => _reporter.Report(this);
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using ShardedKv.Actors.Messages;
+using ShardedKv.Actors.Status;
 using ShardedKv.Core.Groups;
 using ShardedKv.Engine.Nodes;
 
@@ -13,12 +14,16 @@ internal sealed class NodeReporter(NodeSpec spec)
     public NodeReport Report(NodeParts node)
     {
         var (self, disks) = (node.Self, node.Replicas.Disks);
+        var obstacle = (node.OwnHealth() as NodeHealth.NotServing)?.Reason;
         return new(spec.Settings.Node.Value, self.HttpAddress, self.Address, ReplicaRows.Of(node.Replicas.Replicas))
         {
             RefusesWrites = !disks.Own.HasRoom,
             RefusesCopies = node.Replicas.Room.RefusesCopies,
             IsStopping = disks.Own.IsStopping,
             JournalWriteMilliseconds = (long)disks.Own.WriteTime.TotalMilliseconds,
+            IsReady = obstacle is null,
+            NotReadyReason = obstacle,
+            Incarnation = self.Incarnation.Value,
             FeatureLevel = FeatureLevels.Known,
             ReplicasWanted = spec.Settings.GroupsAuto ? spec.Settings.ReplicationFactor : 0,
             PreferredLeaderZone = spec.Settings.PreferredLeaderZone,

@@ -5,6 +5,7 @@ using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Status;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Health;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
@@ -98,6 +99,7 @@ internal sealed class StatusCollector(NodeName self, PeerTable peers, ITimerSche
             LinkWarnings = Network.Warnings is [_, ..] warnings ? warnings : null,
             RedundancyWarning = Network.WithFragility(status.RedundancyWarning),
         };
+        status = status with { Health = HealthJudge.Of(status) };
         foreach (var asker in round.Askers)
         {
             asker(status);

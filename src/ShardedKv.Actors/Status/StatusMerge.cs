@@ -43,7 +43,9 @@ internal static class StatusMerge
                 IsBeingReplaced = meta is not null && IsBeingReplaced(meta, n.Node),
                 IsStopping = report?.IsStopping ?? false,
                 RefusesCopies = report?.RefusesCopies ?? false,
-                IsDrained = meta is not null && !meta.Nodes.ContainsKey(n.Node) && meta.Drained.Any(drained => drained.Name == n.Node),
+                IsDrained = meta is not null && IsDrained(meta, n.Node, report),
+                IsReady = report?.IsReady,
+                NotReadyReason = report?.NotReadyReason,
                 IsDiskFull = report?.RefusesWrites ?? false,
                 Fault = report?.Fault,
                 Detour = report?.Detour,
@@ -78,7 +80,7 @@ internal static class StatusMerge
             PendingOperations = meta.Operations.Count(operation => operation.IsPending),
             Load = LoadReport.RowOf([.. Loads(reports)]),
             RedundancyWarning = groups.All(group => group.LeaderNode is not null)
-                ? RedundancyOf(meta, self, reports)
+                ? RedundancyOf(meta, self, groups, reports)
                 : null,
             Recovery = RecoveryOf(meta, reports),
             Balance = BalanceOf(meta, groups, reports),
@@ -88,6 +90,11 @@ internal static class StatusMerge
         return status with { Operations = OperationWaits.Of(meta, status) };
     }
 
+    /// <summary>A drained node that has started again with an empty data directory is a new node.</summary>
+    private static bool IsDrained(MetaState meta, NodeName node, NodeReport? report) => !meta.Nodes.ContainsKey(node)
+        && meta.Drained.Any(drained => drained.Name == node
+            && (report?.Incarnation is not { } incarnation || drained.Incarnation.Value == incarnation));
+
     /// <summary>A node that an operator drains too will stay out, so it counts as drained by the operator.</summary>
     private static bool IsBeingReplaced(MetaState meta, NodeName node)
     {
@@ -95,13 +102,15 @@ internal static class StatusMerge
         return drains.Count > 0 && drains.TrueForAll(pending => pending.Drain.Retirement is not null);
     }
 
-    /// <summary>The same judgement as in a node's health, for the nodes that have reported.</summary>
     private static string? RedundancyOf(
-        MetaState meta, NodeName self, IReadOnlyDictionary<NodeName, NodeReport> reports)
+        MetaState meta, NodeName self, ImmutableArray<GroupRow> groups, IReadOnlyDictionary<NodeName, NodeReport> reports)
     {
         var stopping = reports.Keys.Where(node => reports[node].IsStopping).ToHashSet();
         var view = new ClusterView(default, [.. reports.Keys], [], [], null, null) { Stopping = stopping };
-        return Redundancy.Warning(meta, self, view);
+        var voters = groups.Where(group => group.Replicas.All(replica => replica.IsVoter is not null)).ToDictionary(
+            group => new GroupId(group.Group),
+            group => group.Replicas.Where(one => one.IsVoter == true).Select(one => new ReplicaId(one.Replica)).ToList());
+        return Redundancy.Warning(meta, self, view, voters.GetValueOrDefault);
     }
 
     private static ImmutableArray<NodeRow> WithLag(
@@ -190,7 +199,9 @@ internal static class StatusMerge
         Placement placement, MembersRow? members, IReadOnlyDictionary<NodeName, NodeReport> reports)
     {
         var areFull = placement.Replicas
-            .Where(placed => members?.Learners.Contains(placed.Replica.Value) != true)
+            .Where(placed => members is { IsSettled: true }
+                ? members.Voters.Contains(placed.Replica.Value)
+                : members?.Learners.Contains(placed.Replica.Value) != true)
             .Select(placed => reports.GetValueOrDefault(placed.Node)?.RefusesWrites)
             .ToList();
         return areFull.Contains(true) && areFull.Count(isFull => isFull == false) <= areFull.Count / 2;
@@ -206,6 +217,7 @@ internal static class StatusMerge
         return row with
         {
             IsLeaving = placed.IsLeaving,
+            IsVoter = members is { IsSettled: true } ? members.Voters.Contains(placed.Replica.Value) : null,
             Behind = members?.Behind.FirstOrDefault(behind => behind.Replica == placed.Replica.Value)?.Entries,
         };
     }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using ShardedKv.Actors.Status;
 using ShardedKv.Cli.Credentials;
 using ShardedKv.Cli.Operations;
@@ -6,6 +5,7 @@ using ShardedKv.Cli.Options;
 using ShardedKv.Cli.Terminal;
 using ShardedKv.Client;
 using ShardedKv.Client.Http;
+using ShardedKv.Core.Health;
 using ShardedKv.Http.Routes;
 
 namespace ShardedKv.Cli.Inspection;
@@ -13,8 +13,6 @@ namespace ShardedKv.Cli.Inspection;
 /// <summary><c>skv health</c>: a verdict and an exit code for monitoring, and a line for each reason.</summary>
 internal static class HealthVerb
 {
-    private const int DeadMembersMax = 3;
-
     private static NodeRequest Ready => NodeRequest.To(NodeRoutes.Ready);
 
     public static Command Create()
@@ -62,18 +60,20 @@ internal static class HealthVerb
         // the other nodes' silence says nothing about them.
         var isOutside = answers
             .Exists(one => one is { First.Self: true, Second: NodeAnswer.Unreachable or NodeAnswer.Lost });
-        var heard = answers.Where(one => !isOutside || one.Second is NodeAnswer.Answered)
-            .ToLookup(one => one.First.Name, one => one.Second);
-        var status = views.Best;
-        var nodes = status.Nodes.Where(node => !node.IsDrained).ToArray();
-        var faults = nodes.ToLookup(
-            node => node.IsReadOnly, node => FaultOf(status, node, heard[node.Name].FirstOrDefault()));
-        var (code, text) = Verdict(
-            status,
-            [.. faults[false].OfType<string>()],
-            faults[false].Count(),
-            views.Running,
-            [.. faults[true].OfType<string>()]);
+        var probes = new HealthProbes
+        {
+            Readiness = answers.Where(one => one.Second is NodeAnswer.Answered || (one.Second is not null && !isOutside))
+                .ToDictionary(one => one.First.Name, one => ObstacleIn(one.Second!)),
+            Running = views.Running,
+
+            // A node that has not found its cluster yet lists no nodes, not even itself.
+            Waiting = views.Best.Nodes.All(node => node.IsDrained)
+                && await cluster.Http.SendAsync(cluster.Nodes.First, Ready, patience, cancellation)
+                    .ConfigureAwait(false) is NodeAnswer.Answered waiting
+                    ? ObstacleIn(waiting)
+                    : null,
+        };
+        var (code, text) = Report(views.Best, probes);
         await Output.TextAsync(text).ConfigureAwait(false);
         var answered = answers.Where(one => one.Second is NodeAnswer.Answered).Select(one => one.First.Name);
         if (Outage.Help([first, .. views.Others], answered) is { } help)
@@ -81,81 +81,24 @@ internal static class HealthVerb
             await Output.LineAsync(help).ConfigureAwait(false);
         }
 
-        // A node that has not found its cluster yet lists no nodes, not even itself.
-        if (nodes.Length == 0
-            && await cluster.Http.SendAsync(cluster.Nodes.First, Ready, patience, cancellation).ConfigureAwait(false)
-                is NodeAnswer.Answered { IsSuccess: false } waiting)
-        {
-            await Output.LineAsync(waiting.Words).ConfigureAwait(false);
-        }
-
         return (int)code;
     }
 
-    /// <param name="faults">A line for each voting node that is not ready.</param>
-    /// <param name="nodes">The number of voting nodes.</param>
-    /// <param name="running">As in <see cref="Outage.Lines"/>.</param>
-    /// <param name="readOnlyFaults">A line for each read-only node that is not ready.</param>
-    internal static (ExitCode Code, string Text) Verdict(
-        ClusterStatus status,
-        IReadOnlyList<string> faults,
-        int nodes,
-        IReadOnlyList<string>? running = null,
-        IReadOnlyList<string>? readOnlyFaults = null)
+    internal static (ExitCode Code, string Text) Report(ClusterStatus status, HealthProbes? probes = null)
     {
-        if (Outage.HasYielded(status))
+        var health = HealthJudge.Of(status, probes);
+        var code = health.Verdict switch
         {
-            string[] reasons = [$"unavailable: 0 of {nodes} nodes are ready", .. Outage.Lines(status), .. faults, ""];
-            return (ExitCode.Unavailable, string.Join('\n', reasons));
-        }
-
-        var leaderless = string.Join(", ", Serving.Leaderless(status));
-        var incomplete = string.Join(", ", Serving.Incomplete(status).Concat(
-            status.Recovery?.ShortGroups.Select(group => $"g{group} has too few replicas") ?? []));
-        var wiped = status.Recovery is { LostNodes.IsEmpty: false } ? "other node" : "node";
-        var full = Serving.FullDisks(status).ToArray();
-        var (code, word) = !Serving.IsWhole(status) ? (ExitCode.Unavailable, "unavailable")
-            : full.Length > 0 || faults.Count > 0 || leaderless.Length > 0 || incomplete.Length > 0
-                || Outage.Missing(status).Intersect(running ?? []).Any()
-                || status.Recovery is not null || status.RedundancyWarning is not null ? (ExitCode.Failed, "degraded")
-            : (ExitCode.Ok, "healthy");
-        var readOnly = ReadOnlyHealth.Nodes(status).Count();
-        var readOnlyReady = readOnly - (readOnlyFaults?.Count ?? 0);
-        string[] lines =
-        [
-            $"{word}: {Serving.Count(status)} of {status.Shards.Length} shards are served, "
-                + $"{nodes - faults.Count} of {nodes} nodes are ready"
-                + (readOnly == 0 ? "" : $", {readOnlyReady} of {readOnly} read-only nodes are ready"),
-            .. Outage.Lines(status, running),
-            .. Serving.Frozen(status),
-            .. leaderless.Length > 0 ? [$"without a leader: {leaderless}"] : Array.Empty<string>(),
-            .. incomplete.Length > 0
-                ? [$"do not wipe any {wiped} until the cluster is healthy: {incomplete}"]
-                : Array.Empty<string>(),
-            .. status.RedundancyWarning is { } warning
-                ? [$"do not stop another node: {warning}"]
-                : Array.Empty<string>(),
-            .. full,
-            .. faults,
-            .. StatusTable.Pending(status),
-            .. (readOnlyFaults ?? []).Select(ReadOnlyHealth.Line),
-            .. ReadOnlyHealth.Warnings(status),
-            .. StatusTable.Links(status),
-            .. status.Nodes.Where(node => node.Detour is not null).Select(node => $"{node.Name} {node.Detour}"),
-            .. status.Nodes.Where(node => node.RefusesCopies)
-                .Select(node => $"warning: {node.Name}: a copy of a group did not fit on its disk; see its log"),
-            .. status.Nodes.Where(node => node.CertificateWarning is not null)
-                .Select(node => $"warning: {node.Name}: {node.CertificateWarning}"),
-            .. status.Nodes.Select(node => node.BackupWarning).OfType<string>().Take(1)
-                .Select(warning => $"warning: {warning}"),
-            .. status.Nodes.Where(node => node.SecurityWarning is not null)
-                .GroupBy(node => node.SecurityWarning, node => node.Name)
-                .Select(names => $"warning: {string.Join(", ", names)}: {names.Key}"),
-            .. (status.DeadMembers ?? []).Take(DeadMembersMax).Select(dead => string.Create(
-                CultureInfo.InvariantCulture,
-                $"note: {dead.Address} was declared dead at {dead.At.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC, because {dead.Reason}")),
-        ];
-        return (code, string.Join('\n', lines) + '\n');
+            HealthWords.Healthy => ExitCode.Ok,
+            HealthWords.Degraded => ExitCode.Failed,
+            _ => ExitCode.Unavailable,
+        };
+        var findings = health.Findings.Select(finding => MessageText.Cell(
+            finding.Severity is HealthWords.Warning or HealthWords.Note
+                ? $"{finding.Severity}: {finding}"
+                : $"{finding}"));
+        string[] lines = [$"{health.Verdict}: {health.Summary}", .. findings, .. StatusTable.Pending(status), ""];
+        return (code, string.Join('\n', lines));
     }
 
     /// <returns>Null: it has no address that may be asked.</returns>
@@ -165,15 +108,7 @@ internal static class HealthVerb
             ? await cluster.Http.SendAsync(address, Ready, patience, cancellation).ConfigureAwait(false)
             : null;
 
-    /// <param name="answer">To the question whether it is ready; null if it cannot be asked from here.</param>
-    /// <returns>Null: it is ready, or cannot be asked and the others know of no fault.</returns>
-    private static string? FaultOf(ClusterStatus status, NodeRow node, NodeAnswer? answer) => answer switch
-    {
-        _ when node.IsReadOnly && (answer is null || !node.Reachable) => ReadOnlyHealth.FaultOf(status, node),
-        NodeAnswer.Answered { IsSuccess: true } => null,
-        not null => $"{node.Name}: {answer.Words}",
-        _ when !node.Reachable => $"{node.Name}: {Outage.NotReachable(status)}",
-        _ when node.IsStopping => $"{node.Name}: it is stopping",
-        _ => node.Fault is { } fault ? $"{node.Name}: {fault}" : null,
-    };
+    /// <returns>Null if the node has answered that it is ready.</returns>
+    private static string? ObstacleIn(NodeAnswer answer) =>
+        answer is NodeAnswer.Answered { IsSuccess: true } ? null : answer.Words;
 }

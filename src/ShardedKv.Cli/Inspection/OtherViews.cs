@@ -1,8 +1,8 @@
 using System.Text.Json;
 using ShardedKv.Actors.Status;
-using ShardedKv.Cli.Operations;
 using ShardedKv.Client;
 using ShardedKv.Client.Http;
+using ShardedKv.Core.Health;
 using ShardedKv.Http.Routes;
 using ShardedKv.Node.Http;
 

@@ -1,20 +1,21 @@
 using System.Globalization;
 using System.Text;
 using ShardedKv.Actors.Status;
-using ShardedKv.Cli.Operations;
 using ShardedKv.Cli.Terminal;
+using ShardedKv.Core.Health;
 
 namespace ShardedKv.Cli.Inspection;
 
 /// <summary>The status report as tables for people.</summary>
 internal static class StatusTable
 {
-    /// <param name="running">As in <see cref="Outage.Lines"/>.</param>
+    /// <param name="running">As in <see cref="Outage.Of"/>.</param>
     public static string Of(ClusterStatus status, IReadOnlyList<string>? running = null)
     {
         var text = new StringBuilder();
         text.AppendLine($"cluster {status.Cluster?.ToString() ?? "not formed yet"}, configuration {status.ConfigurationNumber}{Underway(status)}");
-        foreach (var line in Outage.Lines(status, running).Concat(Pending(status)).Concat(Links(status)))
+        var outage = Outage.Of(status, running).Select(finding => $"{finding}");
+        foreach (var line in outage.Concat(Pending(status)).Concat(Links(status)))
         {
             text.AppendLine(line);
         }
@@ -33,7 +34,7 @@ internal static class StatusTable
                 : $"  g{group.Group} has no leader: its {shards} {(shards == 1 ? "shard is" : "shards are")} not served");
         }
 
-        foreach (var line in Serving.FullDisks(status).Concat(Serving.Frozen(status)))
+        foreach (var line in HealthJudge.FullDisks(status).Select(finding => $"{finding}").Concat(Serving.Frozen(status)))
         {
             text.AppendLine($"  {line}");
         }
@@ -69,7 +70,7 @@ internal static class StatusTable
             text.AppendLine($"{node.Name,-12}{http}{node.RemotingAddress ?? "-",-24}"
                 + $"{(node.Reachable ? "yes" : "no")}{(node.IsStopping ? ", stopping" : "")}{Going(node)}"
                 + (node.IsReadOnly ? ", read-only" : "")
-                + (node.IsReadOnly && ReadOnlyHealth.Lag(node) is { } lag ? $", {lag}" : "")
+                + (node.IsReadOnly && HealthWords.Lag(node) is { } lag ? $", {lag}" : "")
                 + (!node.Reachable && running?.Contains(node.Name) == true
                     ? $", running but {Outage.NotReachable(status)}"
                     : "")

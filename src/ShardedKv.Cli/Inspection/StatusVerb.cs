@@ -3,6 +3,7 @@ using System.Text.Json;
 using ShardedKv.Actors.Status;
 using ShardedKv.Cli.Terminal;
 using ShardedKv.Cli.Verbs;
+using ShardedKv.Core.Health;
 using ShardedKv.Http.Routes;
 using ShardedKv.Node.Http;
 

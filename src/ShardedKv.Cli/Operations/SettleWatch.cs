@@ -2,6 +2,7 @@ using System.Globalization;
 using ShardedKv.Actors.Status;
 using ShardedKv.Cli.Progress;
 using ShardedKv.Cli.Terminal;
+using ShardedKv.Core.Health;
 
 namespace ShardedKv.Cli.Operations;
 
@@ -58,7 +59,7 @@ internal sealed class SettleWatch(
                     {
                         var advice = status is null
                             ? ""
-                            : string.Concat(Outage.Lines(status).Select(line => $". {line}"));
+                            : string.Concat(Outage.Of(status).Select(finding => $". {finding}"));
                         throw new ChangeFailedException(
                             ExitCode.Failed,
                             string.Create(

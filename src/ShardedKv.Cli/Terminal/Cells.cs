@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
+using ShardedKv.Core.Health;
 using ShardedKv.Http.Json;
 using static System.FormattableString;
 
@@ -19,15 +20,7 @@ internal static class Cells
     };
 
     /// <summary>In its two largest units, such as 1h30m.</summary>
-    public static string Time(long? milliseconds) => (milliseconds / 1000) switch
-    {
-        null => "?",
-        0 => Invariant($"{milliseconds}ms"),
-        < 60 and var seconds => Invariant($"{seconds}s"),
-        < 3600 and var seconds => Invariant($"{seconds / 60}m{seconds % 60}s"),
-        < 86_400 and var seconds => Invariant($"{seconds / 3600}h{seconds / 60 % 60}m"),
-        var seconds => Invariant($"{seconds / 86_400}d{seconds / 3600 % 24}h"),
-    };
+    public static string Time(long? milliseconds) => milliseconds is { } known ? HealthWords.Time(known) : "?";
 
     public static string Expiry(long? milliseconds) => milliseconds is null ? "never" : Time(milliseconds);
 

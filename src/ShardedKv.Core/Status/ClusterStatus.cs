@@ -20,6 +20,10 @@ public sealed record ClusterStatus(
     /// <summary>The empty report of a node that is not part of a cluster yet.</summary>
     public static ClusterStatus Unknown { get; } = new(null, 0, [], [], []);
 
+    /// <summary>The verdict on this status, and what to do. It is null if the node's version does not judge it.
+    /// </summary>
+    public ClusterHealth? Health { get; init; }
+
     /// <summary>
     /// The number of a shard map that is being prepared and is not in effect yet, or null if there is none.
     /// </summary>

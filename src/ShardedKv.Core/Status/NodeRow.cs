@@ -16,7 +16,7 @@ public sealed record NodeRow(string Name, string? HttpAddress, string? RemotingA
     /// <summary>The node's failure domain, such as its rack or site, or null if its settings name none.</summary>
     public string? Zone { get; init; }
 
-    /// <summary>The number of replicas on the node, including those that are being removed.</summary>
+    /// <summary>The number of replicas placed on the node, including those that are being copied or removed.</summary>
     public int Replicas { get; init; }
 
     /// <summary>
@@ -28,6 +28,15 @@ public sealed record NodeRow(string Name, string? HttpAddress, string? RemotingA
     /// True if the cluster has begun that drain by itself, because the node has left or is stopping for good.
     /// </summary>
     public bool IsBeingReplaced { get; init; }
+
+    /// <summary>
+    /// True if the node says that it serves requests. It is null if the node did not answer, or if its version does not
+    /// report it.
+    /// </summary>
+    public bool? IsReady { get; init; }
+
+    /// <summary>Why <see cref="IsReady"/> is false, or null if it is not.</summary>
+    public string? NotReadyReason { get; init; }
 
     /// <summary>True if the node has begun to shut down.</summary>
     public bool IsStopping { get; init; }

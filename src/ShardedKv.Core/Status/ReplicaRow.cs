@@ -21,6 +21,12 @@ public sealed record ReplicaRow(long Replica, string Node, string? Role, long? T
     public bool IsLeaving { get; init; }
 
     /// <summary>
+    /// True if the replica counts towards its group's majority now. The leader says so, and therefore it is known for
+    /// an absent replica too. It is null if no leader has answered, and in the middle of a change of the voters.
+    /// </summary>
+    public bool? IsVoter { get; init; }
+
+    /// <summary>
     /// For a learner or a read-only replica, the number of log entries by which it trails the leader. It is null if the
     /// group has no leader.
     /// </summary>

@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
+using ShardedKv.Core.Health;
 using ShardedKv.Core.Meta;
 
 namespace ShardedKv.Engine.Bootstrap;

@@ -50,6 +50,19 @@ internal static class HealthRules
             : new NodeHealth.NotServing("no group has a leader that this node can reach");
     }
 
+    /// <summary>Whether a voting node has to ask the others before it answers. That is so if its replicas know no
+    /// leader, and if it warns while replicas are being replaced: only the leaders know which of those vote.</summary>
+    public static bool NeedsReports<TActor>(
+        NodeHealth.Serving serving, MetaState meta, NodeName self, LocalReplicas<TActor> replicas)
+        where TActor : class => !meta.IsReadOnly(self) && (!replicas.KnowsLeader || (serving.Warning is not null
+            && meta.Placements.Values.Any(placement => placement.Replicas.Any(replica => replica.IsLeaving))));
+
+    /// <summary>Corrects a node's own answer by the status that it has collected after <see cref="NeedsReports"/>.
+    /// </summary>
+    public static NodeHealth WithReports(NodeHealth.Serving serving, ClusterStatus status, bool knowsLeader) =>
+        (knowsLeader ? serving : Of(status)).ForRollouts(
+            null, status.Groups.All(group => group.LeaderNode is not null) ? status.RedundancyWarning : serving.Warning);
+
     /// <summary>A read-only node stays ready without the leaders, as long as it can answer eventual reads, either from
     /// its own copies or by passing them on.</summary>
     /// <param name="reaches">Whether the link to a node is up.</param>

@@ -34,8 +34,8 @@ export function showBackups(target) {
 export function backupWarning() {
   const { value } = remote('backups', '', () => read('backups'), 60_000);
   const [level, verdict] = value?.scheduled ? verdictOn(value) : [];
-  const text = level === 'failure' || level === 'warning' ? verdict : nodesWarning() && visibleLine(nodesWarning());
-  return text ? h('p', { key: 'backups', class: 'caution' }, h('a', { href: '#backups' }, 'Backups'), ': ', text) : null;
+  return level === 'failure' || level === 'warning'
+    ? h('p', { key: 'backups', class: 'caution' }, h('a', { href: '#backups' }, 'Backups'), ': ', verdict) : null;
 }
 
 const howTo = () => [

@@ -6,7 +6,7 @@ import { cluster, poll, watch } from './cluster.js';
 import { h, show } from './dom.js';
 import { showEvents } from './events.js';
 import { showJobs } from './jobs.js';
-import { healthOf, outageOf } from './judge.js';
+import { healthOf } from './judge.js';
 import { showKeys } from './keys.js';
 import { consoleOf, linked } from './links.js';
 import { showLocks } from './locks.js';
@@ -126,12 +126,11 @@ function drawNode() {
   drawOutage(cluster.problem ? null : health);
 }
 
-/** Above every view, while a node is down or the cluster does not serve all keys. */
+/** Above every view, while the cluster is not healthy. The first finding is the likely cause of the others. */
 function drawOutage(health) {
-  const outage = health && outageOf(cluster.status);
   const hasFailed = health?.level === 'failure';
-  const banner = (outage || hasFailed) && h('div', { class: hasFailed ? 'problem' : 'caution' },
-    h('strong', null, outage ? linked(outage) : `${health.word}.`),
+  const banner = health?.reasons.length > 0 && h('div', { class: hasFailed ? 'problem' : 'caution' },
+    h('strong', null, linked(health.reasons[0])),
     hasFailed && ` ${health.sentence}.`);
   show(document.getElementById('outage'), banner);
 }

@@ -1,8 +1,7 @@
 /** The table of all nodes, and the words for a node's state. */
 
 import { h } from './dom.js';
-import { isFarBehind, versionWarning } from './judge.js';
-import { linked, nodeLink } from './links.js';
+import { nodeLink } from './links.js';
 import { section, table } from './parts.js';
 import { signOf } from './signs.js';
 import { counted, duration, figure, size, span, unknown } from './words.js';
@@ -19,7 +18,7 @@ const stateOf = node => node.isDrained ? [signOf('ok'), ' drained, can be stoppe
   : node.isStopping ? [signOf('warning'), ' stopping']
   : node.isDraining ? [signOf('busy'), ` draining, ${counted(node.replicas, 'copy', 'copies')} left`]
   : node.isDiskFull ? [signOf('warning'), ' disk full']
-  : isFarBehind(node) ? [signOf('warning'), ' far behind']
+  : node.isReady === false ? [signOf('warning'), ' not ready']
   : remarksOn(node).length > 0 ? [signOf('warning'), ' has a warning']
   : [signOf('ok'), ' answers'];
 
@@ -30,10 +29,8 @@ export const lagOf = (status, node) => node.lagEntries == null || !status.groups
   ? unknown : counted(node.lagEntries, 'entry', 'entries') + (node.lagMs >= 1000 ? `, ${span(node.lagMs)}` : '');
 
 export function nodesOf(status) {
-  const warning = versionWarning(status);
   const led = node => status.groups.filter(group => group.leaderNode === node.name).length;
   return section('nodes', 'Nodes',
-    warning && h('p', { key: 'versions', class: 'caution' }, linked(warning)),
     table(status.nodes, node => node.name, [
       ['Node', node => nodeLink(node.name)],
       ['State', nodeState],

@@ -4,7 +4,7 @@ import { backupWarning } from './backups.js';
 import { prefixesWith } from './caller.js';
 import { cluster } from './cluster.js';
 import { h, show } from './dom.js';
-import { healthOf, warningsOf } from './judge.js';
+import { findingsOf, healthOf } from './judge.js';
 import { groupLink, linked, nodeLink, shardLink } from './links.js';
 import { clusterLoad } from './load.js';
 import { movesOf } from './moves.js';
@@ -23,7 +23,8 @@ export function showOverview(target) {
       h('h1', null, signOf(health.level), ' ', health.word),
       h('p', null, health.sentence, '.'),
       health.reasons.length > 0 && h('ul', null, health.reasons.map(reason => h('li', null, linked(reason)))),
-      warningsOf(status).map(warning => h('p', { class: 'caution' }, linked(warning))),
+      findingsOf(status, ({ severity }) => severity === 'warning').map(text => h('p', { class: 'caution' }, linked(text))),
+      findingsOf(status, ({ severity }) => severity === 'note').map(text => h('p', { class: 'hint' }, linked(text))),
       backupWarning()),
     clusterLoad(),
     movesOf(status),

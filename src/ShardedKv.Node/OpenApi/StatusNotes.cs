@@ -13,6 +13,7 @@ internal static class StatusNotes
                 "The cluster's id. Null until this node has joined or formed a cluster."),
             [nameof(ClusterStatus.ConfigurationNumber)] = new(
                 "The newest configuration that this node knows; 0 is the empty one."),
+            [nameof(ClusterStatus.Health)] = new("The verdict on this status, and what to do."),
             [nameof(ClusterStatus.PlannedNumber)] = new(
                 "The number of a configuration that is announced but not in effect yet."),
             [nameof(ClusterStatus.PendingOperations)] = new(
@@ -33,6 +34,20 @@ internal static class StatusNotes
                 "What is left to do after a recovery from a lost majority. Null if nothing is."),
             [nameof(ClusterStatus.DeadMembers)] = new(
                 "The last 20 members of Akka.Cluster that were declared dead, the newest first. Null if none ever was."),
+        },
+        new(typeof(ClusterHealth), "Health", "The verdict on the cluster's health.")
+        {
+            [nameof(ClusterHealth.Verdict)] = new("`healthy`, `degraded` or `unavailable`."),
+            [nameof(ClusterHealth.Summary)] = new("How many shards are served and nodes are ready, in words."),
+            [nameof(ClusterHealth.Findings)] = new("What an operator should know. Warnings and notes come last."),
+        },
+        new(typeof(HealthFinding), "HealthFinding", "One thing that is wrong with the cluster, or worth knowing.")
+        {
+            [nameof(HealthFinding.Code)] = new("Its kind, such as `disk-full`. Later versions add more codes."),
+            [nameof(HealthFinding.Severity)] = new(
+                "`unavailable` or `degraded`, which decide the verdict, or `warning` or `note`, which do not."),
+            [nameof(HealthFinding.Text)] = new("What was found, in words for people."),
+            [nameof(HealthFinding.Remedy)] = new("What to do about it."),
         },
         new(typeof(OperationRow), "PendingOperation", "A cluster change that has not finished.")
         {
@@ -97,6 +112,8 @@ internal static class StatusNotes
             [nameof(NodeRow.IsDraining)] = new("True while the node's replicas are being moved to other nodes."),
             [nameof(NodeRow.IsBeingReplaced)] = new(
                 "True if the cluster has begun that by itself, because the node has left or is stopping for good."),
+            [nameof(NodeRow.IsReady)] = new("True if it says that it serves requests. Null if it has not said."),
+            [nameof(NodeRow.NotReadyReason)] = new("Why it is not ready."),
             [nameof(NodeRow.IsStopping)] = new("True if the node has begun to shut down."),
             [nameof(NodeRow.RefusesCopies)] = new(
                 "True if the node's disk has had no room for a copy of a group in the last five minutes."),
@@ -151,6 +168,8 @@ internal static class StatusNotes
             [nameof(ReplicaRow.Commit)] = new("The last log entry that it knows to be committed."),
             [nameof(ReplicaRow.Applied)] = new("The last log entry that it has applied."),
             [nameof(ReplicaRow.IsLeaving)] = new("True if another replica is replacing this one."),
+            [nameof(ReplicaRow.IsVoter)] = new(
+                "True if it counts towards the group's majority now. Null if no leader has said which replicas do."),
             [nameof(ReplicaRow.Behind)] = new(
                 "The number of log entries by which a learner or a read-only replica is behind the leader."),
         },

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Status;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Health;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
@@ -246,6 +247,69 @@ public sealed class StatusMergeTests
                 to => names.Take(2).Contains(from) && names.Take(2).Contains(to)
                     ? new LinkState(names[2], null, false) { IsCut = isCut }
                     : new LinkState(null, null, true));
+    }
+
+    [Fact]
+    public void A_new_node_that_has_died_in_its_copy_is_no_missing_voter_and_can_be_drained()
+    {
+        var status = WithDeadNewcomer(voters: [3, 4, 5], learners: [6]);
+
+        Assert.Null(status.RedundancyWarning);
+        Assert.Equal([true, true, true, false], status.Groups[0].Replicas.Select(replica => replica.IsVoter!.Value));
+        Assert.Equal(
+            "1 of 4 nodes is not reachable from n1. Start n4, or check the network if it is running. "
+            + "Run `skv drain n4` if it will not come back.",
+            $"{Assert.Single(HealthJudge.Of(status).Findings)}");
+    }
+
+    [Fact]
+    public void A_new_node_that_has_died_as_a_voter_leaves_no_node_to_spare() => Assert.Equal(
+        "the loss of one more node would stop g1, because n4 is stopping or cannot be reached",
+        WithDeadNewcomer(voters: [3, 4, 5, 6], learners: []).RedundancyWarning);
+
+    [Theory, InlineData(true), InlineData(false)]
+    public void A_drained_node_counts_as_drained_only_with_the_data_directory_that_it_had(bool isSame)
+    {
+        var directory = Guid.NewGuid();
+        var meta = Meta() with { Drained = [new DrainedNode(Nodes[2], new IncarnationId(directory))] };
+
+        var status = Merge(meta, Report("n3") with { Incarnation = isSame ? directory : Guid.NewGuid() });
+
+        Assert.Equal(isSame, status.Nodes[2].IsDrained);
+    }
+
+    [Fact]
+    public void A_node_that_reports_that_it_is_not_ready_degrades_the_cluster()
+    {
+        ReplicaReportRow[] rows =
+            [Row(1, "follower", configuration: 2, serving: 0), Row(2, "follower", configuration: 2, serving: 1)];
+        var behind = Report("n3", rows) with { IsReady = false, NotReadyReason = "it is catching up" };
+
+        var health = HealthJudge.Of(Merge(Report("n1", rows), Report("n2", rows), behind));
+
+        Assert.Equal("degraded", health.Verdict);
+        Assert.Equal("n3: it is catching up", Assert.Single(health.Findings).Text);
+    }
+
+    /// <summary>The replica 6 on n4, which does not answer, was to succeed the replica 5 on n3.</summary>
+    private static ClusterStatus WithDeadNewcomer(ImmutableArray<long> voters, ImmutableArray<long> learners)
+    {
+        var placed = PlacementOf(1);
+        var newcomer = new ReplicaPlacement(new ReplicaId(6), new NodeName("n4"), default);
+        placed = placed with { Replicas = [.. placed.Replicas[..2], placed.Replicas[2] with { IsLeaving = true }, newcomer] };
+        var meta = Meta() with
+        {
+            Nodes = placed.Replicas.ToImmutableSortedDictionary(
+                one => one.Node, one => new NodeRecord(one.Node, one.Incarnation, "", "")),
+            Configurations = Meta().Configurations[..1],
+            Placements = Meta().Placements.Clear().Add(placed.Group, placed),
+        };
+        var follower = Row(1, "follower", configuration: 1, serving: [0, 1]);
+        var leader = follower with { Role = "leader", Members = new MembersRow(voters, learners, true, 1, []) };
+        NodeReport[] reports = [Report("n1", follower), Report("n2", leader), Report("n3", follower)];
+        return StatusMerge.Of(
+            Nodes[0], meta.Cluster, meta, [.. meta.Nodes.Keys.Select(node => (node, "", (string?)null))],
+            reports.ToDictionary(report => new NodeName(report.Node)));
     }
 
     private static ClusterStatus Merge(params NodeReport[] reports) => Merge(Meta(), reports);

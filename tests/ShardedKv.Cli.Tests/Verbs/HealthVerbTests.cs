@@ -3,13 +3,15 @@ using ShardedKv.Cli.Inspection;
 using ShardedKv.Cli.Terminal;
 using ShardedKv.Cli.Tests.Operations;
 using ShardedKv.Cli.Tests.Processes;
-using ShardedKv.Engine.Bootstrap;
+using ShardedKv.Core.Health;
 using ShardedKv.Testing.Servers;
 
 namespace ShardedKv.Cli.Tests.Verbs;
 
 public class HealthVerbTests
 {
+    private const string Election = "An election takes a few seconds, and needs a majority of the group's nodes.";
+
     private static readonly ClusterStatus Leaderless = Statuses.Settled with { Groups = [Statuses.Settled.Groups[0], Statuses.Settled.Groups[1] with { LeaderNode = null }, Statuses.Settled.Groups[2]] };
 
     [Fact]
@@ -17,16 +19,24 @@ public class HealthVerbTests
     {
         var noMeta = Statuses.Settled with { Groups = [Statuses.Settled.Groups[0] with { LeaderNode = null }, .. Statuses.Settled.Groups[1..]] };
 
-        Assert.Equal((ExitCode.Ok, "healthy: 2 of 2 shards are served, 1 of 1 nodes are ready\n"), HealthVerb.Verdict(Statuses.Settled, [], 1));
-        Assert.Equal((ExitCode.Ok, "healthy: 2 of 2 shards are served, 1 of 1 nodes are ready\n"), HealthVerb.Verdict(Statuses.Staging, [], 1));
+        Assert.Equal((ExitCode.Ok, "healthy: 2 of 2 shards are served, 1 of 1 nodes are ready\n"), HealthVerb.Report(Statuses.Settled));
+        Assert.Equal((ExitCode.Ok, "healthy: 2 of 2 shards are served, 1 of 1 nodes are ready\n"), HealthVerb.Report(Statuses.Staging));
         Assert.Equal(
-            (ExitCode.Failed, "degraded: 2 of 2 shards are served, 2 of 3 nodes are ready\nn2: away\n"), HealthVerb.Verdict(Statuses.Settled, ["n2: away"], 3));
+            (ExitCode.Failed,
+                "degraded: 2 of 2 shards are served, 0 of 1 nodes are ready\nn1: away. If this lasts, see its log.\n"),
+            HealthVerb.Report(Statuses.Settled, NotReady(("n1", "away"))));
         Assert.Equal(
-            (ExitCode.Failed, "degraded: 2 of 2 shards are served, 1 of 1 nodes are ready\nwithout a leader: g0\n"), HealthVerb.Verdict(noMeta, [], 1));
+            (ExitCode.Failed,
+                $"degraded: 2 of 2 shards are served, 1 of 1 nodes are ready\nwithout a leader: g0. {Election}\n"),
+            HealthVerb.Report(noMeta));
         Assert.Equal(
-            (ExitCode.Unavailable, "unavailable: 1 of 2 shards are served, 1 of 1 nodes are ready\nwithout a leader: g1\n"), HealthVerb.Verdict(Leaderless, [], 1));
+            (ExitCode.Unavailable,
+                $"unavailable: 1 of 2 shards are served, 1 of 1 nodes are ready\nwithout a leader: g1. {Election}\n"),
+            HealthVerb.Report(Leaderless));
         Assert.Equal(
-            (ExitCode.Unavailable, "unavailable: 0 of 0 shards are served, 0 of 0 nodes are ready\n"), HealthVerb.Verdict(ClusterStatus.Unknown, [], 0));
+            (ExitCode.Unavailable, "unavailable: 0 of 0 shards are served, 0 of 0 nodes are ready\n"
+                + "the node that answered does not know the shards yet. If this lasts, see that node's log.\n"),
+            HealthVerb.Report(ClusterStatus.Unknown));
     }
 
     [Fact]
@@ -35,9 +45,11 @@ public class HealthVerbTests
         var exposed = Statuses.Settled.Nodes[0] with { SecurityWarning = "It has no TLS." };
         var status = Statuses.Settled with { Nodes = [exposed, exposed with { Name = "n2" }] };
 
-        var verdict = HealthVerb.Verdict(status, [], 2);
+        var verdict = HealthVerb.Report(status);
 
-        Assert.Equal((ExitCode.Ok, "warning: n1, n2: It has no TLS."), (verdict.Code, verdict.Text.Split('\n')[1]));
+        Assert.Equal(
+            (ExitCode.Ok, "warning: n1, n2: It has no TLS. See the manual's page on security."),
+            (verdict.Code, verdict.Text.Split('\n')[1]));
     }
 
     [Fact]
@@ -46,10 +58,11 @@ public class HealthVerbTests
         var at = new DateTimeOffset(2026, 3, 2, 15, 7, 31, TimeSpan.FromHours(1));
         var status = Statuses.Settled with { DeadMembers = [new DeadMemberRow("akka.tcp://shop@shop3:9080", at, "it was silent")] };
 
-        var verdict = HealthVerb.Verdict(status, [], 1);
+        var verdict = HealthVerb.Report(status);
 
         Assert.Equal(
-            (ExitCode.Ok, "note: akka.tcp://shop@shop3:9080 was declared dead at 2026-03-02 14:07:31 UTC, because it was silent"),
+            (ExitCode.Ok, "note: akka.tcp://shop@shop3:9080 was declared dead at 2026-03-02 14:07:31 UTC, because it was silent. "
+                + "Restart that member if it still runs."),
             (verdict.Code, verdict.Text.Split('\n')[1]));
     }
 
@@ -58,10 +71,11 @@ public class HealthVerbTests
     {
         var status = Statuses.Settled with { RedundancyWarning = "the loss of one more node would stop g1" };
 
-        var verdict = HealthVerb.Verdict(status, [], 1);
+        var verdict = HealthVerb.Report(status);
 
         Assert.Equal(
-            (ExitCode.Failed, "do not stop another node: the loss of one more node would stop g1"),
+            (ExitCode.Failed, "do not stop another node: the loss of one more node would stop g1. "
+                + "Wait until the cluster is healthy."),
             (verdict.Code, verdict.Text.Split('\n')[1]));
     }
 
@@ -96,9 +110,10 @@ public class HealthVerbTests
 
         Assert.Equal(
             (ExitCode.Unavailable, "unavailable: 0 of 2 nodes are ready\n"
-                + "This cluster was created by accident beside an older one, and has stopped serving.\n"
-                + "n1: away\nn4: stopped\n"),
-            HealthVerb.Verdict(status, ["n1: away", "n4: stopped"], 2));
+                + "This cluster was created by accident beside an older one, and has stopped serving. "
+                + "See the manual's page on recovery.\n"
+                + "n1: away. If this lasts, see its log.\nn4: stopped. If this lasts, see its log.\n"),
+            HealthVerb.Report(status, NotReady(("n1", "away"), ("n4", "stopped"))));
     }
 
     [Fact]
@@ -114,7 +129,7 @@ public class HealthVerbTests
 
         Assert.Equal(
             "1 of 2 nodes is not reachable from n1. The cluster is replacing n2.",
-            HealthVerb.Verdict(status, [], 2).Text.Split('\n')[1]);
+            HealthVerb.Report(status).Text.Split('\n')[1]);
         Assert.Contains("no, being replaced: 2 replicas left", StatusTable.Nodes(status), StringComparison.Ordinal);
     }
 
@@ -127,10 +142,12 @@ public class HealthVerbTests
         var goes = new ReplicaRow(6, "n3", "follower", 2, 7, 6) { IsLeaving = true };
 
         Assert.Equal(
-            (ExitCode.Failed, "degraded: 2 of 2 shards are served, 4 of 4 nodes are ready\ndo not wipe any node until the cluster is healthy: g1 has 2 of 3 copies\n"),
-            HealthVerb.Verdict(With(first, second, goes with { Role = null }, comes), [], 4));
+            (ExitCode.Failed, "degraded: 2 of 2 shards are served, 1 of 1 nodes are ready\n"
+                + "do not wipe any node until the cluster is healthy: g1 has 2 of 3 copies. "
+                + "The copies are made up once their nodes run; see those nodes' logs if this lasts.\n"),
+            HealthVerb.Report(With(first, second, goes with { Role = null }, comes)));
         Assert.Equal(
-            (ExitCode.Ok, "healthy: 2 of 2 shards are served, 4 of 4 nodes are ready\n"), HealthVerb.Verdict(With(first, second, goes, comes), [], 4));
+            (ExitCode.Ok, "healthy: 2 of 2 shards are served, 1 of 1 nodes are ready\n"), HealthVerb.Report(With(first, second, goes, comes)));
     }
 
     [Fact]
@@ -172,8 +189,9 @@ public class HealthVerbTests
 
         Assert.Equal(
             (ExitCode.Unavailable, "unavailable: 1 of 2 shards are served, 1 of 1 nodes are ready\n"
-                + "not served until the move from g1 to g2 ends: s1\n"),
-            HealthVerb.Verdict(status, [], 1));
+                + "not served until the move from g1 to g2 ends: s1. "
+                + "Check that both groups have a leader and room on their disks.\n"),
+            HealthVerb.Report(status));
     }
 
     [Fact]
@@ -181,9 +199,10 @@ public class HealthVerbTests
     {
         var status = Statuses.Settled with { LinkWarnings = ["a link is relayed"] };
 
-        var (code, text) = HealthVerb.Verdict(status, [], 1);
+        var (code, text) = HealthVerb.Report(status);
 
-        Assert.Equal((ExitCode.Ok, "warning: a link is relayed"), (code, text.Split('\n')[1]));
+        Assert.Equal(
+            (ExitCode.Ok, "warning: a link is relayed. Check the network between them."), (code, text.Split('\n')[1]));
         Assert.Contains("warning: a link is relayed", StatusTable.Of(status).Split(Environment.NewLine));
     }
 
@@ -214,7 +233,7 @@ public class HealthVerbTests
             output,
             StringComparison.Ordinal);
         Assert.Equal(1, code);
-        Assert.DoesNotMatch("down|recover", HealthVerb.Verdict(alone, [], 3).Text);
+        Assert.DoesNotMatch("down|recover", HealthVerb.Report(alone).Text);
         Assert.Contains(
             "no, running but not reachable from n3", StatusTable.Nodes(alone, ["n1"]), StringComparison.Ordinal);
     }
@@ -240,6 +259,9 @@ public class HealthVerbTests
         Assert.Contains("see the manual's page on faults", output, StringComparison.Ordinal);
         Assert.DoesNotMatch("down|dead|recover", output);
     }
+
+    private static HealthProbes NotReady(params (string Node, string Reason)[] nodes) =>
+        new() { Readiness = nodes.ToDictionary(one => one.Node, one => (string?)one.Reason) };
 
     /// <summary>The first group has these replicas.</summary>
     private static ClusterStatus With(params ReplicaRow[] replicas) =>

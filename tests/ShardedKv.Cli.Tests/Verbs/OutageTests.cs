@@ -1,6 +1,6 @@
 using ShardedKv.Actors.Status;
-using ShardedKv.Cli.Operations;
 using ShardedKv.Cli.Tests.Operations;
+using ShardedKv.Core.Health;
 using ShardedKv.Testing.Servers;
 
 namespace ShardedKv.Cli.Tests.Verbs;
@@ -30,7 +30,13 @@ public class OutageTests
         };
 
         var rest = $", or check the network if {(down.Length == 1 ? "it is" : "they are")} running.";
-        Assert.Equal(advice is null ? null : advice + rest, Outage.Lines(status).SingleOrDefault());
+        var drain = down switch
+        {
+            "3" => " Run `skv drain n3` if it will not come back.",
+            "14" => " Run `skv drain n1 n4` if they will not come back.",
+            _ => "",
+        };
+        Assert.Equal(advice is null ? null : advice + rest + drain, Outage.Of(status).SingleOrDefault()?.ToString());
     }
 
     /// <param name="seen">The nodes that a second node reaches, which has answered this machine.</param>

@@ -30,8 +30,8 @@ public class ReadOnlyNodeVerbTests
         Assert.Equal(
             "healthy: 2 of 2 shards are served, 1 of 1 nodes are ready, 0 of 1 read-only nodes are ready\n"
             + "warning: read-only node n4: not reachable from n1. Start it, check the network, "
-            + "or run 'skv drain n4' if it will not come back\n"
-            + "warning: read-only node n4: it is 120 entries (45s) behind\n",
+            + "or run 'skv drain n4' if it will not come back.\n"
+            + "warning: read-only node n4: it is 120 entries (45s) behind. Check its network and its disk.\n",
             output);
         Assert.Equal(0, code);
     }
@@ -44,8 +44,8 @@ public class ReadOnlyNodeVerbTests
         Assert.Equal(
             (ExitCode.Ok,
                 "healthy: 2 of 2 shards are served, 1 of 1 nodes are ready, 1 of 1 read-only nodes are ready\n"
-                + "warning: read-only node n4: its disk is full\n"),
-            HealthVerb.Verdict(status, [], 1));
+                + "warning: read-only node n4: its disk is full. Add disk space.\n"),
+            HealthVerb.Report(status));
     }
 
     [Fact]

@@ -17,16 +17,27 @@ internal static class Redundancy
     private const int GroupsNamedMax = 8;
 
     /// <summary>Judges by the node's own links, so it is cheap enough for every health check.</summary>
+    /// <param name="votersOf">A group's voters as its leader has just reported them, or null if it has not. Without
+    /// them, every replica that is placed in a group counts as needed.</param>
     /// <returns>Null if the cluster can lose another node, or is too small for that.</returns>
-    public static string? Warning(MetaState meta, NodeName self, ClusterView view)
+    public static string? Warning(
+        MetaState meta, NodeName self, ClusterView view, Func<GroupId, IReadOnlyCollection<ReplicaId>?>? votersOf = null)
     {
         var running = view.There.Append(self).Where(node => !view.Stopping.Contains(node)).ToHashSet();
         return Describe(meta, running, placement =>
         {
-            // Until a leaving replica is out of the placement, the group may depend on it as well as on its successor.
             var size = placement.Staying.Count();
-            return size >= SizeMin
-                && !HasSpare(size - placement.Replicas.Count(replica => !IsOn(running, meta, replica)), size);
+            var lost = placement.Replicas.Where(replica => !IsOn(running, meta, replica)).ToList();
+            if (votersOf?.Invoke(placement.Group) is not { } voters)
+            {
+                // Until a leaving replica is out of the placement, the group may depend on it and on its successor.
+                return size >= SizeMin && !HasSpare(size - lost.Count, size);
+            }
+
+            // A learner that is stopping can still become a voter before it goes. One that is away cannot.
+            var lostVoters = lost.Count(replica => voters.Contains(replica.Replica)
+                || (!replica.IsLeaving && view.Stopping.Contains(replica.Node)));
+            return size >= SizeMin && !HasSpare(voters.Count - lostVoters, voters.Count);
         });
     }
 

@@ -1,6 +1,6 @@
 using ShardedKv.Actors.Status;
 
-namespace ShardedKv.Cli.Inspection;
+namespace ShardedKv.Core.Health;
 
 /// <summary>What a client would meet, read from a status. A shard's own state says only where it lies; without a leader its group answers nobody.</summary>
 internal static class Serving
@@ -31,25 +31,4 @@ internal static class Serving
             && (replica.Applied is not null || @group.LeaderNode is not null))
         where whole < wanted
         select $"g{@group.Group} has {whole} of {wanted} copies";
-
-    /// <summary>Lines that name the nodes whose disks are full, and the groups that refuse writes because of them.
-    /// </summary>
-    public static IEnumerable<string> FullDisks(ClusterStatus status)
-    {
-        if (status.Groups.Where(group => group.RefusesWrites).Select(group => $"g{group.Group}").ToList() is [_, ..] groups)
-        {
-            yield return $"writes are refused by {string.Join(", ", groups)}: delete keys or add disk space; "
-                + "a disk with no room at all refuses deletes, too";
-        }
-
-        var full = status.Nodes.Where(node => node is { IsDiskFull: true, IsDrained: false, IsReadOnly: false });
-        if (full.ToList() is [_, ..] nodes)
-        {
-            yield return $"the disk is full on {string.Join(", ", nodes.Select(node => node.Name))}";
-        }
-    }
-
-    /// <summary>In the order of their numbers.</summary>
-    public static IEnumerable<string> Leaderless(ClusterStatus status) =>
-        status.Groups.Where(group => group.LeaderNode is null).Select(group => $"g{group.Group}");
 }

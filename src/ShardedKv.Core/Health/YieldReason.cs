@@ -1,11 +1,10 @@
 using ShardedKv.Core.Configurations;
 
-namespace ShardedKv.Engine.Bootstrap;
+namespace ShardedKv.Core.Health;
 
 /// <summary>What a node says once its cluster has yielded to another.</summary>
 internal static class YieldReason
 {
-    /// <summary>The console's judge.js recognizes these words too.</summary>
     private const string Start = "this node's cluster was created on an empty data directory";
 
     public static string Of(ClusterId established, string directory) =>

@@ -1,0 +1,111 @@
+using ShardedKv.Actors.Status;
+using static System.FormattableString;
+using static ShardedKv.Core.Health.HealthWords;
+
+namespace ShardedKv.Core.Health;
+
+/// <summary>The part of <see cref="HealthJudge"/> whose findings leave a cluster healthy.</summary>
+internal static class HealthWarnings
+{
+    private const int DeadMembersMax = 3;
+
+    /// <summary>A read-only node that keeps up lags by about one round trip, even at a great distance.</summary>
+    private const long LagMsMax = 10_000;
+
+    public static IEnumerable<HealthFinding> Of(ClusterStatus status, NodeReadiness nodes) =>
+    [
+        .. nodes.ReadOnly.SelectMany(node => OfReadOnly(status, node, nodes.Obstacle(node))),
+        .. (status.LinkWarnings ?? []).Select(
+            link => Finding("link-broken", Warning, link, "Check the network between them.")),
+        .. status.Nodes.SelectMany(node => OfNode(node, nodes)),
+        .. status.Nodes.Select(node => node.BackupWarning).OfType<string>().Take(1).Select(
+            warning => Finding("backups-failing", Warning, warning, "Check the backups' target.")),
+        .. status.Nodes.Where(node => node.SecurityWarning is not null).GroupBy(node => node.SecurityWarning).Select(
+            exposed => Finding(
+                "node-exposed", Warning, $"{Names(exposed)}: {exposed.Key}", "See the manual's page on security.")),
+        .. Versions(status),
+        .. (status.DeadMembers ?? []).Take(DeadMembersMax).Select(dead => Finding(
+            "member-declared-dead", Note,
+            Invariant($"{dead.Address} was declared dead at {dead.At.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC, ")
+                + $"because {dead.Reason}",
+            "Restart that member if it still runs.")),
+    ];
+
+    private static IEnumerable<HealthFinding> OfNode(NodeRow node, NodeReadiness nodes)
+    {
+        if (node is { Fault: { } fault, IsDrained: false } && nodes.IsReady(node))
+        {
+            yield return Finding("node-fault", Warning, $"{node.Name}: {fault}", "See its log.");
+        }
+
+        if (node.Detour is { } detour)
+        {
+            yield return Finding(
+                "link-detour", Warning, $"{node.Name} {detour}", "Check that the nodes reach each other's link ports.");
+        }
+
+        if (node.RefusesCopies)
+        {
+            yield return Finding(
+                "copy-refused", Warning, $"{node.Name}: a copy of a group did not fit on its disk",
+                "See its log, and add disk space or another node.");
+        }
+
+        if (node.CertificateWarning is { } certificate)
+        {
+            yield return Finding(
+                "certificate-expiring", Warning, $"{node.Name}: {certificate}", "See the manual's page on TLS.");
+        }
+    }
+
+    /// <summary>The cluster does not depend on its read-only nodes, so their faults are only warnings.</summary>
+    private static IEnumerable<HealthFinding> OfReadOnly(ClusterStatus status, NodeRow node, string? obstacle)
+    {
+        if (!node.Reachable)
+        {
+            yield return About(
+                "read-only-unreachable", Outage.NotReachable(status),
+                $"Start it, check the network, or run 'skv drain {node.Name}' if it will not come back.");
+        }
+        else if (obstacle is not null)
+        {
+            yield return About("read-only-not-ready", obstacle, "If this lasts, see its log.");
+        }
+
+        if (node.LagMs is >= LagMsMax and var lag)
+        {
+            yield return About(
+                "read-only-behind", $"it is {Lag(node) ?? $"{Time(lag)} behind"}", "Check its network and its disk.");
+        }
+
+        if (node.IsDiskFull)
+        {
+            yield return About("read-only-disk-full", "its disk is full", "Add disk space.");
+        }
+
+        var stopped = status.Groups
+            .Where(group => group.ReadOnlyReplicas.Any(one => one.Node == node.Name && one.Role == "stopped"))
+            .ToList();
+        if (stopped.Count > 0)
+        {
+            yield return About("read-only-stopped", $"it has stopped following {Names(stopped)}", "See its log.");
+        }
+
+        HealthFinding About(string code, string text, string remedy) =>
+            Finding(code, Warning, $"read-only node {node.Name}: {text}", remedy);
+    }
+
+    private static IEnumerable<HealthFinding> Versions(ClusterStatus status)
+    {
+        var versions = status.Nodes.Where(node => node is { Reachable: true, IsDrained: false })
+            .GroupBy(node => node.Version ?? "an older version")
+            .Select(nodes => $"{nodes.Key} on {Names(nodes)}")
+            .ToList();
+        if (versions.Count > 1)
+        {
+            yield return Finding(
+                "versions-mixed", Note, $"the nodes run different versions: {string.Join("; ", versions)}",
+                "Finish the upgrade, or the rollback, on all nodes.");
+        }
+    }
+}
