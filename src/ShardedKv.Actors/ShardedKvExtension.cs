@@ -270,7 +270,7 @@ public sealed class ShardedKvExtension : IExtension
     }
 
     /// <summary>Sends a change to the meta group. It may get lost.</summary>
-    internal void Propose(ChangeOrigin change) => _node.Tell(change, ActorRefs.NoSender);
+    internal void Propose(MetaCommand change) => _node.Tell(change, ActorRefs.NoSender);
 
     /// <summary>Reports the nodes, groups and shards as this node sees them.</summary>
     /// <param name="wait">

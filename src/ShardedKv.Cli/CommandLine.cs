@@ -83,6 +83,7 @@ internal static class CommandLine
             DrainVerb.Create(),
             OperationsVerb.Create(),
             CancelVerb.Create(),
+            RaiseLevelVerb.Create(),
             BackupVerb.Create(),
             BackupsVerb.Create(),
             RestoreVerb.Create(),

@@ -36,6 +36,9 @@ internal sealed class HostedOperator(IServiceProvider services) : IClusterOperat
     public Task<RecoveryAnswer> RecoverAsync(RecoveryPlan plan, TimeSpan wait) =>
         AskAsync(wait, (node, left) => node.RecoverAsync(plan, left), () => new RecoveryAnswer.Refused(NotStarted));
 
+    public Task<int> RaiseFeatureLevelAsync(TimeSpan wait) =>
+        AskAsync(wait, (node, left) => node.RaiseFeatureLevelAsync(left), () => throw new TimeoutException(NotStarted));
+
     public Task<BackupInfo> BackUpAsync(BackupOptions? options = null, CancellationToken cancellation = default) =>
         AskAsync(node => node.BackUpAsync(options, cancellation), cancellation);
 

@@ -45,6 +45,9 @@ internal sealed class TestNode : IAsyncDisposable
     /// <summary>Environment variables of the processes that it starts from now on.</summary>
     public Dictionary<string, string> Environment { get; } = [];
 
+    /// <summary>Changes the settings of the processes that it starts from now on.</summary>
+    public void EditSettings(Func<string, string> edit) => File.WriteAllText(_file, edit(File.ReadAllText(_file)));
+
     /// <summary>Of all its lives.</summary>
     public string Output => string.Join(System.Environment.NewLine, _lines);
 

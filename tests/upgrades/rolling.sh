@@ -4,14 +4,14 @@
 #   tests/upgrades/rolling.sh [--all-tests] [commit]...
 #
 # Without one it takes all that src/docs/upgrades.md lists as running beside later ones. Each is built in a worktree below TMPDIR, which is removed at the end.
-# With --all-tests, hosts are also replaced, and upgrades are made with TLS and beside backups. That needs 796674c5 or a later commit.
+# With --all-tests, the cluster is also rolled back, hosts are replaced, and upgrades are made with TLS and beside backups. That needs 796674c5 or a later commit.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 source tests/upgrades/older.sh
 
 filter=FullyQualifiedName~RollingUpgradeTests
 if [ "${1:-}" = --all-tests ]; then
-  filter+=$(printf '|FullyQualifiedName~%s' FirstRolloutTests CertificateTests OneAddressTests TurningOnTlsTests)
+  filter+=$(printf '|FullyQualifiedName~%s' RollbackTests FirstRolloutTests CertificateTests OneAddressTests TurningOnTlsTests)
   shift
 fi
 

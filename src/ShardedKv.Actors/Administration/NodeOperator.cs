@@ -1,10 +1,13 @@
 using System.Collections.Immutable;
+using System.Diagnostics;
 using Akka.Actor;
 using ShardedKv.Actors.Backups;
 using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Recoveries;
 using ShardedKv.Actors.Regions;
 using ShardedKv.Actors.Status;
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Health;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
 
@@ -68,6 +71,21 @@ internal sealed class NodeOperator(ShardedKvExtension node, ClusterRecovery reco
     /// <inheritdoc />
     public Task<RestoreReport> RestoreAsync(RestoreOptions? options = null, CancellationToken cancellation = default) =>
         backups.RestoreAsync(Checked(options), loads: true, cancellation);
+
+    /// <inheritdoc />
+    public async Task<int> RaiseFeatureLevelAsync(TimeSpan wait)
+    {
+        var began = Stopwatch.GetTimestamp();
+        var status = await StatusAsync(Checked(wait) / 2).ConfigureAwait(false);
+        if (LevelStatus.Obstacle(status, FeatureLevels.Known) is { } obstacle)
+        {
+            throw new InvalidOperationException(obstacle);
+        }
+
+        await LevelRaise.RunAsync(node, FeatureLevels.Known, wait - Stopwatch.GetElapsedTime(began))
+            .ConfigureAwait(false);
+        return FeatureLevels.Known;
+    }
 
     /// <summary>A value that a program has left empty by mistake must not mean all keys.</summary>
     private static RestoreOptions Checked(RestoreOptions? options) =>

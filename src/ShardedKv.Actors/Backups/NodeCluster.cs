@@ -210,7 +210,7 @@ internal sealed class NodeCluster(ShardedKvExtension node, NodeCalls calls, stri
             if (meta.FeatureLevel < FeatureLevels.Backups)
             {
                 throw new BackupException(
-                    BackupFailure.Refused, "restore points can be requested once all nodes are upgraded.");
+                    BackupFailure.Refused, $"restore points cannot be requested yet: {FeatureLevels.Remedy}.");
             }
 
             if (meta.Origin.Obstacle is { } restore)

@@ -1,9 +1,11 @@
 using System.Diagnostics;
 using Akka.Event;
+using ShardedKv.Actors.Administration;
 using ShardedKv.Actors.Nodes;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Backups;
 using ShardedKv.Backups.Restoring;
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.Operations;
 using ShardedKv.Engine.Meta;
 
@@ -22,6 +24,7 @@ internal sealed class StartRestore(
 
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RaiseWait = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan PauseMax = TimeSpan.FromMinutes(1);
 
@@ -142,6 +145,7 @@ internal sealed class StartRestore(
             }
             else
             {
+                await LevelRaise.RunAsync(node, FeatureLevels.Known, RaiseWait, cancellation).ConfigureAwait(false);
                 await DecideAsync(OriginStep.Finish, "", cancellation).ConfigureAwait(false);
             }
         }
@@ -178,6 +182,10 @@ internal sealed class StartRestore(
         }
 
         _hasBegun = true;
+
+        // The release that wrote the point can then still take over, as it could in the cluster that is restored.
+        var level = Math.Min(stored.Configuration.FeatureLevel, FeatureLevels.Known);
+        await LevelRaise.RunAsync(node, level, RaiseWait, cancellation).ConfigureAwait(false);
         await NodeBackups.LoadAsync(job, backup, cluster, cancellation).ConfigureAwait(false);
         var finish = ClusterOrigin.ChangeOf(OriginStep.Finish, point, stored.Ancestors.Select(one => one.Newest));
         await RecordAsync(finish, origin => !origin.IsRestoring, cancellation).ConfigureAwait(false);

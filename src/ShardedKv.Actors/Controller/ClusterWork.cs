@@ -10,6 +10,7 @@ using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Controller;
 using ShardedKv.Core.Formats;
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Deployments;
@@ -66,6 +67,8 @@ internal sealed class ClusterWork
             IsRestarted = directory.Bootstrap is not null,
             IsTemporary = settings.IsTemporary,
             HandOverMax = settings.HandOverMax,
+            SavedLevelWait = DirectoryDisk.Use(
+                directory.Path, () => LevelWaitFile.Load(directory.Path, FeatureLevels.Known)),
         };
         _moves = new LeaderMoves(settings.Node, peers, find);
         _node = new ClusterNode<IActorRef>(
@@ -85,6 +88,9 @@ internal sealed class ClusterWork
 
     /// <inheritdoc cref="ClusterNode{TAsker}.WaitingFor"/>
     public string? WaitingFor => _node.WaitingFor;
+
+    /// <inheritdoc cref="ClusterNode{TAsker}.LevelWait"/>
+    public LevelWaitReport? LevelWait => _node.LevelWait;
 
     /// <summary>The newest first.</summary>
     public IReadOnlyList<BalanceMoveRow> BalanceMoves { get; private set; } = [];
@@ -244,6 +250,7 @@ internal sealed class ClusterWork
         PlanTimeLimit = settings.PlanTimeLimit,
         GroupsAuto = settings.GroupsAuto,
         ReplaceAfter = settings.ReplaceAfter,
+        LevelPolicy = settings.LevelPolicy,
         GrowsAfter = settings.IsTemporary ? TemporaryGrowsAfter : TimeSpan.Zero,
         Balance = settings.Balance,
         PreferredLeaderZone = settings.PreferredLeaderZone,
@@ -272,6 +279,18 @@ internal sealed class ClusterWork
         }
     }
 
+    private void SaveLevelWait(TimeSpan? waited)
+    {
+        try
+        {
+            LevelWaitFile.Save(_directory.Path, FeatureLevels.Known, waited);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            _log.Warning("Cannot record how long this node has waited for its feature level: {0}", failure.Message);
+        }
+    }
+
     private void CarryOut(LocalReplica<IActorRef>? local)
     {
         while (_node.TryNextEffect(out var effect))
@@ -292,6 +311,9 @@ internal sealed class ClusterWork
                     break;
                 case ClusterEffect.Save save:
                     Keep(save.Bytes);
+                    break;
+                case ClusterEffect.SaveLevelWait save:
+                    SaveLevelWait(save.Waited);
                     break;
                 case ClusterEffect.AskReports:
                     foreach (var node in _peers.There)

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text.Json;
 using ShardedKv.Actors.Metrics;
 using ShardedKv.Actors.Status;
+using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Nodes;
 
 namespace ShardedKv.Actors.Messages;
@@ -30,7 +31,10 @@ internal sealed record NodeReport(string Node, string HttpAddress, string Remoti
     /// <summary>The highest feature level that its program knows; 0 in reports of programs that do not say so.</summary>
     public int FeatureLevel { get; init; }
 
-    /// <inheritdoc cref="Engine.Controller.NodeFacts.ReplicasWanted"/>
+    /// <inheritdoc cref="NodeFacts.LevelWait"/>
+    public LevelWaitReport? LevelWait { get; init; }
+
+    /// <inheritdoc cref="NodeFacts.ReplicasWanted"/>
     public int ReplicasWanted { get; init; }
 
     /// <summary>The zone in which its settings want leaders; null in reports of programs that do not say so.</summary>

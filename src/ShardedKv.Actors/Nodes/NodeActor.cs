@@ -11,7 +11,6 @@ using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Failures;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Integrity;
-using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Engine.Recoveries;
 
@@ -121,7 +120,7 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
             case NodeDue.Direct:
                 _node.Direct();
                 break;
-            case OperationQuery or ConfirmedMetaQuery or MetaConfirmed or MoveLeader or ReplaceAccess or ChangeOrigin:
+            case OperationQuery or ConfirmedMetaQuery or MetaConfirmed or MoveLeader or MetaCommand:
                 _node.DirectSoon(_node.Cluster.Handle(message, Sender, _node.MetaReplica));
                 break;
             case JournalRemoved removed:

@@ -25,6 +25,7 @@ internal sealed class NodeReporter(NodeSpec spec)
             NotReadyReason = obstacle,
             Incarnation = self.Incarnation.Value,
             FeatureLevel = FeatureLevels.Known,
+            LevelWait = node.Cluster.LevelWait,
             ReplicasWanted = spec.Settings.GroupsAuto ? spec.Settings.ReplicationFactor : 0,
             PreferredLeaderZone = spec.Settings.PreferredLeaderZone,
             Heard = node.Peers.Heard,

@@ -11,6 +11,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Life;
 using ShardedKv.Engine.Balancing;
 using ShardedKv.Engine.Bootstrap;
+using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 using ShardedKv.Storage;
@@ -62,6 +63,8 @@ internal sealed record ShardedKvSettings
 
     /// <summary>Null: replicas of nodes that are away are not replaced.</summary>
     public required TimeSpan? ReplaceAfter { get; init; }
+
+    internal LevelPolicy LevelPolicy { get; init; } = LevelPolicy.Default;
 
     public required bool SpreadLeaders { get; init; }
 
@@ -164,6 +167,12 @@ internal sealed record ShardedKvSettings
             GroupsAuto = read.Text("groups") == "auto",
             ReplicationFactor = read.Int("replication-factor", 1, 9),
             ReplaceAfter = read.Text("replace-after") == "off" ? null : read.Duration("replace-after"),
+            LevelPolicy = read.OneOf("raise-level-after", "auto, off, or a duration such as 3d", text => text switch
+            {
+                "auto" => LevelPolicy.Default,
+                "off" => new LevelPolicy(Delay: null),
+                _ => new LevelPolicy(read.Duration("raise-level-after")),
+            }),
             SpreadLeaders = read.Switch("spread-leaders"),
             PreferredLeaderZone =
                 SettingsReader.Zone(read.Path("preferred-leader-zone"), read.Text("preferred-leader-zone")),

@@ -19,6 +19,7 @@ internal static class ReportedFacts
             RefusesCopies = report.RefusesCopies,
         },
         FeatureLevel = report.FeatureLevel,
+        LevelWait = report.LevelWait,
         ReplicasWanted = report.ReplicasWanted,
         PreferredLeaderZone = report.PreferredLeaderZone ?? "",
         Heard = [.. report.Heard.Select(heard => KeyValuePair.Create(new NodeName(heard.Node), heard.Address))],

@@ -53,6 +53,9 @@ internal static class StatusMerge
                 BackupWarning = report?.BackupWarning,
                 SecurityWarning = report?.SecurityWarning,
                 Version = report?.Vitals?.Version,
+                SupportedLevel = report is { FeatureLevel: > 0 } ? report.FeatureLevel : null,
+                LevelWaitMs = report?.LevelWait is { LeftMs: > 0 and var left } ? left : null,
+                HoldsLevel = report?.LevelWait is { LeftMs: null },
                 UptimeMs = report?.Vitals?.UptimeMs,
                 DiskFreeBytes = report?.Vitals?.DiskFreeBytes,
                 DiskBytes = report?.Vitals?.DiskBytes,
@@ -76,6 +79,7 @@ internal static class StatusMerge
         var status = new ClusterStatus(
             meta.Cluster.Value, meta.LastConfiguration().Number.Value, nodes, groups, Shards(meta, groups, reports))
         {
+            FeatureLevel = meta.FeatureLevel,
             PlannedNumber = meta.Planned?.Number.Value,
             PendingOperations = meta.Operations.Count(operation => operation.IsPending),
             Load = LoadReport.RowOf([.. Loads(reports)]),

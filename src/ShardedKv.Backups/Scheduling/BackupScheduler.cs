@@ -171,7 +171,7 @@ internal sealed class BackupScheduler(
             throw new BackupException(
                 BackupFailure.Refused,
                 $"the cluster is at feature level {facts.FeatureLevel}, and scheduled backups need level "
-                + $"{FeatureLevels.Recoveries}; upgrade all nodes");
+                + $"{FeatureLevels.Recoveries}: {FeatureLevels.Remedy}");
         }
 
         if (!repository.IsEncrypted && !policy.UnencryptedUsers && request is not { Users: true })

@@ -37,6 +37,11 @@ internal static class RecoveryText
         }
 
         text.AppendLine(OfLogins);
+        if (plan.RaisesLevelTo is { } level)
+        {
+            text.AppendLine($"The feature level rises to {level}, so no node can go back to a version below that.");
+        }
+
         if (!plan.LostNodes.IsEmpty)
         {
             text.AppendLine()

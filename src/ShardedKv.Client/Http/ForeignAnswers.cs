@@ -68,6 +68,7 @@ internal static class ForeignAnswers
             Resource.Query => Has(answer, "number", "shards", "groups"),
             Resource.Change => Has(answer, "operation"),
             Resource.Recovery => Has(answer, "survivors", "shardsAtRisk"),
+            Resource.FeatureLevel => Has(answer, "featureLevel"),
             Resource.Cut => Has(answer, "shards"),
             Resource.Restore => Has(answer, "rows"),
             Resource.Origin => Has(answer, "ancestors"),

@@ -24,6 +24,7 @@ internal static class HealthWarnings
             exposed => Finding(
                 "node-exposed", Warning, $"{Names(exposed)}: {exposed.Key}", "See the manual's page on security.")),
         .. Versions(status),
+        .. LevelStatus.Findings(status),
         .. (status.DeadMembers ?? []).Take(DeadMembersMax).Select(dead => Finding(
             "member-declared-dead", Note,
             Invariant($"{dead.Address} was declared dead at {dead.At.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC, ")

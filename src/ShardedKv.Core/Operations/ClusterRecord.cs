@@ -12,7 +12,8 @@ namespace ShardedKv.Core.Operations;
 /// </summary>
 /// <param name="Cluster">The cluster's id.</param>
 /// <param name="FeatureLevel">
-/// The level of features that all nodes support. It rises once all nodes are upgraded.
+/// The level of features that the cluster uses. It rises after all nodes are upgraded; see
+/// <see cref="IClusterOperator.RaiseFeatureLevelAsync"/>.
 /// </param>
 /// <param name="Limits">The limits that the cluster was created with.</param>
 /// <param name="Configurations">Every shard map that was published, from number 1 on.</param>

@@ -112,5 +112,19 @@ public interface IClusterOperator
     /// <exception cref="BackupException">The backup or the cluster does not allow it, or it is incomplete.</exception>
     Task<RestoreReport> RestoreAsync(RestoreOptions? options = null, CancellationToken cancellation = default) =>
         throw new NotSupportedException($"{GetType()} cannot restore backups.");
+
+    /// <summary>
+    /// Raises the cluster's feature level to the one that its nodes support, without the wait of
+    /// <c>sharded-kv.raise-level-after</c>. This cannot be undone: the cluster then writes new formats, and no node can
+    /// go back to a version that does not support them.
+    /// </summary>
+    /// <param name="wait">How long to wait for the nodes to answer, and for the level to take effect.</param>
+    /// <returns>The level that is in effect, which it may have been already.</returns>
+    /// <exception cref="InvalidOperationException">
+    /// Nothing was changed, because some node runs another version or does not answer. The message names it.
+    /// </exception>
+    /// <exception cref="TimeoutException">The level may still rise. It is safe to call again.</exception>
+    Task<int> RaiseFeatureLevelAsync(TimeSpan wait) =>
+        throw new NotSupportedException($"{GetType()} cannot raise the feature level.");
 #pragma warning restore RS0030
 }

@@ -36,6 +36,12 @@ public sealed record RecoveryPlan(
     /// </summary>
     public ImmutableArray<ShardId> IncompleteShards { get; init; } = [];
 
+    /// <summary>
+    /// The feature level to which the recovery raises the cluster, after which no node can go back to a version that
+    /// does not support it. It is null if the level stays.
+    /// </summary>
+    public int? RaisesLevelTo { get; init; }
+
     /// <summary>Shows the items of the lists.</summary>
     public override string ToString() =>
         $"RecoveryPlan {{ Cluster = {Cluster}, Survivors = {Text(Survivors)}, LostNodes = {Text(LostNodes)}, "
@@ -43,6 +49,7 @@ public sealed record RecoveryPlan(
         + $"EmptyShards = {Text(EmptyShards)}"
         + (IncompleteShards.IsDefaultOrEmpty ? "" : $", IncompleteShards = {Text(IncompleteShards)}")
         + (ReadOnlyNodes.IsDefaultOrEmpty ? "" : $", ReadOnlyNodes = {Text(ReadOnlyNodes)}")
+        + (RaisesLevelTo is null ? "" : $", RaisesLevelTo = {RaisesLevelTo}")
         + " }";
 
     private static string Text<T>(ImmutableArray<T> items) => $"[{string.Join(", ", items.IsDefault ? [] : items)}]";

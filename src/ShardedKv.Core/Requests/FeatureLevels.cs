@@ -173,6 +173,14 @@ public static class FeatureLevels
     /// takes its oldest write.</summary>
     internal const int ParallelCommits = 50;
 
+    /// <summary>By default, the levels up to this one take effect as soon as all nodes know them, as earlier releases
+    /// have promised. Every higher level first waits, so that a release can be rolled back.</summary>
+    internal const int LastImmediate = ParallelCommits;
+
+    /// <summary>Ends the message of a request that the cluster's level does not allow.</summary>
+    internal const string Remedy =
+        "upgrade all nodes; if `skv health` then shows a waiting feature level, `skv raise-level` ends the wait";
+
     /// <summary>The highest level that this program applies; new clusters begin at it.</summary>
     public const int Known = ParallelCommits;
 #pragma warning restore RS0016

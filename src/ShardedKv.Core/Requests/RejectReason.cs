@@ -35,7 +35,7 @@ public enum RejectReason
     /// </summary>
     SessionInFuture = 6,
 
-    /// <summary>The request is unsupported until all nodes of the cluster are upgraded.</summary>
+    /// <summary>The request is unsupported until all nodes are upgraded and the feature level has risen.</summary>
     FeatureLevel = 7,
 
     /// <summary>

@@ -30,8 +30,7 @@ internal static class Rejections
 
     private static readonly Rejected Level = new(
         RejectReason.FeatureLevel,
-        "the request needs a higher feature level than the cluster has; "
-        + "it is unsupported until all nodes are upgraded");
+        $"the request needs a higher feature level than the cluster has: {Groups.FeatureLevels.Remedy}");
 
     private static readonly Rejected Written = new(
         RejectReason.ShardWritten,

@@ -82,6 +82,19 @@ public sealed record NodeRow(string Name, string? HttpAddress, string? RemotingA
     /// </summary>
     public string? Version { get; init; }
 
+    /// <summary>The highest feature level that the node's version supports.</summary>
+    public int? SupportedLevel { get; init; }
+
+    /// <summary>
+    /// The milliseconds for which the node still keeps that level from taking effect. They pass only while all nodes
+    /// run and support it. It is null if the node does not wait, or if <see cref="HoldsLevel"/> is true.
+    /// </summary>
+    public long? LevelWaitMs { get; init; }
+
+    /// <summary>True if the node's <c>sharded-kv.raise-level-after</c> is off and that keeps its level from taking
+    /// effect.</summary>
+    public bool HoldsLevel { get; init; }
+
     /// <summary>The milliseconds since the node started.</summary>
     public long? UptimeMs { get; init; }
 

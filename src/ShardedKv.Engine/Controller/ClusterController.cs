@@ -81,6 +81,13 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
         !node.IsReadOnly && meta.IsReadOnly(node.Name)
         && reports.FeatureLevels(there).GetValueOrDefault(node.Name) < FeatureLevels.ReadOnlyNodes;
 
+    /// <summary>Whether every node that counts has reported that its version supports this level.</summary>
+    public bool IsSupported(MetaState meta, int level)
+    {
+        var facts = new ControllerFacts { GoneFor = absences.GoneFor, FeatureLevels = reports.FeatureLevels(there) };
+        return ControllerDirector.CommonLevel(meta, settings, facts) >= level;
+    }
+
     /// <summary>Time has passed, or g0's state has changed.</summary>
     /// <param name="leadership">The term in which g0 is led here.</param>
     /// <param name="others">That can be heard now.</param>
@@ -115,6 +122,7 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
         absences.Look(now, meta.Nodes.Keys.Where(node => !there.Contains(node)));
         drains.Look(meta, absences.GoneFor.Keys);
         reports.Keep(node => there.Contains(node) || (meta.Nodes.ContainsKey(node) && !meta.IsReadOnly(node)));
+        reports.ForgetLevels(absences.GoneFor.Keys);
         var isVoterGone = Voting(meta, absences.GoneFor.Keys).Count > 0;
         if (version != meta.Version || IsBusy(meta) || isVoterGone || balance?.IsWatching == true)
         {
@@ -179,6 +187,7 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
         SteadyFor = Since(steadySince)!.Value,
         ImpossibleDrains = drains.Impossible,
         FeatureLevels = reports.FeatureLevels(there),
+        AgreedLevels = reports.AgreedLevels(),
         Preference = spreadsLeaders
             ? new LeaderPreference(PreferredZone.Of(reports.Of(Voting(meta, there))), Distances)
             : null,

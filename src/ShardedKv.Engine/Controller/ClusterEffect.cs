@@ -27,6 +27,10 @@ internal abstract record ClusterEffect
     /// <summary>The state that the node follows is to be written to its data directory.</summary>
     public sealed record Save(ReadOnlyMemory<byte> Bytes) : ClusterEffect;
 
+    /// <summary>Write how long this node has waited for its feature level to its data directory.</summary>
+    /// <param name="Waited">Null deletes what was written.</param>
+    public sealed record SaveLevelWait(TimeSpan? Waited) : ClusterEffect;
+
     /// <summary>All nodes that are there are to say how they and their groups are.</summary>
     public sealed record AskReports : ClusterEffect;
 

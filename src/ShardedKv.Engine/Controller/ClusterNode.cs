@@ -26,6 +26,7 @@ internal sealed class ClusterNode<TAsker>
     private readonly Arrival arrival;
     private readonly Departure departure;
     private readonly LeaderPreference preference;
+    private readonly LevelWait levelWait;
     private RequestId? warnedOf;
     private ClusterView view = new(default, [], [], [], null, null);
 
@@ -44,13 +45,14 @@ internal sealed class ClusterNode<TAsker>
         controller = new ClusterController(self.Name, settings, spreadsLeaders);
         preference = new LeaderPreference(settings.PreferredLeaderZone, Distances);
         Links = new LinkMap(self.Name);
-        proposals = new MetaProposals(effects, MustWaitToRegister);
+        proposals = new MetaProposals(effects, MustWait);
         follower = new MetaFollower(self, effects, proposals, newRequest);
         confirmations = new MetaConfirmations(effects, firstQuestion);
         operations = new OperationAskers<TAsker>(effects, proposals, confirmations);
         var retirements = new Retirements(proposals, newRequest);
         arrival = new Arrival(self, settings, host, effects, retirements, confirmations);
         departure = new Departure(self, host, retirements);
+        levelWait = new LevelWait(host.FeatureLevel, settings.LevelPolicy, host.SavedLevelWait, host.IsNew, effects);
     }
 
     /// <summary>The newest state of g0 that the node follows; null: none.</summary>
@@ -87,6 +89,9 @@ internal sealed class ClusterNode<TAsker>
     /// <summary>Whether this node, which is stopping, may close its replicas now.</summary>
     public DepartureVerdict Departure => departure.Judge(Meta, view, arrival.MayHaveBeenReplaced);
 
+    /// <inheritdoc cref="Controller.LevelWait.Report"/>
+    public LevelWaitReport? LevelWait => levelWait.Report;
+
     /// <summary>What the balancer is doing; null unless g0 is led here.</summary>
     public string? BalanceState => view.Local is { Leads: not null } ? controller.BalanceState : null;
 
@@ -102,6 +107,7 @@ internal sealed class ClusterNode<TAsker>
     {
         Distances.Look(view.Now, Meta?.VotingNodes.Keys ?? [], Links);
         follower.Tick(Meta, view);
+        levelWait.Tick(Meta, name, view);
     }
 
     /// <summary>The node follows a newer state of g0.</summary>
@@ -133,11 +139,14 @@ internal sealed class ClusterNode<TAsker>
         LookAtAskers();
     }
 
-    /// <summary>Sends a change of users and roles, or of the origin, to g0's leader. It may get lost, so the caller
-    /// repeats it until g0's state shows the outcome.</summary>
+    /// <summary>Sends a change of users and roles, of the origin or of the feature level to g0's leader. It may get
+    /// lost, so the caller repeats it until g0's state shows the outcome.</summary>
     public void Propose(MetaCommand change)
     {
-        if (Meta?.FeatureLevel >= MetaCommandCodec.LevelOf(change))
+        var mayPropose = change is RaiseLevel
+            ? view.Local is not { Leads: not null } || !MustWait(change)
+            : Meta?.FeatureLevel >= MetaCommandCodec.LevelOf(change);
+        if (mayPropose)
         {
             proposals.Propose(change, view.Local, accessTurns.Next(Meta, view.There));
         }
@@ -228,6 +237,7 @@ internal sealed class ClusterNode<TAsker>
     {
         controller.Heard(report);
         arrival.Heard(report);
+        levelWait.Heard(Meta, report);
     }
 
     /// <summary>Does what is next; on a timer too, for a proposal that was lost with its leader is made again by the next one.</summary>
@@ -276,6 +286,13 @@ internal sealed class ClusterNode<TAsker>
     }
 
     public bool TryNextEffect([NotNullWhen(true)] out ClusterEffect? effect) => effects.TryDequeue(out effect);
+
+    private bool MustWait(MetaCommand command) => command switch
+    {
+        RegisterNode register => MustWaitToRegister(register.Node),
+        RaiseLevel raise => Meta is null || !controller.IsSupported(Meta, raise.FeatureLevel),
+        _ => false,
+    };
 
     private bool MustWaitToRegister(NodeRecord node) =>
         controller.IsElsewhere(node, view.There.Where(other => Meta?.IsReadOnly(other) != true))

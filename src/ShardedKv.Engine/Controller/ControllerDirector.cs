@@ -42,6 +42,19 @@ public static class ControllerDirector
         };
     }
 
+    /// <summary>The highest feature level that all nodes know and agree to.</summary>
+    /// <remarks>A node that is away may come back with the program that it had: nothing rises without its word, unless it
+    /// has left for good, or is read-only. No group depends on a read-only node that returns too old to take part.
+    /// </remarks>
+    internal static int CommonLevel(MetaState state, DirectorSettings settings, ControllerFacts facts) =>
+        state.Nodes.Keys.Min(node =>
+            DrainDirector.HasLeftForGood(state, settings, facts, node)
+            || (state.IsReadOnly(node) && facts.GoneFor.ContainsKey(node))
+                ? int.MaxValue
+                : Math.Min(
+                    facts.FeatureLevels.GetValueOrDefault(node),
+                    facts.AgreedLevels.GetValueOrDefault(node, int.MaxValue)));
+
     private static MetaCommand? Step(MetaState state, DirectorSettings settings, ControllerFacts facts)
     {
         if (state.Configurations.IsEmpty)
@@ -60,18 +73,10 @@ public static class ControllerDirector
             ?? DropAbandonedCopies(state, settings, facts);
     }
 
-    /// <summary>A node that is away may come back with the program that it had: nothing rises without its word, unless it
-    /// has left for good, or is read-only. No group depends on a read-only node that returns too old to take part.
-    /// </summary>
-    private static RaiseLevel? Raise(MetaState state, DirectorSettings settings, ControllerFacts facts)
-    {
-        var level = state.Nodes.Keys.Min(node =>
-            DrainDirector.HasLeftForGood(state, settings, facts, node)
-            || (state.IsReadOnly(node) && facts.GoneFor.ContainsKey(node))
-                ? int.MaxValue
-                : facts.FeatureLevels.GetValueOrDefault(node));
-        return level > state.FeatureLevel ? new RaiseLevel(StepId.Of(state, settings, "level", level), state.Epoch, level) : null;
-    }
+    private static RaiseLevel? Raise(MetaState state, DirectorSettings settings, ControllerFacts facts) =>
+        CommonLevel(state, settings, facts) is var level && level > state.FeatureLevel
+            ? new RaiseLevel(StepId.Of(state, settings, "level", level), state.Epoch, level)
+            : null;
 
     /// <summary>
     /// An operation that is refused after its plan was announced leaves copies of shards behind. A group drops them

@@ -73,6 +73,10 @@ public sealed record ControllerFacts
     /// <summary>The highest feature level that each node knows; of a node that has not said so, nothing.</summary>
     public IReadOnlyDictionary<NodeName, int> FeatureLevels { get; init; } = ImmutableDictionary<NodeName, int>.Empty;
 
+    /// <summary>The level to which each node agrees now, if it waits before it agrees to the one that it knows.
+    /// </summary>
+    internal IReadOnlyDictionary<NodeName, int> AgreedLevels { get; init; } = ImmutableDictionary<NodeName, int>.Empty;
+
     /// <summary>What the leader of each group says, where it is known.</summary>
     public IReadOnlyDictionary<GroupId, GroupMembersFact> Members { get; init; } = ImmutableDictionary<GroupId, GroupMembersFact>.Empty;
 

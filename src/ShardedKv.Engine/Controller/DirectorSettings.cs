@@ -1,6 +1,7 @@
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Keys;
 using ShardedKv.Engine.Balancing;
+using ShardedKv.Engine.Controller;
 
 namespace ShardedKv.Core.Controller;
 
@@ -38,6 +39,9 @@ public sealed record DirectorSettings(
     /// <summary>This node's own setting; empty if it names no zone. The controller goes by all nodes' reports.
     /// </summary>
     internal string PreferredLeaderZone { get; init; } = "";
+
+    /// <summary>This node's own setting. The controller goes by all nodes' reports.</summary>
+    internal LevelPolicy LevelPolicy { get; init; } = LevelPolicy.Default;
 
     /// <summary>Null if nothing is moved for the sake of load or size.</summary>
     internal BalanceSettings? Balance { get; init; }

@@ -1,5 +1,6 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Controller;
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 
@@ -24,6 +25,9 @@ internal static class Founding
             new Placement(MetaState.MetaGroup, 1, [.. replicas]))
         {
             RestoresOnStart = settings.Bootstrap.RestoresOnStart,
+
+            // A level never falls, so a cluster that restores begins low, and rises once it knows its point's level.
+            FeatureLevel = settings.Bootstrap.RestoresOnStart ? FeatureLevels.LastImmediate : FeatureLevels.Known,
         };
     }
 

@@ -58,6 +58,21 @@ internal sealed class GroupReports
         .Where(report => there.Contains(report.Key))
         .ToImmutableDictionary(report => report.Key, report => report.Value.FeatureLevel);
 
+    /// <inheritdoc cref="ControllerFacts.AgreedLevels"/>
+    public ImmutableDictionary<NodeName, int> AgreedLevels() => reports.Values
+        .Where(report => report.LevelWait is not null)
+        .ToImmutableDictionary(report => report.Node, report => report.LevelWait!.AgreedLevel);
+
+    /// <summary>These nodes are away, and may come back with another version. So they must name their levels again.
+    /// </summary>
+    public void ForgetLevels(IEnumerable<NodeName> absent)
+    {
+        foreach (var node in absent.Where(reports.ContainsKey))
+        {
+            reports[node] = reports[node] with { FeatureLevel = 0 };
+        }
+    }
+
     /// <summary>What leaders say of their groups' members, once no change is half-way.</summary>
     /// <param name="there">The nodes that can be heard now, this one included.</param>
     public ImmutableDictionary<GroupId, GroupMembersFact> Members(IReadOnlySet<NodeName> there) => Leaders(there)

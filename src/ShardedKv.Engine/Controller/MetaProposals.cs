@@ -7,9 +7,9 @@ namespace ShardedKv.Engine.Controller;
 
 /// <summary>Takes a node's own commands to where g0 is led. They may get lost on the way; whoever wants one sees in g0's state whether it was applied, and
 /// proposes it again.</summary>
-/// <param name="mustWait">Where g0 is led: the node is not to be registered now, for example because another process
-/// is there under its name.</param>
-internal sealed class MetaProposals(Queue<ClusterEffect> effects, Func<NodeRecord, bool> mustWait)
+/// <param name="mustWait">Where g0 is led: the command is not to be proposed now. For example, it would register a
+/// second process under a node's name, or raise the feature level above what some node supports.</param>
+internal sealed class MetaProposals(Queue<ClusterEffect> effects, Func<MetaCommand, bool> mustWait)
 {
     // To where g0 is led by one step at most: two nodes that each think that the other leads would pass it on for ever.
     private const byte FirstHand = 0;
@@ -35,7 +35,7 @@ internal sealed class MetaProposals(Queue<ClusterEffect> effects, Func<NodeRecor
     {
         var bytes = message[1..];
         var command = MetaCommandCodec.Decode(bytes);
-        if (command is not (RegisterNode or SubmitOperation or ReplaceAccess or ChangeOrigin))
+        if (command is not (RegisterNode or SubmitOperation or ReplaceAccess or ChangeOrigin or RaiseLevel))
         {
             throw new CoreFormatException("only the meta group's leader may propose this command");
         }
@@ -43,7 +43,7 @@ internal sealed class MetaProposals(Queue<ClusterEffect> effects, Func<NodeRecor
         if (local is { Leads: not null })
         {
             // Registered, a second process under a node's name would take the first one's place. It asks again, and the first may have ended by then.
-            if (command is not RegisterNode { Node: var node } || !mustWait(node))
+            if (!mustWait(command))
             {
                 effects.Enqueue(new ClusterEffect.Propose(bytes));
             }

@@ -13,6 +13,9 @@ internal sealed record NodeFacts(NodeName Node)
     /// <summary>The highest that its program knows; 0: it does not say.</summary>
     public int FeatureLevel { get; init; }
 
+    /// <summary>Null if the node agrees to <see cref="FeatureLevel"/> without a wait, as earlier releases do.</summary>
+    public LevelWaitReport? LevelWait { get; init; }
+
     /// <summary>As the controller, it adds replicas to every group that has fewer. 0: it adds none, or does not say.
     /// </summary>
     public int ReplicasWanted { get; init; }

@@ -84,7 +84,7 @@ public static class OperationRules
     {
         _ when state.FeatureLevel < FeatureLevels.Deployments =>
             $"the cluster is at feature level {state.FeatureLevel}, and operations can be cancelled from level "
-            + $"{FeatureLevels.Deployments} on: upgrade all nodes first",
+            + $"{FeatureLevels.Deployments} on: {FeatureLevels.Remedy}",
         null => $"there is no operation {cancel.Operation}",
         { IsPending: false } => $"operation {cancel.Operation} has ended already",
         { Body: Drain { Retirement: not null } drain } =>

@@ -58,7 +58,7 @@ public static class Registration
         if (state.FeatureLevel < FeatureLevels.ReadOnlyNodes)
         {
             return $"the cluster is at feature level {state.FeatureLevel}, and read-only nodes need level "
-                + $"{FeatureLevels.ReadOnlyNodes}; upgrade all its nodes first";
+                + $"{FeatureLevels.ReadOnlyNodes}: {FeatureLevels.Remedy}";
         }
 
         if (IsPromoted(state, node))

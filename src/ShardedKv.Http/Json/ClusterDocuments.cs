@@ -84,6 +84,14 @@ internal sealed class OriginDocument
     public string[] Ancestors { get; set; } = [];
 }
 
+[Document("FeatureLevel", "The cluster's feature level.")]
+internal sealed class FeatureLevelDocument
+{
+    [Field("The level that is in effect.", Minimum = 1)]
+    [JsonRequired]
+    public int FeatureLevel { get; set; }
+}
+
 [Document("Restored", "The progress of a restore.")]
 internal sealed class RestoredDocument
 {

@@ -94,6 +94,7 @@ internal static class ContractJson
 [JsonSerializable(typeof(CancelDocument))]
 [JsonSerializable(typeof(CutDocument))]
 [JsonSerializable(typeof(OriginDocument))]
+[JsonSerializable(typeof(FeatureLevelDocument))]
 [JsonSerializable(typeof(RecoveryPlanDocument))]
 [JsonSerializable(typeof(RestoredDocument))]
 [JsonSerializable(typeof(LoginDocument))]

@@ -101,7 +101,7 @@ internal static class ProblemTypes
 
     public static readonly ProblemType FeatureLevel = For(
         RejectReason.FeatureLevel, 501, "feature-level", "Unsupported until all nodes are upgraded",
-        "the request is unsupported until all nodes are upgraded.");
+        "the request is unsupported until all nodes are upgraded and the feature level has risen.");
 
     public static readonly ProblemType Unauthenticated = For(
         RejectReason.Unauthenticated, 401, "unauthenticated", "Not logged in",

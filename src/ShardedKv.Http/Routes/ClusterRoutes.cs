@@ -260,6 +260,26 @@ internal static class ClusterRoutes
         ],
     };
 
+    public static readonly HttpRoute RaiseLevel = new(
+        "POST", "/v1/raise-level", Resource.FeatureLevel, "raiseFeatureLevel")
+    {
+        Tag = RouteTags.Cluster,
+        Rule = RouteRule.Operate,
+        Summary = "Raise the feature level now",
+        Description = "Makes an upgrade final without the wait of `sharded-kv.raise-level-after`. No node can go back "
+            + "to the previous release afterwards. It is refused unless all nodes answer and support the same level, "
+            + "and it is safe to repeat.",
+        Parameters = [Parameters.ChangeTimeout],
+        Responses = () =>
+        [
+            new(200, "The level is in effect.")
+            {
+                Contents = [new(typeof(FeatureLevelDocument)) { Example = """{"featureLevel":50}""" }],
+            },
+            Responses.Malformed, new([ProblemTypes.Refused]), Responses.ChangeUnknown,
+        ],
+    };
+
     public static readonly HttpRoute Operations = new(
         "GET", "/v1/controller/operations", Resource.Operations, "listOperations")
     {
@@ -333,7 +353,7 @@ internal static class ClusterRoutes
     public static readonly ImmutableArray<HttpRoute> All =
     [
         Status, Configuration, Cut, Export, Restore, Origin, Join, Leave, Move, Drain, Cancel, RecoveryPlan, Recover,
-        Operations, Operation, Query, Addresses,
+        RaiseLevel, Operations, Operation, Query, Addresses,
     ];
 
     /// <param name="cut">Null for the shard as it is now.</param>

@@ -29,6 +29,7 @@ internal enum Resource
     Origin,
     Change,
     Recovery,
+    FeatureLevel,
     Operations,
     Query,
     Console,

@@ -48,6 +48,9 @@ internal sealed class ExtensionDoor(ShardedKvExtension extension)
         extension.Operator.RecoverAsync(plan, wait);
 
     /// <inheritdoc />
+    public Task<int> RaiseFeatureLevelAsync(TimeSpan wait) => extension.Operator.RaiseFeatureLevelAsync(wait);
+
+    /// <inheritdoc />
     public Task<MetaState?> MetaAsync() => extension.MetaAsync();
 
     /// <inheritdoc />

@@ -14,6 +14,7 @@ internal static class StatusNotes
             [nameof(ClusterStatus.ConfigurationNumber)] = new(
                 "The newest configuration that this node knows; 0 is the empty one."),
             [nameof(ClusterStatus.Health)] = new("The verdict on this status, and what to do."),
+            [nameof(ClusterStatus.FeatureLevel)] = new("The feature level that is in effect."),
             [nameof(ClusterStatus.PlannedNumber)] = new(
                 "The number of a configuration that is announced but not in effect yet."),
             [nameof(ClusterStatus.PendingOperations)] = new(
@@ -131,6 +132,10 @@ internal static class StatusNotes
                 "A warning that the node reaches some peers through Akka.Remote instead of a direct link, with the "
                 + "reason and how to fix it."),
             [nameof(NodeRow.Version)] = new("The version of its program. Null if the node has not reported it."),
+            [nameof(NodeRow.SupportedLevel)] = new("The highest feature level that its version supports."),
+            [nameof(NodeRow.LevelWaitMs)] = new(
+                "The milliseconds for which it still keeps that level from taking effect. Null if it does not wait."),
+            [nameof(NodeRow.HoldsLevel)] = new("True if its settings hold that level back until it is raised by hand."),
             [nameof(NodeRow.UptimeMs)] = new("The milliseconds since it started."),
             [nameof(NodeRow.DiskFreeBytes)] = new("The free space on the disk of its data directory."),
             [nameof(NodeRow.DiskBytes)] = new("The size of that disk."),

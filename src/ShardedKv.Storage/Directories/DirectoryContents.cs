@@ -15,9 +15,14 @@ internal static class DirectoryContents
 
     private static void DeleteUnfinished(string path)
     {
-        foreach (var name in new[] { FormatFile.Name, NodeManifestFile.Name, KeptMetaFile.Name, GatheringFile.Name })
+        foreach (var name in new[] { FormatFile.Name, NodeManifestFile.Name, KeptMetaFile.Name, LevelWaitFile.Name })
         {
             Patiently.Delete(Path.Combine(path, name + Durably.UnfinishedSuffix));
+        }
+
+        if (!File.Exists(Path.Combine(path, LevelWaitFile.Name)))
+        {
+            Patiently.Delete(Path.Combine(path, LevelWaitFile.WitnessName));
         }
     }
 

@@ -95,6 +95,8 @@ internal sealed class MemoryDoor : IStoreDoor, IExportsCuts, IInspectsNodes, IRe
     public Task<RecoveryAnswer> RecoverAsync(RecoveryPlan plan, TimeSpan wait) =>
         Task.FromResult<RecoveryAnswer>(new RecoveryAnswer.Recovered(plan));
 
+    public Task<int> RaiseFeatureLevelAsync(TimeSpan wait) => Task.FromResult(50);
+
     Task<ExportAnswer> IExportsCuts.ExportAsIsAsync(ShardId shard, TimeSpan deadline) => ExportAsync(shard, deadline);
 
     Task<ExportAnswer> IExportsCuts.ExportAsync(ShardId shard, CutPlace? cut, TimeSpan deadline) =>

@@ -27,6 +27,9 @@ internal sealed class MetaCheck(HandOffCheck handOffs)
     /// <summary>The nodes that do not support the newest feature level now.</summary>
     public IReadOnlySet<NodeName> OldNodes { get; set; } = new HashSet<NodeName>();
 
+    /// <summary>Whether a node was upgraded so lately that the feature level must still wait.</summary>
+    public Func<NodeName, bool> IsLevelWaiting { get; set; } = _ => false;
+
     /// <summary>Replicas that were removed from groups that go on.</summary>
     public long Replaced { get; private set; }
 
@@ -144,13 +147,13 @@ internal sealed class MetaCheck(HandOffCheck handOffs)
     {
         // A node that has been away for so long that it holds nothing does not count.
         var old = state.Placements.Values.SelectMany(placement => placement.Replicas).Select(replica => replica.Node)
-            .Distinct().Where(OldNodes.Contains).ToList();
+            .Distinct().Where(node => OldNodes.Contains(node) || IsLevelWaiting(node)).ToList();
         if (state.FeatureLevel < before.FeatureLevel || (state.FeatureLevel > before.FeatureLevel && old.Count > 0))
         {
             throw new PropertyViolation(
                 Property.FeatureLevel,
                 $"the level goes from {before.FeatureLevel} to {state.FeatureLevel}, "
-                    + $"and the nodes with the old version are [{string.Join(", ", old)}]");
+                    + $"and the nodes that are old or were only just upgraded are [{string.Join(", ", old)}]");
         }
     }
 

@@ -211,7 +211,8 @@ internal sealed class ClusterShell
     public NodeFacts Facts() => new(_node.Name)
     {
         Disk = _node.DiskReport,
-        FeatureLevel = _setup.FeatureLevel,
+        FeatureLevel = _setup.Host.FeatureLevel,
+        LevelWait = _cluster.LevelWait,
         ReplicasWanted = _world.Cluster!.Settings is { GroupsAuto: true } settings ? settings.ReplicationFactor : 0,
         Heard = [.. Links.There.Select(peer => KeyValuePair.Create(peer, _world.NodeOf(peer).Record.Address))],
         Replicas = [.. ReplicaRows.Of(Replicas).Select(ReplicaRows.FactsOf)],
@@ -341,7 +342,7 @@ internal sealed class ClusterShell
                 break;
             case ClusterEffect.Propose propose:
                 _world.Trace.Line($"{_node.Name}", $"proposes {MetaCommandCodec.Decode(propose.Command)}");
-                var command = RollingUpgrade.AsWrittenAt(_setup.FeatureLevel, propose.Command);
+                var command = RollingUpgrade.AsWrittenAt(_setup.Host.FeatureLevel, propose.Command);
                 Tell(MetaState.MetaGroup, shell => shell.Propose(command));
                 break;
             case ClusterEffect.Confirm confirm:
@@ -356,6 +357,9 @@ internal sealed class ClusterShell
                 break;
             case ClusterEffect.Save save:
                 _isSaved = _entry.Keep(save.Bytes);
+                break;
+            case ClusterEffect.SaveLevelWait save:
+                _node.Directory.LevelWait = save.Waited;
                 break;
             case ClusterEffect.AskReports:
                 Links.There.ToList().ForEach(peer => Links.Send(peer, new NodePacket.AskReport(_node.Name)));

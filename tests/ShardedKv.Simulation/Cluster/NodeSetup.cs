@@ -7,9 +7,8 @@ namespace ShardedKv.Simulation.Cluster;
 
 /// <summary>What one process is started with.</summary>
 /// <param name="BootstrapNodes">As in the node's settings.</param>
-/// <param name="FeatureLevel">The highest level that the node's version supports.</param>
 /// <param name="Random">The process's own source of chance.</param>
-internal sealed record NodeSetup(ImmutableArray<NodeName> BootstrapNodes, int FeatureLevel, SeededRandom Random)
+internal sealed record NodeSetup(ImmutableArray<NodeName> BootstrapNodes, SeededRandom Random)
 {
     /// <summary>Until then, every state of the meta group that is sent to the process is lost.</summary>
     public TimeSpan MissesStatesUntil { get; init; }

@@ -48,6 +48,7 @@ internal sealed class RealCluster
         _operator = new ClusterOperator(world, profile, world.Source("cluster operator"));
         Upgrade = new RollingUpgrade(world, world.Source("upgrade"));
         world.Checks.Meta.OldNodes = Upgrade.Old;
+        world.Checks.Meta.IsLevelWaiting = Upgrade.IsWaiting;
         Settings = new DirectorSettings(
             new BootstrapRecord(default, []), "", scenario.Shards, scenario.Groups, scenario.Replicas, scenario.Limits)
         {
@@ -59,6 +60,7 @@ internal sealed class RealCluster
             GroupsAuto = members.Even,
             GrowsAfter = scenario.Deployments is { AreTemporary: true } ? TemporaryGrowsAfter : TimeSpan.Zero,
             Balance = profile.Balance,
+            LevelPolicy = Upgrade.Policy,
         };
         Deployer = scenario.Deployments is { } deployments ? new Deployer(world, deployments) : null;
         Clients =
@@ -154,7 +156,8 @@ internal sealed class RealCluster
 
         // An old version leaves no mark.
         node.Directory.IsNew &= !Upgrade.Old.Contains(node.Name);
-        return new NodeSetup(_bootstrapNodes[node.Name], Upgrade.LevelOf(node), random)
+        node.Directory.LevelWait = Upgrade.Old.Contains(node.Name) ? null : node.Directory.LevelWait;
+        return new NodeSetup(_bootstrapNodes[node.Name], random)
         {
             MissesStatesUntil = _world.Time.Now + missesStates,
             CommittedVersion = State?.Version ?? 0,
@@ -214,6 +217,8 @@ internal sealed class RealCluster
         {
             IsNew = node.Directory.IsNew,
             IsRestarted = node.Directory.Bootstrap is not null,
+            FeatureLevel = Upgrade.LevelOf(node),
+            SavedLevelWait = node.Directory.LevelWait,
             IsTemporary = deployments is { AreTemporary: true },
             HandOverMax = deployments?.HandOverMax ?? TimeSpan.Zero,
             RestartMax = RestartMax,

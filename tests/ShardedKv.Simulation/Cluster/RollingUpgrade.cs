@@ -1,6 +1,7 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Controller;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Nodes;
 using ShardedKv.Simulation.Scenarios;
@@ -10,12 +11,28 @@ namespace ShardedKv.Simulation.Cluster;
 
 /// <summary>
 /// Restarts the founders of a cluster with the new version, one at a time. An old version runs today's code, but
-/// reports an earlier feature level and founds the cluster at that level.
+/// reports an earlier feature level and founds the cluster at that level. In some worlds the new level has to wait,
+/// and a node is rolled back meanwhile.
 /// </summary>
 internal sealed class RollingUpgrade(World world, SeededRandom random)
 {
     private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>The product's day, scaled like the other times of these worlds.</summary>
+    private static readonly TimeSpan LevelDelay = TimeSpan.FromSeconds(6);
+
+    private readonly Dictionary<NodeName, (IncarnationId Directory, TimeSpan At)> _upgraded = [];
+    private readonly bool _levelWaits = world.Source("level wait").Chance(35);
+    private bool _rollsBack = world.Source("rollback").Chance(50);
+
+    /// <summary>The nodes' setting.</summary>
+    public LevelPolicy Policy => _levelWaits ? new LevelPolicy(LevelDelay) : LevelPolicy.Default;
+
+    /// <summary>Whether the node has had its new version for less than the delay, by its own clock.</summary>
+    public bool IsWaiting(NodeName name) => _levelWaits && _upgraded.TryGetValue(name, out var upgrade)
+        && world.NodeOf(name) is var node && node.Directory.Incarnation == upgrade.Directory
+        && world.Time.Now - upgrade.At < node.Clock.True(LevelDelay);
 
     public static ReadOnlyMemory<byte> AsWrittenAt(int level, ReadOnlyMemory<byte> command) =>
         level < FeatureLevels.Known && MetaCommandCodec.Decode(command) is InitializeMeta first
@@ -52,6 +69,12 @@ internal sealed class RollingUpgrade(World world, SeededRandom random)
     {
         if (Old.Count == 0)
         {
+            if (_levelWaits && _rollsBack && _upgraded.Count > 0)
+            {
+                _rollsBack = false;
+                world.Time.After(random.UpTo(PauseMax), RollBack);
+            }
+
             return;
         }
 
@@ -59,7 +82,22 @@ internal sealed class RollingUpgrade(World world, SeededRandom random)
         world.Trace.Line($"{node.Name}", "is upgraded");
         node.Crash();
         Old.Remove(node.Name);
+        _upgraded[node.Name] = (node.Directory.Incarnation, world.Time.Now);
         node.Start();
         world.Time.After(random.UpTo(PauseMax), UpgradeNext);
+    }
+
+    /// <summary>The old version may stay for longer than the level would have waited.</summary>
+    private void RollBack()
+    {
+        var node = world.NodeOf(random.Pick([.. _upgraded.Keys.Order()]));
+        if (IsWaiting(node.Name) && world.Meta.FeatureLevel < FeatureLevels.Known)
+        {
+            world.Trace.Line($"{node.Name}", "is rolled back");
+            node.Crash();
+            Old.Add(node.Name);
+            node.Start();
+            world.Time.After(random.UpTo(2 * LevelDelay), UpgradeNext);
+        }
     }
 }

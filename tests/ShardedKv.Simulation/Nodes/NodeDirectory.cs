@@ -22,6 +22,9 @@ internal sealed class NodeDirectory(IncarnationId incarnation) : IReplicaRecords
     /// <summary>The newest encoded state of the meta group that another node sent; null: none.</summary>
     public ReadOnlyMemory<byte>? SavedMeta { get; set; }
 
+    /// <summary>How long the node has waited for its feature level. An old version that starts discards it.</summary>
+    public TimeSpan? LevelWait { get; set; }
+
     /// <summary>The node has never been ready with this directory.</summary>
     public bool IsNew { get; set; } = true;
 

@@ -38,10 +38,15 @@ public static class SkvProcess
     public static Task<(int Code, string Output, string Error)> RunAsync(TimeSpan limit, params string[] arguments) =>
         RunAsync(new Dictionary<string, string>(), limit, arguments);
 
+    /// <summary>Runs another build of the program to the end, such as that of an earlier release.</summary>
+    public static Task<(int Code, string Output, string Error)> RunOtherAsync(string program, string[] arguments) =>
+        RunAsync(new Dictionary<string, string>(), EndMax, arguments, program);
+
     private static async Task<(int Code, string Output, string Error)> RunAsync(
-        IReadOnlyDictionary<string, string> environment, TimeSpan limit, string[] arguments)
+        IReadOnlyDictionary<string, string> environment, TimeSpan limit, string[] arguments, string? program = null)
     {
         using var process = Create(arguments);
+        process.StartInfo.FileName = program ?? Program;
         foreach (var (name, value) in environment)
         {
             process.StartInfo.Environment[name] = value;

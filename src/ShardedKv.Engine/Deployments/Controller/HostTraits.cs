@@ -1,3 +1,5 @@
+using ShardedKv.Core.Groups;
+
 namespace ShardedKv.Engine.Deployments;
 
 /// <summary>What a node knows about the coming and going of its own host.</summary>
@@ -8,6 +10,12 @@ internal sealed record HostTraits
 
     /// <summary>The data directory belonged to a cluster when the process started.</summary>
     public bool IsRestarted { get; init; }
+
+    /// <summary>The highest feature level that the node's version supports.</summary>
+    public int FeatureLevel { get; init; } = FeatureLevels.Known;
+
+    /// <summary>How long the node had waited for that level before it restarted. Null if it had not.</summary>
+    public TimeSpan? SavedLevelWait { get; init; }
 
     /// <summary>The host and its disk do not come back after a stop.</summary>
     public bool IsTemporary { get; init; }

@@ -44,7 +44,7 @@ internal static class RecoveredMeta
             EpochHolder = "recovery",
             NextGroup = Math.Max(old.NextGroup, survivors.DataGroups.Keys.Max().Value + 1),
             NextReplica = places.NextReplica,
-            FeatureLevel = Math.Max(old.FeatureLevel, FeatureLevels.Recoveries),
+            FeatureLevel = RaisedLevel(old) ?? old.FeatureLevel,
             Left = old.Left.Clear(),
             Recovery = new RecoveryRecord(
                 recovery,
@@ -60,6 +60,10 @@ internal static class RecoveredMeta
             },
         });
     }
+
+    /// <returns>The level that a recovery needs, which its plan must name. Null if the cluster has it.</returns>
+    public static int? RaisedLevel(MetaState state) =>
+        state.FeatureLevel < FeatureLevels.Recoveries ? FeatureLevels.Recoveries : null;
 
     private static NodeRecord RecordOf(NodeRecord node, Survivors survivors) =>
         survivors.Promoted.Contains(node.Name) ? node with { IsReadOnly = false, IsTemporary = false } : node;

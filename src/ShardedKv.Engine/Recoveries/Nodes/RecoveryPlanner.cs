@@ -106,6 +106,7 @@ internal static class RecoveryPlanner
             [.. fates.Where(fate => fate.IsAtRisk || IsUnapplied(fate)).Select(fate => fate.Shard)],
             [.. fates.Where(fate => fate.Group is null && !MayAppear(fate)).Select(fate => fate.Shard)])
         {
+            RaisesLevelTo = RecoveredMeta.RaisedLevel(survivors.Meta),
             IncompleteShards = [.. fates.Where(fate => fate.IsIncomplete).Select(fate => fate.Shard)],
             ReadOnlyNodes = [.. survivors.Nodes.Where(node => node.Node.IsReadOnly).Select(one => Lag(one, survivors))],
         };

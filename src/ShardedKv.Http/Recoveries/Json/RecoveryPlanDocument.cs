@@ -43,6 +43,9 @@ internal sealed class RecoveryPlanDocument
     [Field("The survivors that are read-only nodes. Absent if there are none.")]
     public ReadOnlySurvivorDocument[]? ReadOnlyNodes { get; set; }
 
+    [Field("The feature level to which the recovery raises the cluster. Absent if the level stays.", Minimum = 1)]
+    public int? RaisesLevelTo { get; set; }
+
     public static RecoveryPlanDocument Of(RecoveryPlan plan) => new()
     {
         Cluster = plan.Cluster.ToString(),
@@ -55,6 +58,7 @@ internal sealed class RecoveryPlanDocument
         ],
         ShardsAtRisk = [.. plan.ShardsAtRisk.Select(shard => shard.Value)],
         EmptyShards = [.. plan.EmptyShards.Select(shard => shard.Value)],
+        RaisesLevelTo = plan.RaisesLevelTo,
         IncompleteShards = plan.IncompleteShards.IsEmpty ? null : [.. plan.IncompleteShards.Select(one => one.Value)],
         ReadOnlyNodes = plan.ReadOnlyNodes.IsEmpty ? null : [.. plan.ReadOnlyNodes.Select(ReadOnlySurvivorDocument.Of)],
     };
@@ -71,6 +75,7 @@ internal sealed class RecoveryPlanDocument
                 [.. ShardsAtRisk.Select(shard => new ShardId(shard))],
                 [.. EmptyShards.Select(shard => new ShardId(shard))])
             {
+                RaisesLevelTo = RaisesLevelTo,
                 IncompleteShards = [.. (IncompleteShards ?? []).Select(shard => new ShardId(shard))],
                 ReadOnlyNodes = [.. (ReadOnlyNodes ?? []).Select(node => node.ToSurvivor())],
             }

@@ -1,0 +1,120 @@
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Meta;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Controller;
+
+/// <summary>Decides when this node agrees to the feature level of its own version. The controller raises the level
+/// only as far as all nodes agree, and until then the previous release can take over again.</summary>
+/// <remarks>
+/// <para>The wait cannot be kept in the meta group, whose state the previous release must still be able to read and
+/// write. So each node counts for itself and saves its count. Nodes compare their counts, and the lowest wins: one that
+/// was just upgraded begins the wait again for all. A node with a new data directory takes over another's count, so
+/// that replacing hosts does not put the level off for ever.</para>
+/// <para>It counts the time in which the whole cluster has run, and not the time of day. A wrong clock must not make
+/// an upgrade final, and neither must a weekend during which a failed release was turned off.</para>
+/// </remarks>
+/// <param name="level">The highest level that this node's version supports.</param>
+/// <param name="saved">The last <see cref="ClusterEffect.SaveLevelWait"/>, unless another version has run since.</param>
+/// <param name="hasNewDirectory">No other version has ever run with this data directory.</param>
+internal sealed class LevelWait(
+    int level, LevelPolicy policy, TimeSpan? saved, bool hasNewDirectory, Queue<ClusterEffect> effects)
+{
+    /// <summary>A new node that has heard of no count for so long goes by its own.</summary>
+    private static readonly TimeSpan InheritsFor = TimeSpan.FromSeconds(10);
+
+    /// <summary>A longer time between two ticks means that the process or its machine was suspended.</summary>
+    private static readonly TimeSpan TickMax = TimeSpan.FromSeconds(5);
+
+    private static readonly TimeSpan StepMin = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan StepMax = TimeSpan.FromMinutes(1);
+
+    /// <summary>How often the count is saved and compared. A restart loses at most this much of it.</summary>
+    private readonly TimeSpan _step = policy.Delay / 100 is { } step && step < StepMax
+        ? (step > StepMin ? step : StepMin)
+        : StepMax;
+
+    private TimeSpan _waited = saved ?? TimeSpan.Zero;
+    private TimeSpan? _saved = saved;
+    private bool _inherits = hasNewDirectory && saved is null;
+    private bool _isOver = level <= policy.LastImmediate;
+    private MonotonicTime? _tickedAt;
+    private MonotonicTime? _askedAt;
+
+    /// <summary>What this node tells the others. Null if it has no level to wait for.</summary>
+    public LevelWaitReport? Report => _isOver ? null : new(
+        _waited >= policy.Delay ? level : policy.LastImmediate,
+        _inherits ? null : (long)_waited.TotalMilliseconds,
+        (long?)(policy.Delay - _waited)?.TotalMilliseconds);
+
+    /// <summary>Call on each tick of the node.</summary>
+    public void Tick(MetaState? meta, NodeName self, ClusterView view)
+    {
+        var passed = TimeSpan.FromMilliseconds((view.Now.Milliseconds - _tickedAt?.Milliseconds) ?? 0);
+        _tickedAt = view.Now;
+        _isOver |= meta?.FeatureLevel >= level;
+        if (_isOver)
+        {
+            Save(null);
+        }
+        else if (meta is not null)
+        {
+            // A node that is away may have another version, so the time without it proves nothing.
+            var holders = meta.Placements.Values.SelectMany(placement => placement.Replicas);
+            if (holders.All(replica => replica.Node == self || view.There.Contains(replica.Node)))
+            {
+                _waited += passed < TickMax ? passed : TickMax;
+            }
+
+            _inherits &= _waited < InheritsFor;
+            AskOthers(view.Now);
+            if (!_inherits && (_saved is not { } last || _waited < last || _waited >= last + _step))
+            {
+                Save(_waited);
+            }
+        }
+    }
+
+    /// <summary>Compares the count with that of another node.</summary>
+    public void Heard(MetaState? meta, NodeFacts report)
+    {
+        if (_isOver || meta?.Nodes.ContainsKey(report.Node) != true)
+        {
+            return;
+        }
+
+        // A report is a little old when it arrives. Following every such difference would slow all counts down.
+        var other = report.FeatureLevel < level ? TimeSpan.Zero : report.LevelWait?.Waited;
+        if (other is { } count && (_inherits || count + _step < _waited))
+        {
+            (_waited, _inherits) = (count, false);
+        }
+    }
+
+    private void AskOthers(MonotonicTime now)
+    {
+        if (_inherits || _askedAt is not { } asked || now.Milliseconds - asked.Milliseconds >= _step.TotalMilliseconds)
+        {
+            _askedAt = now;
+            effects.Enqueue(new ClusterEffect.AskReports());
+        }
+    }
+
+    private void Save(TimeSpan? waited)
+    {
+        if (waited != _saved)
+        {
+            _saved = waited;
+            effects.Enqueue(new ClusterEffect.SaveLevelWait(waited));
+        }
+    }
+}
+
+/// <summary>A node's <see cref="LevelWait"/>. The names of its properties are sent between nodes.</summary>
+/// <param name="AgreedLevel">The cluster's level may rise up to this one.</param>
+/// <param name="WaitedMs">Null while the node has no count of its own.</param>
+/// <param name="LeftMs">Negative once the wait is over. Null if only an operator ends it.</param>
+internal sealed record LevelWaitReport(int AgreedLevel, long? WaitedMs, long? LeftMs)
+{
+    internal TimeSpan? Waited => WaitedMs is { } time ? TimeSpan.FromMilliseconds(time) : null;
+}

@@ -1,0 +1,44 @@
+using ShardedKv.Actors.Status;
+using ShardedKv.Core.Health;
+
+namespace ShardedKv.Core.Tests.Health;
+
+/// <summary>A cluster at level 50, whose node n1 supports level 51.</summary>
+public sealed class LevelStatusTests
+{
+    private static readonly NodeRow Upgraded = new("n2", null, null, true, false) { SupportedLevel = 51 };
+
+    [Fact]
+    public void A_waiting_level_is_shown_with_the_longest_wait_and_the_command_that_ends_it() => Assert.Equal(
+        "feature level 51 takes effect when all nodes have run for another 2h0m. Until then the cluster stays at "
+        + "level 50, and the release can be rolled back. `skv raise-level` raises it now, for good.",
+        $"{Assert.Single(LevelStatus.Findings(With(Upgraded with { LevelWaitMs = 7_200_000 })))}");
+
+    [Fact]
+    public void A_held_level_names_the_node_that_holds_it() => Assert.Equal(
+        "feature level 51 waits for an operator, because sharded-kv.raise-level-after is off on n2",
+        Assert.Single(LevelStatus.Findings(With(Upgraded with { HoldsLevel = true }))).Text);
+
+    [Fact]
+    public void No_level_waits_while_a_node_is_old() =>
+        Assert.Empty(LevelStatus.Findings(With(Upgraded with { SupportedLevel = 50 })));
+
+    [Theory]
+    [InlineData(51, false, null), InlineData(null, true, null)]
+    [InlineData(50, false, "the version on n2 does not support feature level 51")]
+    [InlineData(52, false, "the node that was asked runs an older version than n2")]
+    [InlineData(null, false, "there is no answer from n2")]
+    public void The_level_can_be_raised_only_if_every_voting_node_is_known_to_support_it(
+        int? supported, bool isReadOnly, string? obstacle)
+    {
+        var other = Upgraded with { SupportedLevel = supported, Reachable = supported is not null, IsReadOnly = isReadOnly };
+
+        Assert.Equal(obstacle, LevelStatus.Obstacle(With(other), 51)?.Split(';', ',')[0]);
+    }
+
+    private static ClusterStatus With(NodeRow other) => ClusterStatus.Unknown with
+    {
+        FeatureLevel = 50,
+        Nodes = [Upgraded with { Name = "n1", Self = true, LevelWaitMs = 1_000 }, other],
+    };
+}
