@@ -83,9 +83,10 @@ internal sealed class LevelWait(
             return;
         }
 
-        // A report is a little old when it arrives. Following every such difference would slow all counts down.
+        // A count is up to a tick old when it is reported. Nodes that followed such differences would keep setting
+        // each other back.
         var other = report.FeatureLevel < level ? TimeSpan.Zero : report.LevelWait?.Waited;
-        if (other is { } count && (_inherits || count + _step < _waited))
+        if (other is { } count && (_inherits || count + _step + TickMax < _waited))
         {
             (_waited, _inherits) = (count, false);
         }

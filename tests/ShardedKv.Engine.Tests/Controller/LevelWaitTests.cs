@@ -80,6 +80,17 @@ public sealed class LevelWaitTests
     }
 
     [Fact]
+    public void A_short_wait_is_not_set_back_by_a_node_that_is_only_a_tick_behind()
+    {
+        _saved = TimeSpan.FromSeconds(4);
+        _wait = Start(new LevelPolicy(TimeSpan.FromSeconds(6)));
+
+        _wait.Heard(_meta, Report(Second, New, 2_990));
+
+        Assert.Equal(4_000, _wait.Report!.WaitedMs);
+    }
+
+    [Fact]
     public void A_new_host_takes_over_the_wait_and_does_not_begin_it_again_for_the_others()
     {
         _wait = Start(LevelPolicy.Default, isNew: true);
