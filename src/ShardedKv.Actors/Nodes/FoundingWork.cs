@@ -33,8 +33,8 @@ internal sealed class FoundingWork(NodeSpec spec, NodeParts node, ITimerSchedule
 
     /// <summary>This node's cluster is more than a leftover without a majority. A drained node has no replica
     /// that could tell, so a peer that runs is enough for it.</summary>
-    public bool IsClusterWorking => node.Entry.Entry.Copied is null && (node.Replicas.Replicas.KnowsLeader
-        || (node.Entry.Entry.Drained is not null && node.Meta is { } meta
+    public bool IsClusterWorking => node.Core.Entry.Copied is null && (node.Replicas.Replicas.KnowsLeader
+        || (node.Core.Entry.Drained is not null && node.Meta is { } meta
             && node.Peers.There.Any(meta.Nodes.ContainsKey)));
 
     private bool MayCall => _call.IsCompletedSuccessfully && Now >= _call.Result;
@@ -49,7 +49,7 @@ internal sealed class FoundingWork(NodeSpec spec, NodeParts node, ITimerSchedule
             return;
         }
 
-        if (node.Entry.Entry.IsListening)
+        if (node.Core.Entry.IsListening)
         {
             Listen(door);
         }
@@ -81,11 +81,17 @@ internal sealed class FoundingWork(NodeSpec spec, NodeParts node, ITimerSchedule
             call = call with { CalleeAddress = node.Self.Address };
         }
 
-        if (node.IsOpen && node.Entry.Take(call, TimeOfDay))
+        var joins = false;
+        if (node.IsOpen)
+        {
+            node.Run(node.Core.TellEntry(entry => joins = entry.Called(call, TimeOfDay)));
+        }
+
+        if (joins)
         {
             node.Connections.Meet(hello.Identity, node.Self, node.Replicas.Hosted());
         }
-        else if (isListed && node.Entry.Entry.Objects(call))
+        else if (isListed && node.Core.Entry.Objects(call))
         {
             ObjectTo(call, hello.Identity.LinkAddress);
         }
@@ -107,7 +113,7 @@ internal sealed class FoundingWork(NodeSpec spec, NodeParts node, ITimerSchedule
         var time = (long)spec.Settings.ListenFor.TotalMilliseconds;
         if (Now >= (door.HadCallers ? _begunAt + (CallerFactor * time) : door.OpenedAt + time))
         {
-            node.Entry.StopListening();
+            node.Run(node.Core.TellEntry(entry => entry.StopListening()));
         }
         else
         {

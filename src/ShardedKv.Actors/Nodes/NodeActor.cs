@@ -35,6 +35,8 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
+    private NodeCore<IActorRef, IActorRef> Core => _node.Core;
+
     // What has a core with state is stopped and looked at, never restarted over the same journal: the two would disagree about what was sent and promised.
     protected override SupervisorStrategy SupervisorStrategy() =>
         new ReportingStrategy((child, failure) => Self.Tell(new ChildFailed(child, failure)));
@@ -86,12 +88,7 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
             case LeaderIs:
                 break;
             case MetaState meta:
-                // A voter has left the meta group before its drain ends, but a read-only node may apply that end.
-                if (!spec.Settings.IsReadOnly || _node.Entry.Take(meta))
-                {
-                    _node.Follow(meta);
-                }
-
+                _node.Run(Core.Applied(meta));
                 break;
             case PeerSeen { Peer.IsClient: true } client:
                 _node.SeeClient(client.Peer);
@@ -100,7 +97,7 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
                 _node.See(seen);
                 break;
             case NameTaken taken:
-                _node.Entry.Take(taken);
+                _node.Run(Core.TellEntry(entry => entry.NameTaken(taken.Peer, taken.First)));
                 break;
             case PeerLost lost:
                 _node.Lose(lost.Node);
@@ -118,10 +115,10 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
                 _node.Founding.Look();
                 break;
             case NodeDue.Direct:
-                _node.Direct();
+                _node.Run(Core.Direct());
                 break;
             case OperationQuery or ConfirmedMetaQuery or MetaConfirmed or MoveLeader or MetaCommand:
-                _node.DirectSoon(_node.Cluster.Handle(message, Sender, _node.MetaReplica));
+                _node.Run(Core.TellCluster(ClusterWork.InputOf(message, Sender)));
                 break;
             case JournalRemoved removed:
                 _node.Replicas.Take(removed);
@@ -141,7 +138,7 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
                 _node.Connections.Take(search, _node.Self, _node.Founding.TimeOfDay, _node.Founding.IsClusterWorking);
                 break;
             case OtherClusterFound other when _node.IsOpen:
-                _node.Entry.Take(other, _node.Founding.TimeOfDay);
+                _node.Run(Core.TellEntry(entry => entry.Discovered(other.Cluster, _node.Founding.TimeOfDay)));
                 break;
             case NodesFound found when _node.IsOpen:
                 _node.Connections.Take(found, _node.Self, _node.Replicas.Hosted());
@@ -171,14 +168,7 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
                 Sender.Tell(new MetaAnswer(_node.Meta));
                 break;
             case HealthQuery health:
-                var rollout = _node.Cluster.Rollout(_node.MetaReplica);
-                if (health.IgnoresRedundancy && !_node.Cluster.MayHaveBeenReplaced)
-                {
-                    rollout.WaitingFor = null;
-                }
-
-                _node.Availability.Answer(
-                    Sender, _node.Meta, _node.Self.Cluster is not null, rollout, _node.OwnReport, _node.Picture);
+                _node.AnswerHealth(health, Sender);
                 break;
             case ReplicaStopped stopped:
                 _node.Replicas.Take(stopped);
@@ -199,22 +189,22 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
                 _node.Replicas.Take(ended);
                 break;
             case HandOverLeaderships:
+                Core.Leave();
                 _node.Stop.HandOver(Sender);
                 if (_node.IsOpen)
                 {
-                    _node.Direct();
+                    _node.Run(Core.Direct());
                 }
 
                 break;
             case HandOverIsOver:
                 _node.Stop.Answer();
                 break;
-            case StopNode when _node.IsOpen && !_node.Cluster.MayClose(_node.MetaReplica):
-                Timers.StartSingleTimer(message, message, DepartureInterval);
+            case StopNode when _node.TryClose():
+                EndWhenEmpty();
                 break;
             case StopNode:
-                _node.Stop.Close();
-                EndWhenEmpty();
+                Timers.StartSingleTimer(message, message, DepartureInterval);
                 break;
             case Terminated terminated:
                 _node.Replicas.Ended(terminated.ActorRef);
@@ -234,7 +224,7 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
 
     private void EndWhenEmpty()
     {
-        if (_node.Stop.IsClosing && !_node.Replicas.Replicas.Actors.Any())
+        if (Core.IsClosed && !_node.Replicas.Replicas.Actors.Any())
         {
             Context.Stop(Self);
         }

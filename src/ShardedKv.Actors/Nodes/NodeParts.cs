@@ -21,11 +21,15 @@ using ShardedKv.Storage.Directories;
 
 namespace ShardedKv.Actors.Nodes;
 
-/// <summary>The parts of a node, and what concerns several of them: each hears of it in turn. One caller, the node actor.</summary>
+/// <summary>The shell around a node's <see cref="Core"/>: it gives the core its inputs, and has the node's other parts
+/// carry out the effects. Its only caller is the node actor.</summary>
 internal sealed class NodeParts : IDisposable
 {
     // While somebody waits for an operation, or a plan for its copies.
     private static readonly TimeSpan SoonInterval = TimeSpan.FromMilliseconds(100);
+
+    // Of other nodes, that are there: one that takes longer has nothing to offer to a client.
+    private static readonly TimeSpan StatusWait = TimeSpan.FromSeconds(1);
 
     private readonly NodeSpec _spec;
     private readonly ITimerScheduler _timers;
@@ -37,10 +41,8 @@ internal sealed class NodeParts : IDisposable
     private readonly IdlePace _pace = new();
     private readonly NodeReporter _reporter;
     private readonly StoreComparison _stores;
+    private readonly EntryWork _entry;
     private bool _hasComparedSettings;
-
-    /// <summary>The region knows the shard map, and so answers requests.</summary>
-    private bool _isRouting;
 
     public NodeParts(IActorContext context, ITimerScheduler timers, NodeSpec spec)
     {
@@ -50,12 +52,11 @@ internal sealed class NodeParts : IDisposable
         var record = Self.Record();
         Peers = new PeerTable(clock, settings.Node);
         spec.Calls.SendThrough(Peers);
-        Entry = new EntryWork(
-            new ClusterEntry(
-                record, [.. settings.BootstrapNodes.Select(n => n.Name)], directory.Bootstrap,
-                ClusterAges.NewId(Guid.NewGuid(), clock.Wall), directory.Path,
-                listens: spec.Door?.Links is TcpLinks, YieldedMark.Read(directory.Path), Self.RestoresOnStart),
-            directory, Peers, _log, Enter, Withdraw, Yield);
+        var entry = new ClusterEntry(
+            record, [.. settings.BootstrapNodes.Select(n => n.Name)], directory.Bootstrap,
+            ClusterAges.NewId(Guid.NewGuid(), clock.Wall), directory.Path,
+            listens: spec.Door?.Links is TcpLinks, YieldedMark.Read(directory.Path), Self.RestoresOnStart);
+        _entry = new EntryWork(directory, Peers, _log);
         var isListed = DecidedSettings.GatheringOf(context.System) is null && settings.Dns is null;
         Founding = new FoundingWork(spec, this, timers, isListed);
         _stores = StoreComparison.Get(context.System);
@@ -66,19 +67,17 @@ internal sealed class NodeParts : IDisposable
         };
         _placements = new PlacementFeed((ExtendedActorSystem)context.System, spec.Placement, region, clock);
         _leaders = new OwnLeaders(settings.Node, Peers, _placements);
-        Cluster = new ClusterWork(
-            record, settings, directory, Peers, clock, _log, group => Replicas!.Replicas.Find(group)?.Actor, Keep, () => Replicas!.Disks.Stopping);
-        _isRouting = !Cluster.MayHaveBeenReplaced;
+        Cluster = new ClusterWork(record, settings, directory, Peers, _log, group => Replicas!.Replicas.Find(group)?.Actor);
         Status = new StatusCollector(settings.Node, Peers, timers, _log);
         Standby = new Standby(record, directory.Path, clock, DiskThreads.Of(context.System), _log);
         Replicas = new ReplicaHost(
             context, settings, directory, clock, region, Peers, timers, _log, spec.Meter, spec.Condition,
             Standby.Record);
-        Availability = new Availability(region, spec.Fence, Entry.Entry, Peers, Replicas.Replicas, Status);
+        Core = new(record, entry, Cluster.Node, Replicas.Hosting, Status.Network, new NodeSurroundings(spec, this));
         _reporter = new NodeReporter(spec);
         _rehearsal = new Rehearsal(settings, _log);
         _clusterLog = new ClusterLog(spec, Peers, Status.Lags, _log);
-        Stop = new NodeStop(Replicas, Connections, Availability, timers, spec.End, Peers.Network);
+        Stop = new NodeStop(Replicas, timers, Peers.Network);
     }
 
     /// <summary>What this node says of itself when it meets another.</summary>
@@ -86,7 +85,7 @@ internal sealed class NodeParts : IDisposable
 
     public PeerTable Peers { get; }
 
-    public EntryWork Entry { get; }
+    public NodeCore<IActorRef, IActorRef> Core { get; }
 
     public FoundingWork Founding { get; }
 
@@ -98,21 +97,17 @@ internal sealed class NodeParts : IDisposable
 
     public StatusCollector Status { get; }
 
-    public Availability Availability { get; }
-
     public NodeStop Stop { get; }
 
     public Standby Standby { get; }
 
     /// <summary>The node speaks with other nodes.</summary>
-    public bool IsOpen => !Stop.IsClosing && Entry.Entry.IsOver is null;
+    public bool IsOpen => !Core.IsClosed && Core.Entry.IsOver is null;
 
     private bool IsStaying => IsOpen && !Replicas.Disks.Own.IsStopping;
 
     /// <summary>The state of g0 that this node follows.</summary>
-    public MetaState? Meta => Entry.Entry.Meta;
-
-    public LocalReplica<IActorRef>? MetaReplica => Replicas.Replicas.Find(MetaState.MetaGroup);
+    public MetaState? Meta => Core.Meta;
 
     /// <summary>Goes on with what the data directory says, and lets other nodes in.</summary>
     /// <param name="node">The node actor.</param>
@@ -124,11 +119,17 @@ internal sealed class NodeParts : IDisposable
         }
 
         _spec.Door?.OpenTo(node);
-        Entry.Begin();
+        Run(Core.Begin(Self.Cluster is null ? null : Cluster.Kept()));
         Founding.Look();
-        if (Self.Cluster is not null && Cluster.Kept() is { } kept && Entry.Take(kept))
+    }
+
+    /// <summary>Carries out the effects of an input of <see cref="Core"/>, which does nothing without this call.
+    /// </summary>
+    public void Run(IEnumerable<NodeEffect> effects)
+    {
+        foreach (var effect in effects)
         {
-            Follow(kept);
+            CarryOut(effect);
         }
     }
 
@@ -139,9 +140,8 @@ internal sealed class NodeParts : IDisposable
         Standby.Hear(seen.Peer, Meta, Replicas.Replicas);
         LookAtNodes();
         _placements.Hear(seen.Leads);
-        Entry.See(seen.Peer);
-        Cluster.Greeted(seen.Peer, MetaReplica);
-        Availability.Look();
+        var hello = new NodeHello(seen.Peer.Record(), seen.Peer.Cluster) { RestoresOnStart = seen.Peer.RestoresOnStart };
+        Run(Core.PeerSeen(hello, seen.Peer.YieldedTo));
         Replicas.Disks.Hear(seen.Peer.Node, seen.Disk);
         _spec.Placement.Stopping = Replicas.Disks.Stopping;
         Stop.Look();
@@ -155,17 +155,16 @@ internal sealed class NodeParts : IDisposable
         Peers.Lost(node);
         LookAtNodes();
         Replicas.Lose(node);
-        Entry.Lose(node);
+        Run(Core.PeerLost(node));
         Status.Lost(node, Picture);
         Stop.Look();
-        Availability.Look();
     }
 
     /// <summary>Called on each tick of the node.</summary>
     public void LookAround()
     {
-        _spec.Condition.LeadsMetaGroup = IsStaying && MetaReplica is { Leads: true };
-        if (Entry.Entry.Copied is not null || Stop.IsClosing)
+        _spec.Condition.LeadsMetaGroup = IsStaying && Replicas.Replicas.Find(MetaState.MetaGroup) is { Leads: true };
+        if (Core.Entry.Copied is not null || Core.IsClosed)
         {
             return;
         }
@@ -175,57 +174,17 @@ internal sealed class NodeParts : IDisposable
             _log.Warning("{0}", warning);
         }
 
-        Entry.Tick();
         Standby.Tick(Meta, Replicas.Replicas);
         Founding.Look();
-        Cluster.Tick(MetaReplica);
-        Replicas.Disks.Rank(Cluster.SuccessorRanks);
-        Direct();
-        if (!_isRouting)
-        {
-            Route();
-        }
-
+        Run(Core.Tick());
+        Cluster.LogZoneWarning();
+        Replicas.Disks.Rank(Core.Cluster.SuccessorRanks);
         Replicas.LookAround();
         LookAtNodes();
         Status.Look(Meta, Replicas.Replicas, _spec.Clock.Now);
-        Availability.Look();
         if (_pace.TakeTurn(_spec.Clock.Now, Replicas.Replicas.All.Count))
         {
             LookAtGroups();
-        }
-    }
-
-    /// <summary>This node's replica of g0 has a newer state, or <see cref="Keep"/> has taken one.</summary>
-    public void Follow(MetaState meta)
-    {
-        if (!Entry.Entry.Follow(meta))
-        {
-            return;
-        }
-
-        _stores.StoreIs(meta.Cluster);
-        Self = Standby.Follow(meta, Self, Peers);
-        Connections.Follow(meta, Self, Replicas.Hosted(), Entry.Entry.Drained is not null);
-        _pace.Changed(_spec.Clock.Now);
-        CompareSettingsOnce(meta);
-        Replicas.Take(meta);
-        Route();
-        _placements.Take(meta);
-        _rehearsal.Look(meta);
-        Availability.Look();
-        Cluster.Follow(meta, MetaReplica);
-        _spec.Condition.Access.Follow(meta);
-        Direct();
-    }
-
-    /// <summary>Saves a state that another node has sent, and then follows it. A node that followed it and then forgot
-    /// it would serve by an older one after its next start.</summary>
-    public void Keep(MetaState meta, ReadOnlyMemory<byte> bytes)
-    {
-        if (Entry.Take(meta) && Cluster.Keep(bytes))
-        {
-            Follow(meta);
         }
     }
 
@@ -237,19 +196,10 @@ internal sealed class NodeParts : IDisposable
             _pace.Changed(_spec.Clock.Now);
         }
 
-        var isElected = Replicas.Take(report);
-        if (isElected)
-        {
-            _leaders.Tell(Replicas.Replicas.Leaders);
-        }
-        else if (Replicas.Replicas.Find(report.Group)?.GroupLeader is { } leader)
+        Run(Core.Reported(report));
+        if (Replicas.Replicas.Find(report.Group) is { Leads: false, GroupLeader: { } leader })
         {
             _placements.Hear([leader]);
-        }
-
-        if (isElected && report.Group == MetaState.MetaGroup)
-        {
-            Direct();
         }
 
         Stop.Look();
@@ -280,24 +230,51 @@ internal sealed class NodeParts : IDisposable
     {
         _spec.Region.Tell(new PeerLinks(Peers.Links, Peers.Network));
         _spec.Region.Tell(Replicas.Hosted());
-        Route();
-        Availability.TellAgain();
+        Run(Core.RegionRestarted());
     }
 
-    /// <summary>Does what the cluster lacks, where g0 is led here.</summary>
-    public void Direct() => DirectSoon(Cluster.Direct(MetaReplica, OwnReport));
-
-    /// <param name="isWaitedFor">Somebody waits, or something is under way.</param>
-    public void DirectSoon(bool isWaitedFor)
+    public void AnswerHealth(HealthQuery query, IActorRef asker)
     {
-        // A timer that runs is left alone: put off by each new asker it would never be due.
-        if (isWaitedFor && !_timers.IsTimerActive(NodeDue.Direct))
+        var (health, own) = (Core.Health(query.IgnoresRedundancy), Replicas.Replicas);
+        if (health is NodeHealth.Serving serving && HealthRules.NeedsReports(serving, Meta!, Self.Node, own))
         {
-            _timers.StartSingleTimer(NodeDue.Direct, NodeDue.Direct, SoonInterval);
+            Status.Ask(
+                seen => Tell(HealthRules.WithReports(serving, seen, own.KnowsLeader).Behind(_spec.Fence.Now)),
+                StatusWait,
+                OwnReport,
+                Picture);
         }
+        else
+        {
+            Tell(health);
+        }
+
+        void Tell(NodeHealth answer) => asker.Tell(Status.Network.AddTo(answer, Peers.There));
     }
 
-    public NodeHealth OwnHealth() => Availability.Own(Meta, Self.Cluster is not null, Cluster.WaitingFor, null);
+    /// <summary>Stops the node for good, and logs what it leaves undone.</summary>
+    /// <returns>False if it has to stay for the sake of its replicas.</returns>
+    public bool TryClose()
+    {
+        var verdict = IsOpen ? Core.Departure() : null;
+        if (verdict is { MustWait: true })
+        {
+            return false;
+        }
+
+        if (verdict?.Problem is { } problem)
+        {
+            _log.Error("{0} Its data directory is {1}", problem, _spec.Directory.Path);
+        }
+
+        if (!Core.IsClosed)
+        {
+            _spec.End.Stopped();
+            Run(Core.Close());
+        }
+
+        return true;
+    }
 
     public NodeReport OwnReport() => _reporter.Report(this);
 
@@ -310,15 +287,70 @@ internal sealed class NodeParts : IDisposable
         _spec.Directory.Dispose();
     }
 
-    /// <summary>A node whose replicas may have been replaced could answer eventual reads from them. So its requests wait
-    /// until it knows, and has stopped those replicas.</summary>
-    private void Route()
+    private void CarryOut(NodeEffect effect)
     {
-        _isRouting |= !Cluster.MayHaveBeenReplaced && !Replicas.Replicas.All.Any(replica => replica.IsLeaving);
-        if (_isRouting && Meta is { } meta)
+        switch (effect)
         {
-            _spec.Region.Tell(meta);
+            case NodeEffect.OfEntry { Effect: var ofEntry }:
+                _entry.CarryOut(ofEntry);
+                TellPeers(ofEntry);
+                break;
+            case NodeEffect.OfCluster { Effect: var ofCluster }:
+                Cluster.CarryOut(ofCluster);
+                break;
+            case NodeEffect.OfReplicas { Effect: var ofReplicas }:
+                Replicas.CarryOut(ofReplicas);
+                break;
+            case NodeEffect.SaveBootstrap save:
+                save.IsSaved = _entry.TrySave(save.Record);
+                break;
+            case NodeEffect.SaveState save:
+                save.IsSaved = Cluster.Keep(save.Bytes);
+                break;
+            case NodeEffect.Connect { State: var state }:
+                Connect(state);
+                break;
+            case NodeEffect.TellReplicas { State: var state }:
+                Replicas.TellAll(state);
+                break;
+            case NodeEffect.Route { State: var state }:
+                _spec.Region.Tell(state);
+                break;
+            case NodeEffect.Publish { State: var state }:
+                _placements.Take(state);
+                _rehearsal.Look(state);
+                _spec.Condition.Access.Follow(state);
+                break;
+            case NodeEffect.Elected:
+                _leaders.Tell(Replicas.Replicas.Leaders);
+                break;
+            case NodeEffect.DirectSoon:
+                // A timer that runs is left alone: put off by each new asker it would never be due.
+                if (!_timers.IsTimerActive(NodeDue.Direct))
+                {
+                    _timers.StartSingleTimer(NodeDue.Direct, NodeDue.Direct, SoonInterval);
+                }
+
+                break;
+            case NodeEffect.Admit admit:
+                _spec.Region.Tell(new StopAccepting(admit.Refusal, admit.IsDrained));
+                break;
+            case NodeEffect.SayGoodbye:
+                Connections.Leave();
+                break;
+            default:
+                throw new InvalidOperationException($"no case for {effect.GetType().Name}");
         }
+    }
+
+    private void Connect(MetaState meta)
+    {
+        _stores.StoreIs(meta.Cluster);
+        Self = Standby.Follow(meta, Self, Peers);
+        Connections.Follow(meta, Self, Replicas.Hosted(), Core.Entry.Drained is not null);
+        _pace.Changed(_spec.Clock.Now);
+        CompareSettingsOnce(meta);
+        Replicas.Prepare(meta);
     }
 
     private void Greet(PeerIdentity peer, string? detour)
@@ -342,7 +374,7 @@ internal sealed class NodeParts : IDisposable
 
         if (Meta is { } meta)
         {
-            Connections.Follow(meta, Self, Replicas.Hosted(), Entry.Entry.Drained is not null);
+            Connections.Follow(meta, Self, Replicas.Hosted(), Core.Entry.Drained is not null);
         }
     }
 
@@ -372,33 +404,31 @@ internal sealed class NodeParts : IDisposable
         }
     }
 
-    private void Enter(BootstrapRecord record)
+    /// <summary>Some effects of the entry change what this node is to its peers.</summary>
+    private void TellPeers(BootstrapEffect effect)
     {
-        Self = Self with { Cluster = record.Cluster };
-        _stores.StoreIs(record.Cluster);
-        Peers.TellAll(new IdentityIs(Self));
-        foreach (var member in record.Members)
+        switch (effect)
         {
-            Peers.Tell(member.Name, new ExpectPeer(new KnownPeer(member.Incarnation, [])));
+            case Bootstrapped { Record: var record }:
+                Self = Self with { Cluster = record.Cluster };
+                _stores.StoreIs(record.Cluster);
+                Peers.TellAll(new IdentityIs(Self));
+                foreach (var member in record.Members)
+                {
+                    Peers.Tell(member.Name, new ExpectPeer(new KnownPeer(member.Incarnation, [])));
+                }
+
+                break;
+            case ClusterYields yields:
+                Self = Self with { YieldedTo = yields.To };
+                _stores.StoreIs(null);
+                Peers.TellAll(new IdentityIs(Self));
+                break;
+            case NodeIsCopied:
+                Connections.EndAll();
+                break;
+            default:
+                break;
         }
-
-        Replicas.Enter(record);
-    }
-
-    private void Yield()
-    {
-        Self = Self with { YieldedTo = Entry.Entry.YieldedTo };
-        _stores.StoreIs(null);
-        Peers.TellAll(new IdentityIs(Self));
-        Replicas.Stop();
-        Availability.Look();
-    }
-
-    // The replicas here are another process's. Nothing that they say may be heard, and nobody may be told what they hold.
-    private void Withdraw()
-    {
-        Connections.EndAll();
-        Replicas.Stop();
-        Availability.Look();
     }
 }

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using ShardedKv.Actors.Messages;
-using ShardedKv.Actors.Status;
 using ShardedKv.Core.Groups;
 using ShardedKv.Engine.Nodes;
 
@@ -14,7 +13,7 @@ internal sealed class NodeReporter(NodeSpec spec)
     public NodeReport Report(NodeParts node)
     {
         var (self, disks) = (node.Self, node.Replicas.Disks);
-        var obstacle = (node.OwnHealth() as NodeHealth.NotServing)?.Reason;
+        var obstacle = node.Core.Obstacle;
         return new(spec.Settings.Node.Value, self.HttpAddress, self.Address, ReplicaRows.Of(node.Replicas.Replicas))
         {
             RefusesWrites = !disks.Own.HasRoom,
@@ -25,11 +24,11 @@ internal sealed class NodeReporter(NodeSpec spec)
             NotReadyReason = obstacle,
             Incarnation = self.Incarnation.Value,
             FeatureLevel = FeatureLevels.Known,
-            LevelWait = node.Cluster.LevelWait,
+            LevelWait = node.Core.Cluster.LevelWait,
             ReplicasWanted = spec.Settings.GroupsAuto ? spec.Settings.ReplicationFactor : 0,
             PreferredLeaderZone = spec.Settings.PreferredLeaderZone,
             Heard = node.Peers.Heard,
-            Fault = self.YieldedTo is null ? spec.Fence.Now.Fault : node.Entry.Entry.Copied,
+            Fault = self.YieldedTo is null ? spec.Fence.Now.Fault : node.Core.Entry.Copied,
             Detour = node.Peers.Detour,
             CertificateWarning = spec.Condition.Certificates.Warning,
             BackupWarning = spec.Condition.BackupWarning,

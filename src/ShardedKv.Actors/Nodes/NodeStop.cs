@@ -4,10 +4,9 @@ using ShardedKv.Engine.Network;
 
 namespace ShardedKv.Actors.Nodes;
 
-/// <summary>How a node stops, in two steps that an application puts its own between: others come to lead its groups while it serves; then its replicas close.</summary>
-internal sealed class NodeStop(
-    ReplicaHost replicas, PeerConnections neighbours, Availability availability, ITimerScheduler timers, NodeEnd end,
-    SharedLinkMap network)
+/// <summary>The first step of a node's stop: others come to lead its groups while it still serves. An application puts
+/// its own steps between this one and the closing of the replicas.</summary>
+internal sealed class NodeStop(ReplicaHost replicas, ITimerScheduler timers, SharedLinkMap network)
 {
     // A transfer takes three until the new leader is known, and there has to be time for a second one.
     private const int HandOverRoundTrips = 10;
@@ -17,13 +16,9 @@ internal sealed class NodeStop(
 
     private readonly List<IActorRef> _waiting = [];
 
-    /// <summary>For good: what has ended now does not begin again.</summary>
-    public bool IsClosing { get; private set; }
-
     /// <summary>Has other nodes lead, from now on. The answer comes once they do, as far as they can.</summary>
     public void HandOver(IActorRef asker)
     {
-        availability.Leave();
         replicas.Disks.StandDown();
         _waiting.Add(asker);
         timers.StartSingleTimer(
@@ -46,19 +41,6 @@ internal sealed class NodeStop(
         timers.Cancel(HandOverIsOver.Instance);
         _waiting.ForEach(asker => asker.Tell(HandedOver.Instance));
         _waiting.Clear();
-    }
-
-    /// <summary>The other nodes hear of it before stores close, which may take long: what they had asked here they ask elsewhere at once.</summary>
-    public void Close()
-    {
-        if (!IsClosing)
-        {
-            IsClosing = true;
-            end.Stopped();
-            availability.Close();
-            neighbours.Leave();
-            replicas.Stop();
-        }
     }
 }
 

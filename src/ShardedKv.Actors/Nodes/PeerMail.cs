@@ -1,5 +1,9 @@
 using Akka.Event;
+using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Peers;
+using ShardedKv.Actors.Status;
+using ShardedKv.Core.Bootstrap;
+using ShardedKv.Core.Formats;
 
 namespace ShardedKv.Actors.Nodes;
 
@@ -18,7 +22,8 @@ internal static class PeerMail
         switch (peerMessage.Kind)
         {
             case PeerMessageKind.Bootstrap:
-                node.Entry.Read(peerMessage);
+                var record = BootstrapCodec.Decode(peerMessage.Body);
+                node.Run(node.Core.TellEntry(entry => entry.BootstrapReceived(peerMessage.Peer, record)));
                 break;
             case PeerMessageKind.Call or PeerMessageKind.CallAnswer:
                 spec.Calls.Read(peerMessage);
@@ -37,12 +42,12 @@ internal static class PeerMail
             case PeerMessageKind.StatusAnswer:
                 if (node.Status.Take(peerMessage, node.Picture) is { } report && !hasYielded)
                 {
-                    node.Cluster.Heard(report);
+                    node.Core.Heard(ReportedFacts.Of(report));
                 }
 
                 break;
             default:
-                if (!node.Replicas.Read(peerMessage) && !node.Cluster.Read(peerMessage, node.MetaReplica))
+                if (!node.Replicas.Read(peerMessage) && !ReadOfMetaGroup(peerMessage, node, log))
                 {
                     log.Warning(
                         "Node {0} sent a message of kind {1}, which this version does not know",
@@ -51,5 +56,25 @@ internal static class PeerMail
 
                 break;
         }
+    }
+
+    /// <returns>False if the message is not about the meta group.</returns>
+    private static bool ReadOfMetaGroup(PeerMessage message, NodeParts node, ILoggingAdapter log)
+    {
+        if (MessageKinds.FromPeer(message.Kind) is not { } kind)
+        {
+            return false;
+        }
+
+        try
+        {
+            node.Run(node.Core.TellCluster(cluster => cluster.Receive(message.Peer, kind, message.Body)));
+        }
+        catch (Exception broken) when (broken is CoreFormatException or ArgumentException)
+        {
+            log.Warning("Cannot read a message of kind {0} from {1}: {2}", message.Kind, message.Peer, broken.Message);
+        }
+
+        return true;
     }
 }

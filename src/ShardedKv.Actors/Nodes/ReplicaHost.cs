@@ -10,7 +10,6 @@ using ShardedKv.Actors.Replicas;
 using ShardedKv.Actors.Scrubs;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Time;
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Integrity;
 using ShardedKv.Core.Meta;
@@ -61,6 +60,9 @@ internal sealed class ReplicaHost : IDisposable
         Disks = new DiskMonitor(directory.Path, logDirectory, settings, clock, Replicas, peers, meter, condition, log);
     }
 
+    /// <summary>For the node's core.</summary>
+    public NodeReplicas<IActorRef> Hosting => _node;
+
     public LocalReplicas<IActorRef> Replicas => _node.Replicas;
 
     public DiskMonitor Disks { get; }
@@ -76,31 +78,16 @@ internal sealed class ReplicaHost : IDisposable
         .Where(replica => replica.Actor is not null)
         .ToImmutableSortedDictionary(replica => replica.Group, replica => new HostedReplicaRef(replica.Replica, replica.Actor!) { IsStarting = replica.Report is null }));
 
-    /// <summary>The node is in the cluster of this record.</summary>
-    public void Enter(BootstrapRecord record)
-    {
-        _node.Enter(record);
-        CarryOut();
-    }
+    /// <summary>Call before the replicas follow this state, so that those which it starts begin with it.</summary>
+    public void Prepare(MetaState meta) => _starter.Follow(meta);
 
-    /// <summary>Hosts what it places here, and tells all replicas.</summary>
-    public void Take(MetaState meta)
+    public void TellAll(MetaState meta)
     {
-        _node.Follow(meta);
-        _starter.Follow(meta, Replicas);
-        CarryOut();
+        _starter.Locate(meta, Replicas);
         foreach (var replica in Replicas.Actors)
         {
             replica.Tell(new MetaIs(meta));
         }
-    }
-
-    /// <returns>As <see cref="NodeReplicas{TActor}.Reported"/>.</returns>
-    public bool Take(ReplicaReport report)
-    {
-        var isElected = _node.Reported(report);
-        CarryOut();
-        return isElected;
     }
 
     /// <summary>Groups that sleep would not notice it by themselves.</summary>
@@ -168,8 +155,6 @@ internal sealed class ReplicaHost : IDisposable
     public void LookAround()
     {
         _states.Send(_clock.Now);
-        _node.Tick();
-        CarryOut();
         _liveness.Look(_clock.Now);
     }
 
@@ -207,15 +192,66 @@ internal sealed class ReplicaHost : IDisposable
 
     public void Dispose() => _meter.Dispose();
 
-    public void Stop()
-    {
-        _node.Stop();
-        CarryOut();
-    }
-
     /// <summary>Starts the next store's scrub if one is due.</summary>
     public void Scrub() =>
         _scrubs.Begin(_node.Whole.ToDictionary(replica => replica.Group, replica => replica.Actor!));
+
+    public void CarryOut(HostingEffect effect)
+    {
+        switch (effect)
+        {
+            case HostingEffect.Record record:
+                if (_records.TryAdd(record))
+                {
+                    _node.Recorded(record);
+                }
+
+                break;
+            case HostingEffect.Begin begin:
+                _node.Begun(begin.Group, _starter.Start(Replicas.Find(begin.Group)!, begin.CampaignsFirst, Disks.Known));
+                break;
+            case HostingEffect.BeginLater later:
+                if (later.Reason is { } reason)
+                {
+                    _log.Error(
+                        "Group {0}: {1} is down and will restart from its disk in {2}: {3}",
+                        later.Group, later.Replica, later.Pause, reason);
+                }
+
+                _timers.StartSingleTimer($"restart-{later.Group}", new RestartDue(later.Group), later.Pause);
+                break;
+            case HostingEffect.StayDown down:
+                _log.Error("Group {0}: {1} stays down: {2}. What to do: {3}", down.Group, down.Replica, down.Reason, down.Remedy);
+                break;
+            case HostingEffect.MarkUnsynced:
+                _records.MarkUnsynced();
+                break;
+            case HostingEffect.WithdrawStore withdraw:
+                Withdraw(withdraw);
+                break;
+            case HostingEffect.Stop<IActorRef> stop:
+                _context.Stop(stop.Actor);
+                break;
+            case HostingEffect.RemoveJournal remove:
+                RemoveJournal(remove.Hosted);
+                break;
+            case HostingEffect.Remove remove:
+                if (_records.TryRemove(remove.Group, remove.Replica))
+                {
+                    _meter.Forget(remove.Group);
+                    _liveness.Rules.Forget(remove.Group);
+                    _log.Info("Group {0}: {1} was removed from this node", remove.Group, remove.Replica);
+                    _node.Removed();
+                }
+
+                break;
+            case HostingEffect.TellHosted:
+                TellHosted();
+                break;
+            default:
+                throw new InvalidOperationException($"no case for {effect.GetType().Name}");
+        }
+    }
 
     private void Withdraw(GroupId group, StateVerdict.SelfDiffers differs)
     {
@@ -223,63 +259,12 @@ internal sealed class ReplicaHost : IDisposable
         CarryOut();
     }
 
+    /// <summary>After an input that concerns only the replicas. The node's core gives them the other inputs.</summary>
     private void CarryOut()
     {
         while (_node.TryNextEffect(out var effect))
         {
-            switch (effect)
-            {
-                case HostingEffect.Record record:
-                    if (_records.TryAdd(record))
-                    {
-                        _node.Recorded(record);
-                    }
-
-                    break;
-                case HostingEffect.Begin begin:
-                    _node.Begun(begin.Group, _starter.Start(Replicas.Find(begin.Group)!, begin.CampaignsFirst, Disks.Known));
-                    break;
-                case HostingEffect.BeginLater later:
-                    if (later.Reason is { } reason)
-                    {
-                        _log.Error(
-                            "Group {0}: {1} is down and will restart from its disk in {2}: {3}",
-                            later.Group, later.Replica, later.Pause, reason);
-                    }
-
-                    _timers.StartSingleTimer($"restart-{later.Group}", new RestartDue(later.Group), later.Pause);
-                    break;
-                case HostingEffect.StayDown down:
-                    _log.Error("Group {0}: {1} stays down: {2}. What to do: {3}", down.Group, down.Replica, down.Reason, down.Remedy);
-                    break;
-                case HostingEffect.MarkUnsynced:
-                    _records.MarkUnsynced();
-                    break;
-                case HostingEffect.WithdrawStore withdraw:
-                    Withdraw(withdraw);
-                    break;
-                case HostingEffect.Stop<IActorRef> stop:
-                    _context.Stop(stop.Actor);
-                    break;
-                case HostingEffect.RemoveJournal remove:
-                    RemoveJournal(remove.Hosted);
-                    break;
-                case HostingEffect.Remove remove:
-                    if (_records.TryRemove(remove.Group, remove.Replica))
-                    {
-                        _meter.Forget(remove.Group);
-                        _liveness.Rules.Forget(remove.Group);
-                        _log.Info("Group {0}: {1} was removed from this node", remove.Group, remove.Replica);
-                        _node.Removed();
-                    }
-
-                    break;
-                case HostingEffect.TellHosted:
-                    TellHosted();
-                    break;
-                default:
-                    throw new InvalidOperationException($"no case for {effect.GetType().Name}");
-            }
+            CarryOut(effect);
         }
     }
 

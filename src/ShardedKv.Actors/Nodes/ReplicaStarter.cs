@@ -30,11 +30,16 @@ internal sealed class ReplicaStarter(
     private readonly AwakeReplicas _awake = new();
     private MetaState? _meta;
 
-    /// <summary>Before the replicas are told of it.</summary>
-    public void Follow(MetaState meta, LocalReplicas<IActorRef> replicas)
+    /// <summary>Call before this state starts any replica.</summary>
+    public void Follow(MetaState meta)
     {
         _meta = meta;
         engines.Follow(meta);
+    }
+
+    /// <summary>Updates where the replicas find their peers. Call before they are told of the state.</summary>
+    public void Locate(MetaState meta, LocalReplicas<IActorRef> replicas)
+    {
         foreach (var (group, locations) in _locations)
         {
             if (replicas.Find(group) is { } replica)

@@ -93,14 +93,19 @@ public sealed class ReplicaHostTests : IDisposable
             switch (message)
             {
                 case MetaState meta:
-                    _host.Take(meta);
+                    _host.Hosting.Follow(meta);
                     break;
                 case JournalRemoved removed:
                     _host.Take(removed);
                     break;
                 default:
-                    _host.LookAround();
+                    _host.Hosting.Tick();
                     break;
+            }
+
+            while (_host.Hosting.TryNextEffect(out var effect))
+            {
+                _host.CarryOut(effect);
             }
 
             _removals.UnionWith(Context.GetChildren().Select(child => child.Path.Name));

@@ -1,5 +1,6 @@
 using ShardedKv.Actors.Status;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Meta;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Deployments;
 using ShardedKv.Simulation.Nodes;
@@ -32,6 +33,12 @@ internal sealed class DeploymentCheck(World world, Hosts hosts)
         Must(kept is null, $"{node.Name} is temporary, and stops without a word although {kept} is still placed");
     }
 
+    /// <summary>Called when a node says that it is ready, or lets its region route requests.</summary>
+    public static void Serves(SimulatedNode node, MetaState state) => Must(
+        node.Cluster!.Setup is not { Host: { IsTemporary: true, IsRestarted: true } } setup
+            || state.Version >= setup.CommittedVersion,
+        $"{node.Name} has returned, and serves by a state that is older than its start");
+
     /// <summary>Called several times a second.</summary>
     public void Look()
     {
@@ -41,10 +48,7 @@ internal sealed class DeploymentCheck(World world, Hosts hosts)
             if (health is NodeHealth.Serving)
             {
                 _wereReady.Add(node.Directory.Incarnation);
-                Must(
-                    node.Cluster!.Setup is not { Host: { IsTemporary: true, IsRestarted: true } } setup
-                        || node.Meta!.Version >= setup.CommittedVersion,
-                    $"{node.Name} has returned, and serves by a state that is older than its start");
+                Serves(node, node.Meta!);
             }
             else if (health is NodeHealth.NotServing { Reason: var reason })
             {

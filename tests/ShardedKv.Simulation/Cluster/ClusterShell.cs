@@ -7,9 +7,12 @@ using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Deployments;
 using ShardedKv.Engine.Meta;
+using ShardedKv.Engine.Network;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Engine.Recoveries;
+using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
+using ShardedKv.Simulation.Checks;
 using ShardedKv.Simulation.Failover;
 using ShardedKv.Simulation.Network;
 using ShardedKv.Simulation.Nodes;
@@ -17,16 +20,16 @@ using ShardedKv.Simulation.Time;
 
 namespace ShardedKv.Simulation.Cluster;
 
-/// <summary>
-/// What the product's node actor is to a node: one process's shell around <see cref="ClusterNode{TAsker}"/> and
-/// <see cref="ClusterEntry"/>. It gives them the same inputs, in the same order.
-/// </summary>
-internal sealed class ClusterShell
+/// <summary>What the product's node actor is to a node: one process's shell around its
+/// <see cref="NodeCore{TActor, TAsker}"/>.</summary>
+internal sealed class ClusterShell : INodeSurroundings
 {
     private static readonly TimeSpan TickInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>The time between two steps of the controller while something is under way.</summary>
     private static readonly TimeSpan BusyInterval = TimeSpan.FromMilliseconds(100);
+
+    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan MailDelayMax = TimeSpan.FromMilliseconds(2);
 
@@ -37,8 +40,7 @@ internal sealed class ClusterShell
     private readonly SimulatedNode _node;
     private readonly HostedShells _shells;
     private readonly NodeSetup _setup;
-    private readonly EntryShell _entry;
-    private readonly ClusterNode<Action<object>> _cluster;
+    private readonly NodeCore<ReplicaShell, Action<object>> _core;
     private TimeSpan _lastMailAt;
     private bool _directsSoon;
     private bool _isSaved = true;
@@ -48,20 +50,22 @@ internal sealed class ClusterShell
         (_world, _node, _shells, _setup) = (world, node, shells, setup);
         Replicas = shells.Replicas;
         Links = new NodeLinks(world, node);
-        _entry = new EntryShell(world, node, setup, Links, Enter);
-        _cluster = new ClusterNode<Action<object>>(
+        var entry = new ClusterEntry(
+            node.Record, setup.BootstrapNodes, node.Directory.Bootstrap, new ClusterId(setup.NewId()), $"{node.Name}");
+        var cluster = new ClusterNode<Action<object>>(
             node.Record,
             world.Cluster!.Settings,
             spreadsLeaders: true,
             () => new RequestId(setup.NewId()),
             firstQuestion: (long)(setup.Random.NextUInt64() >> 2),
             setup.Host);
+        _core = new(node.Record, entry, cluster, shells.Hosting, new NetworkHealth(), this);
     }
 
     public NodeSetup Setup => _setup;
 
     /// <summary>Whether the node's health says that it was drained.</summary>
-    public bool IsDrained => _entry.Entry.Drained is not null;
+    public bool IsDrained => _core.Entry.Drained is not null;
 
     public NodeLinks Links { get; }
 
@@ -71,9 +75,21 @@ internal sealed class ClusterShell
     public LocalReplicas<ReplicaShell> Replicas { get; }
 
     /// <summary>The newest state of the meta group that this process follows; null: none.</summary>
-    public MetaState? Meta => _entry.Entry.Meta;
+    public MetaState? Meta => _core.Meta;
 
-    private LocalReplica<ReplicaShell>? MetaReplica => Replicas.Find(MetaState.MetaGroup);
+    ClusterView INodeSurroundings.View =>
+        new(_node.Clock.Now, Links.There, Links.AllNodes, Links.Clients, null, _node.Directory.Bootstrap)
+        {
+            Stopping = Links.Stopping,
+        };
+
+    LinkMap INodeSurroundings.Links => _world.Links?.MapAt(_node.Number) ?? _core.Cluster.Links;
+
+    ApplicationFence INodeSurroundings.Fence { get; } = new("simulated", ClosesWhenQuarantined: false);
+
+    string? INodeSurroundings.Isolation => null;
+
+    private bool IsRunning => _node.Cluster == this;
 
     public void Begin()
     {
@@ -82,31 +98,21 @@ internal sealed class ClusterShell
             Links.Connect(first);
         }
 
-        _entry.Tick();
-        if (_node.Directory is { Bootstrap: not null, SavedMeta: { } saved }
-            && MetaStateCodec.Decode(saved) is var kept && _entry.See(kept))
-        {
-            Follow(kept);
-        }
-
+        Run(_core.Begin(
+            _node.Directory is { Bootstrap: not null, SavedMeta: { } saved } ? MetaStateCodec.Decode(saved) : null));
         Every(TickInterval, Tick);
-        Every(NodeLinks.HelloInterval, () => Links.Tick().ToList().ForEach(_entry.Entry.PeerLost));
+        Every(NodeLinks.HelloInterval, () => Links.Tick().ToList().ForEach(peer => Run(_core.PeerLost(peer))));
     }
 
-    public NodeHealth Health()
-    {
-        See();
-        var (entry, isMember) = (_entry.Entry, _node.Directory.Bootstrap is not null);
-        return HealthRules.Of(Meta, isMember, entry.WaitingFor, Replicas.Leaderless, Replicas.Behind, entry.IsOver)
-            .ForRollouts(_cluster.WaitingFor, _cluster.Fragility);
-    }
+    public NodeHealth Health() => _core.Health();
 
     /// <summary>Announces the stop, and ends the process as soon as the product allows it.</summary>
     public void Stop(Action<DepartureVerdict> closed) => Post(() =>
     {
         _node.IsStopping = true;
+        _core.Leave();
         Links.GreetAll();
-        Direct();
+        Run(_core.Direct());
         After(_setup.Random.UpTo(StandDownMax), () => Close(closed));
     });
 
@@ -119,65 +125,27 @@ internal sealed class ClusterShell
     }
 
     public void Submit(RequestId id, OperationBody operation, TimeSpan wait, Action<OperationAnswer> answered) =>
-        Post(() => Ask(() => _cluster.Ask(answer => answered((OperationAnswer)answer), id, operation, wait)));
+        Ask(cluster => cluster.Ask(answer => answered((OperationAnswer)answer), id, operation, wait));
 
     public void ReadState(TimeSpan wait, Action<MetaConfirmation> answered) =>
-        Post(() => Ask(() => _cluster.AskState(answer => answered((MetaConfirmation)answer), wait)));
+        Ask(cluster => cluster.AskState(answer => answered((MetaConfirmation)answer), wait));
 
-    public void Propose(ReplaceAccess change) => Post(() => Ask(() => _cluster.Propose(change)));
+    public void Propose(ReplaceAccess change) => Ask(cluster => cluster.Propose(change));
 
     public void Confirmed(MetaRead read, MetaState state) =>
-        Ask(() => _cluster.Confirmed(read.Asker, read.Question, state));
+        Run(_core.TellCluster(cluster => cluster.Confirmed(read.Asker, read.Question, state)));
 
-    public void Reported(ReplicaReport report)
-    {
-        if (_shells.Reported(report) && report.Group == MetaState.MetaGroup)
-        {
-            if (report.Status.Role == ReplicaRole.Leader && Meta is { } known)
-            {
-                Keeper?.Elected(known);
-            }
+    public void Reported(ReplicaReport report) => Run(_core.Reported(report));
 
-            Direct();
-        }
-    }
-
-    public void Follow(MetaState meta)
-    {
-        if (!_node.IsUp || !_entry.Entry.Follow(meta))
-        {
-            return;
-        }
-
-        _world.Trace.Line($"{_node.Name}", $"follows state {meta.Version}");
-        _world.Checks.Followed(_node.Name, meta);
-        Links.Follow(meta, _entry.Entry.Drained is not null);
-        _shells.Follow(meta);
-        Keeper?.Follow(meta);
-        foreach (var shell in _shells.Shells)
-        {
-            Post(shell.Learned);
-        }
-
-        Input(() => _cluster.Follow(meta));
-
-        // A node that has not entered the cluster yet serves nobody, and begins anew after a restart.
-        if (_node is { IsUp: true, Directory.Bootstrap: not null } && _isSaved && _world.Checks.AreOn)
-        {
-            _world.Checks.Meta.Access.Enforced(_node.Record, meta.Access);
-        }
-
-        Direct();
-    }
+    public void Applied(MetaState state) => Run(_core.Applied(state));
 
     public void Receive(NodePacket packet)
     {
         if (packet is NodePacket.Hello hello)
         {
-            if (Links.Hear(hello, isOpen: _entry.Entry.IsOver is null) && !hello.IsClient)
+            if (Links.Hear(hello, isOpen: _core.Entry.IsOver is null) && !hello.IsClient)
             {
-                _entry.See(hello.Identity);
-                Input(() => _cluster.Greeted(hello.From, hello.Identity.Node.Incarnation));
+                Run(_core.PeerSeen(hello.Identity, yieldedTo: null));
             }
         }
         else if (Links.Has(packet.From))
@@ -189,7 +157,7 @@ internal sealed class ClusterShell
     /// <summary>What this node tells a recovery, without the findings of its replicas.</summary>
     public NodeSurvey Survey() => new(
         _node.Identity,
-        _entry.Entry.IsOver is null ? _node.Directory.Bootstrap?.Cluster : null,
+        _core.Entry.IsOver is null ? _node.Directory.Bootstrap?.Cluster : null,
         Meta,
         [.. Links.There],
         [.. Replicas.All.Select(replica => ReplicaSurvey.Of(_node.Name, replica))]);
@@ -203,7 +171,7 @@ internal sealed class ClusterShell
 
         if (orders.State is { } state && RecoveryRecord.IsLater(state, Meta))
         {
-            CarryOut(new ClusterEffect.Adopt(state, MetaStateCodec.Encode(state)));
+            Run(_core.Recovered(state));
         }
     }
 
@@ -212,34 +180,37 @@ internal sealed class ClusterShell
     {
         Disk = _node.DiskReport,
         FeatureLevel = _setup.Host.FeatureLevel,
-        LevelWait = _cluster.LevelWait,
+        LevelWait = _core.Cluster.LevelWait,
         ReplicasWanted = _world.Cluster!.Settings is { GroupsAuto: true } settings ? settings.ReplicationFactor : 0,
         Heard = [.. Links.There.Select(peer => KeyValuePair.Create(peer, _world.NodeOf(peer).Record.Address))],
         Replicas = [.. ReplicaRows.Of(Replicas).Select(ReplicaRows.FactsOf)],
         ShardRates = _world.Skew?.RatesAt(_node) ?? [],
     };
 
+    private void Ask(Action<ClusterNode<Action<object>>> input) => Post(() => Run(_core.TellCluster(input)));
+
     private void Read(NodePacket packet)
     {
         switch (packet)
         {
             case NodePacket.Bootstrap bootstrap:
-                _entry.Receive(bootstrap);
+                var record = BootstrapCodec.Decode(bootstrap.Record);
+                Run(_core.TellEntry(entry => entry.BootstrapReceived(bootstrap.From, record)));
                 break;
             case NodePacket.Meta { Kind: ClusterMessageKind.State } when _world.Time.Now < _setup.MissesStatesUntil:
                 break;
             case NodePacket.Meta message:
-                Input(() => _cluster.Receive(message.From, message.Kind, message.Body));
+                Run(_core.TellCluster(cluster => cluster.Receive(message.From, message.Kind, message.Body)));
                 break;
             case NodePacket.Goodbye goodbye:
                 Links.Hear(goodbye);
-                _entry.Entry.PeerLost(goodbye.From);
+                Run(_core.PeerLost(goodbye.From));
                 break;
             case NodePacket.AskReport:
                 Links.Send(packet.From, new NodePacket.Report(Facts()));
                 break;
             case NodePacket.Report report:
-                _cluster.Heard(report.Facts);
+                _core.Heard(report.Facts);
                 break;
             case NodePacket.HandOver order:
                 Tell(order.Move.Group, shell => shell.HandOver(order.Move.To));
@@ -251,8 +222,7 @@ internal sealed class ClusterShell
 
     private void Close(Action<DepartureVerdict> closed)
     {
-        See();
-        var verdict = _cluster.Departure;
+        var verdict = _core.Departure();
         if (verdict.MustWait)
         {
             After(BusyInterval, () => Close(closed));
@@ -260,76 +230,129 @@ internal sealed class ClusterShell
         }
 
         _world.Trace.Line($"{_node.Name}", $"closes. {verdict.Problem}");
-        Links.AllNodes.ToList().ForEach(peer => Links.Send(peer, new NodePacket.Goodbye(_node.Name, _world.Time.Now)));
-        _node.Crash();
+        Run(_core.Close());
         closed(verdict);
-    }
-
-    private void Enter(BootstrapRecord record)
-    {
-        Links.Enter(record);
-        _shells.Enter(record);
     }
 
     private void Tick()
     {
-        _entry.Tick();
-        _cluster.Links = _world.Links?.MapAt(_node.Number) ?? _cluster.Links;
-        Input(_cluster.Tick);
-        Direct();
-        if (_node.IsUp && Meta is { } meta)
+        Run(_core.Tick());
+        if (IsRunning && Meta is { } meta)
         {
-            Links.Follow(meta, _entry.Entry.Drained is not null);
+            Links.Follow(meta, IsDrained);
         }
 
-        if (_node.IsUp)
+        if (IsRunning)
         {
             _world.Cluster!.Discover(Links);
         }
     }
 
-    private void See() => _cluster.See(new ClusterView(
-        _node.Clock.Now,
-        Links.There,
-        Links.AllNodes,
-        Links.Clients,
-        MetaReplica?.AsMetaReplica(),
-        _node.Directory.Bootstrap)
+    /// <summary>Ends early if the process dies.</summary>
+    private void Run(IEnumerable<NodeEffect> effects)
     {
-        Stopping = Links.Stopping,
-    });
-
-    private void Direct() => Ask(() => _cluster.Direct(Facts));
-
-    /// <summary>An input after which somebody may be waiting.</summary>
-    private void Ask(Action input)
-    {
-        Input(input);
-        if (_cluster.IsBusy && !_directsSoon)
+        using var next = effects.GetEnumerator();
+        while (IsRunning && next.MoveNext())
         {
-            _directsSoon = true;
-            After(BusyInterval, () =>
-            {
-                _directsSoon = false;
-                Direct();
-            });
+            CarryOut(next.Current);
         }
     }
 
-    /// <summary>The process may die before any effect.</summary>
-    private void Input(Action input)
+    private void CarryOut(NodeEffect effect)
     {
-        if (!_node.IsUp)
+        switch (effect)
         {
-            return;
-        }
+            case NodeEffect.OfReplicas { Effect: var ofReplicas }:
+                _shells.CarryOut(ofReplicas);
+                break;
+            case NodeEffect.OfEntry or NodeEffect.OfCluster or NodeEffect.SaveBootstrap when !_node.Lives():
+                break;
+            case NodeEffect.OfEntry { Effect: var ofEntry }:
+                CarryOut(ofEntry);
+                break;
+            case NodeEffect.OfCluster { Effect: var ofCluster }:
+                _world.Time.Step();
+                CarryOut(ofCluster);
+                break;
+            case NodeEffect.SaveBootstrap save:
+                save.IsSaved = !SaveFails();
+                _node.Directory.Bootstrap = save.IsSaved ? save.Record : _node.Directory.Bootstrap;
+                break;
+            case NodeEffect.SaveState save:
+                save.IsSaved = _node.Lives() && SaveState(save.Bytes);
+                break;
+            case NodeEffect.Connect { State: var state }:
+                _world.Trace.Line($"{_node.Name}", $"follows state {state.Version}");
+                _world.Checks.Followed(_node.Name, state);
+                Links.Follow(state, IsDrained);
+                break;
+            case NodeEffect.TellReplicas { State: var state }:
+                Keeper?.Follow(state);
+                _shells.Shells.ToList().ForEach(shell => Post(shell.Learned));
+                break;
+            case NodeEffect.Route { State: var state }:
+                DeploymentCheck.Serves(_node, state);
+                break;
+            case NodeEffect.Publish { State: var state }:
+                // A node that has not entered the cluster yet serves nobody, and begins anew after a restart.
+                if (_node.Directory.Bootstrap is not null && _isSaved && _world.Checks.AreOn)
+                {
+                    _world.Checks.Meta.Access.Enforced(_node.Record, state.Access);
+                }
 
-        See();
-        input();
-        while (_cluster.TryNextEffect(out var effect) && _node.Lives())
+                break;
+            case NodeEffect.Elected elected when elected.Group == MetaState.MetaGroup && Meta is { } known:
+                Keeper?.Elected(known);
+                break;
+            case NodeEffect.DirectSoon when !_directsSoon:
+                _directsSoon = true;
+                After(BusyInterval, () =>
+                {
+                    _directsSoon = false;
+                    Run(_core.Direct());
+                });
+                break;
+            case NodeEffect.SayGoodbye:
+                Links.AllNodes.ToList().ForEach(
+                    peer => Links.Send(peer, new NodePacket.Goodbye(_node.Name, _world.Time.Now)));
+                _node.Crash();
+                break;
+            case NodeEffect.Elected or NodeEffect.DirectSoon or NodeEffect.Admit:
+                // The regions of these worlds are on client nodes, and find the leaders by themselves.
+                break;
+            default:
+                throw new InvalidOperationException($"no case for {effect.GetType().Name}");
+        }
+    }
+
+    private void CarryOut(BootstrapEffect effect)
+    {
+        _world.Trace.Line($"{_node.Name}", $"{effect}");
+        switch (effect)
         {
-            _world.Time.Step();
-            CarryOut(effect);
+            case SendBootstrap send:
+                Links.Send(send.To, new NodePacket.Bootstrap(_node.Name, BootstrapCodec.Encode(send.Record)));
+                break;
+            case Bootstrapped { Record: var record }:
+                _world.Checks.Meta.Entered(_node.Name, record.Cluster);
+                Links.Enter(record);
+                break;
+            case ClusterIsThere or NodeIsDrained:
+                // The product only logs these.
+                break;
+            case NodeIsCopied when !_world.Checks.AreOn:
+                // A recovery has barred it. The product's process stays, with no replica and no link.
+                _node.Crash();
+                break;
+            case RefuseBootstrap refusal when _node.IsReadOnly && _world.Scenario.Mixed?.RaiseAt is not null
+                && refusal.Reason.Contains("feature level", StringComparison.Ordinal):
+                // It has come before the upgrade has ended, and its operator tries again.
+                _node.Crash();
+                _world.Time.After(RetryPause, _node.Start);
+                break;
+            default:
+                throw new PropertyViolation(
+                    Property.MetaState, $"{_node.Name} is set up correctly, and yet reports {effect}");
         }
     }
 
@@ -348,15 +371,8 @@ internal sealed class ClusterShell
             case ClusterEffect.Confirm confirm:
                 Tell(MetaState.MetaGroup, shell => shell.Confirm(new MetaRead(confirm.Asker, confirm.Question)));
                 break;
-            case ClusterEffect.Adopt adopt:
-                if (_entry.See(adopt.State) && _entry.Keep(adopt.Bytes))
-                {
-                    Follow(adopt.State);
-                }
-
-                break;
             case ClusterEffect.Save save:
-                _isSaved = _entry.Keep(save.Bytes);
+                _isSaved = SaveState(save.Bytes);
                 break;
             case ClusterEffect.SaveLevelWait save:
                 _node.Directory.LevelWait = save.Waited;
@@ -390,6 +406,20 @@ internal sealed class ClusterShell
                 throw new InvalidOperationException($"no case for {effect.GetType().Name}");
         }
     }
+
+    /// <returns>False if the disk has refused the state, or the process has died.</returns>
+    private bool SaveState(ReadOnlyMemory<byte> state)
+    {
+        if (SaveFails())
+        {
+            return false;
+        }
+
+        _node.Directory.SavedMeta = state;
+        return _node.Lives();
+    }
+
+    private bool SaveFails() => _world.TakesLoad && _setup.Random.Chance(_world.Scenario.Cluster!.SaveErrorPercent);
 
     /// <summary>Does nothing if the group's replica on this node is down.</summary>
     private void Tell(GroupId group, Action<ReplicaShell> message)

@@ -35,7 +35,7 @@ internal sealed class ReplicaNews(ReplicaContext context, ClusterShell node)
         if (State is { } state && !ReferenceEquals(state, _told))
         {
             _told = state;
-            node.Post(() => node.Follow(state));
+            node.Post(() => node.Applied(state));
         }
 
         if (IsReportDue())

@@ -1,4 +1,3 @@
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Engine.Replicas;
@@ -28,22 +27,29 @@ internal sealed class HostedShells(World world, SimulatedNode node, SeededRandom
     public void Start()
     {
         _replicas = new NodeReplicas<ReplicaShell>(node.Name, node.Directory.Incarnation, node.Directory, isUnsynced: false, hasServer: false);
-        TickLater();
+        if (world.Cluster is null)
+        {
+            TickLater();
+        }
     }
 
     /// <summary>As the running process knows them.</summary>
     public LocalReplicas<ReplicaShell> Replicas => _replicas!.Replicas;
 
-    public void Enter(BootstrapRecord record) => Input(replicas => replicas.Enter(record));
+    /// <summary>Of the running process, for its <see cref="NodeCore{TActor, TAsker}"/>.</summary>
+    public NodeReplicas<ReplicaShell> Hosting => _replicas!;
 
+    /// <summary>Only where the meta group is a stand-in. Otherwise the node's core gives this input, and the ticks.
+    /// </summary>
     public void Follow(MetaState meta) => Input(replicas => replicas.Follow(meta));
 
-    /// <returns>True if the replica has become its group's leader.</returns>
-    public bool Reported(ReplicaReport report)
+    /// <summary>The process may die before the effect.</summary>
+    public void CarryOut(HostingEffect effect)
     {
-        var isElected = false;
-        Input(replicas => isElected = replicas.Reported(report));
-        return isElected;
+        if (effect is HostingEffect.TellHosted || node.Lives())
+        {
+            CarryOut(Hosting, effect);
+        }
     }
 
     public void Crash()
@@ -86,18 +92,9 @@ internal sealed class HostedShells(World world, SimulatedNode node, SeededRandom
         if (_replicas is { } replicas)
         {
             input(replicas);
-            CarryOut(replicas);
-        }
-    }
-
-    /// <summary>The process may die before any effect.</summary>
-    private void CarryOut(NodeReplicas<ReplicaShell> replicas)
-    {
-        while (_replicas == replicas && replicas.TryNextEffect(out var effect))
-        {
-            if (effect is HostingEffect.TellHosted || node.Lives())
+            while (_replicas == replicas && replicas.TryNextEffect(out var effect))
             {
-                CarryOut(replicas, effect);
+                CarryOut(effect);
             }
         }
     }

@@ -57,7 +57,7 @@ internal static class LocalRecovery
 
         if (orders.State is { } state && state.Cluster == node.Self.Cluster && RecoveryRecord.IsLater(state, node.Meta))
         {
-            node.Keep(state, MetaStateCodec.Encode(state));
+            node.Run(node.Core.Recovered(state));
         }
     }
 

@@ -1,0 +1,25 @@
+using ShardedKv.Actors.Status;
+using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Network;
+using ShardedKv.Engine.Nodes;
+using ShardedKv.Engine.Routing;
+
+namespace ShardedKv.Actors.Nodes;
+
+/// <summary>What the core of a node reads from the node's other parts.</summary>
+internal sealed class NodeSurroundings(NodeSpec spec, NodeParts node) : INodeSurroundings
+{
+    public ClusterView View =>
+        new(spec.Clock.Now, node.Peers.There, [.. node.Peers.AllNodes], node.Peers.Clients, null, spec.Directory.Bootstrap)
+        {
+            Stopping = node.Replicas.Disks.Stopping,
+        };
+
+    public LinkMap Links => node.Peers.Network.Now;
+
+    public ApplicationFence Fence => spec.Fence.Now;
+
+    public string? Isolation => node.Peers.Isolation;
+
+    public NodeFacts Facts() => ReportedFacts.Of(node.OwnReport());
+}

@@ -1,0 +1,24 @@
+using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Network;
+using ShardedKv.Engine.Routing;
+
+namespace ShardedKv.Engine.Nodes;
+
+/// <summary>What a <see cref="NodeCore{TActor, TAsker}"/> reads from its shell. Reading changes nothing.</summary>
+internal interface INodeSurroundings
+{
+    /// <summary>The time, the peers and the data directory's record. The core adds its own replica of g0.</summary>
+    ClusterView View { get; }
+
+    /// <summary>What this node knows of the links between nodes.</summary>
+    LinkMap Links { get; }
+
+    /// <summary>Whether the node's actor system may serve its application.</summary>
+    ApplicationFence Fence { get; }
+
+    /// <summary>Names the peers if this node reaches none of them, and is otherwise null.</summary>
+    string? Isolation { get; }
+
+    /// <summary>What this node tells the controller about itself.</summary>
+    NodeFacts Facts();
+}
