@@ -21,32 +21,25 @@ using ShardedKv.Storage.Directories;
 
 namespace ShardedKv.Actors.Nodes;
 
-/// <summary>The shell around a node's <see cref="Core"/>: it gives the core its inputs, and has the node's other parts
-/// carry out the effects. Its only caller is the node actor.</summary>
+/// <summary>The shell around a node's <see cref="Core"/>: it creates the node's parts, and gives them and the core
+/// their inputs. Its only caller is the node actor.</summary>
 internal sealed class NodeParts : IDisposable
 {
-    // While somebody waits for an operation, or a plan for its copies.
-    private static readonly TimeSpan SoonInterval = TimeSpan.FromMilliseconds(100);
-
     // Of other nodes, that are there: one that takes longer has nothing to offer to a client.
     private static readonly TimeSpan StatusWait = TimeSpan.FromSeconds(1);
 
     private readonly NodeSpec _spec;
-    private readonly ITimerScheduler _timers;
     private readonly ILoggingAdapter _log;
     private readonly PlacementFeed _placements;
     private readonly OwnLeaders _leaders;
-    private readonly Rehearsal _rehearsal;
     private readonly ClusterLog _clusterLog;
     private readonly IdlePace _pace = new();
     private readonly NodeReporter _reporter;
-    private readonly StoreComparison _stores;
-    private readonly EntryWork _entry;
-    private bool _hasComparedSettings;
+    private readonly NodeWork _work;
 
     public NodeParts(IActorContext context, ITimerScheduler timers, NodeSpec spec)
     {
-        (_spec, _timers, _log) = (spec, timers, context.GetLogger());
+        (_spec, _log) = (spec, context.GetLogger());
         var (settings, directory, clock, region) = (spec.Settings, spec.Directory, spec.Clock, spec.Region);
         Self = NodeIdentity.Of(settings, directory, context.System, spec.Door?.Links);
         var record = Self.Record();
@@ -56,10 +49,8 @@ internal sealed class NodeParts : IDisposable
             record, [.. settings.BootstrapNodes.Select(n => n.Name)], directory.Bootstrap,
             ClusterAges.NewId(Guid.NewGuid(), clock.Wall), directory.Path,
             listens: spec.Door?.Links is TcpLinks, YieldedMark.Read(directory.Path), Self.RestoresOnStart);
-        _entry = new EntryWork(directory, Peers, _log);
         var isListed = DecidedSettings.GatheringOf(context.System) is null && settings.Dns is null;
         Founding = new FoundingWork(spec, this, timers, isListed);
-        _stores = StoreComparison.Get(context.System);
         Connections = new PeerConnections(context, settings, clock, region, Peers, spec.Door?.Links, _log)
         {
             Reads = spec.Regions.Shared,
@@ -67,7 +58,8 @@ internal sealed class NodeParts : IDisposable
         };
         _placements = new PlacementFeed((ExtendedActorSystem)context.System, spec.Placement, region, clock);
         _leaders = new OwnLeaders(settings.Node, Peers, _placements);
-        Cluster = new ClusterWork(record, settings, directory, Peers, _log, group => Replicas!.Replicas.Find(group)?.Actor);
+        Cluster = new ClusterWork(
+            record, settings, directory, Peers, _log, group => Replicas!.Replicas.Find(group)?.Actor);
         Status = new StatusCollector(settings.Node, Peers, timers, _log);
         Standby = new Standby(record, directory.Path, clock, DiskThreads.Of(context.System), _log);
         Replicas = new ReplicaHost(
@@ -75,13 +67,13 @@ internal sealed class NodeParts : IDisposable
             Standby.Record);
         Core = new(record, entry, Cluster.Node, Replicas.Hosting, Status.Network, new NodeSurroundings(spec, this));
         _reporter = new NodeReporter(spec);
-        _rehearsal = new Rehearsal(settings, _log);
+        _work = new NodeWork(spec, this, context.System, timers, _placements, _leaders, _pace, _log);
         _clusterLog = new ClusterLog(spec, Peers, Status.Lags, _log);
         Stop = new NodeStop(Replicas, timers, Peers.Network);
     }
 
     /// <summary>What this node says of itself when it meets another.</summary>
-    public PeerIdentity Self { get; private set; }
+    public PeerIdentity Self { get; set; }
 
     public PeerTable Peers { get; }
 
@@ -129,7 +121,7 @@ internal sealed class NodeParts : IDisposable
     {
         foreach (var effect in effects)
         {
-            CarryOut(effect);
+            _work.CarryOut(effect);
         }
     }
 
@@ -140,7 +132,10 @@ internal sealed class NodeParts : IDisposable
         Standby.Hear(seen.Peer, Meta, Replicas.Replicas);
         LookAtNodes();
         _placements.Hear(seen.Leads);
-        var hello = new NodeHello(seen.Peer.Record(), seen.Peer.Cluster) { RestoresOnStart = seen.Peer.RestoresOnStart };
+        var hello = new NodeHello(seen.Peer.Record(), seen.Peer.Cluster)
+        {
+            RestoresOnStart = seen.Peer.RestoresOnStart,
+        };
         Run(Core.PeerSeen(hello, seen.Peer.YieldedTo));
         Replicas.Disks.Hear(seen.Peer.Node, seen.Disk);
         _spec.Placement.Stopping = Replicas.Disks.Stopping;
@@ -197,7 +192,7 @@ internal sealed class NodeParts : IDisposable
         }
 
         Run(Core.Reported(report));
-        if (Replicas.Replicas.Find(report.Group) is { Leads: false, GroupLeader: { } leader })
+        if (Replicas.Replicas.Find(report.Group)?.GroupLeader is { } leader)
         {
             _placements.Hear([leader]);
         }
@@ -287,72 +282,6 @@ internal sealed class NodeParts : IDisposable
         _spec.Directory.Dispose();
     }
 
-    private void CarryOut(NodeEffect effect)
-    {
-        switch (effect)
-        {
-            case NodeEffect.OfEntry { Effect: var ofEntry }:
-                _entry.CarryOut(ofEntry);
-                TellPeers(ofEntry);
-                break;
-            case NodeEffect.OfCluster { Effect: var ofCluster }:
-                Cluster.CarryOut(ofCluster);
-                break;
-            case NodeEffect.OfReplicas { Effect: var ofReplicas }:
-                Replicas.CarryOut(ofReplicas);
-                break;
-            case NodeEffect.SaveBootstrap save:
-                save.IsSaved = _entry.TrySave(save.Record);
-                break;
-            case NodeEffect.SaveState save:
-                save.IsSaved = Cluster.Keep(save.Bytes);
-                break;
-            case NodeEffect.Connect { State: var state }:
-                Connect(state);
-                break;
-            case NodeEffect.TellReplicas { State: var state }:
-                Replicas.TellAll(state);
-                break;
-            case NodeEffect.Route { State: var state }:
-                _spec.Region.Tell(state);
-                break;
-            case NodeEffect.Publish { State: var state }:
-                _placements.Take(state);
-                _rehearsal.Look(state);
-                _spec.Condition.Access.Follow(state);
-                break;
-            case NodeEffect.Elected:
-                _leaders.Tell(Replicas.Replicas.Leaders);
-                break;
-            case NodeEffect.DirectSoon:
-                // A timer that runs is left alone: put off by each new asker it would never be due.
-                if (!_timers.IsTimerActive(NodeDue.Direct))
-                {
-                    _timers.StartSingleTimer(NodeDue.Direct, NodeDue.Direct, SoonInterval);
-                }
-
-                break;
-            case NodeEffect.Admit admit:
-                _spec.Region.Tell(new StopAccepting(admit.Refusal, admit.IsDrained));
-                break;
-            case NodeEffect.SayGoodbye:
-                Connections.Leave();
-                break;
-            default:
-                throw new InvalidOperationException($"no case for {effect.GetType().Name}");
-        }
-    }
-
-    private void Connect(MetaState meta)
-    {
-        _stores.StoreIs(meta.Cluster);
-        Self = Standby.Follow(meta, Self, Peers);
-        Connections.Follow(meta, Self, Replicas.Hosted(), Core.Entry.Drained is not null);
-        _pace.Changed(_spec.Clock.Now);
-        CompareSettingsOnce(meta);
-        Replicas.Prepare(meta);
-    }
-
     private void Greet(PeerIdentity peer, string? detour)
     {
         if (Peers.LinkThatIsUp(peer.Node) is null)
@@ -387,48 +316,6 @@ internal sealed class NodeParts : IDisposable
         else
         {
             _clusterLog.Leave();
-        }
-    }
-
-    private void CompareSettingsOnce(MetaState meta)
-    {
-        if (_hasComparedSettings || meta.Configurations.IsEmpty)
-        {
-            return;
-        }
-
-        _hasComparedSettings = true;
-        foreach (var warning in FixedSettings.Warnings(_spec.Settings, meta))
-        {
-            _log.Warning("{0}", warning);
-        }
-    }
-
-    /// <summary>Some effects of the entry change what this node is to its peers.</summary>
-    private void TellPeers(BootstrapEffect effect)
-    {
-        switch (effect)
-        {
-            case Bootstrapped { Record: var record }:
-                Self = Self with { Cluster = record.Cluster };
-                _stores.StoreIs(record.Cluster);
-                Peers.TellAll(new IdentityIs(Self));
-                foreach (var member in record.Members)
-                {
-                    Peers.Tell(member.Name, new ExpectPeer(new KnownPeer(member.Incarnation, [])));
-                }
-
-                break;
-            case ClusterYields yields:
-                Self = Self with { YieldedTo = yields.To };
-                _stores.StoreIs(null);
-                Peers.TellAll(new IdentityIs(Self));
-                break;
-            case NodeIsCopied:
-                Connections.EndAll();
-                break;
-            default:
-                break;
         }
     }
 }

@@ -9,11 +9,11 @@ namespace ShardedKv.Actors.Nodes;
 /// <summary>What the core of a node reads from the node's other parts.</summary>
 internal sealed class NodeSurroundings(NodeSpec spec, NodeParts node) : INodeSurroundings
 {
-    public ClusterView View =>
-        new(spec.Clock.Now, node.Peers.There, [.. node.Peers.AllNodes], node.Peers.Clients, null, spec.Directory.Bootstrap)
-        {
-            Stopping = node.Replicas.Disks.Stopping,
-        };
+    public ClusterView View => new(
+        spec.Clock.Now, node.Peers.There, [.. node.Peers.AllNodes], node.Peers.Clients, null, spec.Directory.Bootstrap)
+    {
+        Stopping = node.Replicas.Disks.Stopping,
+    };
 
     public LinkMap Links => node.Peers.Network.Now;
 

@@ -59,9 +59,14 @@ internal static class HealthRules
 
     /// <summary>Corrects a node's own answer by the status that it has collected after <see cref="NeedsReports"/>.
     /// </summary>
-    public static NodeHealth WithReports(NodeHealth.Serving serving, ClusterStatus status, bool knowsLeader) =>
-        (knowsLeader ? serving : Of(status)).ForRollouts(
-            null, status.Groups.All(group => group.LeaderNode is not null) ? status.RedundancyWarning : serving.Warning);
+    public static NodeHealth WithReports(NodeHealth.Serving serving, ClusterStatus status, bool knowsLeader)
+    {
+        // A status says nothing about redundancy while a group has no leader.
+        var warning = status.Groups.All(group => group.LeaderNode is not null)
+            ? status.RedundancyWarning
+            : serving.Warning;
+        return (knowsLeader ? serving : Of(status)).ForRollouts(null, warning);
+    }
 
     /// <summary>A read-only node stays ready without the leaders, as long as it can answer eventual reads, either from
     /// its own copies or by passing them on.</summary>

@@ -265,9 +265,10 @@ internal sealed class NodeCore<TActor, TAsker>(
     private NodeHealth HealthOf(string? waitingFor, string? fragility)
     {
         var (view, own) = (around.View, replicas.Replicas);
+        var isMember = view.Bootstrap is not null;
         var health = _isLeaving
             ? new NodeHealth.NotServing("this node is stopping") { IsStopping = true }
-            : HealthRules.Of(Meta, view.Bootstrap is not null, entry.WaitingFor, own.Leaderless, own.Behind, entry.IsOver)
+            : HealthRules.Of(Meta, isMember, entry.WaitingFor, own.Leaderless, own.Behind, entry.IsOver)
                 .ForRollouts(waitingFor, fragility);
         if (health is NodeHealth.NotServing missing && !_isLeaving && entry.IsOver is null
             && around.Isolation is { } isolation)

@@ -1,0 +1,142 @@
+using Akka.Actor;
+using Akka.Event;
+using ShardedKv.Actors.Messages;
+using ShardedKv.Actors.Peers;
+using ShardedKv.Actors.Placements;
+using ShardedKv.Actors.Settings;
+using ShardedKv.Actors.Stores;
+using ShardedKv.Core.Bootstrap;
+using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Bootstrap;
+using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Nodes;
+
+namespace ShardedKv.Actors.Nodes;
+
+/// <summary>Carries out the effects of a node's core, with the node's parts.</summary>
+internal sealed class NodeWork(
+    NodeSpec spec,
+    NodeParts node,
+    ActorSystem system,
+    ITimerScheduler timers,
+    PlacementFeed placements,
+    OwnLeaders leaders,
+    IdlePace pace,
+    ILoggingAdapter log)
+{
+    // While somebody waits for an operation, or a plan for its copies.
+    private static readonly TimeSpan SoonInterval = TimeSpan.FromMilliseconds(100);
+
+    private readonly EntryWork _entry = new(spec.Directory, node.Peers, log);
+    private readonly Rehearsal _rehearsal = new(spec.Settings, log);
+    private readonly StoreComparison _stores = StoreComparison.Get(system);
+    private bool _hasComparedSettings;
+
+    public void CarryOut(NodeEffect effect)
+    {
+        switch (effect)
+        {
+            case NodeEffect.OfEntry { Effect: var ofEntry }:
+                _entry.CarryOut(ofEntry);
+                TellPeers(ofEntry);
+                break;
+            case NodeEffect.OfCluster { Effect: var ofCluster }:
+                node.Cluster.CarryOut(ofCluster);
+                break;
+            case NodeEffect.OfReplicas { Effect: var ofReplicas }:
+                node.Replicas.CarryOut(ofReplicas);
+                break;
+            case NodeEffect.SaveBootstrap save:
+                save.IsSaved = _entry.TrySave(save.Record);
+                break;
+            case NodeEffect.SaveState save:
+                save.IsSaved = node.Cluster.Keep(save.Bytes);
+                break;
+            case NodeEffect.Connect { State: var state }:
+                Connect(state);
+                break;
+            case NodeEffect.TellReplicas { State: var state }:
+                node.Replicas.TellAll(state);
+                break;
+            case NodeEffect.Route { State: var state }:
+                spec.Region.Tell(state);
+                break;
+            case NodeEffect.Publish { State: var state }:
+                placements.Take(state);
+                _rehearsal.Look(state);
+                spec.Condition.Access.Follow(state);
+                break;
+            case NodeEffect.Elected:
+                leaders.Tell(node.Replicas.Replicas.Leaders);
+                break;
+            case NodeEffect.DirectSoon:
+                // A timer that runs is left alone: put off by each new asker it would never be due.
+                if (!timers.IsTimerActive(NodeDue.Direct))
+                {
+                    timers.StartSingleTimer(NodeDue.Direct, NodeDue.Direct, SoonInterval);
+                }
+
+                break;
+            case NodeEffect.Admit admit:
+                spec.Region.Tell(new StopAccepting(admit.Refusal, admit.IsDrained));
+                break;
+            case NodeEffect.SayGoodbye:
+                node.Connections.Leave();
+                break;
+            default:
+                throw new InvalidOperationException($"no case for {effect.GetType().Name}");
+        }
+    }
+
+    private void Connect(MetaState meta)
+    {
+        _stores.StoreIs(meta.Cluster);
+        node.Self = node.Standby.Follow(meta, node.Self, node.Peers);
+        node.Connections.Follow(meta, node.Self, node.Replicas.Hosted(), node.Core.Entry.Drained is not null);
+        pace.Changed(spec.Clock.Now);
+        CompareSettingsOnce(meta);
+        node.Replicas.Prepare(meta);
+    }
+
+    private void CompareSettingsOnce(MetaState meta)
+    {
+        if (_hasComparedSettings || meta.Configurations.IsEmpty)
+        {
+            return;
+        }
+
+        _hasComparedSettings = true;
+        foreach (var warning in FixedSettings.Warnings(spec.Settings, meta))
+        {
+            log.Warning("{0}", warning);
+        }
+    }
+
+    /// <summary>Some effects of the entry change what this node is to its peers.</summary>
+    private void TellPeers(BootstrapEffect effect)
+    {
+        switch (effect)
+        {
+            case Bootstrapped { Record: var record }:
+                node.Self = node.Self with { Cluster = record.Cluster };
+                _stores.StoreIs(record.Cluster);
+                node.Peers.TellAll(new IdentityIs(node.Self));
+                foreach (var member in record.Members)
+                {
+                    node.Peers.Tell(member.Name, new ExpectPeer(new KnownPeer(member.Incarnation, [])));
+                }
+
+                break;
+            case ClusterYields yields:
+                node.Self = node.Self with { YieldedTo = yields.To };
+                _stores.StoreIs(null);
+                node.Peers.TellAll(new IdentityIs(node.Self));
+                break;
+            case NodeIsCopied:
+                node.Connections.EndAll();
+                break;
+            default:
+                break;
+        }
+    }
+}
