@@ -19,6 +19,9 @@ internal sealed class ReadinessCheck : IAkkaHealthCheck
     /// <summary>Probes often allow only a second, so a slow status is left to the next check.</summary>
     private static readonly TimeSpan StatusWait = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>A status asks every node, which is too much work for each of many probes.</summary>
+    private static readonly TimeSpan RefreshAfter = TimeSpan.FromSeconds(10);
+
     private static readonly TimeSpan VerdictAgeMax = TimeSpan.FromMinutes(1);
 
     private volatile Verdict? _last;
@@ -70,9 +73,8 @@ internal sealed class ReadinessCheck : IAkkaHealthCheck
                 data[findings.Key] = string.Join('\n', findings);
             }
 
-            description += cluster.Findings.Count == 0
-                ? ""
-                : $"; the cluster is {cluster.Verdict} (findings: {string.Join(", ", data.Keys.Skip(1))})";
+            var codes = string.Join(", ", cluster.Findings.Select(finding => finding.Code).Distinct());
+            description += codes.Length == 0 ? "" : $"; the cluster is {cluster.Verdict} (findings: {codes})";
         }
 
         return new(serving.Warning is null ? HealthStatus.Healthy : HealthStatus.Degraded, description, data: data);
@@ -81,9 +83,13 @@ internal sealed class ReadinessCheck : IAkkaHealthCheck
     /// <returns>Null if the node has given no status lately.</returns>
     private async Task<ClusterHealth?> ClusterHealthAsync(ShardedKvExtension node, CancellationToken cancellation)
     {
-        await RefreshAsync(node).WaitAsync(StatusWait, cancellation)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return _last is { } last && TimeProvider.System.GetElapsedTime(last.At) < VerdictAgeMax ? last.Health : null;
+        if (_last?.IsYoungerThan(RefreshAfter) != true)
+        {
+            await RefreshAsync(node).WaitAsync(StatusWait, cancellation)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        return _last is { } last && last.IsYoungerThan(VerdictAgeMax) ? last.Health : null;
     }
 
     private async Task RefreshAsync(ShardedKvExtension node)
@@ -99,5 +105,8 @@ internal sealed class ReadinessCheck : IAkkaHealthCheck
         }
     }
 
-    private sealed record Verdict(ClusterHealth? Health, long At);
+    private sealed record Verdict(ClusterHealth? Health, long At)
+    {
+        public bool IsYoungerThan(TimeSpan age) => TimeProvider.System.GetElapsedTime(At) < age;
+    }
 }

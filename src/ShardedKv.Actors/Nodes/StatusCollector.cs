@@ -99,7 +99,7 @@ internal sealed class StatusCollector(NodeName self, PeerTable peers, ITimerSche
             LinkWarnings = Network.Warnings is [_, ..] warnings ? warnings : null,
             RedundancyWarning = Network.WithFragility(status.RedundancyWarning),
         };
-        status = status with { Health = HealthJudge.Of(status) };
+        status = status with { Health = HealthJudge.Of(status, now: DateTimeOffset.UtcNow) };
         foreach (var asker in round.Askers)
         {
             asker(status);

@@ -73,7 +73,7 @@ internal static class HealthVerb
                     ? ObstacleIn(waiting)
                     : null,
         };
-        var (code, text) = Report(views.Best, probes);
+        var (code, text) = Report(views.Best, probes, TimeProvider.System.GetUtcNow());
         await Output.TextAsync(text).ConfigureAwait(false);
         var answered = answers.Where(one => one.Second is NodeAnswer.Answered).Select(one => one.First.Name);
         if (Outage.Help([first, .. views.Others], answered) is { } help)
@@ -84,9 +84,10 @@ internal static class HealthVerb
         return (int)code;
     }
 
-    internal static (ExitCode Code, string Text) Report(ClusterStatus status, HealthProbes? probes = null)
+    internal static (ExitCode Code, string Text) Report(
+        ClusterStatus status, HealthProbes? probes = null, DateTimeOffset? now = null)
     {
-        var health = HealthJudge.Of(status, probes);
+        var health = HealthJudge.Of(status, probes, now);
         var code = health.Verdict switch
         {
             HealthWords.Healthy => ExitCode.Ok,

@@ -9,7 +9,8 @@ namespace ShardedKv.Core.Health;
 /// works for nodes of earlier releases.</remarks>
 internal static class HealthJudge
 {
-    public static ClusterHealth Of(ClusterStatus status, HealthProbes? probes = null)
+    /// <param name="now">The time of day, without which no event counts as long past.</param>
+    public static ClusterHealth Of(ClusterStatus status, HealthProbes? probes = null, DateTimeOffset? now = null)
     {
         probes ??= HealthProbes.None;
         var nodes = new NodeReadiness(status, probes);
@@ -27,7 +28,7 @@ internal static class HealthJudge
                 .. Redundancy(status),
                 .. FullDisks(status),
                 .. NotReady(nodes),
-                .. HealthWarnings.Of(status, nodes),
+                .. HealthWarnings.Of(status, nodes, now),
             ]);
     }
 

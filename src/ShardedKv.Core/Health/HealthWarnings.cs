@@ -12,7 +12,10 @@ internal static class HealthWarnings
     /// <summary>A read-only node that keeps up lags by about one round trip, even at a great distance.</summary>
     private const long LagMsMax = 10_000;
 
-    public static IEnumerable<HealthFinding> Of(ClusterStatus status, NodeReadiness nodes) =>
+    /// <summary>The status lists older verdicts too, but they say nothing about the cluster's health now.</summary>
+    private static readonly TimeSpan DeadMemberAgeMax = TimeSpan.FromDays(1);
+
+    public static IEnumerable<HealthFinding> Of(ClusterStatus status, NodeReadiness nodes, DateTimeOffset? now) =>
     [
         .. nodes.ReadOnly.SelectMany(node => OfReadOnly(status, node, nodes.Obstacle(node))),
         .. (status.LinkWarnings ?? []).Select(
@@ -25,12 +28,17 @@ internal static class HealthWarnings
                 "node-exposed", Warning, $"{Names(exposed)}: {exposed.Key}", "See the manual's page on security.")),
         .. Versions(status),
         .. LevelStatus.Findings(status),
-        .. (status.DeadMembers ?? []).Take(DeadMembersMax).Select(dead => Finding(
+        .. DeadMembers(status, now),
+    ];
+
+    private static IEnumerable<HealthFinding> DeadMembers(ClusterStatus status, DateTimeOffset? now) =>
+        from dead in (status.DeadMembers ?? []).Take(DeadMembersMax)
+        where now is null || now - dead.At < DeadMemberAgeMax
+        select Finding(
             "member-declared-dead", Note,
             Invariant($"{dead.Address} was declared dead at {dead.At.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC, ")
                 + $"because {dead.Reason}",
-            "Restart that member if it still runs.")),
-    ];
+            "It needs a restart, unless it has had one since.");
 
     private static IEnumerable<HealthFinding> OfNode(NodeRow node, NodeReadiness nodes)
     {

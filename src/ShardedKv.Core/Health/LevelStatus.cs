@@ -17,7 +17,15 @@ internal static class LevelStatus
 
         var remedy = $"Until then the cluster stays at level {status.FeatureLevel}, and the release can be rolled "
             + "back. `skv raise-level` raises it now, for good.";
-        if (nodes.FindAll(node => node.HoldsLevel) is [_, ..] holding)
+        nodes.RemoveAll(node => node.IsReadOnly);
+        if (Deciding(status).FindAll(node => !node.Reachable) is [_, ..] absent)
+        {
+            yield return Finding(
+                "level-waiting", Note,
+                $"feature level {level} waits for {Names(absent)}, which may come back with an older version",
+                "Start or drain every missing node.");
+        }
+        else if (nodes.FindAll(node => node.HoldsLevel) is [_, ..] holding)
         {
             yield return Finding(
                 "level-held", Note,

@@ -5,9 +5,11 @@ namespace ShardedKv.Core.Health;
 /// <summary>Which of a cluster's nodes are ready. Drained nodes are no longer part of it, and do not count.</summary>
 internal sealed class NodeReadiness(ClusterStatus status, HealthProbes probes)
 {
-    public IReadOnlyList<NodeRow> Voters { get; } = [.. status.Nodes.Where(node => !node.IsDrained && !node.IsReadOnly)];
+    public IReadOnlyList<NodeRow> Voters { get; } =
+        [.. status.Nodes.Where(node => !node.IsDrained && !node.IsReadOnly)];
 
-    public IReadOnlyList<NodeRow> ReadOnly { get; } = [.. status.Nodes.Where(node => !node.IsDrained && node.IsReadOnly)];
+    public IReadOnlyList<NodeRow> ReadOnly { get; } =
+        [.. status.Nodes.Where(node => !node.IsDrained && node.IsReadOnly)];
 
     public string Summary => $"{Voters.Count(IsReady)} of {Voters.Count} nodes are ready"
         + (ReadOnly.Count == 0 ? "" : $", {ReadOnly.Count(IsReady)} of {ReadOnly.Count} read-only nodes are ready");

@@ -42,7 +42,7 @@ public static class ControllerDirector
         };
     }
 
-    /// <summary>The highest feature level that all nodes know and agree to.</summary>
+    /// <summary>The highest feature level that all nodes know, and that all voting nodes agree to.</summary>
     /// <remarks>A node that is away may come back with the program that it had: nothing rises without its word, unless it
     /// has left for good, or is read-only. No group depends on a read-only node that returns too old to take part.
     /// </remarks>
@@ -53,7 +53,7 @@ public static class ControllerDirector
                 ? int.MaxValue
                 : Math.Min(
                     facts.FeatureLevels.GetValueOrDefault(node),
-                    facts.AgreedLevels.GetValueOrDefault(node, int.MaxValue)));
+                    state.IsReadOnly(node) ? int.MaxValue : facts.AgreedLevels.GetValueOrDefault(node, int.MaxValue)));
 
     private static MetaCommand? Step(MetaState state, DirectorSettings settings, ControllerFacts facts)
     {

@@ -15,7 +15,7 @@ namespace ShardedKv.Engine.Controller;
 /// an upgrade final, and neither must a weekend during which a failed release was turned off.</para>
 /// </remarks>
 /// <param name="level">The highest level that this node's version supports.</param>
-/// <param name="saved">The last <see cref="ClusterEffect.SaveLevelWait"/>, unless another version has run since.</param>
+/// <param name="saved">What was saved last, unless another version has run since.</param>
 /// <param name="hasNewDirectory">No other version has ever run with this data directory.</param>
 internal sealed class LevelWait(
     int level, LevelPolicy policy, TimeSpan? saved, bool hasNewDirectory, Queue<ClusterEffect> effects)
@@ -57,6 +57,12 @@ internal sealed class LevelWait(
         {
             Save(null);
         }
+        else if (policy.Delay is null)
+        {
+            // The wait begins when the hold ends. Otherwise, taking the setting out would make the upgrade final.
+            (_waited, _inherits) = (TimeSpan.Zero, false);
+            Save(null);
+        }
         else if (meta is not null)
         {
             // A node that is away may have another version, so the time without it proves nothing.
@@ -83,9 +89,13 @@ internal sealed class LevelWait(
             return;
         }
 
+        // A read-only node may be away for any time, so only its version matters, and not its count.
+        var other = report.FeatureLevel < level ? TimeSpan.Zero
+            : meta.IsReadOnly(report.Node) ? null
+            : report.LevelWait?.Waited;
+
         // A count is up to a tick old when it is reported. Nodes that followed such differences would keep setting
         // each other back.
-        var other = report.FeatureLevel < level ? TimeSpan.Zero : report.LevelWait?.Waited;
         if (other is { } count && (_inherits || count + _step + TickMax < _waited))
         {
             (_waited, _inherits) = (count, false);

@@ -34,7 +34,9 @@ export function showBackups(target) {
 export function backupWarning() {
   const { value } = remote('backups', '', () => read('backups'), 60_000);
   const [level, verdict] = value?.scheduled ? verdictOn(value) : [];
-  return level === 'failure' || level === 'warning'
+
+  // The nodes' own warning is among the findings already.
+  return level === 'failure' || (level === 'warning' && !nodesWarning())
     ? h('p', { key: 'backups', class: 'caution' }, h('a', { href: '#backups' }, 'Backups'), ': ', verdict) : null;
 }
 

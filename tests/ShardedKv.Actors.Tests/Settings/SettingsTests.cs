@@ -2,6 +2,7 @@ using Akka.Configuration;
 using ShardedKv.Actors.Replicas;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Core.Life;
+using ShardedKv.Engine.Controller;
 
 namespace ShardedKv.Actors.Tests.Settings;
 
@@ -94,7 +95,18 @@ public sealed class SettingsTests
         Assert.False(off.SpreadLeaders);
     }
 
+    [Theory, InlineData("auto", 24, 50), InlineData("3d", 72, 0), InlineData("off", null, 0)]
+    public void A_feature_level_waits_as_long_as_the_setting_says(string value, int? hours, int lastImmediate)
+    {
+        var config = ConfigurationFactory.ParseString($"sharded-kv.raise-level-after = {value}");
+
+        var settings = ShardedKvSettings.From(config.WithFallback(ConfigurationFactory.ParseString(Good)));
+
+        Assert.Equal(new LevelPolicy(hours * TimeSpan.FromHours(1), lastImmediate), settings.LevelPolicy);
+    }
+
     [Theory]
+    [InlineData("sharded-kv.raise-level-after = never", "sharded-kv.raise-level-after")]
     [InlineData("sharded-kv.replace-after = 0s", "sharded-kv.replace-after")]
     [InlineData("sharded-kv.replace-after = never", "sharded-kv.replace-after")]
     [InlineData("sharded-kv.replace-after = 4s", "sharded-kv.replace-after")]

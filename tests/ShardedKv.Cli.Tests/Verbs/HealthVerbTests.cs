@@ -62,8 +62,10 @@ public class HealthVerbTests
 
         Assert.Equal(
             (ExitCode.Ok, "note: akka.tcp://shop@shop3:9080 was declared dead at 2026-03-02 14:07:31 UTC, because it was silent. "
-                + "Restart that member if it still runs."),
+                + "It needs a restart, unless it has had one since."),
             (verdict.Code, verdict.Text.Split('\n')[1]));
+        Assert.Equal(verdict, HealthVerb.Report(status, now: at.AddHours(23)));
+        Assert.Equal(HealthVerb.Report(Statuses.Settled), HealthVerb.Report(status, now: at.AddHours(25)));
     }
 
     [Fact]

@@ -20,6 +20,11 @@ public sealed class LevelStatusTests
         Assert.Single(LevelStatus.Findings(With(Upgraded with { HoldsLevel = true }))).Text);
 
     [Fact]
+    public void A_level_that_waits_for_an_absent_node_does_not_offer_the_command() => Assert.Equal(
+        "feature level 51 waits for n2, which may come back with an older version. Start or drain every missing node.",
+        $"{Assert.Single(LevelStatus.Findings(With(Upgraded with { Reachable = false, SupportedLevel = null })))}");
+
+    [Fact]
     public void No_level_waits_while_a_node_is_old() =>
         Assert.Empty(LevelStatus.Findings(With(Upgraded with { SupportedLevel = 50 })));
 

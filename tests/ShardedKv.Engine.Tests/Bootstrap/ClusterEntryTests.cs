@@ -243,8 +243,8 @@ public sealed class ClusterEntryTests
 
         Assert.False(entry.MetaSeen(State() with { FeatureLevel = FeatureLevels.ReadOnlyNodes - 1 }));
 
-        var reason = "the cluster is at feature level 47, and read-only nodes need level 48; "
-            + "upgrade all its nodes first";
+        var reason = "the cluster is at feature level 47, and read-only nodes need level 48: "
+            + FeatureLevels.Remedy;
         Assert.Equal([new RefuseBootstrap(reason)], Drain(entry));
         Assert.True(entry.MetaSeen(State()));
     }

@@ -46,13 +46,27 @@ public sealed class LevelWaitTests
     }
 
     [Fact]
-    public void A_held_level_is_never_agreed_to()
+    public void A_held_level_is_never_agreed_to_and_its_wait_begins_when_the_hold_ends()
     {
+        Run(TimeSpan.FromHours(23));
         _wait = Start(new LevelPolicy(Delay: null));
 
         Run(TimeSpan.FromDays(3));
 
         Assert.Equal((0, null), (_wait.Report!.AgreedLevel, _wait.Report.LeftMs));
+        Assert.Equal(0, Start(LevelPolicy.Default).Report!.WaitedMs);
+    }
+
+    [Theory, InlineData(New, 3_600_000), InlineData(Old, 0)]
+    public void A_read_only_node_that_returns_sets_the_wait_back_only_if_it_is_old(int level, long expected)
+    {
+        _meta = _meta with { Nodes = _meta.Nodes.SetItem(Third, _meta.Nodes[Third] with { IsReadOnly = true }) };
+        _saved = TimeSpan.FromHours(1);
+        _wait = Start(LevelPolicy.Default);
+
+        _wait.Heard(_meta, Report(Third, level, 7_000));
+
+        Assert.Equal(expected, _wait.Report!.WaitedMs);
     }
 
     [Fact]

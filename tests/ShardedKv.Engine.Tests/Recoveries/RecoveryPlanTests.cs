@@ -29,6 +29,14 @@ public sealed class RecoveryPlanTests
         Assert.Empty(plan.ShardsAtRisk);
     }
 
+    [Theory, InlineData(FeatureLevels.BulkPieces, FeatureLevels.Recoveries), InlineData(FeatureLevels.Operators, null)]
+    public void The_plan_names_the_feature_level_if_the_recovery_raises_it(int level, int? raised)
+    {
+        var surveys = Surveys([Serving(1)], []).Select(one => one with { Meta = Meta with { FeatureLevel = level } });
+
+        Assert.Equal(raised, PlanOf([.. surveys]).RaisesLevelTo);
+    }
+
     [Fact]
     public void A_shard_that_was_handed_to_a_lost_group_is_at_risk_and_keeps_its_frozen_copy()
     {

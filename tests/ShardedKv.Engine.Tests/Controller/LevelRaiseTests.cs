@@ -1,0 +1,79 @@
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Tests.Meta;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Tests.Controller;
+
+/// <summary>An operator raises the feature level, which n1 as the meta group's leader checks again.</summary>
+public sealed class LevelRaiseTests
+{
+    private const int Old = FeatureLevels.Operators;
+
+    private static readonly NodeName[] Others = [new("n2"), new("n3")];
+
+    private readonly MetaUnderTest _meta = MetaUnderTest.Initialized(level: Old);
+    private readonly ClusterNode<object> _leader;
+
+    public LevelRaiseTests()
+    {
+        _leader = new(MetaUnderTest.Node(1), MetaUnderTest.Settings(), spreadsLeaders: false, _meta.NewRequest, 0);
+        _leader.Follow(_meta.State);
+        Look(Others);
+        _leader.Heard(Holding(Others[0], FeatureLevels.Known));
+    }
+
+    [Theory]
+    [InlineData(FeatureLevels.Known, false, true), InlineData(FeatureLevels.Known, true, true)]
+    [InlineData(Old, false, false), InlineData(Old, true, false)]
+    public void It_overrides_a_hold_but_not_an_old_version(int levelOfThird, bool isPassedOn, bool rises)
+    {
+        _leader.Heard(Holding(Others[1], levelOfThird));
+
+        Assert.Equal(rises, IsProposed(isPassedOn));
+    }
+
+    [Fact]
+    public void A_node_that_was_away_has_to_name_its_level_again()
+    {
+        _leader.Heard(Holding(Others[1], FeatureLevels.Known));
+
+        Look(Others[..1]);
+        Look(Others);
+
+        Assert.False(IsProposed(isPassedOn: false));
+    }
+
+    private static NodeFacts Holding(NodeName node, int level) =>
+        new(node) { FeatureLevel = level, LevelWait = new LevelWaitReport(0, 0, LeftMs: null) };
+
+    private void Look(NodeName[] there)
+    {
+        _leader.See(new ClusterView(
+            default, there, Others, [], new MetaReplica(new Term(2), new("n1"), true), MetaUnderTest.Bootstrap(3)));
+        _leader.Direct(() => Holding(new("n1"), FeatureLevels.Known));
+    }
+
+    private bool IsProposed(bool isPassedOn)
+    {
+        var raise = new RaiseLevel(_meta.NewRequest(), _meta.State.Epoch, FeatureLevels.Known);
+        if (isPassedOn)
+        {
+            _leader.Receive(Others[0], ClusterMessageKind.Propose, (byte[])[0, .. MetaCommandCodec.Encode(raise)]);
+        }
+        else
+        {
+            _leader.Propose(raise);
+        }
+
+        var isProposed = false;
+        while (_leader.TryNextEffect(out var effect))
+        {
+            isProposed |= effect is ClusterEffect.Propose(var bytes) && MetaCommandCodec.Decode(bytes) == raise;
+        }
+
+        return isProposed;
+    }
+}
