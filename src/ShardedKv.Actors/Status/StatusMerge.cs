@@ -84,7 +84,7 @@ internal static class StatusMerge
             PendingOperations = meta.Operations.Count(operation => operation.IsPending),
             Load = LoadReport.RowOf([.. Loads(reports)]),
             RedundancyWarning = groups.All(group => group.LeaderNode is not null)
-                ? RedundancyOf(meta, self, groups, reports)
+                ? RedundancyOf(meta, self, reports)
                 : null,
             Recovery = RecoveryOf(meta, reports),
             Balance = BalanceOf(meta, groups, reports),
@@ -107,14 +107,24 @@ internal static class StatusMerge
     }
 
     private static string? RedundancyOf(
-        MetaState meta, NodeName self, ImmutableArray<GroupRow> groups, IReadOnlyDictionary<NodeName, NodeReport> reports)
+        MetaState meta, NodeName self, IReadOnlyDictionary<NodeName, NodeReport> reports)
     {
         var stopping = reports.Keys.Where(node => reports[node].IsStopping).ToHashSet();
         var view = new ClusterView(default, [.. reports.Keys], [], [], null, null) { Stopping = stopping };
-        var voters = groups.Where(group => group.Replicas.All(replica => replica.IsVoter is not null)).ToDictionary(
-            group => new GroupId(group.Group),
-            group => group.Replicas.Where(one => one.IsVoter == true).Select(one => new ReplicaId(one.Replica)).ToList());
-        return Redundancy.Warning(meta, self, view, voters.GetValueOrDefault);
+        return Redundancy.Warning(meta, self, view, VotersOf);
+
+        IReadOnlyCollection<ReplicaId>? VotersOf(GroupId group) =>
+            MembersOf(meta.Placements[group], reports) is { IsSettled: true } members
+                ? [.. members.Voters.Select(voter => new ReplicaId(voter))]
+                : null;
+    }
+
+    /// <returns>Null unless a leader of the group's newest term has reported.</returns>
+    private static MembersRow? MembersOf(Placement placement, IReadOnlyDictionary<NodeName, NodeReport> reports)
+    {
+        var rows = placement.Replicas.Select(placed => Find(reports, placed, placement.Group)).ToList();
+        var term = rows.Max(row => row?.Term ?? 0);
+        return rows.Find(row => row?.Members is not null && row.Term == term)?.Members;
     }
 
     private static ImmutableArray<NodeRow> WithLag(
@@ -180,7 +190,7 @@ internal static class StatusMerge
         var leader = rows.Select(r => r.Report).FirstOrDefault(r => r is not null && r.Term == term && r.Leader is not null)?.Leader;
         var leading = rows.FirstOrDefault(r => r.Placed.Node.Value == leader).Report;
         var newest = Newest(rows.Select(r => r.Report));
-        var members = rows.Select(r => r.Report).FirstOrDefault(r => r?.Members is not null && r.Term == term)?.Members;
+        var members = MembersOf(placement, reports);
         return new GroupRow(
             placement.Group.Value,
             leader,
@@ -221,7 +231,7 @@ internal static class StatusMerge
         return row with
         {
             IsLeaving = placed.IsLeaving,
-            IsVoter = members is { IsSettled: true } ? members.Voters.Contains(placed.Replica.Value) : null,
+            IsNonVoter = members is { IsSettled: true } && !members.Voters.Contains(placed.Replica.Value),
             Behind = members?.Behind.FirstOrDefault(behind => behind.Replica == placed.Replica.Value)?.Entries,
         };
     }

@@ -95,9 +95,9 @@ internal static class HealthVerb
             _ => ExitCode.Unavailable,
         };
         var findings = health.Findings.Select(finding => MessageText.Cell(
-            finding.Severity is HealthWords.Warning or HealthWords.Note
-                ? $"{finding.Severity}: {finding}"
-                : $"{finding}"));
+            finding.Severity is HealthWords.Unavailable or HealthWords.Degraded
+                ? $"{finding}"
+                : $"{finding.Severity}: {finding}"));
         string[] lines = [$"{health.Verdict}: {health.Summary}", .. findings, .. StatusTable.Pending(status), ""];
         return (code, string.Join('\n', lines));
     }

@@ -128,7 +128,7 @@ internal static class Outage
 
     private static bool HasMajority(GroupRow group, Func<string, bool> isUp)
     {
-        var voters = group.Replicas.Where(replica => replica.IsVoter != false).ToList();
+        var voters = group.Replicas.Where(replica => !replica.IsNonVoter).ToList();
         return 2 * voters.Count(replica => isUp(replica.Node)) > voters.Count;
     }
 

@@ -21,10 +21,10 @@ public sealed record ReplicaRow(long Replica, string Node, string? Role, long? T
     public bool IsLeaving { get; init; }
 
     /// <summary>
-    /// True if the replica counts towards its group's majority now. The leader says so, and therefore it is known for
-    /// an absent replica too. It is null if no leader has answered, and in the middle of a change of the voters.
+    /// True if the leader reports that the replica does not count towards the group's majority, because it has not
+    /// become a voter yet or is no longer one. This is known for an absent replica too.
     /// </summary>
-    public bool? IsVoter { get; init; }
+    public bool IsNonVoter { get; init; }
 
     /// <summary>
     /// For a learner or a read-only replica, the number of log entries by which it trails the leader. It is null if the

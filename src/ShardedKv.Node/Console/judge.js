@@ -15,7 +15,7 @@ const downIn = status => membersOf(status).filter(node => !node.reachable).map(n
 
 /** @param {string[]} down */
 const hasMajorities = (status, down) => status.groups
-  .map(group => group.replicas.filter(replica => replica.isVoter !== false))
+  .map(group => group.replicas.filter(replica => !replica.isNonVoter))
   .every(voters => 2 * voters.filter(replica => !down.includes(replica.node)).length > voters.length);
 
 /** @returns {string | null} Why groups, shards and nodes cannot be changed now; null if they can. */

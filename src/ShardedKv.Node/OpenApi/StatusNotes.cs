@@ -173,8 +173,8 @@ internal static class StatusNotes
             [nameof(ReplicaRow.Commit)] = new("The last log entry that it knows to be committed."),
             [nameof(ReplicaRow.Applied)] = new("The last log entry that it has applied."),
             [nameof(ReplicaRow.IsLeaving)] = new("True if another replica is replacing this one."),
-            [nameof(ReplicaRow.IsVoter)] = new(
-                "True if it counts towards the group's majority now. Null if no leader has said which replicas do."),
+            [nameof(ReplicaRow.IsNonVoter)] = new(
+                "True if the leader reports that it does not count towards the group's majority now."),
             [nameof(ReplicaRow.Behind)] = new(
                 "The number of log entries by which a learner or a read-only replica is behind the leader."),
         },

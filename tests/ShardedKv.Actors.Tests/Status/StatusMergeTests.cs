@@ -255,7 +255,7 @@ public sealed class StatusMergeTests
         var status = WithDeadNewcomer(voters: [3, 4, 5], learners: [6]);
 
         Assert.Null(status.RedundancyWarning);
-        Assert.Equal([true, true, true, false], status.Groups[0].Replicas.Select(replica => replica.IsVoter!.Value));
+        Assert.Equal([false, false, false, true], status.Groups[0].Replicas.Select(replica => replica.IsNonVoter));
         Assert.Equal(
             "1 of 4 nodes is not reachable from n1. Start n4, or check the network if it is running. "
             + "Run `skv drain n4` if it will not come back.",
