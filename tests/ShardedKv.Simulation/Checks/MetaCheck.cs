@@ -82,6 +82,11 @@ internal sealed class MetaCheck(HandOffCheck handOffs)
         static object Progress(Operation operation) => (operation.Id, operation.Formed.Length, operation.Outcome);
     }
 
+    /// <summary>A node follows only a state that its own replica has applied, or that its directory has.</summary>
+    public static void Durable(NodeName node, MetaState state, MetaState? applied, ReadOnlyMemory<byte>? saved) => Must(
+        ReferenceEquals(state, applied) || (saved is { } bytes && MetaStateCodec.Decode(bytes).Version >= state.Version),
+        $"{node} follows state {state.Version}, and would forget it in a restart");
+
     /// <summary>Clients are not told of operations.</summary>
     public void FollowedByClient(NodeName client, MetaState state)
     {

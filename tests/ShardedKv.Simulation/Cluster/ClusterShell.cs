@@ -42,6 +42,7 @@ internal sealed class ClusterShell : INodeSurroundings
     private readonly NodeSetup _setup;
     private readonly NodeCore<ReplicaShell, Action<object>> _core;
     private TimeSpan _lastMailAt;
+    private MetaState? _applied;
     private bool _directsSoon;
     private bool _isSaved = true;
 
@@ -137,7 +138,11 @@ internal sealed class ClusterShell : INodeSurroundings
 
     public void Reported(ReplicaReport report) => Run(_core.Reported(report));
 
-    public void Applied(MetaState state) => Run(_core.Applied(state));
+    public void Applied(MetaState state)
+    {
+        _applied = state;
+        Run(_core.Applied(state));
+    }
 
     public void Receive(NodePacket packet)
     {
@@ -284,6 +289,7 @@ internal sealed class ClusterShell : INodeSurroundings
             case NodeEffect.Connect { State: var state }:
                 _world.Trace.Line($"{_node.Name}", $"follows state {state.Version}");
                 _world.Checks.Followed(_node.Name, state);
+                MetaCheck.Durable(_node.Name, state, _applied, _node.Directory.SavedMeta);
                 Links.Follow(state, IsDrained);
                 break;
             case NodeEffect.TellReplicas { State: var state }:
