@@ -33,7 +33,7 @@ need_all_programs() {
   micromamba create -y -q -p "$cache/seaweedfs" -c conda-forge seaweedfs > /dev/null
 }
 
-# Has the tests of upgrades begin with the last release's skv. A release never changes, so its build is kept.
+# Has the tests of upgrades begin with the last release's skv and shop. A release never changes, so its build is kept.
 use_last_release() {
   source tests/upgrades/older.sh
   local release kept program
@@ -44,16 +44,18 @@ use_last_release() {
     return
   fi
 
-  if [ ! -x "$kept/skv" ]; then
+  if [ ! -e "$kept/shop/Shop.dll" ]; then
     announce "building the release $release"
     program=$(build_older "$release" "$work/release")
+    dotnet build -c Release -v quiet -p:RunAnalyzers=false "$work/release/tests/samples/Shop"
     # The build gets its name only when it is complete.
     mkdir -p "$cache"
     rm -rf "$kept" "$kept.new"
     cp -a "$(dirname "$program")" "$kept.new"
+    cp -a "$work"/release/tests/samples/Shop/bin/Release/net* "$kept.new/shop"
     mv "$kept.new" "$kept"
   fi
-  export SKV_OLDER_PROGRAM=$kept/skv
+  export SKV_OLDER_PROGRAM=$kept/skv SKV_OLDER_SHOP=$kept/shop
 }
 
 # use_precompiled [OPTION]...: compiles the built skv ahead of time, as the container image does, and has the tests use

@@ -10,7 +10,7 @@ namespace ShardedKv.EndToEnd.Tests;
 /// <summary>All nodes get today's program, and then the one that SKV_OLDER_PROGRAM names again.</summary>
 public sealed partial class RollbackTests : IDisposable
 {
-    private const int RequestedPointsLevel = 47, LastImmediateLevel = 50;
+    private const int RequestedPointsLevel = 47, ReadOnlyLevel = 48, LastImmediateLevel = 50;
     private const string Settings = "sharded-kv { groups = 3, shards = 12 }";
 
     private static readonly string Newer = SkvProcess.Program;
@@ -32,9 +32,14 @@ public sealed partial class RollbackTests : IDisposable
         await using var nodes = await StartAsync($"sharded-kv.backup.target = \"{points}\"");
         var level = await LevelAsync(nodes);
         using var clients = new RecordingClients(nodes.Addresses, 3, 1, resolves: true, TimeSpan.FromMilliseconds(20));
+        await using var readOnly = level < ReadOnlyLevel ? null : await AddReadOnlyAsync(nodes);
+        TestNode[] all = readOnly is null ? [.. nodes.All] : [.. nodes.All, readOnly];
 
         // The levels that rise at once by default have to be held.
-        await ChangeAsync(nodes, nodes.All, Newer, level < LastImmediateLevel ? "off" : null);
+        await ChangeAsync(nodes, all, Newer, level < LastImmediateLevel ? "off" : null);
+        await RunAsync(Newer, nodes, "role", "add", "shop", "--read", "cart/");
+        await RunAsync(Newer, nodes, "user", "add", "checkout", "--role", "shop", "--no-password");
+        await RunAsync(Newer, nodes, "token", "create", "--user", "checkout");
         await LaterRequests.AreDoneUpToAsync(level, _http, nodes[0].Address);
         await ChangedRules.ExerciseAsync(_http, nodes[1].Address, "rules");
         var owner = (await StatusAsync(nodes, _ => true)).Shards[0].Group;
@@ -47,7 +52,7 @@ public sealed partial class RollbackTests : IDisposable
         }
 
         await clients.MoreAsync(100);
-        await ChangeAsync(nodes, nodes.All, Older, null);
+        await ChangeAsync(nodes, all, Older, null);
         await clients.MoreAsync(100);
 
         var history = await clients.EndAsync();
@@ -55,9 +60,12 @@ public sealed partial class RollbackTests : IDisposable
         Assert.Equal(Verdict.Ok, Checker.Check(new KvModel(), history.Operations).Verdict);
         Assert.Equal(level, await LevelAsync(nodes));
         Assert.Equal("v", await _http.GetStringAsync(new Uri(nodes[2].Address, "/v1/kv/later-a")));
+        Assert.Equal("v", await _http.GetStringAsync(new Uri(all[^1].Address, "/v1/kv/later-b?read=eventual")));
+        Assert.Matches("checkout .*shop", await RunAsync(Older, nodes, "user", "list"));
+        Assert.Contains("checkout", await RunAsync(Older, nodes, "token", "list"));
         await RunAsync(Older, null, "restore", "--check", "--from", single);
         await nodes.StopAsync();
-        Assert.All(nodes.All, node => Assert.DoesNotContain("differs from that of the majority", node.Output));
+        Assert.All(all, node => Assert.DoesNotContain("differs from that of the majority", node.Output));
     }
 
     /// <summary>With an older program of today's level, only the command's answer is left to check.</summary>
@@ -145,6 +153,19 @@ public sealed partial class RollbackTests : IDisposable
 
     private async Task<int> LevelAsync(TestNodes nodes) =>
         ConfigurationJson.Read(await _http.GetByteArrayAsync(new Uri(nodes[0].Address, "/v1/configuration"))).FeatureLevel;
+
+    private async Task<TestNode> AddReadOnlyAsync(TestNodes nodes)
+    {
+        var (ports, voter) = (FreePorts.Blocks(1), (await StatusAsync(nodes, _ => true)).Nodes[0]);
+        var settings = $$"""
+            {{Settings}}
+            sharded-kv { node.read-only = on, bootstrap.nodes = ["{{voter.Name}}@{{voter.RemotingAddress}}"] }
+            """;
+        var node = new TestNode("n4", _folder.Sub("n4"), ports.Http, ports.Remote, settings);
+        Start(node, Older, null);
+        await StatusAsync(nodes, status => status.Groups.All(group => !group.ReadOnlyReplicas.IsEmpty));
+        return node;
+    }
 
     private Task<TestNodes> StartAsync(string settings) =>
         TestNodes.StartAsync(_folder.Path, 3, $"{Settings}\n{settings}", prepare: node => node.Program = Older);

@@ -30,14 +30,16 @@ export function showBackups(target) {
     drawRemote(answer, 'The state of the backups', backups => backups.scheduled ? scheduleOf(backups) : howTo()));
 }
 
-/** For the overview, which asks seldom because each request to S3 costs money. @returns {Node | null} */
+/**
+ * Tells the overview that the target or its newest point cannot be read. Late and failing backups are among the
+ * findings on health. This asks seldom, because each request to S3 costs money.
+ * @returns {Node | null}
+ */
 export function backupWarning() {
   const { value } = remote('backups', '', () => read('backups'), 60_000);
-  const [level, verdict] = value?.scheduled ? verdictOn(value) : [];
-
-  // The nodes' own warning is among the findings already.
-  return level === 'failure' || (level === 'warning' && !nodesWarning())
-    ? h('p', { key: 'backups', class: 'caution' }, h('a', { href: '#backups' }, 'Backups'), ': ', verdict) : null;
+  return value?.scheduled && (!value.points || value.points[0]?.fault)
+    ? h('p', { key: 'backups', class: 'caution' }, h('a', { href: '#backups' }, 'Backups'), ': ', verdictOn(value)[1])
+    : null;
 }
 
 const howTo = () => [

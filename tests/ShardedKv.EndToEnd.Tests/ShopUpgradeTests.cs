@@ -1,0 +1,68 @@
+using System.Text.Json.Nodes;
+
+namespace ShardedKv.EndToEnd.Tests;
+
+/// <summary>Rolls back an application with sharded entities, persistent actors, projections, reminders and a
+/// collection. SKV_OLDER_SHOP names the folder with the last release's build of the shop.</summary>
+public sealed class ShopUpgradeTests
+{
+    private const int OrdersPerRelease = 10;
+
+    private static readonly string Older = Environment.GetEnvironmentVariable("SKV_OLDER_SHOP") ?? TestShops.Built;
+
+    [Fact]
+    public async Task The_shop_is_upgraded_and_rolled_back_while_it_takes_orders()
+    {
+        using var folder = new TestFolder();
+
+        // Reminders that one release sets are mostly due when the other one runs.
+        using var shops = new TestShops(folder.Sub("disks"), "--TimeToPay=0:00:20");
+        await shops.OpenAsync(Older);
+        var orders = 0;
+        await OrderDuringAsync(Task.CompletedTask);
+        await OrderDuringAsync(shops.ChangeToAsync(TestShops.Built));
+        await OrderDuringAsync(shops.ChangeToAsync(Older));
+
+        await shops.SalesAreAsync($$"""{"book":{{orders}}}""");
+        await shops.UntilAsync("each order is found by its customer, and is paid or has expired", async () =>
+        {
+            var found = JsonNode.Parse(await shops.GetAsync(1, "customers/dave/orders"))!.AsArray();
+            return found.Count == orders && found.All(billing => IsClosed(billing!));
+        });
+        for (var order = 0; order < orders; order++)
+        {
+            var stored = JsonNode.Parse(await shops.GetAsync(2, $"orders/{order}"))!;
+            Assert.Equal("""[{"line":"1","product":"book"}]""", stored["items"]!.ToJsonString());
+            Assert.True(IsClosed(stored["billing"]!), stored.ToJsonString());
+            Assert.Equal("""{"Products":{"1":"lamp"}}""", await shops.GetAsync(0, $"carts/{order}"));
+        }
+
+        async Task OrderDuringAsync(Task change)
+        {
+            for (var after = 0; after < OrdersPerRelease; after += change.IsCompleted ? 1 : 0)
+            {
+                await OrderAsync(shops, orders++);
+                await Task.Delay(TimeSpan.FromMilliseconds(100));
+            }
+
+            await change;
+        }
+    }
+
+    private static bool IsPaid(int order) => order % 2 == 0;
+
+    private static bool IsClosed(JsonNode billing) => IsPaid(int.Parse((string)billing["orderId"]!))
+        ? (bool)billing["isPaid"]! && billing["expiredAt"] is null
+        : billing["expiredAt"] is not null;
+
+    private static async Task OrderAsync(TestShops shops, int order)
+    {
+        await shops.SendAsync(HttpMethod.Put, null, $"carts/{order}/1?product=lamp");
+        await shops.SendAsync(HttpMethod.Put, null, $"orders/{order}/1/book");
+        await shops.SendAsync(HttpMethod.Post, null, $"orders/{order}/checkout/dave");
+        if (IsPaid(order))
+        {
+            await shops.SendAsync(HttpMethod.Post, null, $"orders/{order}/payment");
+        }
+    }
+}

@@ -1,0 +1,117 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+
+namespace ShardedKv.EndToEnd.Tests;
+
+/// <summary>Three processes of the shop sample, whose embedded store has no HTTP API.</summary>
+/// <param name="disks">Each shop keeps its data in a folder below this one.</param>
+/// <param name="settings">Further arguments of every shop.</param>
+internal sealed class TestShops(string disks, params string[] settings) : IDisposable
+{
+    public const int Count = 3;
+
+    /// <summary>The folder with today's Shop.dll.</summary>
+    public static readonly string Built =
+        AppContext.BaseDirectory.Replace("ShardedKv.EndToEnd.Tests", Path.Combine("samples", "Shop"));
+
+    private readonly ConcurrentQueue<string> _lines = new();
+    private readonly Dictionary<int, Process> _running = [];
+    private readonly HttpClient _customer = new() { Timeout = TimeSpan.FromSeconds(60) };
+    private readonly (int Http, int Remote) _ports = FreePorts.Blocks(Count);
+
+    public Dictionary<string, string> Environment { get; } = [];
+
+    public IEnumerable<string> Lines => _lines;
+
+    private static IEnumerable<int> Hosts => Enumerable.Range(0, Count);
+
+    /// <summary>Starts all shops, and waits until they are healthy.</summary>
+    public Task OpenAsync(string build) => Task.WhenAll([.. Hosts.Select(host => StartAsync(host, build))]);
+
+    /// <summary>Stops one shop after the other in order, and starts it from this build with its data.</summary>
+    public async Task ChangeToAsync(string build)
+    {
+        foreach (var host in Hosts)
+        {
+            Signals.Send(_running[host].Id, Signals.Terminate);
+            await UntilAsync($"shop {host} has stopped", () => Task.FromResult(_running[host].HasExited));
+            _running[host].Dispose();
+            await StartAsync(host, build);
+        }
+    }
+
+    public void Kill()
+    {
+        _running.Values.ToList().ForEach(shop => shop.Kill());
+        foreach (var shop in _running.Values)
+        {
+            shop.WaitForExit();
+            shop.Dispose();
+        }
+
+        _running.Clear();
+    }
+
+    /// <summary>Repeats the request while the shop is unavailable, which is safe for all of its requests.</summary>
+    /// <param name="host">With null, each attempt goes to any shop, as it does through a load balancer.</param>
+    /// <returns>The body of the answer, which must be a success.</returns>
+    public async Task<string> SendAsync(HttpMethod method, int? host, string path)
+    {
+        var text = "";
+        await UntilAsync($"{method} {path}", async () =>
+        {
+            try
+            {
+                using var request = new HttpRequestMessage(method, Address(host ?? Random.Shared.Next(Count), path));
+                using var answer = await _customer.SendAsync(request);
+                text = await answer.Content.ReadAsStringAsync();
+                Assert.True((int)answer.StatusCode is < 300 or >= 500, $"{method} {path}: {answer.StatusCode} {text}");
+                return answer.IsSuccessStatusCode;
+            }
+            catch (HttpRequestException)
+            {
+                return false;
+            }
+        });
+        return text;
+    }
+
+    public Task<string> GetAsync(int host, string path) => SendAsync(HttpMethod.Get, host, path);
+
+    public Task SalesAreAsync(string sales) =>
+        UntilAsync($"the sales are {sales}", async () => await GetAsync(0, "sales") == sales);
+
+    public Task UntilAsync(string what, Func<Task<bool>> holds) =>
+        Eventually.HoldsAsync(what, holds, () => string.Join('\n', _lines.TakeLast(100)));
+
+    public void Dispose()
+    {
+        Kill();
+        _customer.Dispose();
+    }
+
+    private Task StartAsync(int host, string build)
+    {
+        string[] arguments =
+        [
+            Path.Combine(build, "Shop.dll"),
+            $"--ContentRoot={build}",
+            $"--Urls={Address(host, "")}",
+            "--Logging:LogLevel:Akka=Information",
+            $"--Remote:Port={_ports.Remote + host}",
+            .. Hosts.Select(seed => $"--Cluster:SeedNodes:{seed}=akka.tcp://shop@127.0.0.1:{_ports.Remote + seed}"),
+            $"--Store:DataDirectory={Path.Combine(disks, $"{host}")}",
+            "--Store:Shards=4",
+            "--Store:Settings:failover.timeout=30s",
+            .. settings,
+        ];
+        var start = new ProcessStartInfo("dotnet", arguments) { RedirectStandardOutput = true };
+        Environment.ToList().ForEach(pair => start.Environment[pair.Key] = pair.Value);
+        var shop = _running[host] = Process.Start(start)!;
+        shop.OutputDataReceived += (_, line) => _lines.Enqueue(line.Data ?? "");
+        shop.BeginOutputReadLine();
+        return UntilAsync($"shop {host} is healthy", async () => await GetAsync(host, "health") == "Healthy");
+    }
+
+    private Uri Address(int host, string path) => new($"http://127.0.0.1:{_ports.Http + host}/{path}");
+}
