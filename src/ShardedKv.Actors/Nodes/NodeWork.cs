@@ -31,6 +31,7 @@ internal sealed class NodeWork(
     private readonly Rehearsal _rehearsal = new(spec.Settings, log);
     private readonly StoreComparison _stores = StoreComparison.Get(system);
     private bool _hasComparedSettings;
+    private int? _level;
 
     public void CarryOut(NodeEffect effect)
     {
@@ -96,6 +97,14 @@ internal sealed class NodeWork(
         pace.Changed(spec.Clock.Now);
         CompareSettingsOnce(meta);
         node.Replicas.Prepare(meta);
+        if (meta.FeatureLevel > _level)
+        {
+            log.Info(
+                "The cluster's feature level has risen from {0} to {1}. No node can go back to a version without it.",
+                _level, meta.FeatureLevel);
+        }
+
+        _level = meta.FeatureLevel;
     }
 
     private void CompareSettingsOnce(MetaState meta)

@@ -167,11 +167,14 @@ internal sealed record ShardedKvSettings
             GroupsAuto = read.Text("groups") == "auto",
             ReplicationFactor = read.Int("replication-factor", 1, 9),
             ReplaceAfter = read.Text("replace-after") == "off" ? null : read.Duration("replace-after"),
-            LevelPolicy = read.OneOf("raise-level-after", "auto, off, or a duration such as 3d", text => text switch
+            LevelPolicy = read.OneOf("raise-level-after", "auto, off, or a duration such as 36h", text => text switch
             {
                 "auto" => LevelPolicy.Default,
                 "off" => new LevelPolicy(Delay: null),
-                _ => new LevelPolicy(read.Duration("raise-level-after")),
+
+                // HOCON takes a bare number for milliseconds, which would make the upgrade final at once.
+                [.., var unit] when char.IsAsciiLetter(unit) => new LevelPolicy(read.Duration("raise-level-after")),
+                _ => throw new SettingsException(read.Path("raise-level-after"), "has no unit"),
             }),
             SpreadLeaders = read.Switch("spread-leaders"),
             PreferredLeaderZone =

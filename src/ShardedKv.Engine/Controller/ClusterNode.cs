@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Controller;
 using ShardedKv.Core.Formats;
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Deployments;
 using ShardedKv.Engine.Network;
@@ -117,7 +118,11 @@ internal sealed class ClusterNode<TAsker>
         // node would then accept credentials that were revoked, or wait for a restore that is over.
         // A read-only node saves every state, because it has to route by it after a restart without any voter.
         var isRestored = Meta is { Origin.IsRestoring: true } && !meta.Origin.IsRestoring;
-        if (isRestored || meta.IsReadOnly(name) || meta.Access.Version != (Meta?.Access.Version ?? 0))
+
+        // An older version that is started here learns from the saved state that it must not serve. Otherwise only its
+        // replica of g0 would stay down.
+        var isRaised = meta.FeatureLevel > (Meta?.FeatureLevel ?? FeatureLevels.LastImmediate);
+        if (isRestored || isRaised || meta.IsReadOnly(name) || meta.Access.Version != (Meta?.Access.Version ?? 0))
         {
             effects.Enqueue(new ClusterEffect.Save(MetaStateCodec.Encode(meta)));
         }

@@ -66,8 +66,8 @@ internal sealed class LevelWait(
         else if (meta is not null)
         {
             // A node that is away may have another version, so the time without it proves nothing.
-            var holders = meta.Placements.Values.SelectMany(placement => placement.Replicas);
-            if (holders.All(replica => replica.Node == self || view.There.Contains(replica.Node)))
+            // That holds for one without replicas too, or the level would rise by surprise when it is drained.
+            if (meta.VotingNodes.Keys.All(node => node == self || view.There.Contains(node)))
             {
                 _waited += passed < TickMax ? passed : TickMax;
             }

@@ -106,6 +106,7 @@ public sealed class SettingsTests
     }
 
     [Theory]
+    [InlineData("sharded-kv.raise-level-after = 24", "sharded-kv.raise-level-after")]
     [InlineData("sharded-kv.raise-level-after = never", "sharded-kv.raise-level-after")]
     [InlineData("sharded-kv.replace-after = 0s", "sharded-kv.replace-after")]
     [InlineData("sharded-kv.replace-after = never", "sharded-kv.replace-after")]

@@ -79,6 +79,29 @@ public sealed class LevelWaitTests
         Assert.Equal(5_000, _wait.Report!.WaitedMs);
     }
 
+    [Fact]
+    public void The_time_in_which_a_node_without_replicas_is_away_does_not_count_either()
+    {
+        _meta = _meta with { Nodes = _meta.Nodes.Add(new NodeName("n4"), MetaUnderTest.Node(4)) };
+
+        Run(TimeSpan.FromHours(1));
+
+        Assert.Equal(0, _wait.Report!.WaitedMs);
+    }
+
+    [Fact]
+    public void A_node_saves_the_state_in_which_the_level_has_risen()
+    {
+        var node = new ClusterNode<string>(MetaUnderTest.Node(1), MetaUnderTest.Settings(), false, () => default, 0);
+        node.Follow(_meta);
+        Assert.False(node.TryNextEffect(out _));
+
+        node.Follow(_meta with { FeatureLevel = New });
+
+        Assert.True(node.TryNextEffect(out var effect));
+        Assert.IsType<ClusterEffect.Save>(effect);
+    }
+
     [Theory]
     [InlineData("n2", Old, null, 0), InlineData("n2", New, 7_000, 7_000), InlineData("n9", Old, null, 3_600_000)]
     [InlineData("n2", New, 3_590_000, 3_600_000), InlineData("n2", New, 9_000_000, 3_600_000)]
