@@ -80,6 +80,7 @@ internal static class StatusMerge
             meta.Cluster.Value, meta.LastConfiguration().Number.Value, nodes, groups, Shards(meta, groups, reports))
         {
             FeatureLevel = meta.FeatureLevel,
+            IsRestoring = meta.Origin.IsRestoring,
             PlannedNumber = meta.Planned?.Number.Value,
             PendingOperations = meta.Operations.Count(operation => operation.IsPending),
             Load = LoadReport.RowOf([.. Loads(reports)]),

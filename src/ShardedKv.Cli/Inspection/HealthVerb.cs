@@ -1,3 +1,5 @@
+using System.CommandLine;
+using System.Text.Json;
 using ShardedKv.Actors.Status;
 using ShardedKv.Cli.Credentials;
 using ShardedKv.Cli.Operations;
@@ -7,6 +9,7 @@ using ShardedKv.Client;
 using ShardedKv.Client.Http;
 using ShardedKv.Core.Health;
 using ShardedKv.Http.Routes;
+using ShardedKv.Node.Http;
 
 namespace ShardedKv.Cli.Inspection;
 
@@ -19,6 +22,7 @@ internal static class HealthVerb
     {
         var connection = new ConnectionOptions();
         var timeout = SharedOptions.Timeout("How long to wait for the cluster's status, and then for each node.", "5s");
+        var json = new Option<bool>("--json") { Description = "Print the verdict and the findings, with their codes." };
         var command = new Command(
             "health",
             "Check the health of the cluster. Exit codes: "
@@ -28,12 +32,15 @@ internal static class HealthVerb
             + "4 a shard is not served, or no node responds. A problem of a read-only node is only a warning.");
         connection.AddTo(command);
         command.Options.Add(timeout);
-        command.SetAction((arguments, cancellation) =>
-            RunAsync(connection.Read(arguments), DurationOption.Read("--timeout", arguments.GetValue(timeout)!), cancellation));
+        command.Options.Add(json);
+        command.SetAction((arguments, cancellation) => RunAsync(
+            connection.Read(arguments), DurationOption.Read("--timeout", arguments.GetValue(timeout)!),
+            arguments.GetValue(json), cancellation));
         return command;
     }
 
-    private static async Task<int> RunAsync(KvClientOptions options, TimeSpan patience, CancellationToken cancellation)
+    private static async Task<int> RunAsync(
+        KvClientOptions options, TimeSpan patience, bool asJson, CancellationToken cancellation)
     {
         using var cluster = new ClusterHttp(options);
         var reader = new StatusReader(cluster);
@@ -44,7 +51,8 @@ internal static class HealthVerb
                 throw new UsageException(reader.Failure, ExitCode.Refused);
             }
 
-            await Output.LineAsync("unavailable: no node answers").ConfigureAwait(false);
+            await Output.LineAsync(asJson ? JsonOf(HealthJudge.Silence) : "unavailable: no node answers")
+                .ConfigureAwait(false);
             await ErrorOutput.LineAsync(reader.Failure).ConfigureAwait(false);
             return (int)ExitCode.Unavailable;
         }
@@ -73,7 +81,14 @@ internal static class HealthVerb
                     ? ObstacleIn(waiting)
                     : null,
         };
-        var (code, text) = Report(views.Best, probes, TimeProvider.System.GetUtcNow());
+        var now = TimeProvider.System.GetUtcNow();
+        var (code, text) = Report(views.Best, probes, now);
+        if (asJson)
+        {
+            await Output.LineAsync(JsonOf(HealthJudge.Of(views.Best, probes, now))).ConfigureAwait(false);
+            return (int)code;
+        }
+
         await Output.TextAsync(text).ConfigureAwait(false);
         var answered = answers.Where(one => one.Second is NodeAnswer.Answered).Select(one => one.First.Name);
         if (Outage.Help([first, .. views.Others], answered) is { } help)
@@ -101,6 +116,9 @@ internal static class HealthVerb
         string[] lines = [$"{health.Verdict}: {health.Summary}", .. findings, .. StatusTable.Pending(status), ""];
         return (code, string.Join('\n', lines));
     }
+
+    private static string JsonOf(ClusterHealth health) =>
+        JsonSerializer.Serialize(health, StatusJsonContext.Default.ClusterHealth);
 
     /// <returns>Null: it has no address that may be asked.</returns>
     private static async Task<NodeAnswer?> AskAsync(

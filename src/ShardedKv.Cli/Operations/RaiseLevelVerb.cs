@@ -55,7 +55,7 @@ internal static class RaiseLevelVerb
 
     private static TransferException FailureOf(NodeAnswer answer) => answer switch
     {
-        NodeAnswer.Answered { IsUnknownPath: true } => new(
+        _ when answer.IsUnknownPath || (answer as NodeAnswer.Answered)?.Is(ProblemTypes.NoSuchResource) == true => new(
             ExitCode.Refused, "the node runs a version without this command. Upgrade all nodes first."),
         NodeAnswer.Answered unknown when unknown.Is(ProblemTypes.NotKnownTaken) =>
             new(ExitCode.OutcomeUnknown, answer.Words),

@@ -67,7 +67,8 @@ internal sealed class RecoveryClient(KvClientOptions options, TimeSpan patience)
 
     private static TransferException FailureOf(NodeAnswer.Answered refusal) => new(
         refusal.Status is < 500 and not 429 ? ExitCode.Refused : ExitCode.Unavailable,
-        refusal.IsUnknownPath ? "the node runs a version that cannot recover a cluster; upgrade all survivors."
+        refusal.Is(ProblemTypes.NoSuchResource)
+            ? "the node runs a version that cannot recover a cluster; upgrade all survivors."
         : refusal.Is(ProblemTypes.Refused) ? $"{refusal.Problem.Detail} Nothing was changed."
         : refusal.Words);
 

@@ -9,6 +9,11 @@ namespace ShardedKv.Core.Health;
 /// works for nodes of earlier releases.</remarks>
 internal static class HealthJudge
 {
+    /// <summary>The verdict if no node gives a status.</summary>
+    public static ClusterHealth Silence => Judge(
+        "no node answers",
+        [Finding("no-answer", Unavailable, "no node answers", "Check the address, and that the nodes are running.")]);
+
     /// <param name="now">The time of day, without which no event counts as long past.</param>
     public static ClusterHealth Of(ClusterStatus status, HealthProbes? probes = null, DateTimeOffset? now = null)
     {
@@ -19,9 +24,9 @@ internal static class HealthJudge
             return Judge($"0 of {nodes.Voters.Count} nodes are ready", [.. Outage.Of(status), .. NotReady(nodes)]);
         }
 
-        var summary = $"{Serving.Count(status)} of {status.Shards.Length} shards are served, {nodes.Summary}";
+        var served = status.IsRestoring ? 0 : Serving.Count(status);
         return Judge(
-            summary,
+            $"{served} of {status.Shards.Length} shards are served, {nodes.Summary}",
             [
                 .. Outage.Of(status, probes.Running),
                 .. Unserved(status, probes),
@@ -66,6 +71,13 @@ internal static class HealthJudge
             yield return Finding(
                 "no-shards", Unavailable, probes.Waiting ?? "the node that answered does not know the shards yet",
                 "If this lasts, see that node's log.");
+        }
+
+        if (status.IsRestoring)
+        {
+            yield return Finding(
+                "restore-unfinished", Unavailable, "the new cluster serves nothing until it has restored its backup",
+                "Its nodes say how far the restore is, or why it fails.");
         }
 
         foreach (var move in Serving.Frozen(status))

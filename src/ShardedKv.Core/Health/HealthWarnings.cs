@@ -84,7 +84,8 @@ internal static class HealthWarnings
         if (node.LagMs is >= LagMsMax and var lag)
         {
             yield return About(
-                "read-only-behind", $"it is {Lag(node) ?? $"{Time(lag)} behind"}", "Check its network and its disk.");
+                "read-only-behind", $"it is {Lag(node) ?? $"{Time(lag)} behind"}",
+                node.Reachable ? "Check its network and its disk." : "It catches up when it is back.");
         }
 
         if (node.IsDiskFull)
@@ -114,7 +115,9 @@ internal static class HealthWarnings
         {
             yield return Finding(
                 "versions-mixed", Note, $"the nodes run different versions: {string.Join("; ", versions)}",
-                "Finish the upgrade, or the rollback, on all nodes.");
+                status.Nodes.Any(node => node.SupportedLevel < status.FeatureLevel && !node.IsDrained)
+                    ? "Upgrade the older nodes. The feature level has risen, so a rollback is no longer possible."
+                    : "Finish the upgrade, or the rollback, on all nodes.");
         }
     }
 }

@@ -10,7 +10,7 @@ internal static class LevelStatus
     {
         var nodes = Deciding(status).FindAll(node => node.Reachable);
         var level = nodes.Count == 0 ? 0 : nodes.Min(node => node.SupportedLevel ?? 0);
-        if (!(level > status.FeatureLevel))
+        if (status.IsRestoring || !(level > status.FeatureLevel))
         {
             yield break;
         }
@@ -23,7 +23,7 @@ internal static class LevelStatus
             yield return Finding(
                 "level-waiting", Note,
                 $"feature level {level} waits for {Names(absent)}, which may come back with an older version",
-                "Start or drain every missing node.");
+                "The wait goes on when every missing node is back, or has been replaced.");
         }
         else if (nodes.FindAll(node => node.HoldsLevel) is [_, ..] holding)
         {
@@ -64,7 +64,7 @@ internal static class LevelStatus
         if (nodes.FindAll(node => !node.Reachable) is [_, ..] absent)
         {
             return $"there is no answer from {Names(absent)}, which may come back with an older version; start or "
-                + "drain every missing node first";
+                + "replace every missing node first";
         }
 
         return nodes.FindAll(node => !(node.SupportedLevel >= level)) is [_, ..] older

@@ -21,6 +21,8 @@ internal sealed class NodeReadiness(ClusterStatus status, HealthProbes probes)
     public string? Obstacle(NodeRow node) =>
         probes.Readiness.TryGetValue(node.Name, out var probed) ? probed
         : node.IsStopping ? "it is stopping"
+        : node.SupportedLevel < status.FeatureLevel
+            ? $"its version does not support the cluster's feature level {status.FeatureLevel}, so upgrade it"
         : node.IsReady is null ? node.Fault
         : node.NotReadyReason;
 }

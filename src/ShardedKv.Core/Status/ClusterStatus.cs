@@ -27,6 +27,9 @@ public sealed record ClusterStatus(
     /// <summary>The feature level that is in effect. It is null if the node does not know or report it.</summary>
     public int? FeatureLevel { get; init; }
 
+    /// <summary>True while a new cluster restores a backup at its start, and serves nothing yet.</summary>
+    public bool IsRestoring { get; init; }
+
     /// <summary>
     /// The number of a shard map that is being prepared and is not in effect yet, or null if there is none.
     /// </summary>

@@ -15,6 +15,8 @@ internal static class StatusNotes
                 "The newest configuration that this node knows; 0 is the empty one."),
             [nameof(ClusterStatus.Health)] = new("The verdict on this status, and what to do."),
             [nameof(ClusterStatus.FeatureLevel)] = new("The feature level that is in effect."),
+            [nameof(ClusterStatus.IsRestoring)] = new(
+                "True while a new cluster restores a backup at its start, and serves nothing yet."),
             [nameof(ClusterStatus.PlannedNumber)] = new(
                 "The number of a configuration that is announced but not in effect yet."),
             [nameof(ClusterStatus.PendingOperations)] = new(

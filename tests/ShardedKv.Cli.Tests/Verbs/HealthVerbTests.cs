@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using ShardedKv.Actors.Status;
 using ShardedKv.Cli.Inspection;
 using ShardedKv.Cli.Terminal;
@@ -89,6 +90,20 @@ public class HealthVerbTests
         node.Status = _ => Statuses.Settled with { Nodes = [stopping] };
 
         Assert.Equal(1, await RunAsync(node, "health"));
+    }
+
+    [Fact]
+    public async Task Programs_get_the_verdict_and_the_codes_as_JSON()
+    {
+        await using var node = await ControllerInProcess.StartAsync();
+        node.Status = _ => Leaderless;
+        using var skv = new Skv();
+
+        var (code, output, _) = await skv.RunAsync("health", "--json", "--timeout", "60s", "-a", node.HttpAddress);
+
+        var health = JsonNode.Parse(output)!;
+        Assert.Equal((4, "unavailable"), (code, (string?)health["verdict"]));
+        Assert.Contains(health["findings"]!.AsArray(), finding => (string?)finding!["code"] == "no-leader");
     }
 
     [Fact]

@@ -31,7 +31,7 @@ public class ReadOnlyNodeVerbTests
             "healthy: 2 of 2 shards are served, 1 of 1 nodes are ready, 0 of 1 read-only nodes are ready\n"
             + "warning: read-only node n4: not reachable from n1. Start it, check the network, "
             + "or run 'skv drain n4' if it will not come back.\n"
-            + "warning: read-only node n4: it is 120 entries (45s) behind. Check its network and its disk.\n",
+            + "warning: read-only node n4: it is 120 entries (45s) behind. It catches up when it is back.\n",
             output);
         Assert.Equal(0, code);
     }

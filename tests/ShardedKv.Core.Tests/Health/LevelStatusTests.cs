@@ -21,12 +21,37 @@ public sealed class LevelStatusTests
 
     [Fact]
     public void A_level_that_waits_for_an_absent_node_does_not_offer_the_command() => Assert.Equal(
-        "feature level 51 waits for n2, which may come back with an older version. Start or drain every missing node.",
+        "feature level 51 waits for n2, which may come back with an older version. The wait goes on when every "
+        + "missing node is back, or has been replaced.",
         $"{Assert.Single(LevelStatus.Findings(With(Upgraded with { Reachable = false, SupportedLevel = null })))}");
 
     [Fact]
     public void No_level_waits_while_a_node_is_old() =>
         Assert.Empty(LevelStatus.Findings(With(Upgraded with { SupportedLevel = 50 })));
+
+    [Fact]
+    public void A_node_that_was_rolled_back_too_late_is_not_ready_and_has_to_be_upgraded()
+    {
+        var health = HealthJudge.Of(With(Upgraded with { SupportedLevel = 50, Version = "1" }) with { FeatureLevel = 51 });
+
+        Assert.EndsWith("1 of 2 nodes are ready", health.Summary, StringComparison.Ordinal);
+        Assert.Contains(health.Findings, one => one.Code == "node-not-ready" && one.Text.Contains("level 51"));
+        Assert.Contains(health.Findings, one => one.Code == "versions-mixed" && one.Remedy.StartsWith("Upgrade the"));
+    }
+
+    [Fact]
+    public void A_cluster_that_restores_at_its_start_serves_nothing_and_promises_no_rollback()
+    {
+        var health = HealthJudge.Of(With(Upgraded) with
+        {
+            IsRestoring = true,
+            Groups = [new GroupRow(1, "n1", 1, 1, 1, [])],
+            Shards = [new ShardRow(0, "00000000", "100000000", 1, "Serving")],
+        });
+
+        Assert.Equal(("unavailable", "restore-unfinished"), (health.Verdict, Assert.Single(health.Findings).Code));
+        Assert.StartsWith("0 of 1 shards", health.Summary, StringComparison.Ordinal);
+    }
 
     [Theory]
     [InlineData(51, false, null), InlineData(null, true, null)]
