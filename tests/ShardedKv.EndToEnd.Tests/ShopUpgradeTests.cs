@@ -18,11 +18,12 @@ public sealed class ShopUpgradeTests
         // Reminders that one release sets are mostly due when the other one runs.
         using var shops = new TestShops(folder.Sub("disks"), "--TimeToPay=0:00:20");
         await shops.OpenAsync(Older);
-        var orders = 0;
+        var (orders, paid) = (0, new HashSet<int>());
         await OrderDuringAsync(Task.CompletedTask);
         await OrderDuringAsync(shops.ChangeToAsync(TestShops.Built));
         await OrderDuringAsync(shops.ChangeToAsync(Older));
 
+        Assert.NotEmpty(paid);
         await shops.SalesAreAsync($$"""{"book":{{orders}}}""");
         await shops.UntilAsync("each order is found by its customer, and is paid or has expired", async () =>
         {
@@ -41,28 +42,30 @@ public sealed class ShopUpgradeTests
         {
             for (var after = 0; after < OrdersPerRelease; after += change.IsCompleted ? 1 : 0)
             {
-                await OrderAsync(shops, orders++);
+                if (await OrderAsync(shops, orders))
+                {
+                    paid.Add(orders);
+                }
+
+                orders++;
                 await Task.Delay(TimeSpan.FromMilliseconds(100));
             }
 
             await change;
         }
+
+        bool IsClosed(JsonNode billing) => paid.Contains(int.Parse((string)billing["orderId"]!))
+            ? (bool)billing["isPaid"]! && billing["expiredAt"] is null
+            : billing["expiredAt"] is not null;
     }
 
-    private static bool IsPaid(int order) => order % 2 == 0;
-
-    private static bool IsClosed(JsonNode billing) => IsPaid(int.Parse((string)billing["orderId"]!))
-        ? (bool)billing["isPaid"]! && billing["expiredAt"] is null
-        : billing["expiredAt"] is not null;
-
-    private static async Task OrderAsync(TestShops shops, int order)
+    /// <returns>Whether the order was paid. Every second one is, unless the machine is so slow that it expires first.
+    /// </returns>
+    private static async Task<bool> OrderAsync(TestShops shops, int order)
     {
         await shops.SendAsync(HttpMethod.Put, null, $"carts/{order}/1?product=lamp");
         await shops.SendAsync(HttpMethod.Put, null, $"orders/{order}/1/book");
         await shops.SendAsync(HttpMethod.Post, null, $"orders/{order}/checkout/dave");
-        if (IsPaid(order))
-        {
-            await shops.SendAsync(HttpMethod.Post, null, $"orders/{order}/payment");
-        }
+        return order % 2 == 0 && await shops.SendAsync(HttpMethod.Post, null, $"orders/{order}/payment") == "";
     }
 }

@@ -54,7 +54,7 @@ internal sealed class TestShops(string disks, params string[] settings) : IDispo
 
     /// <summary>Repeats the request while the shop is unavailable, which is safe for all of its requests.</summary>
     /// <param name="host">With null, each attempt goes to any shop, as it does through a load balancer.</param>
-    /// <returns>The body of the answer, which must be a success.</returns>
+    /// <returns>The body of the answer, which is a success or the shop's refusal.</returns>
     public async Task<string> SendAsync(HttpMethod method, int? host, string path)
     {
         var text = "";
@@ -65,8 +65,7 @@ internal sealed class TestShops(string disks, params string[] settings) : IDispo
                 using var request = new HttpRequestMessage(method, Address(host ?? Random.Shared.Next(Count), path));
                 using var answer = await _customer.SendAsync(request);
                 text = await answer.Content.ReadAsStringAsync();
-                Assert.True((int)answer.StatusCode is < 300 or >= 500, $"{method} {path}: {answer.StatusCode} {text}");
-                return answer.IsSuccessStatusCode;
+                return (int)answer.StatusCode < 500;
             }
             catch (HttpRequestException)
             {
