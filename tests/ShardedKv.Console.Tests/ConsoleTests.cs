@@ -85,7 +85,7 @@ public sealed class ConsoleTests(BackedUpCluster console)
     {
         await using var page = await console.OpenAsync("n1");
 
-        await SaysWithinTwoSecondsAsync(page, "n3 does not answer", async says =>
+        await SaysWithinTwoSecondsAsync(page, "Start n3, or check the network", async says =>
         {
             await Expect(page.Row("n3")).ToContainTextAsync("answers");
             Signals.Send(console.Cluster.NodeProcessId("n3"), Signals.Kill);

@@ -59,7 +59,13 @@ public sealed class SignInTests(SignInTests.Secured console) : IClassFixture<Sig
         await AdministerAsync("auth/users/add", """{"name":"on-call@operations.example","addRoles":["monitor"]}""");
         var created = await AdministerAsync("auth/tokens/create", """{"user":"on-call@operations.example"}""");
         var status = await AdministerAsync("status", body: null);
-        status["nodes"]![0]!["securityWarning"] = "The links between the nodes have no TLS.";
+        status["health"]!["findings"]!.AsArray().Add(new JsonObject
+        {
+            ["code"] = "node-exposed",
+            ["severity"] = "warning",
+            ["text"] = "n1: The links between the nodes have no TLS.",
+            ["remedy"] = "See the manual's page on security.",
+        });
         await page.Page.RouteAsync("**/v1/status*", route => route.FulfillAsync(new() { Body = $"{status}" }));
 
         await page.Button("Use a token").ClickAsync();

@@ -71,6 +71,9 @@ public static class GroupPlanner
             return null;
         }
 
-        return new SubmitOperation(StepId.Of(state, "auto", state.NextGroup), join);
+        // A recovery or an operator can end this join before it has formed a group. Submitting it again would change
+        // nothing, and would keep the controller from its later steps for ever.
+        var id = StepId.Of(state, "auto", state.NextGroup);
+        return state.OperationOf(id) is null ? new SubmitOperation(id, join) : null;
     }
 }

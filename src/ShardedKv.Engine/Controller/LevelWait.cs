@@ -1,4 +1,5 @@
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
 using ShardedKv.Raft;
 
@@ -66,8 +67,7 @@ internal sealed class LevelWait(
         else if (meta is not null)
         {
             // A node that is away may have another version, so the time without it proves nothing.
-            // That holds for one without replicas too, or the level would rise by surprise when it is drained.
-            if (meta.VotingNodes.Keys.All(node => node == self || view.There.Contains(node)))
+            if (NodesThatMustRun(meta).All(node => node == self || view.There.Contains(node)))
             {
                 _waited += passed < TickMax ? passed : TickMax;
             }
@@ -101,6 +101,13 @@ internal sealed class LevelWait(
             (_waited, _inherits) = (count, false);
         }
     }
+
+    /// <summary>A node without replicas counts too, or the level would rise by surprise when it is drained. But at the
+    /// early levels, a replaced node stays listed for ever.</summary>
+    private static IEnumerable<NodeName> NodesThatMustRun(MetaState meta) =>
+        meta.FeatureLevel >= FeatureLevels.Deployments
+            ? meta.VotingNodes.Keys
+            : meta.Placements.Values.SelectMany(placement => placement.Replicas).Select(replica => replica.Node);
 
     private void AskOthers(MonotonicTime now)
     {

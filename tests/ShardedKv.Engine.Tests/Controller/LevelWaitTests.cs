@@ -79,14 +79,14 @@ public sealed class LevelWaitTests
         Assert.Equal(5_000, _wait.Report!.WaitedMs);
     }
 
-    [Fact]
-    public void The_time_in_which_a_node_without_replicas_is_away_does_not_count_either()
+    [Theory, InlineData(Old, false), InlineData(FeatureLevels.Operators, true)]
+    public void An_absent_node_without_replicas_stops_the_wait_unless_it_stays_listed_for_ever(int level, bool counts)
     {
-        _meta = _meta with { Nodes = _meta.Nodes.Add(new NodeName("n4"), MetaUnderTest.Node(4)) };
+        _meta = _meta with { FeatureLevel = level, Nodes = _meta.Nodes.Add(new NodeName("n4"), MetaUnderTest.Node(4)) };
 
         Run(TimeSpan.FromHours(1));
 
-        Assert.Equal(0, _wait.Report!.WaitedMs);
+        Assert.Equal(counts, _wait.Report!.WaitedMs > 0);
     }
 
     [Fact]
