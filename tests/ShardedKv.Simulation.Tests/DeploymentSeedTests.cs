@@ -1,5 +1,6 @@
 using System.Globalization;
 using ShardedKv.Simulation.Commands;
+using ShardedKv.Simulation.Scenarios;
 
 namespace ShardedKv.Simulation.Tests;
 
@@ -16,6 +17,14 @@ public sealed class DeploymentSeedTests
     [Trait("Category", "Long")]
     [Fact]
     public void Fresh_seeds_are_clean() => Run(FreshSeeds.First, seeds: 15);
+
+    [Fact]
+    public void A_dead_founder_is_drained_although_its_successor_is_dead_too() =>
+        Assert.Null(SeedRun.Run(900896914259, null, WorldKind.Deployments).Violation);
+
+    [Fact]
+    public void The_level_rises_beside_a_replaced_node_of_the_old_release() =>
+        Assert.Null(SeedRun.Run(900896914011, null, WorldKind.Deployments).Violation);
 
     private static void Run(ulong first, long seeds)
     {

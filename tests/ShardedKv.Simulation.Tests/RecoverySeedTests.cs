@@ -48,6 +48,10 @@ public sealed class RecoverySeedTests
     public void An_operation_that_has_just_been_proposed_is_not_refused_by_an_older_state() =>
         Assert.Null(SeedRun.RunInThreeRounds(600040, worlds: WorldKind.Recovery, readOnlyPercent: 100).Violation);
 
+    [Fact]
+    public void The_controller_goes_on_after_a_recovery_has_refused_its_own_join() =>
+        Assert.Null(SeedRun.Run(900896914365, null, WorldKind.Recovery).Violation);
+
     private static void Run(ulong first, long seeds, int readOnlyPercent = 0)
     {
         using var text = new StringWriter(CultureInfo.InvariantCulture);

@@ -22,8 +22,10 @@ internal sealed class ReplicaDrops(MetaState state, DirectorSettings settings, C
             && (loads.IsLost(replica) || (loads.IsDraining(replica.Node) && !IsUp(replica))));
 
         // After a recovery, a read-only node may be handing a group over. It must not keep its vote.
+        // The meta group also takes back a drained replica that is down, because only then can it shrink without it.
         var kept = group.Placement.Replicas.FirstOrDefault(replica =>
-            replica.IsLeaving && !group.IsComing(replica) && IsUp(replica) && !state.IsReadOnly(replica.Node));
+            replica.IsLeaving && !group.IsComing(replica) && !state.IsReadOnly(replica.Node)
+            && (IsUp(replica) || (group.Placement.Group == MetaState.MetaGroup && loads.IsDraining(replica.Node))));
         return coming is null || kept is null ? null : Drop(group.Placement, coming, kept);
     }
 
