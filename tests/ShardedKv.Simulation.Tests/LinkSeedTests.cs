@@ -19,6 +19,9 @@ public sealed class LinkSeedTests
     [Theory, InlineData(36UL), InlineData(700_108UL)]
     public void A_broken_link_between_distant_nodes_costs_no_lease(ulong seed) => Run(seed, seeds: 1);
 
+    [Fact]
+    public void A_watch_works_soon_after_two_attempts_of_a_probe_were_lost() => Run(900_896_914_069, seeds: 1);
+
     private static void Run(ulong first, long seeds)
     {
         using var text = new StringWriter(CultureInfo.InvariantCulture);

@@ -72,6 +72,9 @@ internal sealed class ShardFeed(ShardAssignment shard, Revision from, int shards
     /// <summary>Has the open <see cref="Question"/> sent again, to the leader if that is known by now.</summary>
     public Action? Resend { get; set; }
 
+    /// <summary>Has the newest probe sent again if it is unanswered, and was last sent by the given time.</summary>
+    public Action<long>? RepeatProbe { get; set; }
+
     /// <summary>When the open <see cref="Question"/> was asked, or last sent again.</summary>
     public MonotonicTime AskedAt { get; set; }
 

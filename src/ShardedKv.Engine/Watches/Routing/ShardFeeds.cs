@@ -135,6 +135,7 @@ internal sealed class ShardFeeds<TClient>(
             RenewWhenDue(feed, now);
             ProbeWhenDue(feed, now);
             ResendWhenStuck(feed, now);
+            RepeatProbeWhenDue(feed, now);
             if (IsSilent(feed, now))
             {
                 Run(feed.WhenHeard, now);
@@ -150,7 +151,9 @@ internal sealed class ShardFeeds<TClient>(
         {
             var sent = new SentProbe(++Probes, feed.Tip);
             feed.Contact.ProbeSent(now);
-            Ask(feed, feed.Probe, (_, reply, at) => TakeProbe(feed, sent, reply, at), now);
+            var probe = Ask(feed, feed.Probe, (_, reply, at) => TakeProbe(feed, sent, reply, at), now);
+            feed.RepeatProbe = sentBefore =>
+                probe.WakeAt = probe.InFlight && probe.SentAt <= sentBefore ? 0 : probe.WakeAt;
         }
     }
 
@@ -210,6 +213,14 @@ internal sealed class ShardFeeds<TClient>(
             feed.AskedAt = now;
             feed.Resend?.Invoke();
         }
+    }
+
+    /// <summary>Other requests wait twice as long for each attempt. Two lost attempts of a probe would then make a
+    /// shard count as silent for seconds after it could be reached again.</summary>
+    private void RepeatProbeWhenDue(ShardFeed feed, MonotonicTime now)
+    {
+        var wait = Math.Max(ProbeInterval.TotalMilliseconds, options.AttemptTimeoutOn(caller.Links).TotalMilliseconds);
+        feed.RepeatProbe?.Invoke(now.Milliseconds - (long)wait);
     }
 
     private void ProbeWhenDue(ShardFeed feed, MonotonicTime now)
