@@ -52,6 +52,14 @@ public sealed class RecoverySeedTests
     public void The_controller_goes_on_after_a_recovery_has_refused_its_own_join() =>
         Assert.Null(SeedRun.Run(900896914365, null, WorldKind.Recovery).Violation);
 
+    [Fact]
+    public void A_survivor_that_restarts_still_runs_the_replica_that_was_placed_on_it_last() =>
+        Assert.Null(SeedRun.Run(312981795466, null, WorldKind.Recovery, readOnlyPercent: 0).Violation);
+
+    [Fact]
+    public void A_recovery_is_not_refused_while_the_halt_of_another_is_still_to_be_applied() =>
+        Assert.Null(SeedRun.Run(312981795352, null, WorldKind.Recovery, readOnlyPercent: 100).Violation);
+
     private static void Run(ulong first, long seeds, int readOnlyPercent = 0)
     {
         using var text = new StringWriter(CultureInfo.InvariantCulture);

@@ -89,7 +89,7 @@ internal sealed class NodeCore<TActor, TAsker>(
     /// <remarks>A voter has left the meta group before its drain ends, but a read-only node may apply that end.
     /// </remarks>
     public Effects Applied(MetaState state) =>
-        Input(() => self.IsReadOnly ? IfWanted(state, () => Follow(state)) : Follow(state));
+        Input(() => self.IsReadOnly ? IfWanted(state, () => FollowApplied(state)) : FollowApplied(state));
 
     /// <summary>A recovery has given this node a state.</summary>
     public Effects Recovered(MetaState state) => Input(() => Adopt(state, MetaStateCodec.Encode(state)));
@@ -175,6 +175,19 @@ internal sealed class NodeCore<TActor, TAsker>(
         () => ClusterEffects(() => cluster.Follow(state)),
         () => [new NodeEffect.Publish(state)],
         DirectNow);
+
+    /// <summary>A state that places a new replica here is saved first. If the node restarts after the meta group has
+    /// lost its majority, it cannot apply that state again. It would not start the replica then, and a recovery would
+    /// overlook what may be the last copy of its shards.</summary>
+    private Effects FollowApplied(MetaState state)
+    {
+        var isPlacedAnew = state.Version > (Meta?.Version ?? 0) && state.DataGroups()
+            .SelectMany(group => state.Placements[group].Hosted)
+            .Any(placed => placed.Node == self.Name && placed.Replica.Value >= (Meta?.NextReplica ?? 0));
+        return InOrder(
+            () => isPlacedAnew && entry.Copied is null ? [new NodeEffect.SaveState(MetaStateCodec.Encode(state))] : [],
+            () => Follow(state));
+    }
 
     /// <summary>A state from another node is saved before it is followed. A node that followed it and then forgot it
     /// would serve by an older one after its next start.</summary>

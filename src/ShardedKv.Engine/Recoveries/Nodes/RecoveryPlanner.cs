@@ -34,7 +34,10 @@ internal static class RecoveryPlanner
         var groups = survivors.DataGroups.Values.Prepend(survivors.MetaGroup).ToList();
         if (groups.All(group => group.HasMajority && !group.Source!.State!.Mark.IsHalted))
         {
-            return Refuse("every group has a majority of its replicas, so no recovery is needed", isFinal: true);
+            // Until a group has a leader, its log may hold the halt of an interrupted recovery that is not applied yet.
+            return Refuse(
+                "every group has a majority of its replicas, so no recovery is needed",
+                isFinal: survivors.DataGroups.Values.All(group => group.Leader is not null));
         }
 
         if (Uncertainty(survivors, groups, surveys) is { } reason)
