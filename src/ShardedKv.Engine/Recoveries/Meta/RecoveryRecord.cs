@@ -4,6 +4,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Histories;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Recoveries;
@@ -39,6 +40,10 @@ internal sealed record RecoveryRecord(
 
     /// <summary>Those of <see cref="ShardsAtRisk"/> that go on from the unfinished copy of a move.</summary>
     public ImmutableArray<ShardId> IncompleteShards { get; init; } = [];
+
+    /// <summary>The numbers of the recoveries that have led to this state, the oldest first and this one last.</summary>
+    public ImmutableArray<long> Lineage =>
+        [.. Enumerable.Repeat(History.UnknownRecovery, Math.Max(0, (int)(Version / VersionGap) - 1)), Number];
 
     /// <summary>Whether one state comes from a later recovery than another.</summary>
     public static bool IsLater(MetaState state, MetaState? than) =>
