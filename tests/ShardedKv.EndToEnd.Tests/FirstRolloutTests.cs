@@ -40,11 +40,14 @@ public class FirstRolloutTests(ITestOutputHelper output)
         Assert.True(drain.Code == 0, drain.Output + drain.Error);
 
         await Eventually.HoldsAsync(
-            "the newest feature level", async () => await LevelAsync() == FeatureLevels.Known, Logs);
+            "the levels that do not wait", async () => await LevelAsync() >= RollbackTests.LastImmediateLevel, Logs);
         var status = await nodes.Status.WaitForAsync(last, "only the new nodes count", seen => StatusClient.Level(seen)
             && seen.Nodes.Where(node => !node.IsDrained).Select(node => node.Name).SequenceEqual(["n4", "n5", "n6"]));
         var listed = string.Join(' ', status.Nodes.Select(node => node.Name));
         output.WriteLine($"{since.Elapsed.TotalSeconds:f1} s: the status lists {listed}");
+        var raised = await SkvProcess.RunAsync("raise-level", "--address", last.Authority);
+        Assert.True(raised.Code == 0, raised.Output + raised.Error);
+        Assert.Equal(FeatureLevels.Known, await LevelAsync());
         Assert.All(
             status.Groups, group => Assert.Equal(["n4", "n5", "n6"], group.Replicas.Select(one => one.Node).Order()));
         foreach (var key in nodes.All.Take(3).SelectMany(KeysOf))

@@ -10,7 +10,9 @@ namespace ShardedKv.EndToEnd.Tests;
 /// <summary>All nodes get today's program, and then the one that SKV_OLDER_PROGRAM names again.</summary>
 public sealed partial class RollbackTests : IDisposable
 {
-    private const int RequestedPointsLevel = 47, ReadOnlyLevel = 48, LastImmediateLevel = 50;
+    internal const int LastImmediateLevel = 50;
+
+    private const int RequestedPointsLevel = 47, ReadOnlyLevel = 48;
     private const string Settings = "sharded-kv { groups = 3, shards = 12 }";
 
     private static readonly string Newer = SkvProcess.Program;

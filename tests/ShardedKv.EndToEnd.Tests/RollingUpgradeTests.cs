@@ -210,17 +210,20 @@ public class RollingUpgradeTests(ITestOutputHelper output)
     private static IEnumerable<int> Led(ClusterStatus status, string node) =>
         status.Groups.Where(group => group.Group != 0 && group.LeaderNode == node).Select(group => group.Group);
 
-    /// <summary>To what the newer program knows, by itself.</summary>
+    /// <summary>The levels that do not wait rise by themselves, and the later ones at an operator's command.</summary>
     private async Task RisesAsync(HttpClient http, TestNodes nodes)
     {
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
         var since = Stopwatch.StartNew();
-        while (await LevelAsync(http, nodes[0]) is var level && level != FeatureLevels.Known)
+        while (await LevelAsync(http, nodes[0]) is var level && level < RollbackTests.LastImmediateLevel)
         {
-            Assert.True(since.Elapsed < HealthyMax, $"the cluster is at feature level {level} {HealthyMax.TotalSeconds} s after all nodes know {FeatureLevels.Known}");
+            Assert.True(since.Elapsed < HealthyMax, $"the cluster is still at feature level {level}");
             await timer.WaitForNextTickAsync();
         }
 
+        var raised = await SkvProcess.RunAsync("raise-level", "--address", nodes[0].Address.Authority);
+        Assert.True(raised.Code == 0, raised.Output + raised.Error);
+        Assert.Equal(FeatureLevels.Known, await LevelAsync(http, nodes[0]));
         Say($"feature level {FeatureLevels.Known}");
     }
 

@@ -134,6 +134,11 @@ internal sealed class ChangeVerb
         await Output.LineAsync(arguments.GetValue(_json)
             ? Encoding.UTF8.GetString(OperationJson.Write(document))
             : result).ConfigureAwait(false);
+        if (document.Warning is { } warning)
+        {
+            await ErrorOutput.WarnAsync(warning).ConfigureAwait(false);
+        }
+
         return number;
     }
 }

@@ -21,7 +21,7 @@ internal sealed class NodesDrained(IReadOnlySet<string> nodes) : IAwaited
     /// <summary>A drain is done when none is left, so what can be missing is that the node that was asked has heard of it.</summary>
     public string? Missing(ClusterStatus status, long number)
     {
-        // A node that the cluster has replaced does not count as drained, and is listed for as long as it runs.
+        // A node that the cluster has replaced and forgotten does not count as drained, and is listed while it runs.
         var left = Left(status).Where(node => node.IsDraining || node.Replicas > 0).ToArray();
         return left.Length == 0 ? null : string.Join(", ", left.Select(node => $"{node.Name} has {node.Replicas} replicas"));
     }

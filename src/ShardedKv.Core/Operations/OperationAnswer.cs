@@ -18,7 +18,14 @@ public abstract record OperationAnswer
     /// <param name="Number">
     /// The configuration that it produced, or the newest one if it did not change the shard map.
     /// </param>
-    public sealed record Done(ConfigNumber Number) : OperationAnswer;
+    public sealed record Done(ConfigNumber Number) : OperationAnswer
+    {
+        /// <summary>
+        /// What the operation could not achieve, in words for people, or null. A drain says here that it cannot keep
+        /// out a node which the cluster has replaced and forgotten.
+        /// </summary>
+        public string? Warning { get; init; }
+    }
 
     /// <summary>The cluster refused the operation, and will not carry it out.</summary>
     public sealed record Refused(string Reason) : OperationAnswer;

@@ -16,6 +16,9 @@ public sealed record OperationDocument(
 {
     /// <summary>What a pending change waits for. Absent if the nodes did not report in time.</summary>
     public string? WaitingFor { get; init; }
+
+    /// <summary>What a change that is done could not achieve. Only in the answer to whoever asked for it.</summary>
+    public string? Warning { get; init; }
 }
 
 /// <param name="Operations">Pending ones and the last that were finished, as the cluster keeps them.</param>

@@ -173,6 +173,10 @@ public static class FeatureLevels
     /// takes its oldest write.</summary>
     internal const int ParallelCommits = 50;
 
+    /// <summary>The meta group remembers the nodes that it has retired, so that a later drain keeps them out. It also
+    /// keeps the numbers of earlier recoveries.</summary>
+    internal const int Histories = 51;
+
     /// <summary>By default, the levels up to this one take effect as soon as all nodes know them, as earlier releases
     /// have promised. Every higher level first waits, so that a release can be rolled back.</summary>
     internal const int LastImmediate = ParallelCommits;
@@ -182,6 +186,6 @@ public static class FeatureLevels
         "upgrade all nodes; if `skv health` then shows a waiting feature level, `skv raise-level` ends the wait";
 
     /// <summary>The highest level that this program applies; new clusters begin at it.</summary>
-    public const int Known = ParallelCommits;
+    public const int Known = Histories;
 #pragma warning restore RS0016
 }

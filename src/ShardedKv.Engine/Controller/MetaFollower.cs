@@ -108,6 +108,7 @@ internal sealed class MetaFollower(NodeRecord self, Queue<ClusterEffect> effects
         {
             Operations = [],
             Drained = [],
+            Retired = [],
             Pinned = [],
             Access = AccessRecord.None,
         };

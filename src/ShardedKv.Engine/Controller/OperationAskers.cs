@@ -1,4 +1,5 @@
 using ShardedKv.Actors.Controller;
+using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Deployments;
 using ShardedKv.Raft;
@@ -58,7 +59,7 @@ internal sealed class OperationAskers<TAsker>(Queue<ClusterEffect> effects, Meta
         var state = waiting.Confirmed is { } confirmed && confirmed.Version > (meta?.Version ?? 0) ? confirmed : meta;
         if (state?.OperationOf(waiting.Id) is { } operation)
         {
-            return Outcome(operation, waiting.Operation) ?? (isOver ? new OperationAnswer.Pending() : null);
+            return Outcome(operation, waiting.Operation, state) ?? (isOver ? new OperationAnswer.Pending() : null);
         }
 
         // The first configuration comes by itself. Proposed before it, the operation would be refused, and g0 remembers what it has answered to an id.
@@ -74,7 +75,7 @@ internal sealed class OperationAskers<TAsker>(Queue<ClusterEffect> effects, Meta
         if (fault is not null && waiting.Confirmed is not null && waiting.IsPastProposal(waiting.AskedAt))
         {
             return waiting.Operation is Drain drain && Departed.WasDone(state, drain)
-                ? new OperationAnswer.Done(state.LastConfiguration().Number)
+                ? Done(drain, state.LastConfiguration().Number, state)
                 : new OperationAnswer.Refused(RefusalWording.Of(fault, state, waiting.Operation));
         }
 
@@ -109,10 +110,21 @@ internal sealed class OperationAskers<TAsker>(Queue<ClusterEffect> effects, Meta
         }
     }
 
-    private static OperationAnswer? Outcome(Operation operation, OperationBody asked) => operation switch
+    private OperationAnswer.Done Done(OperationBody asked, ConfigNumber number, MetaState state)
+    {
+        var warning = asked is Drain drain ? Departed.Warning(state, drain) : null;
+        if (warning is not null)
+        {
+            effects.Enqueue(new ClusterEffect.Warn($"A drain has succeeded with a warning: {warning}."));
+        }
+
+        return new OperationAnswer.Done(number) { Warning = warning };
+    }
+
+    private OperationAnswer? Outcome(Operation operation, OperationBody asked, MetaState state) => operation switch
     {
         _ when !operation.Body.IsSameAs(asked) => new OperationAnswer.OtherOperation(),
-        { Outcome: OperationDone done } => new OperationAnswer.Done(done.Number),
+        { Outcome: OperationDone done } => Done(asked, done.Number, state),
         { Outcome: OperationRefused refused } => new OperationAnswer.Refused(refused.Reason),
         _ => null,
     };

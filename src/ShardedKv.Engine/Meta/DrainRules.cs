@@ -32,15 +32,19 @@ internal static class DrainRules
             // The node is gone either way, so its drain waits for enough nodes instead of being refused.
             return state.FeatureLevel < FeatureLevels.Deployments
                 ? $"nodes are retired from feature level {FeatureLevels.Deployments} on"
+                : drain.Nodes.Any(state.IsRetired) ? "the node is retired already"
                 : drain.Nodes.Select(node => Fault(state, draining, node)).FirstOrDefault(fault => fault is not null);
         }
 
-        // An operator may drain a node that the cluster is retiring already.
+        // An operator may drain a node that the cluster is retiring, or has retired.
         ImmutableSortedSet<NodeName> asked =
             [.. Pending(state).Where(other => other.Drain.Retirement is null).SelectMany(other => other.Drain.Nodes)];
+
+        // A script may name nodes that it has drained before, together with retired ones.
+        var judged = drain.Nodes.Any(state.IsRetired) ? drain.Nodes.RemoveAll(state.IsKeptOut) : drain.Nodes;
         return OperationRules.Twice(drain.Nodes)
-            ?? drain.Nodes.Select(node => Fault(state, asked, node)).FirstOrDefault(fault => fault is not null)
-            ?? (drain.Nodes.All(state.IsReadOnly)
+            ?? judged.Select(node => Fault(state, asked, node)).FirstOrDefault(fault => fault is not null)
+            ?? (!drain.Nodes.Any(state.VotingNodes.ContainsKey)
                 ? null
                 : TooFew(state, [.. state.VotingNodes.Keys.Except(draining).Except(drain.Nodes)]));
     }
@@ -78,21 +82,29 @@ internal static class DrainRules
     public static bool IsDone(MetaState state, Drain drain) =>
         !state.Placements.Values.Any(placement => placement.Replicas.Any(replica => drain.Nodes.Contains(replica.Node)));
 
-    /// <summary>All of it was done by an earlier drain, so that asking again changes nothing. Not for the log: it is judged at a node's door alone.</summary>
-    public static bool WasDone(MetaState state, Drain drain) =>
-        !drain.Nodes.IsEmpty && drain.Nodes.All(node => !state.Nodes.ContainsKey(node) && state.Drained.Any(drained => drained.Name == node));
-
-    /// <summary>The nodes are of the cluster no more. A retired node is not remembered, so it may join again.</summary>
+    /// <summary>The nodes are of the cluster no more. An operator's drain keeps their data directories out, even those
+    /// of nodes that were retired before it ended. A retirement does not.</summary>
     public static MetaState Done(MetaState state, Drain drain)
     {
-        var drained = state.Drained.AddRange(drain.Nodes
-            .Where(node => drain.Retirement is null && state.Nodes.ContainsKey(node))
-            .Select(node => new DrainedNode(node, state.Nodes[node].Incarnation)));
-        return state with
+        var leaving = drain.Nodes.Where(state.Nodes.ContainsKey)
+            .Select(node => new DrainedNode(node, state.Nodes[node].Incarnation));
+        var next = state with { Nodes = state.Nodes.RemoveRange(drain.Nodes) };
+        if (drain.Retirement is not null)
         {
-            Nodes = state.Nodes.RemoveRange(drain.Nodes),
-            Drained = drained[Math.Max(0, drained.Length - MetaState.DrainedMax)..],
+            return state.FeatureLevel < FeatureLevels.Histories
+                ? next
+                : next with { Retired = Newest(state.Retired.Concat(leaving)) };
+        }
+
+        var retired = state.Retired.Where(node => drain.Nodes.Contains(node.Name));
+        return next with
+        {
+            Drained = Newest(state.Drained.Concat(retired).Concat(leaving)),
+            Retired = state.Retired.RemoveRange(retired),
         };
+
+        static ImmutableArray<DrainedNode> Newest(IEnumerable<DrainedNode> nodes) =>
+            [.. nodes.TakeLast(MetaState.DrainedMax)];
     }
 
     private static string? Fault(MetaState state, ImmutableSortedSet<NodeName> draining, NodeName node)
@@ -102,7 +114,7 @@ internal static class DrainRules
             return $"{node} is being drained";
         }
 
-        if (state.Nodes.ContainsKey(node))
+        if (state.Nodes.ContainsKey(node) || state.IsRetired(node))
         {
             return null;
         }

@@ -117,9 +117,17 @@ internal static class MetaRules
             return (state, new MetaAccepted());
         }
 
-        return Registration.Refusal(state, node) is { } refusal
-            ? (state, new MetaRefused(refusal))
-            : (state with { Nodes = state.Nodes.SetItem(node.Name, Registration.AsKept(state, node)) }, new MetaAccepted());
+        if (Registration.Refusal(state, node) is { } refusal)
+        {
+            return (state, new MetaRefused(refusal));
+        }
+
+        var next = state with
+        {
+            Nodes = state.Nodes.SetItem(node.Name, Registration.AsKept(state, node)),
+            Retired = state.Retired.RemoveAll(retired => retired.Name == node.Name),
+        };
+        return (next, new MetaAccepted());
     }
 
     private static (MetaState, MetaReply) Acquire(MetaState state, AcquireEpoch command)

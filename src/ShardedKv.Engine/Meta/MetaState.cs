@@ -62,6 +62,11 @@ public sealed record MetaState(
     /// register again, and holds nothing.</summary>
     public ImmutableArray<DrainedNode> Drained { get; init; } = [];
 
+    /// <summary>Nodes that the cluster has retired, with their data directories. They may join again, unless an
+    /// operator drains them first. Ordered and bounded like <see cref="Drained"/>, and empty below its feature level.
+    /// </summary>
+    internal ImmutableArray<DrainedNode> Retired { get; init; } = [];
+
     /// <summary>Null if the cluster has never been recovered from a lost majority.</summary>
     internal RecoveryRecord? Recovery { get; init; }
 
@@ -80,6 +85,12 @@ public sealed record MetaState(
         Nodes.RemoveRange(Nodes.Values.Where(node => node.IsReadOnly).Select(node => node.Name));
 
     internal bool IsReadOnly(NodeName node) => Nodes.TryGetValue(node, out var record) && record.IsReadOnly;
+
+    internal bool IsRetired(NodeName node) => Retired.Any(retired => retired.Name == node);
+
+    /// <summary>The node has left, and a drain keeps out the data directory that it had last.</summary>
+    internal bool IsKeptOut(NodeName node) =>
+        !Nodes.ContainsKey(node) && !IsRetired(node) && Drained.Any(drained => drained.Name == node);
 
     /// <summary>Short: it stands in logs.</summary>
     public override string ToString() => $"state {Version} of cluster {Cluster}";

@@ -62,6 +62,7 @@ public static class MetaStateCodec
         message.Operations.AddRange(state.Operations.Select(OperationCodec.Write));
         message.Left.AddRange(state.Left.Select(left => new LeftGroupMessage { Group = left.Key.Value, Number = left.Value.Value }));
         message.Drained.AddRange(state.Drained.Select(Write));
+        message.Retired.AddRange(state.Retired.Select(Write));
         message.Recovery = state.Recovery?.ToMessage();
         message.Access = state.Access.ToMessage();
         message.Origin = state.Origin.ToMessage();
@@ -105,6 +106,7 @@ public static class MetaStateCodec
                 ? null
                 : ConfigurationChanges.Read(message.Planned, configurations.IsEmpty ? Configuration.Empty : configurations[^1]),
             Drained = [.. message.Drained.Select(Read)],
+            Retired = [.. message.Retired.Select(Read)],
             Recovery = message.Recovery is null ? null : RecoveryRecord.Of(message.Recovery),
             Access = AccessRecord.Of(message.Access),
             Origin = OriginRecord.Of(message.Origin),

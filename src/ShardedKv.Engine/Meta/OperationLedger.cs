@@ -47,7 +47,7 @@ internal static class OperationLedger
         };
     }
 
-    /// <summary>A retirement leaves no trace, so the state does not grow however many hosts come and go.</summary>
+    /// <summary>A retirement is not kept, so hosts that come and go do not displace what operators asked for.</summary>
     private static ImmutableArray<Operation> Remembering(ImmutableArray<Operation> others, Operation finished)
     {
         if (finished.Body is Drain { Retirement: not null })

@@ -60,7 +60,8 @@ internal sealed class ChangeEndpoint(IClusterOperator cluster)
         switch (await cluster.ChangeAsync(id, body, wait).ConfigureAwait(false))
         {
             case OperationAnswer.Done done:
-                await exchange.ContentAsync(OperationJson.Done(id, done.Number), "application/json").ConfigureAwait(false);
+                await exchange.ContentAsync(OperationJson.Done(id, done.Number, done.Warning), "application/json")
+                    .ConfigureAwait(false);
                 break;
             case OperationAnswer.Pending pending:
                 // Relative, so that it stays under the prefix of an application or a proxy.

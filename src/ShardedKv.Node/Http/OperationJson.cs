@@ -16,7 +16,10 @@ public static class OperationJson
         new(new JsonSerializerOptions(OperationJsonContext.Default.Options) { Encoder = ReadableJson.WriterOptions.Encoder });
 
     /// <summary>The answer to whoever asked for it, once it is done.</summary>
-    public static byte[] Done(RequestId id, ConfigNumber number) => Write(new OperationDocument(id.ToString(), Number: number.Value));
+    public static byte[] Done(RequestId id, ConfigNumber number) => Done(id, number, warning: null);
+
+    internal static byte[] Done(RequestId id, ConfigNumber number, string? warning) =>
+        Write(new OperationDocument(id.ToString(), Number: number.Value) { Warning = warning });
 
     /// <summary>The answer to whoever asked for it and waited as long as it was willing to.</summary>
     public static byte[] Pending(RequestId id) => Pending(id, waitingFor: null);

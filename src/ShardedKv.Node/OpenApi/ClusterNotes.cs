@@ -72,6 +72,8 @@ internal static class ClusterNotes
             [nameof(OperationDocument.Reason)] = new(
                 "Why the change was refused. Otherwise it is present if the cluster has begun the change by itself, "
                 + "and says why: for a move by the balancer, and for the drain of a node that has left."),
+            [nameof(OperationDocument.Warning)] = new(
+                "What a change that is done could not achieve, in words for people. Usually absent."),
             [nameof(OperationDocument.WaitingFor)] = new(
                 "What a pending change waits for, in words for people. Absent if the nodes did not report in time."),
             [nameof(OperationDocument.Asked)] = new("The body of the request. Absent in the response to that request."),

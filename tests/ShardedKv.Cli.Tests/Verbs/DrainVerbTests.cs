@@ -1,3 +1,4 @@
+using ShardedKv.Actors.Controller;
 using ShardedKv.Cli.Operations;
 using ShardedKv.Cli.Tests.Operations;
 using ShardedKv.Cli.Tests.Processes;
@@ -26,6 +27,18 @@ public class DrainVerbTests
             $"skv: warning: do not stop n5 until the links that 'skv health' lists are repaired: {Loss}",
             error.TrimEnd(),
             StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_drain_that_cannot_keep_a_node_out_succeeds_with_the_clusters_warning()
+    {
+        await using var node = await ControllerInProcess.StartAsync();
+        node.Change = _ => new OperationAnswer.Done(default) { Warning = "n5 can return" };
+        using var skv = new Skv();
+
+        var (code, _, error) = await skv.RunAsync("drain", "n5", "--address", node.HttpAddress);
+
+        Assert.Equal((0, "skv: warning: n5 can return"), (code, error.Trim()));
     }
 
     [Fact]

@@ -14,7 +14,8 @@ internal sealed class ReplacementsRun(ShardedKvExtension node, IKvStore client, 
         Replaces so many nodes of a cluster of three, each by one with a new address, a new name and an empty disk. One
         node and a client node live through it all. Prints the sizes of the meta group's record, the status and their
         managed memory. The exit code is 1 if the record has more entries at the end than after a warm-up, if the
-        record or the status has grown by more than 2 %, or the memory by more than 3 MB. It needs Linux.
+        record or the status has grown by more than 2 %, or the memory by more than 3 MB. The record is measured
+        without its list of the last 1,024 replaced nodes. It needs Linux.
         """;
 
     /// <summary>Replacements before the start, in which code runs for the first time and buffers are allocated.
@@ -110,7 +111,8 @@ internal sealed class ReplacementsRun(ShardedKvExtension node, IKvStore client, 
             memory = Math.Min(memory, GC.GetTotalMemory(forceFullCollection: true));
         }
 
-        var meta = (await node.MetaAsync())!;
+        // The list of replaced nodes grows up to a bound of its own, which a run does not reach.
+        var meta = (await node.MetaAsync())! with { Retired = [] };
         var entries = meta.Nodes.Count + meta.Drained.Length + meta.Operations.Length + meta.Configurations.Length
             + meta.Placements.Values.Sum(placement => placement.Replicas.Length);
         var status = StatusJson.Write(await node.StatusAsync(StatusWait));

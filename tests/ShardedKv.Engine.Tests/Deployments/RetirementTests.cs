@@ -1,8 +1,11 @@
+using ShardedKv.Actors.Controller;
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Deployments;
+using ShardedKv.Engine.Meta;
+using ShardedKv.Engine.Tests.Controller;
 using ShardedKv.Engine.Tests.Members;
 using ShardedKv.Engine.Tests.Meta;
 
@@ -15,7 +18,7 @@ public sealed class RetirementTests
 
     [Theory]
     [InlineData(false), InlineData(true)]
-    public void A_hundred_replaced_nodes_leave_nothing_behind(bool isAbsent)
+    public void A_hundred_replaced_nodes_leave_only_their_names_behind(bool isAbsent)
     {
         for (var node = 1; node <= 100; node++)
         {
@@ -29,6 +32,7 @@ public sealed class RetirementTests
         Assert.Equal(
             (0, 0, 1, 4),
             (state.Drained.Length, state.Operations.Length, state.Configurations.Length, state.Placements.Count));
+        Assert.Equal(100, state.Retired.Length);
         Assert.All(state.Placements.Values, placement => Assert.Equal(3, placement.Replicas.Length));
     }
 
@@ -52,17 +56,80 @@ public sealed class RetirementTests
     }
 
     [Fact]
-    public void A_retired_node_may_join_again_and_an_operator_may_drain_it_afterwards()
+    public void A_retired_node_may_join_again_and_is_then_retired_no_more()
+    {
+        Replace(1, by: 4);
+
+        fleet.Add(1);
+
+        Assert.Empty(fleet.State.Retired);
+    }
+
+    [Fact]
+    public void The_oldest_retired_node_is_forgotten_for_the_newest()
+    {
+        var earlier = Enumerable.Range(100, MetaState.DrainedMax).Select(node => new DrainedNode(Name(node), default));
+        var drain = new Drain([Name(1)]) { Retirement = Retirement.IsReplaced };
+
+        var retired = DrainRules.Done(fleet.State with { Retired = [.. earlier] }, drain).Retired;
+
+        Assert.Equal((MetaState.DrainedMax, Name(101), Name(1)), (retired.Length, retired[0].Name, retired[^1].Name));
+    }
+
+    [Fact]
+    public void A_node_that_an_operator_drains_after_its_retirement_stays_out()
+    {
+        Replace(1, by: 4);
+        Replace(2, by: 5);
+        var departed = new DepartedNodes();
+
+        // The second drain also names a node that is drained already.
+        foreach (var drain in (Drain[])[new([Name(1)]), new([Name(1), Name(2)])])
+        {
+            Assert.False(departed.WasDone(fleet.State, drain));
+            fleet.Submit(drain);
+            fleet.Run();
+            Assert.True(departed.WasDone(fleet.State, drain));
+            Assert.Null(departed.Warning(fleet.State, drain));
+        }
+
+        Assert.Equal([Name(1), Name(2)], fleet.State.Drained.Select(node => node.Name));
+        Assert.StartsWith("n2 was drained", Registration.Refusal(fleet.State, MetaUnderTest.Node(2)));
+        Assert.Empty(fleet.State.Retired);
+    }
+
+    [Fact]
+    public void A_drain_keeps_out_a_node_whose_retirement_ends_first()
     {
         fleet.Add(4);
+        fleet.Add(5);
         Retire(1, Retirement.IsReplaced);
-        var (before, departed) = (fleet.State, new DepartedNodes());
-        fleet.Run();
-        departed.Follow(before, fleet.State);
+        fleet.Submit(new Drain([Name(1), Name(2)]));
+        var retirement = fleet.State.Operations[0];
+        var drain = fleet.State.Operations[1];
 
-        Assert.True(departed.WasDone(fleet.State, new Drain([new NodeName("n1")])));
-        Assert.False(departed.WasDone(fleet.State, new Drain([new NodeName("n11")])));
-        Assert.Null(Registration.Refusal(fleet.State, MetaUnderTest.Node(1)));
+        var state = OperationLedger.Finish(fleet.State, retirement, new OperationDone(default));
+        state = OperationLedger.Finish(state, drain, new OperationDone(default));
+
+        Assert.True(Registration.IsDrained(state, MetaUnderTest.Node(1)));
+    }
+
+    [Theory]
+    [InlineData(false), InlineData(true)]
+    public void A_drain_of_a_node_that_was_retired_below_the_level_succeeds_with_a_warning(bool wasDrainedBefore)
+    {
+        var older = new Fleet(nodes: 4, groups: 3, level: FeatureLevels.Histories - 1);
+        DrainedNode[] drained = wasDrainedBefore ? [new(Name(4), default)] : [];
+        var node = new AskedNode(older.State);
+        older.Die(4);
+        older.Run();
+        node.Follow(older.State with { Drained = [.. drained] });
+
+        node.Ask(new Drain([Name(4)]), TimeSpan.FromSeconds(1));
+        node.Confirm(node.Told(), null);
+
+        Assert.Empty(older.State.Retired);
+        Assert.StartsWith("the drain does not keep out n4", Assert.IsType<OperationAnswer.Done>(node.Answer()).Warning);
     }
 
     [Fact]
@@ -116,6 +183,15 @@ public sealed class RetirementTests
         fleet.Apply(fleet.Next());
 
         Assert.StartsWith("r1@n1 r2@n2- ", fleet.Text(0));
+    }
+
+    private static NodeName Name(int node) => new($"n{node}");
+
+    private void Replace(int node, int by)
+    {
+        fleet.Add(by);
+        Retire(node, Retirement.IsReplaced);
+        fleet.Run();
     }
 
     private void Retire(int node, Retirement cause)

@@ -193,6 +193,25 @@ public sealed class ReadOnlySurvivorTests
         .Select(replica => replica.Node.Value + (replica.IsLeaving ? ":leaving" : ""))
         .Concat(placement.ReadOnly.Select(replica => replica.Node.Value + ":read-only")));
 
+    [Theory]
+    [InlineData(FeatureLevels.Histories - 1, new long[] { 0, 0, 9 })]
+    [InlineData(FeatureLevels.Histories, new long[] { 7, 8, 9 })]
+    public void The_numbers_of_earlier_recoveries_are_kept_from_their_level_on(int level, long[] lineage)
+    {
+        var state = Meta with { FeatureLevel = level };
+        var survey = TookOver(TookOver(Survey(4), G1), G2);
+
+        foreach (var number in (long[])[7, 8, 9])
+        {
+            var survivors = Survivors.Of(Meta.Cluster, [survey with { Meta = state }])!;
+            var recovered = RecoveredMeta.Of(survivors, ShardFates.Of(survivors), number);
+            state = MetaStateCodec.Decode(MetaStateCodec.Encode(recovered));
+        }
+
+        Assert.Equal(lineage, state.Recovery!.Lineage);
+        Assert.Equal(level < FeatureLevels.Histories, state.Recovery.Earlier.IsEmpty);
+    }
+
     private static MetaState Apply(MetaState state, MetaCommand command) =>
         MetaRules.Apply(state, command, new LogIndex(5)).Next!;
 

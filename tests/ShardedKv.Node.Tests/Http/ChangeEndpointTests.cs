@@ -74,6 +74,18 @@ public abstract class ChangeEndpointTests(Serving serving)
         Assert.Equal(TimeSpan.FromSeconds(30), change.Wait);
     }
 
+    [Fact]
+    public async Task A_change_that_is_done_with_a_warning_says_so()
+    {
+        await using var served = await ServedDoor.StartAsync(serving);
+        served.Door.Change = _ => new OperationAnswer.Done(new ConfigNumber(12)) { Warning = "n4 can return" };
+
+        var answer = await PostAsync(served, "drain", """{"nodes":["n4"]}""");
+
+        Assert.Equal(200, answer.Status);
+        Assert.EndsWith(""","warning":"n4 can return"}""", answer.Body, StringComparison.Ordinal);
+    }
+
     [Theory]
     [MemberData(nameof(BadBodies))]
     public async Task What_is_not_understood_is_said_and_never_reaches_the_controller(string path, string body, string words)

@@ -75,7 +75,7 @@ internal sealed class MetaCheck(HandOffCheck handOffs)
 
         var committed = SameAsCommitted(node, state);
         Must(
-            state.Drained.SequenceEqual(committed.Drained)
+            state.Drained.SequenceEqual(committed.Drained) && state.Retired.SequenceEqual(committed.Retired)
                 && state.Operations.Select(Progress).SequenceEqual(committed.Operations.Select(Progress)),
             $"{node} has other operations or drained nodes in state {state.Version} than were committed");
 

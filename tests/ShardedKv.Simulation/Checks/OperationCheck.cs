@@ -1,5 +1,6 @@
 using ShardedKv.Actors.Controller;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
 
 namespace ShardedKv.Simulation.Checks;
@@ -12,13 +13,20 @@ internal sealed class OperationCheck
 {
     private readonly Dictionary<RequestId, OperationOutcome> _ended = [];
     private readonly HashSet<RequestId> _refused = [];
-    private readonly HashSet<NodeName> _departed = [];
-    private IEnumerable<NodeName> _nodes = [];
+
+    /// <summary>The data directory with which each node has left last.</summary>
+    private readonly Dictionary<NodeName, DrainedNode> _departed = [];
+
+    /// <summary>The nodes whose directories were kept out when they left, or have been since.</summary>
+    private readonly HashSet<NodeName> _keptOut = [];
+
+    /// <summary>The nodes that have left at a feature level at which the meta group forgets them.</summary>
+    private readonly HashSet<NodeName> _forgotten = [];
+    private IEnumerable<NodeRecord> _nodes = [];
 
     public void Committed(MetaState state)
     {
-        _departed.UnionWith(_nodes.Where(node => !state.Nodes.ContainsKey(node)));
-        _nodes = state.Nodes.Keys;
+        FollowNodes(state);
         foreach (var operation in state.Operations)
         {
             var (id, body, outcome) = (operation.Id, operation.Body, operation.Outcome);
@@ -44,9 +52,10 @@ internal sealed class OperationCheck
         var outcome = state.OperationOf(id)?.Outcome;
         var isTrue = answer switch
         {
-            // Draining a node again, or after its retirement, succeeds without a second operation.
-            OperationAnswer.Done when body is Drain drain && outcome is not OperationDone =>
-                drain.Nodes.All(_departed.Contains),
+            // Draining a node again succeeds without a second operation, and so does draining a forgotten one.
+            OperationAnswer.Done done when body is Drain drain && outcome is not OperationDone => drain.Nodes.All(
+                node => _keptOut.Contains(node)
+                    || (_forgotten.Contains(node) && (done.Warning is not null || state.IsKeptOut(node)))),
             OperationAnswer.Done done => outcome == new OperationDone(done.Number),
             OperationAnswer.Refused => outcome is not OperationDone,
             OperationAnswer.Pending => outcome is not null,
@@ -61,7 +70,24 @@ internal sealed class OperationCheck
         }
     }
 
-    private static bool HasEffect(Operation operation, OperationDone done, MetaState state)
+    private void FollowNodes(MetaState state)
+    {
+        foreach (var node in _nodes.Where(node => !state.Nodes.ContainsKey(node.Name)))
+        {
+            _departed[node.Name] = new DrainedNode(node.Name, node.Incarnation);
+            _keptOut.Remove(node.Name);
+            _forgotten.Remove(node.Name);
+            if (state.FeatureLevel < FeatureLevels.Histories)
+            {
+                _forgotten.Add(node.Name);
+            }
+        }
+
+        _keptOut.UnionWith(_departed.Values.Where(state.Drained.Contains).Select(node => node.Name));
+        _nodes = state.Nodes.Values;
+    }
+
+    private bool HasEffect(Operation operation, OperationDone done, MetaState state)
     {
         var shards = state.ConfigurationOf(done.Number)!.Shards;
         return operation.Body switch
@@ -72,7 +98,8 @@ internal sealed class OperationCheck
             Cancel cancel => state.OperationOf(cancel.Operation)?.Outcome is OperationRefused,
             Drain drain => !state.Placements.Values
                 .SelectMany(placement => placement.Hosted)
-                .Any(replica => drain.Nodes.Contains(replica.Node)),
+                .Any(replica => drain.Nodes.Contains(replica.Node))
+                && drain.Nodes.All(node => _keptOut.Contains(node) || _forgotten.Contains(node)),
             _ => throw new InvalidOperationException($"no case for {operation.Body.GetType().Name}"),
         };
     }

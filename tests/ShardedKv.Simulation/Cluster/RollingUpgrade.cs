@@ -26,8 +26,9 @@ internal sealed class RollingUpgrade(World world, SeededRandom random)
     private readonly bool _levelWaits = world.Source("level wait").Chance(35);
     private bool _rollsBack = world.Source("rollback").Chance(50);
 
-    /// <summary>The nodes' setting.</summary>
-    public LevelPolicy Policy => _levelWaits ? new LevelPolicy(LevelDelay) : LevelPolicy.Default;
+    /// <summary>The nodes' setting. The default's day is cut so short that the load meets the newest level.</summary>
+    public LevelPolicy Policy =>
+        _levelWaits ? new LevelPolicy(LevelDelay) : LevelPolicy.Default with { Delay = PauseMax };
 
     /// <summary>Whether the node has had its new version for less than the delay, by its own clock.</summary>
     public bool IsWaiting(NodeName name) => _levelWaits && _upgraded.TryGetValue(name, out var upgrade)

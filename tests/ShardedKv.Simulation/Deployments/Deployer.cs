@@ -164,9 +164,14 @@ internal sealed class Deployer
         var node = _random.Pick(Hosts.Running);
         yield return Ended(Hosts.Stop(node, isKilled: _random.Chance(30), isRemoved: true));
 
-        // The drain merely saves time.
+        // A script that drains the node may come before or after the cluster has replaced it.
         var isWanted = _random.Chance(50);
-        while (Hosts.Status is not { } status || (isWanted && status.Nodes.ContainsKey(node.Name)))
+        if (isWanted && _random.Chance(50))
+        {
+            yield return Healthy;
+        }
+
+        while (Hosts.Status is null || isWanted)
         {
             OperationAnswer? answer = null;
             _world.Cluster!.Operator.Submit(new Drain([node.Name]), final => answer = final);

@@ -1,32 +1,46 @@
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
-using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Engine.Deployments;
 
 /// <summary>The nodes that this one has lately seen leave the cluster.</summary>
-/// <remarks>The meta group forgets the nodes that it has retired. A script that stops a node and then drains it must
-/// succeed all the same, whereas a mistyped name must not.</remarks>
+/// <remarks>Below <see cref="FeatureLevels.Histories"/> the meta group forgets the nodes that it has retired. A script
+/// that stops a node and then drains it must succeed all the same, whereas a mistyped name must not.</remarks>
 internal sealed class DepartedNodes
 {
     /// <summary>The oldest name is forgotten for the newest.</summary>
     private const int NamesMax = 64;
 
-    private readonly Queue<NodeName> names = [];
+    private readonly Queue<DrainedNode> departed = [];
 
     public void Follow(MetaState? before, MetaState after)
     {
-        foreach (var node in before?.Nodes.Keys.Where(node => !after.Nodes.ContainsKey(node)) ?? [])
+        foreach (var node in before?.Nodes.Values.Where(node => !after.Nodes.ContainsKey(node.Name)) ?? [])
         {
-            names.Enqueue(node);
-            if (names.Count > NamesMax)
+            departed.Enqueue(new DrainedNode(node.Name, node.Incarnation));
+            if (departed.Count > NamesMax)
             {
-                names.Dequeue();
+                departed.Dequeue();
             }
         }
     }
 
-    /// <summary>All nodes of the drain have left already, so it has nothing to do.</summary>
+    /// <summary>All nodes of the drain have left already, and the meta group has nothing left to record.</summary>
     public bool WasDone(MetaState state, Drain drain) => !drain.Nodes.IsEmpty && drain.Nodes.All(node =>
-        !state.Nodes.ContainsKey(node) && (names.Contains(node) || DrainRules.WasDone(state, new Drain([node]))));
+        state.IsKeptOut(node) || (IsForgotten(state, node) && LastOf(node) is not null));
+
+    /// <summary>Says which nodes of a successful drain are not kept out. Null if all are.</summary>
+    public string? Warning(MetaState state, Drain drain) =>
+        drain.Nodes.Where(node => IsForgotten(state, node)).ToList() is [_, ..] forgotten
+            ? $"the drain does not keep out {string.Join(", ", forgotten)}, which the cluster had already replaced "
+                + $"and forgotten, as it does below feature level {FeatureLevels.Histories}. Such a node joins again "
+                + "if it starts with its old data directory, so delete that directory"
+            : null;
+
+    /// <remarks>An earlier drain of the same name may have been of another data directory.</remarks>
+    private bool IsForgotten(MetaState state, NodeName node) => !state.Nodes.ContainsKey(node) && !state.IsRetired(node)
+        && !(LastOf(node) is { } last ? state.Drained.Contains(last) : state.IsKeptOut(node));
+
+    private DrainedNode? LastOf(NodeName name) => departed.LastOrDefault(node => node.Name == name);
 }

@@ -41,9 +41,16 @@ internal sealed record RecoveryRecord(
     /// <summary>Those of <see cref="ShardsAtRisk"/> that go on from the unfinished copy of a move.</summary>
     public ImmutableArray<ShardId> IncompleteShards { get; init; } = [];
 
+    /// <summary>The <see cref="Lineage"/> of the state that was recovered. Empty below its feature level.</summary>
+    public ImmutableArray<long> Earlier { get; init; } = [];
+
     /// <summary>The numbers of the recoveries that have led to this state, the oldest first and this one last.</summary>
     public ImmutableArray<long> Lineage =>
-        [.. Enumerable.Repeat(History.UnknownRecovery, Math.Max(0, (int)(Version / VersionGap) - 1)), Number];
+    [
+        .. Enumerable.Repeat(History.UnknownRecovery, Math.Max(0, (int)(Version / VersionGap) - 1 - Earlier.Length)),
+        .. Earlier,
+        Number,
+    ];
 
     /// <summary>Whether one state comes from a later recovery than another.</summary>
     public static bool IsLater(MetaState state, MetaState? than) =>
@@ -64,6 +71,7 @@ internal sealed record RecoveryRecord(
         Sizes = { Sizes.Select(size => new GroupSizeMessage { Group = size.Key.Value, Replicas = size.Value }) },
         Promoted = { Promoted.Select(MetaStateCodec.Write) },
         IncompleteShards = { IncompleteShards.Select(shard => shard.Value) },
+        Earlier = { Earlier },
     };
 
     public static RecoveryRecord Of(RecoveryMessage message) => new(
@@ -77,6 +85,7 @@ internal sealed record RecoveryRecord(
     {
         Promoted = [.. message.Promoted.Select(MetaStateCodec.Read)],
         IncompleteShards = [.. message.IncompleteShards.Select(shard => new ShardId(shard))],
+        Earlier = [.. message.Earlier],
     };
 }
 

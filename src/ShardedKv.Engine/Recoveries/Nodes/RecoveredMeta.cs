@@ -46,6 +46,7 @@ internal static class RecoveredMeta
             NextReplica = places.NextReplica,
             FeatureLevel = RaisedLevel(old) ?? old.FeatureLevel,
             Left = old.Left.Clear(),
+            Retired = old.Retired.RemoveAll(retired => survivors.Nodes.Any(node => node.Node.Name == retired.Name)),
             Recovery = new RecoveryRecord(
                 recovery,
                 version,
@@ -57,6 +58,7 @@ internal static class RecoveredMeta
             {
                 Promoted = [.. promoted],
                 IncompleteShards = [.. fates.Where(fate => fate.IsIncomplete).Select(fate => fate.Shard)],
+                Earlier = old.FeatureLevel < FeatureLevels.Histories ? [] : old.Recovery?.Lineage ?? [],
             },
         });
     }
