@@ -70,6 +70,11 @@ public sealed class ShardedKvExtension : IExtension
         var search = DecidedSettings.GatheringOf(system);
         Settings = ShardedKvSettings.From(
             DecidedSettings.Of(system), system.Provider.DefaultAddress, discovers: search is not null);
+        foreach (var warning in PathSettings.Warnings(DecidedSettings.Of(system)))
+        {
+            system.Log.Warning("{0}", warning);
+        }
+
         OrderlyEnd.CheckTimeFor(system, Settings);
         search ??= DnsContacts.ForNode(system, Settings.Dns);
         Preloading.Run(Settings.Journal);

@@ -104,6 +104,7 @@ internal static class CommandLine
         root.Options.Add(new HelpOption("--help", "-h", "-?"));
         root.Subcommands.Add(CompletionVerb.Create(root));
         root.Subcommands.Add(HelpVerb.Create(root));
+        PathOptions.ExpandIn(root);
         return root;
     }
 
@@ -129,6 +130,11 @@ internal static class CommandLine
             await ErrorOutput.WarnAsync(
                 $"'{word}' is not an option of '{VerbPath.Of(parsed.CommandResult.Command)}', "
                 + "so it is treated as an argument. Put -- before it if that is what you mean.").ConfigureAwait(false);
+        }
+
+        foreach (var warning in PathOptions.Warnings(parsed))
+        {
+            await ErrorOutput.WarnAsync($"{warning}.").ConfigureAwait(false);
         }
 
         if (isHelp)

@@ -20,7 +20,9 @@ internal sealed record NodePlan(string Node, string DataDirectory, ImmutableArra
     /// <exception cref="SettingsException">Something has to be said that no default can know.</exception>
     public static NodePlan Of(Config settings, KvBootstrap? bootstrap, Surroundings around)
     {
-        var directory = Text(settings, "node.data-directory") ?? DefaultDirectory(around);
+        var directory = Text(settings, "node.data-directory") is { } given
+            ? PathSettings.Expand(PathSettings.DataDirectory, given)
+            : DefaultDirectory(around);
         ImmutableArray<string> named = settings.HasPath("sharded-kv.bootstrap.nodes") ? [.. settings.GetStringList("sharded-kv.bootstrap.nodes")] : [];
         var node = Text(settings, "node.name") ?? around.NameIn(directory) ?? NameAt(around.Address, named) ?? DefaultName(around);
         var hasDnsName = Text(settings, "bootstrap.dns-name") is not null;

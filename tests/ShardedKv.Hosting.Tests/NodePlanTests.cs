@@ -34,6 +34,17 @@ public sealed class NodePlanTests
     }
 
     [Fact]
+    public void The_nodes_name_is_looked_for_in_the_expanded_directory()
+    {
+        var settings = ConfigurationFactory.ParseString("sharded-kv.node.data-directory = \"~/skv\"");
+        var expanded = Path.Join(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), "skv");
+
+        var plan = NodePlan.Of(settings, null, Machine with { NameIn = path => path == expanded ? "n5" : null });
+
+        Assert.Equal(("n5", expanded), (plan.Node, plan.DataDirectory));
+    }
+
+    [Fact]
     public void A_new_node_has_the_name_that_the_list_gives_its_address()
     {
         var settings = ConfigurationFactory.ParseString("""sharded-kv.bootstrap.nodes = ["n1@10.0.0.6:9080", "n2@10.0.0.7:9080"]""");

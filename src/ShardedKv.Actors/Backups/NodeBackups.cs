@@ -6,6 +6,7 @@ using ShardedKv.Backups.Single;
 using ShardedKv.Backups.Writing;
 using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;
+using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Actors.Backups;
 
@@ -37,13 +38,13 @@ internal sealed class NodeBackups
                     "sharded-kv.backup.target is not set. Set it, or make a single backup in a directory.");
         }
 
-        if (string.IsNullOrWhiteSpace(path) || path.StartsWith('~'))
+        var given = GivenPath.Of(path);
+        if (string.IsNullOrWhiteSpace(path) || given.Fault is not null)
         {
-            throw new BackupException(
-                BackupFailure.Invalid, "BackupOptions.Directory is empty, or begins with ~, which only shells expand.");
+            throw new BackupException(BackupFailure.Invalid, $"BackupOptions.Directory {given.Fault ?? "is empty"}.");
         }
 
-        var directory = await Blocking.RunAsync(() => BackupDirectory.Create(path)).ConfigureAwait(false);
+        var directory = await Blocking.RunAsync(() => BackupDirectory.Create(given.Path)).ConfigureAwait(false);
         var layout = new SingleLayout(Cluster, directory)
         {
             Access = options.Users ? await Cluster.SaveUsersAsync(cancellation).ConfigureAwait(false) : null,

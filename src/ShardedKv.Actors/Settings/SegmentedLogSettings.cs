@@ -19,7 +19,7 @@ internal sealed record SegmentedLogSettings(string Directory, SegmentedLogOption
         // A section of another name, of an application's own, has the same defaults.
         var read = new SettingsReader(
             config.WithFallback(ShardedKvSettings.Defaults.GetConfig(Section)), path, isSectionOnly: true);
-        var directory = config.GetString("directory", "").Trim();
+        var directory = PathSettings.Expand(read.Path("directory"), config.GetString("directory", "").Trim());
         if (directory.Length == 0)
         {
             throw new SettingsException(

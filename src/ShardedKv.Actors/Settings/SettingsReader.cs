@@ -33,6 +33,9 @@ internal sealed class SettingsReader(Config config, string section, bool isSecti
     public string Text(string key) => Read(key, c => c.GetString(Place(key), string.Empty))?.Trim()
         ?? throw new SettingsException(Path(key), "must be a single value, not a list, a section or null");
 
+    /// <summary>Reads the path of a file or a directory, and expands it. It is empty if the setting is.</summary>
+    public string FilePath(string key) => PathSettings.Expand(Path(key), Text(key));
+
     /// <summary>Reads a setting that also takes words, which an error then has to name.</summary>
     /// <param name="allowed">All that the setting takes, such as "auto, or a number".</param>
     public T OneOf<T>(string key, string allowed, Func<string, T> read)

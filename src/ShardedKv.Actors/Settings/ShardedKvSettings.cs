@@ -152,7 +152,7 @@ internal sealed record ShardedKvSettings
         var settings = new ShardedKvSettings
         {
             Node = SettingsReader.Name(read.Path("node.name"), read.Text("node.name")),
-            DataDirectory = Required(read, "node.data-directory"),
+            DataDirectory = RequiredPath(read, "node.data-directory"),
             HttpAddress = read.Text("node.http-address"),
             Zone = SettingsReader.Zone(read.Path("node.zone"), read.Text("node.zone")),
             IsTemporary = read.Switch("node.temporary"),
@@ -231,6 +231,6 @@ internal sealed record ShardedKvSettings
         return ConfigurationFactory.ParseString(reader.ReadToEnd());
     }
 
-    private static string Required(SettingsReader read, string key) =>
-        read.Text(key) is { Length: > 0 } text ? text : throw new SettingsException(read.Path(key), "must be set");
+    private static string RequiredPath(SettingsReader read, string key) =>
+        read.FilePath(key) is { Length: > 0 } text ? text : throw new SettingsException(read.Path(key), "must be set");
 }

@@ -15,9 +15,11 @@ internal static class BackupTargets
     {
         if (!IsUrl(address))
         {
-            return FileFailures.MistakeIn(address) is { } mistake ? throw new BackupTargetException(mistake)
+            var given = GivenPath.Of(address);
+            return (FileFailures.MistakeIn(address) ?? given.Fault) is { } mistake
+                ? throw new BackupTargetException(mistake)
                 : address.Length > 0 && !address.Contains('\0', StringComparison.Ordinal)
-                ? new DirectoryTarget(Path.TrimEndingDirectorySeparator(Path.GetFullPath(address)))
+                ? new DirectoryTarget(Path.TrimEndingDirectorySeparator(Path.GetFullPath(given.Path)))
                 : throw new BackupTargetException("the path is empty or not valid");
         }
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using ShardedKv.Cli.Certificates;
+using ShardedKv.Cli.Options;
 using ShardedKv.Cli.Terminal;
 using ShardedKv.Client;
 using ShardedKv.Client.Http;
@@ -137,8 +138,9 @@ internal sealed class CredentialOptions
 
         if (TokenVariableInUse is { } variable)
         {
-            var text = FromEnvironment(variable)!;
-            token = variable == TokenVariable ? SecretInput.Token(variable, text) : TokenOfFile(variable, text);
+            token = variable == TokenVariable
+                ? SecretInput.Token(variable, FromEnvironment(variable)!)
+                : TokenOfFile(variable, PathOptions.FromEnvironment(variable)!);
             return (WithToken(WithFiles(), token), $"Check the token in {variable}, or unset it to use 'skv login'.");
         }
 
@@ -172,7 +174,7 @@ internal sealed class CredentialOptions
             : files;
 
         string? PathOf(Option<string?> option, string? variable) =>
-            (arguments.GetValue(option) ?? FromEnvironment(variable)) switch
+            (arguments.GetValue(option) ?? PathOptions.FromEnvironment(variable)) switch
             {
                 null => null,
                 "" => throw new UsageException($"{option.Name} takes the path of a file."),
@@ -185,6 +187,6 @@ internal sealed class CredentialOptions
 
     private static bool IsSetButEmpty(string variable) => Environment.GetEnvironmentVariable(variable) is "";
 
-    private static string? FromEnvironment(string? variable) =>
-        variable is not null && Environment.GetEnvironmentVariable(variable) is { Length: > 0 } text ? text : null;
+    private static string? FromEnvironment(string variable) =>
+        Environment.GetEnvironmentVariable(variable) is { Length: > 0 } text ? text : null;
 }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json;
 using ShardedKv.Cli.Files;
+using ShardedKv.Cli.Options;
 using ShardedKv.Cli.Terminal;
 using ShardedKv.Storage.Files;
 
@@ -19,7 +20,7 @@ internal sealed class LoginFile(string? path)
 
     public static LoginFile OfUser()
     {
-        if (Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } given)
+        if (PathOptions.FromEnvironment(Variable) is { } given)
         {
             return new LoginFile(given);
         }

@@ -64,7 +64,11 @@ internal static class NodeVerb
         var announced = own.HttpAddress;
         var kind = own.RefusesWrites ? " (read-only, refuses writes)" : own.IsReadOnly ? " (read-only)" : "";
         string?[] warnings =
-            [RemotingTls.Check(settings.Akka), .. HttpsCheck.BeforeStart(settings.Http.Tls, announced)];
+        [
+            .. PathSettings.Warnings(settings.Akka),
+            RemotingTls.Check(settings.Akka),
+            .. HttpsCheck.BeforeStart(settings.Http.Tls, announced),
+        ];
         foreach (var warning in warnings.OfType<string>())
         {
             await ErrorOutput.WarnAsync(warning).ConfigureAwait(false);

@@ -46,7 +46,7 @@ internal static class ProbeVerb
     /// <returns>Null if no socket is named.</returns>
     /// <exception cref="UsageException">The path is too long for a socket.</exception>
     public static string? SocketIn(ParseResult arguments, Option<string?> option) =>
-        (arguments.GetValue(option) ?? Environment.GetEnvironmentVariable(Variable)) is not { Length: > 0 } path ? null
+        (arguments.GetValue(option) ?? PathOptions.FromEnvironment(Variable)) is not { Length: > 0 } path ? null
         : Encoding.UTF8.GetByteCount(path) <= PathBytesMax ? path
         : throw new UsageException($"The path of a socket can have at most {PathBytesMax} bytes, unlike '{path}'.");
 

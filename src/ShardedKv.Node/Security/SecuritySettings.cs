@@ -28,6 +28,6 @@ internal sealed record SecuritySettings(bool RequiresLogin, TimeSpan SessionLife
         return new(
             read.Switch("require-login"),
             lifetime,
-            read.Text("audit-file") is { Length: > 0 } file ? Path.GetFullPath(file) : null);
+            read.FilePath("audit-file") is { Length: > 0 } file ? Path.GetFullPath(file) : null);
     }
 }

@@ -12,33 +12,37 @@ namespace ShardedKv.Node.Settings;
 public static class NodeFile
 {
     /// <param name="overrides">"path=value" each, HOCON on the right; they go before the file, later ones before earlier ones.</param>
-    /// <exception cref="NodeSettingsException">The file is not there, or not HOCON.</exception>
+    /// <exception cref="NodeSettingsException">The file is not there, not HOCON, or has a value with invalid bytes.
+    /// </exception>
     public static HoconRoot Read(string path, IReadOnlyList<string> overrides)
     {
         var file = Path.GetFullPath(path);
+        var decoder = new SettingsDecoder();
         string text;
         try
         {
-            text = File.ReadAllText(file);
+            text = decoder.Decode(file, File.ReadAllBytes(file));
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             throw new NodeSettingsException($"The file {file} cannot be read: {failure.Message}", failure);
         }
 
-        return Parse(text, file, overrides);
+        return decoder.Check(Parse(text, file, overrides, decoder));
     }
 
-    private static HoconRoot Parse(string text, string file, IReadOnlyList<string> overrides)
+    private static HoconRoot Parse(string text, string file, IReadOnlyList<string> overrides, SettingsDecoder decoder)
     {
         var lines = overrides.Select(Override);
         var folder = Path.GetDirectoryName(file)!;
         try
         {
-            return HoconParser.Parse(string.Join('\n', lines.Prepend(text)), (kind, name) => IncludeAsync(kind, name, folder));
+            return HoconParser.Parse(
+                string.Join('\n', lines.Prepend(text)), (kind, name) => IncludeAsync(kind, name, folder, decoder));
         }
         catch (Exception failure) when (failure is HoconParserException or HoconException)
         {
+            decoder.Check(failure.Message);
             throw new NodeSettingsException($"The file {file} is invalid: {failure.Message}", failure);
         }
     }
@@ -69,7 +73,8 @@ public static class NodeFile
         return line;
     }
 
-    private static async Task<string> IncludeAsync(HoconCallbackType kind, string name, string folder)
+    private static async Task<string> IncludeAsync(
+        HoconCallbackType kind, string name, string folder, SettingsDecoder decoder)
     {
         if (kind != HoconCallbackType.File)
         {
@@ -81,8 +86,12 @@ public static class NodeFile
             throw new HoconException($"include '{name}': {mistake}");
         }
 
-        // The package's own word for a file that is not there, which only required(...) minds.
-        var path = Path.Combine(folder, name);
-        return File.Exists(path) ? await File.ReadAllTextAsync(path).ConfigureAwait(false) : "";
+        decoder.Check(name);
+        string[] places = [Path.Combine(folder, name), Path.Combine(folder, GivenPath.Of(name).Path)];
+
+        // Empty text is the package's own word for a file that is not there, which only required(...) minds.
+        return Array.Find(places, File.Exists) is { } path
+            ? decoder.Decode(path, await File.ReadAllBytesAsync(path).ConfigureAwait(false))
+            : "";
     }
 }

@@ -8,6 +8,7 @@ using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Node.Certificates;
 using ShardedKv.Node.Http;
+using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Node.Settings;
 
@@ -31,8 +32,8 @@ public static class NodeSettingsReader
         RefuseUnknown(file, defaults);
 
         var config = AkkaConfig.From(file.Value.GetObject()).WithFallback(defaults);
-        var directory = Path.GetFullPath(Text(config, Section + ".node.data-directory",
-            "Choose a directory that only this node uses."));
+        var given = Text(config, PathSettings.DataDirectory, "Choose a directory that only this node uses.");
+        var directory = Path.GetFullPath(PathSettings.Expand(PathSettings.DataDirectory, given));
         var http = Http(config);
         var remotingHost = Text(config, ClassicTransport.HostPath,
             "Use the address at which the other nodes can reach this node.");
@@ -77,8 +78,9 @@ public static class NodeSettingsReader
             config = config.WithText(path, LogLevel(config, path));
         }
 
-        // The extension reads the directory itself; relative paths mean the same to both.
-        config = config.WithText(Section + ".node.data-directory", directory);
+        // The extension reads the directory itself; relative paths mean the same to both. It also warns of a path that
+        // is taken literally, and needs that as it was given.
+        config = config.WithText(PathSettings.DataDirectory, GivenPath.Of(given).Warning is null ? directory : given);
         return new NodeSettings(name, directory, http, remotingHost, remotingPort, config)
         {
             Warnings = SettingsWarnings.Of(file.Value.GetObject(), config, Get(config, Section + ".bootstrap.nodes", path => config.GetStringList(path)), name),

@@ -39,6 +39,34 @@ public sealed class CheckTests : IDisposable
         Assert.Equal(["n1.conf", "wrong.conf"], Directory.GetFileSystemEntries(_skv.Folder).Select(Path.GetFileName).Order());
     }
 
+    [SkippableFact]
+    public async Task A_tilde_is_the_home_directory_unless_the_literal_folder_has_data()
+    {
+        Skip.If(OperatingSystem.IsWindows(), "Windows does not take the home directory from the environment");
+        var home = _skv.Environment["HOME"] = Directory.CreateDirectory(Path.Combine(_skv.Folder, "home")).FullName;
+        _skv.Write("home/key", new string('a', 64));
+        _skv.Write("home/n1.conf", Settings + """
+
+            sharded-kv.node.data-directory = "~/skv"
+            sharded-kv.backup { target = "~/backups", encryption-key-file = "~/key" }
+            """);
+        string[] check = ["node", "--config=~/n1.conf", "--check"];
+
+        var expanded = await _skv.RunAsync(check);
+        var target = await _skv.RunAsync([.. check, "--set", "sharded-kv.backup.target=\"$HOME/backups\""]);
+        var option = await _skv.RunAsync("node", "--config=~dave/n1.conf", "--check");
+        Directory.CreateDirectory(Path.Combine(_skv.Folder, "~", "skv", "stores"));
+        var literal = await _skv.RunAsync(check);
+
+        Assert.Equal((0, ""), (expanded.Code, expanded.Error));
+        Assert.EndsWith($"data in {home}/skv.\n", expanded.Output, StringComparison.Ordinal);
+        Assert.Equal((8, 2, 0), (target.Code, option.Code, literal.Code));
+        Assert.Contains("begins with $HOME", target.Error, StringComparison.Ordinal);
+        Assert.Contains("begins with ~dave", option.Error, StringComparison.Ordinal);
+        Assert.EndsWith($"data in {_skv.Folder}/~/skv.\n", literal.Output, StringComparison.Ordinal);
+        Assert.Contains("data-directory: '~/skv' is taken literally", literal.Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_backup_is_checked_without_a_cluster()
     {

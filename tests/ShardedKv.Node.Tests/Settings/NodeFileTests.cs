@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text;
 using ShardedKv.Node.Settings;
 
 namespace ShardedKv.Node.Tests.Settings;
@@ -125,10 +126,34 @@ public sealed class NodeFileTests : IDisposable
         Assert.Throws<NodeSettingsException>(() => NodeFile.Read(file, [text]));
     }
 
-    private string Write(string name, string text)
+    [Theory]
+    [InlineData("node.conf", "b = \"Büro\""), InlineData("node.conf", "b = [Büro]")]
+    [InlineData("common.conf", "b.c = Büro"), InlineData("node.conf", "include \"Büro.conf\"")]
+    public void A_value_with_invalid_bytes_is_refused_with_its_file_and_line(string name, string line)
+    {
+        var file = Write("node.conf", "include \"common.conf\"");
+        var wrong = Write(name, $"# Grüße\r\na = 1\r\n{line}", Encoding.Latin1);
+
+        var refusal = Assert.Throws<NodeSettingsException>(() => NodeFile.Read(file, []));
+
+        Assert.StartsWith($"The file {wrong} is invalid: line 3 has bytes that are not UTF-8.", refusal.Message);
+    }
+
+    [Theory]
+    [InlineData("utf-8", "Büro"), InlineData("utf-16", "Büro"), InlineData("utf-16BE", "Büro")]
+    [InlineData("utf-32", "Büro"), InlineData("latin1", "Buero")]
+    public void Encodings_with_a_mark_are_read_and_a_comment_may_have_any_bytes(string encoding, string directory)
+    {
+        var text = $"sharded-kv.node {{ name = n1, data-directory = \"{directory}\" }} # Grüße";
+        var file = Write("node.conf", text, Encoding.GetEncoding(encoding));
+
+        Assert.Equal(Path.GetFullPath(directory), NodeSettingsReader.Read(NodeFile.Read(file, [])).DataDirectory);
+    }
+
+    private string Write(string name, string text, Encoding? encoding = null)
     {
         var path = Path.Combine(_folder, name);
-        File.WriteAllText(path, text);
+        File.WriteAllText(path, text, encoding ?? new UTF8Encoding(false));
         return path;
     }
 }

@@ -55,7 +55,9 @@ internal sealed record BackupSettings(string Target, BackupKey? Key, BackupPolic
         try
         {
             BackupTargets.Open(settings.Target).Dispose();
-            return read.Text(keyFile) is { Length: > 0 } path ? settings with { Key = BackupKey.Load(path) } : settings;
+            return read.FilePath(keyFile) is { Length: > 0 } path
+                ? settings with { Key = BackupKey.Load(path) }
+                : settings;
         }
         catch (BackupException failure)
         {

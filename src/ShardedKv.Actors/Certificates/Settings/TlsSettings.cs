@@ -24,7 +24,7 @@ internal sealed record TlsSettings(string Certificate, string Key, string Passwo
 
     /// <summary>Reads the settings that the sections for links and for HTTPS have in common.</summary>
     public static TlsSettings ReadFiles(SettingsReader read) => new(
-        read.Text("certificate"), read.Text("key"), read.Text("password"), read.Text("authority"), false)
+        read.FilePath("certificate"), read.FilePath("key"), read.Text("password"), read.FilePath("authority"), false)
     {
         ExpiryWarning = read.Duration("expiry-warning"),
     };

@@ -1,0 +1,37 @@
+using Akka.Configuration;
+using ShardedKv.Actors.Certificates;
+using ShardedKv.Storage.Files;
+
+namespace ShardedKv.Actors.Settings;
+
+/// <summary>The settings that name files and directories, as <see cref="GivenPath"/> understands them.</summary>
+internal static class PathSettings
+{
+    public const string DataDirectory = "sharded-kv.node.data-directory";
+
+    private static readonly string[] All =
+    [
+        DataDirectory,
+        $"{SegmentedLogSettings.Section}.directory",
+        "sharded-kv.backup.target",
+        "sharded-kv.backup.encryption-key-file",
+        "sharded-kv.security.audit-file",
+        .. from section in (string[])[TlsSettings.Section, CertificatePurpose.HttpsServer.Section]
+           from file in (string[])["certificate", "key", "authority"]
+           select $"{section}.{file}",
+    ];
+
+    /// <exception cref="SettingsException">The path cannot be expanded.</exception>
+    public static string Expand(string setting, string text)
+    {
+        var given = GivenPath.Of(text);
+        return given.Fault is { } fault ? throw new SettingsException(setting, fault) : given.Path;
+    }
+
+    /// <summary>One for each path that is taken literally because it has data.</summary>
+    public static IEnumerable<string> Warnings(Config config) =>
+        from setting in All
+        let warning = GivenPath.Of(config.GetString(setting, "")?.Trim() ?? "").Warning
+        where warning is not null
+        select $"{setting}: {warning}.";
+}
