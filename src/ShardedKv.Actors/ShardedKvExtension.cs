@@ -277,6 +277,9 @@ public sealed class ShardedKvExtension : IExtension
     /// <summary>Sends a change to the meta group. It may get lost.</summary>
     internal void Propose(MetaCommand change) => _node.Tell(change, ActorRefs.NoSender);
 
+    internal Task<HistoryKept> KeepAsync(string history) =>
+        _gate.AskAsync<HistoryKept>(_node, new KeepHistory(history), AskSlack);
+
     /// <summary>Reports the nodes, groups and shards as this node sees them.</summary>
     /// <param name="wait">
     /// How long to wait for other nodes. Those that do not answer are reported as unreachable.
@@ -291,7 +294,8 @@ public sealed class ShardedKvExtension : IExtension
         var health = await _readiness.HealthAsync(HealthQuery.Instance).ConfigureAwait(false);
         return Ended.IsCompleted
             ? health
-            : health.WarningOf(_condition.Certificates.Warning).WarningOf(_condition.BackupWarning);
+            : health.WarningOf(_condition.Certificates.Warning).WarningOf(_condition.BackupWarning)
+                .WarningOf(_condition.HistoryWarning);
     }
 
     /// <summary>What the cluster keeps of itself, as this node knows it now; null while it knows nothing. It may lag behind, for long on a node that is cut off:

@@ -88,6 +88,7 @@ internal static class CommandLine
             BackupsVerb.Create(),
             RestoreVerb.Create(),
             RecoverVerb.Create(),
+            KeepVerb.Create(),
             CertVerb.Create(),
             BenchVerb.Create(),
             RepairVerb.Create(),

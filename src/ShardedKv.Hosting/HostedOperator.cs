@@ -39,6 +39,9 @@ internal sealed class HostedOperator(IServiceProvider services) : IClusterOperat
     public Task<int> RaiseFeatureLevelAsync(TimeSpan wait) =>
         AskAsync(wait, (node, left) => node.RaiseFeatureLevelAsync(left), () => throw new TimeoutException(NotStarted));
 
+    public Task<bool> KeepHistoryAsync(string history) =>
+        AskAsync(node => node.KeepHistoryAsync(history), CancellationToken.None);
+
     public Task<BackupInfo> BackUpAsync(BackupOptions? options = null, CancellationToken cancellation = default) =>
         AskAsync(node => node.BackUpAsync(options, cancellation), cancellation);
 

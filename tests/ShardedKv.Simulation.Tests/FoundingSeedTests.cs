@@ -1,8 +1,9 @@
 using ShardedKv.Simulation.Founding;
+using ShardedKv.Simulation.Histories;
 
 namespace ShardedKv.Simulation.Tests;
 
-/// <summary>Worlds in which the only bootstrap node restarts with an empty disk.</summary>
+/// <summary>Worlds with more than one cluster.</summary>
 public sealed class FoundingSeedTests
 {
     [Fact]
@@ -11,6 +12,17 @@ public sealed class FoundingSeedTests
         for (var seed = 1UL; seed <= 200; seed++)
         {
             var failure = Record.Exception(new FoundingWorld(seed).Run);
+
+            Assert.True(failure is null, $"{failure}; replay it with --cluster --seed {seed}");
+        }
+    }
+
+    [Fact]
+    public void No_history_stops_or_follows_another_against_the_rules()
+    {
+        for (var seed = 1UL; seed <= 1_000; seed++)
+        {
+            var failure = Record.Exception(new HistoryWorld(seed).Run);
 
             Assert.True(failure is null, $"{failure}; replay it with --cluster --seed {seed}");
         }

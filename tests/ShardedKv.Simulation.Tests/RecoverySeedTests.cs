@@ -60,6 +60,17 @@ public sealed class RecoverySeedTests
     public void A_recovery_is_not_refused_while_the_halt_of_another_is_still_to_be_applied() =>
         Assert.Null(SeedRun.Run(312981795352, null, WorldKind.Recovery, readOnlyPercent: 100).Violation);
 
+    [Theory]
+    [InlineData(7338953358764872321, "a drained node did not listen to the recovery that had given it up")]
+    [InlineData(795861002249, "a recovery waited for a survivor that the recovered cluster had drained")]
+    [InlineData(795861002233, "an emptied first node founded a second cluster, although the survivors called it")]
+    public void A_later_seed_that_found_something_is_clean(ulong seed, string found)
+    {
+        var violation = SeedRun.Run(seed, null, WorldKind.Recovery).Violation;
+
+        Assert.True(violation is null, $"{violation?.Message}; this seed once found that {found}");
+    }
+
     private static void Run(ulong first, long seeds, int readOnlyPercent = 0)
     {
         using var text = new StringWriter(CultureInfo.InvariantCulture);

@@ -87,6 +87,15 @@ internal sealed class NodeOperator(ShardedKvExtension node, ClusterRecovery reco
         return FeatureLevels.Known;
     }
 
+    /// <inheritdoc />
+    public async Task<bool> KeepHistoryAsync(string history)
+    {
+        ArgumentNullException.ThrowIfNull(history);
+        var kept = await AnsweredAsync(node.KeepAsync(history), silence => throw new TimeoutException(silence))
+            .ConfigureAwait(false);
+        return kept.Refusal is { } refusal ? throw new InvalidOperationException(refusal) : !kept.IsStopped;
+    }
+
     /// <summary>A value that a program has left empty by mistake must not mean all keys.</summary>
     private static RestoreOptions Checked(RestoreOptions? options) =>
         options is { From: null } or { Shards.Count: 0 } or { Prefix.Memory.IsEmpty: true }

@@ -1,10 +1,10 @@
 using Akka.Actor;
-using Akka.Event;
 using ShardedKv.Actors.Nodes;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Engine.Bootstrap;
+using ShardedKv.Engine.Histories;
 
 namespace ShardedKv.Actors.Gatherings;
 
@@ -12,14 +12,9 @@ namespace ShardedKv.Actors.Gatherings;
 /// may have hidden the two from each other when one of them was founded.</summary>
 /// <param name="probe">Asks these addresses with a <see cref="LinkProbe"/>.</param>
 internal sealed class ClusterLookout(
-    GatheringPost post, GatheringOptions options, IActorRef node, Action<IEnumerable<string>> probe,
-    ILoggingAdapter log)
+    GatheringPost post, GatheringOptions options, IActorRef node, Action<IEnumerable<string>> probe)
 {
-    /// <summary>So many other clusters are named in the log, each once.</summary>
-    private const int LoggedMax = 16;
-
     private readonly WatchPace _pace = new();
-    private readonly HashSet<ClusterId> _logged = [];
 
     // The addresses that were asked and have not named their cluster.
     private readonly HashSet<string> _untold = [];
@@ -35,22 +30,21 @@ internal sealed class ClusterLookout(
         }
     }
 
-    /// <summary>Adds what another cluster needs in order to tell which of the two must yield.</summary>
-    public GatheringMessage.Greeting Complete(GatheringMessage.Greeting greeting, string recipient, long runsFor) =>
-        greeting with
-        {
-            Store = _own.Cluster?.Value,
-            TimeOfDay = _own.IsClusterWorking ? _own.TimeOfDay : null,
-            RunsFor = runsFor,
-            ListsRecipient = post.Lists(recipient),
-        };
+    /// <summary>Adds this node's history. An earlier release reads only the cluster's ID and the time.</summary>
+    public GatheringMessage.Greeting Complete(GatheringMessage.Greeting greeting) => greeting with
+    {
+        Store = _own.History is { IsStopped: false } own ? own.History.Cluster : null,
+        TimeOfDay = _own.History is { HasMajority: true } ? _own.History.TimeOfDay : null,
+        History = _own.History?.Encode(),
+    };
 
     /// <summary>Call after each look-up. Only a new cluster probes, because no other would act on the answer.</summary>
     public void AskAround()
     {
         string[] strangers = [.. post.Contacts.Except(_own.Addresses)];
         _untold.IntersectWith(strangers);
-        if (post.Failure is null && _own.Cluster is { } own && ClusterAges.IsNew(own, _own.TimeOfDay))
+        if (post.Failure is null && _own is { Cluster: { } own, History.TimeOfDay: { } now }
+            && ClusterAges.IsNew(own, now))
         {
             probe(_untold);
         }
@@ -68,45 +62,50 @@ internal sealed class ClusterLookout(
             return;
         }
 
-        if (greeting.Store is not { } store)
+        if (ReportOf(from, greeting) is { } other)
+        {
+            _untold.Remove(from.Address);
+            Report(other);
+        }
+        else
         {
             _untold.Add(from.Address);
-            return;
-        }
-
-        _untold.Remove(from.Address);
-        if (greeting.TimeOfDay is not null)
-        {
-            var other = new OtherCluster(new ClusterId(store), greeting.TimeOfDay, greeting.ListsRecipient);
-            Report(other with { RunsFor = greeting.RunsFor }, from.Address);
         }
     }
 
     /// <summary>A single node that leads nothing may be a leftover of a cluster that was given up.</summary>
-    public void Probed(PeerWire.Hello answer, ClusterId cluster)
+    public void Probed(PeerWire.Hello answer, ClusterCall call)
     {
-        var isSecond = _lastProbed?.Cluster == cluster && _lastProbed.Node != answer.Identity.Node;
+        var isSecond = _lastProbed?.Cluster == call.Cluster && _lastProbed.Node != answer.Identity.Node;
         _lastProbed = answer.Identity;
-        if (isSecond || !answer.Leads.IsEmpty)
+        Report(call.History ?? call.Report with { HasMajority = isSecond || call.Leads });
+    }
+
+    private static HistoryReport? ReportOf(FirstNode from, GatheringMessage.Greeting greeting)
+    {
+        try
         {
-            Report(new OtherCluster(cluster, TimeOfDay: null, IsMutual: false), answer.Identity.Address);
+            return HistoryReport.Decode(greeting.History) ?? (greeting.Store is not { } store ? null : new(new(store))
+            {
+                Node = from.Name.Value,
+                TimeOfDay = greeting.TimeOfDay,
+                HasMajority = greeting.TimeOfDay is not null,
+                IsBlank = true,
+            });
+        }
+        catch (ArgumentException)
+        {
+            return null;
         }
     }
 
-    private void Report(OtherCluster other, string address)
+    /// <summary>What this node's own history says counts only on a link, which checks who speaks.</summary>
+    private void Report(HistoryReport other)
     {
-        if (_own.Cluster is not { } own || own == other.Id)
+        if (_own.History is { } own && HistoryRules.KinshipOf(own, other) != Kinship.Same)
         {
-            return;
-        }
-
-        node.Tell(new OtherClusterFound(other));
-        if (!options.MayListOtherStores && _logged.Count < LoggedMax && _logged.Add(other.Id))
-        {
-            log.Warning(
-                "Discovery lists a node of cluster {0} at {1}, but this node belongs to cluster {2}. "
-                + "If clients can reach both, stop the one that should not run",
-                other.Id, address, own);
+            var meeting = new Meeting(other) { IsInOwnPlace = true, MayBeIntended = options.MayListOtherStores };
+            node.Tell(new HistoryFound(meeting));
         }
     }
 }

@@ -182,14 +182,14 @@ internal sealed class GatheringActor(
 
     private void Probed(PeerWire.Hello answer)
     {
-        if (answer.AsCall() is not { } member)
+        if (answer.AsCall() is not { IsStopped: false } member)
         {
             return;
         }
 
         if (_others is not null)
         {
-            _others.Probed(answer, member.Cluster);
+            _others.Probed(answer, member);
             return;
         }
 
@@ -214,8 +214,7 @@ internal sealed class GatheringActor(
                     directory.SaveGathering(GatheringWire.Encode(keep.Record));
                     break;
                 case GatheringEffect.Send { Message: GatheringMessage.Greeting greeting } send:
-                    _post.Send(
-                        send.Address, _others?.Complete(greeting, send.Address, clock.Now.Milliseconds) ?? greeting);
+                    _post.Send(send.Address, _others?.Complete(greeting) ?? greeting);
                     break;
                 case GatheringEffect.Send send:
                     _post.Send(send.Address, send.Message);
@@ -237,7 +236,7 @@ internal sealed class GatheringActor(
         _node = start(nodes);
         Context.Watch(_node);
         _lookout = new PeerLookout(_post, _node);
-        _others = new ClusterLookout(_post, options, _node, Probe, _log);
+        _others = new ClusterLookout(_post, options, _node, Probe);
         _queries.PassTo(_node);
         Timers.StartPeriodicTimer(Due.Search, Due.Search, SearchPace.Tick);
     }

@@ -14,6 +14,7 @@ internal sealed class GroupCounters
     private ReplicaId? _lastLeader;
     private double _scrubFraction;
     private long _scrubbedAt;
+    private long _writtenAt;
     private Func<StoreStatus>? _store;
 
     /// <summary>Null while the replica is down.</summary>
@@ -47,6 +48,13 @@ internal sealed class GroupCounters
     {
         get => Volatile.Read(ref _scrubbedAt);
         set => Volatile.Write(ref _scrubbedAt, value);
+    }
+
+    /// <summary>When the replica last acknowledged a write, in milliseconds since 1970; 0 if it has not.</summary>
+    public long WrittenAt
+    {
+        get => Volatile.Read(ref _writtenAt);
+        set => Volatile.Write(ref _writtenAt, value);
     }
 
     /// <summary>Shards that are being copied to the group; none where the replica does not lead.</summary>

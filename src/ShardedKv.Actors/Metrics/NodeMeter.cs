@@ -52,6 +52,9 @@ internal sealed class NodeMeter : IDisposable
 
     public JournalPace Journal { get; } = new();
 
+    /// <summary>The newest <see cref="GroupCounters.WrittenAt"/>.</summary>
+    public long WrittenAt => _groups.Aggregate(0L, (newest, group) => Math.Max(newest, group.Value.WrittenAt));
+
     /// <summary>The same for all lives of a group's replica here. From any thread.</summary>
     public GroupCounters Group(GroupId group) => _groups.GetOrAdd(group, _ => new GroupCounters());
 

@@ -1,11 +1,9 @@
 using Akka.Event;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Core.Bootstrap;
-using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Failures;
 using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Storage;
-using ShardedKv.Storage.Directories;
 
 namespace ShardedKv.Actors.Nodes;
 
@@ -56,10 +54,6 @@ internal sealed class EntryWork(DataDirectory directory, PeerTable peers, ILoggi
             case NodeIsCopied copy:
                 log.Error("{0}", copy.Reason);
                 break;
-            case ClusterYields yields:
-                log.Error("{0}", yields.Reason);
-                Mark(yields.To);
-                break;
             case ProgramIsOutdated outdated:
                 log.Error("{0}", outdated.Reason);
                 break;
@@ -68,18 +62,6 @@ internal sealed class EntryWork(DataDirectory directory, PeerTable peers, ILoggi
                 break;
             default:
                 throw new InvalidOperationException($"no case for {effect.GetType().Name}");
-        }
-    }
-
-    private void Mark(ClusterId established)
-    {
-        try
-        {
-            YieldedMark.Write(directory.Path, established);
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-        {
-            log.Error("Cannot record that this node must not serve after a restart: {0}", failure.Message);
         }
     }
 }

@@ -33,7 +33,7 @@ internal sealed class FoundingWork(NodeSpec spec, NodeParts node, ITimerSchedule
 
     /// <summary>This node's cluster is more than a leftover without a majority. A drained node has no replica
     /// that could tell, so a peer that runs is enough for it.</summary>
-    public bool IsClusterWorking => node.Core.Entry.Copied is null && (node.Replicas.Replicas.KnowsLeader
+    public bool IsClusterWorking => !node.Core.Entry.IsHalted && (node.Replicas.Replicas.KnowsLeader
         || (node.Core.Entry.Drained is not null && node.Meta is { } meta
             && node.Peers.There.Any(meta.Nodes.ContainsKey)));
 
@@ -76,22 +76,22 @@ internal sealed class FoundingWork(NodeSpec spec, NodeParts node, ITimerSchedule
 
         // An earlier release does not say whom it expects, but it has dialled this address. That means little with
         // discovery, where addresses pass from one store to another.
-        if (isListed && call.Callee is null)
+        if (isListed && call is { Callee: null, History: null })
         {
             call = call with { CalleeAddress = node.Self.Address };
         }
 
         var joins = false;
-        if (node.IsOpen)
+        if (!node.Core.IsClosed && node.Core.Entry.Copied is null)
         {
-            node.Run(node.Core.TellEntry(entry => joins = entry.Called(call, TimeOfDay)));
+            node.Run(node.Core.TellEntry(entry => joins = entry.Called(call)));
         }
 
         if (joins)
         {
             node.Connections.Meet(hello.Identity, node.Self, node.Replicas.Hosted());
         }
-        else if (isListed && node.Core.Entry.Objects(call))
+        else if (isListed && !call.IsStopped && node.Core.Entry.Objects(call))
         {
             ObjectTo(call, hello.Identity.LinkAddress);
         }
@@ -101,7 +101,12 @@ internal sealed class FoundingWork(NodeSpec spec, NodeParts node, ITimerSchedule
     {
         if (MayCall && IsClusterWorking && address.Length > 0 && spec.Door is { } door)
         {
-            var objection = new PeerWire.Hello(node.Self, 0, 0) { Callee = call.From, ObjectedAt = TimeOfDay };
+            var objection = new PeerWire.Hello(node.Self, 0, 0)
+            {
+                Callee = call.From,
+                ObjectedAt = TimeOfDay,
+                History = node.Histories.View.ReportTo(call.From),
+            };
             _call = CallAsync(door.Links, address, objection);
         }
     }
@@ -127,6 +132,7 @@ internal sealed class FoundingWork(NodeSpec spec, NodeParts node, ITimerSchedule
             || node.Meta!.Drained.Any(drained => drained.Name == first.Name);
         return new PeerWire.Hello(node.Self, 0, 0)
         {
+            History = node.Histories.View.ReportTo(first.Name),
             Callee = first.Name,
             CalleeAddress = wasMember ? first.Address : "",
             Leads = [.. node.Replicas.Replicas.Leaders.Where(leader => leader.Node == node.Self.Node).Take(1)],

@@ -7,6 +7,7 @@ using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Recoveries;
 using ShardedKv.Actors.Scrubs;
+using ShardedKv.Actors.Stores;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Failures;
 using ShardedKv.Core.Meta;
@@ -48,6 +49,7 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
         Context.System.EventStream.Subscribe(Self, typeof(RegionRestarted));
         LocalRecovery.AnswerCalls(spec.Calls, Self);
         _node.Begin(Self);
+        StoreComparison.Get(Context.System).Listener = Self;
         Timers.StartPeriodicTimer(NodeDue.LookAround, NodeDue.LookAround, LookInterval);
         _node.Replicas.Disks.Look();
         Timers.StartPeriodicTimer(NodeDue.Disk, NodeDue.Disk, spec.Settings.DiskInterval);
@@ -123,22 +125,23 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
             case JournalRemoved removed:
                 _node.Replicas.Take(removed);
                 break;
-            case PeerWire.Hello stranger when _node.IsOpen:
-                _node.Founding.Hear(stranger);
-                _node.Connections.Answer(stranger, _node.Self, _node.Replicas.Hosted());
+            case PeerRefused refused:
+                _node.Founding.Hear(refused.Hello);
+                break;
+            case PeerWire.Hello stranger:
+                _node.Answer(stranger, Sender);
                 break;
             case ConnectionSpeaks speaks:
-                _node.Founding.Hear(speaks.Hello);
-
-                // The other nodes of a cluster that has yielded learn of it through their links.
-                var isOpen = _node.IsOpen || _node.Self.YieldedTo is not null;
-                _node.Connections.Greet(speaks, _node.Self, _node.Replicas.Hosted(), isOpen);
+                _node.Answer(speaks);
                 break;
             case SearchMessage search:
-                _node.Connections.Take(search, _node.Self, _node.Founding.TimeOfDay, _node.Founding.IsClusterWorking);
+                _node.Connections.Take(search, _node.Self);
                 break;
-            case OtherClusterFound other when _node.IsOpen:
-                _node.Run(Core.TellEntry(entry => entry.Discovered(other.Cluster, _node.Founding.TimeOfDay)));
+            case HistoryFound found when !Core.IsClosed:
+                _node.Run(Core.TellEntry(entry => entry.Histories.Meet(found.Meeting)));
+                break;
+            case KeepHistory keep:
+                _node.Histories.Keep(keep, Sender);
                 break;
             case NodesFound found when _node.IsOpen:
                 _node.Connections.Take(found, _node.Self, _node.Replicas.Hosted());

@@ -9,6 +9,7 @@ internal sealed class NodeCondition
     private readonly TaskCompletionSource<string> _gaveUp = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile string? _restartReason;
     private volatile string? _backupWarning;
+    private volatile string? _historyWarning;
     private volatile bool _refusesWrites;
     private volatile bool _leadsMetaGroup;
 
@@ -28,6 +29,13 @@ internal sealed class NodeCondition
     {
         get => _backupWarning;
         set => _backupWarning = value;
+    }
+
+    /// <summary>The other history that this node has met while it serves; null if there is none.</summary>
+    public string? HistoryWarning
+    {
+        get => _historyWarning;
+        set => _historyWarning = value;
     }
 
     /// <summary>Those of the links and of HTTPS.</summary>

@@ -16,6 +16,7 @@ using ShardedKv.Core.Failures;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Histories;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Storage.Directories;
 
@@ -48,13 +49,17 @@ internal sealed class NodeParts : IDisposable
         var entry = new ClusterEntry(
             record, [.. settings.BootstrapNodes.Select(n => n.Name)], directory.Bootstrap,
             ClusterAges.NewId(Guid.NewGuid(), clock.Wall), directory.Path,
-            listens: spec.Door?.Links is TcpLinks, YieldedMark.Read(directory.Path), Self.RestoresOnStart);
+            listens: spec.Door?.Links is TcpLinks,
+            new HistoryStart(HistoryFile.Read(directory.Path), directory.ReplicaRecords.Count > 0),
+            Self.RestoresOnStart);
+        Histories = new HistoryWork(spec, this, context.System, _log);
         var isListed = DecidedSettings.GatheringOf(context.System) is null && settings.Dns is null;
         Founding = new FoundingWork(spec, this, timers, isListed);
         Connections = new PeerConnections(context, settings, clock, region, Peers, spec.Door?.Links, _log)
         {
             Reads = spec.Regions.Shared,
             Failover = spec.Regions.Failover,
+            History = () => Histories.View,
         };
         _placements = new PlacementFeed((ExtendedActorSystem)context.System, spec.Placement, region, clock);
         _leaders = new OwnLeaders(settings.Node, Peers, _placements);
@@ -67,7 +72,7 @@ internal sealed class NodeParts : IDisposable
             Standby.Record);
         Core = new(record, entry, Cluster.Node, Replicas.Hosting, Status.Network, new NodeSurroundings(spec, this));
         _reporter = new NodeReporter(spec);
-        _work = new NodeWork(spec, this, context.System, timers, _placements, _leaders, _pace, _log);
+        _work = new NodeWork(spec, this, timers, _placements, _leaders, _pace, _log);
         _clusterLog = new ClusterLog(spec, Peers, Status.Lags, _log);
         Stop = new NodeStop(Replicas, timers, Peers.Network);
     }
@@ -80,6 +85,8 @@ internal sealed class NodeParts : IDisposable
     public NodeCore<IActorRef, IActorRef> Core { get; }
 
     public FoundingWork Founding { get; }
+
+    public HistoryWork Histories { get; }
 
     public PeerConnections Connections { get; }
 
@@ -105,13 +112,20 @@ internal sealed class NodeParts : IDisposable
     /// <param name="node">The node actor.</param>
     public void Begin(IActorRef node)
     {
+        var saved = Self.Cluster is null ? null : Cluster.Kept();
+        if (saved is not null)
+        {
+            Core.Entry.Recall(saved);
+        }
+
+        Histories.Tick();
         foreach (var first in _spec.Settings.BootstrapNodes.Where(first => first.Name != _spec.Settings.Node))
         {
             Connections.Connect(Self, first.Name, first.Address, Replicas.Hosted());
         }
 
         _spec.Door?.OpenTo(node);
-        Run(Core.Begin(Self.Cluster is null ? null : Cluster.Kept()));
+        Run(Core.Begin(saved));
         Founding.Look();
     }
 
@@ -136,10 +150,48 @@ internal sealed class NodeParts : IDisposable
         {
             RestoresOnStart = seen.Peer.RestoresOnStart,
         };
-        Run(Core.PeerSeen(hello, seen.Peer.YieldedTo));
+        Run(Core.PeerSeen(hello, seen.Call));
         Replicas.Disks.Hear(seen.Peer.Node, seen.Disk);
         _spec.Placement.Stopping = Replicas.Disks.Stopping;
         Stop.Look();
+    }
+
+    /// <summary>Somebody without a link here has said hello through Akka.Remote.</summary>
+    public void Answer(PeerWire.Hello stranger, IActorRef sender)
+    {
+        Founding.Hear(stranger);
+        if (!Histories.Refuses(stranger))
+        {
+            if (IsOpen && stranger.History is not { IsAnswer: true })
+            {
+                Connections.Answer(stranger, Self, Replicas.Hosted());
+            }
+        }
+        else if (Histories.AnswerTo(stranger) is { } answer)
+        {
+            sender.Tell(answer);
+        }
+    }
+
+    /// <summary>Somebody has connected to the port of the links.</summary>
+    public void Answer(ConnectionSpeaks speaks)
+    {
+        Founding.Hear(speaks.Hello);
+        if (!Histories.Refuses(speaks.Hello))
+        {
+            // The other nodes of a history that has stopped learn of it through their links.
+            var isOpen = IsOpen || (Core.Entry.Histories.IsStopped && !Core.IsClosed);
+            Connections.Greet(speaks, Self, Replicas.Hosted(), isOpen);
+        }
+        else if (Histories.AnswerTo(speaks.Hello) is { } answer)
+        {
+            // The connection ends by itself, because no link lets it in.
+            speaks.Connection.Say(answer);
+        }
+        else
+        {
+            speaks.Connection.Dispose();
+        }
     }
 
     public void SeeClient(PeerIdentity client) => Greet(client, detour: null);
@@ -159,7 +211,8 @@ internal sealed class NodeParts : IDisposable
     public void LookAround()
     {
         _spec.Condition.LeadsMetaGroup = IsStaying && Replicas.Replicas.Find(MetaState.MetaGroup) is { Leads: true };
-        if (Core.Entry.Copied is not null || Core.IsClosed)
+        Histories.Tick();
+        if (Core.Entry.IsHalted || Core.IsClosed)
         {
             return;
         }
@@ -279,6 +332,7 @@ internal sealed class NodeParts : IDisposable
     {
         Standby.Close();
         Replicas.Dispose();
+        Histories.Close();
         _spec.Directory.Dispose();
     }
 

@@ -4,11 +4,11 @@ using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Placements;
 using ShardedKv.Actors.Settings;
-using ShardedKv.Actors.Stores;
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Histories;
 using ShardedKv.Engine.Nodes;
 
 namespace ShardedKv.Actors.Nodes;
@@ -17,7 +17,6 @@ namespace ShardedKv.Actors.Nodes;
 internal sealed class NodeWork(
     NodeSpec spec,
     NodeParts node,
-    ActorSystem system,
     ITimerScheduler timers,
     PlacementFeed placements,
     OwnLeaders leaders,
@@ -29,7 +28,6 @@ internal sealed class NodeWork(
 
     private readonly EntryWork _entry = new(spec.Directory, node.Peers, log);
     private readonly Rehearsal _rehearsal = new(spec.Settings, log);
-    private readonly StoreComparison _stores = StoreComparison.Get(system);
     private bool _hasComparedSettings;
     private int? _level;
 
@@ -37,6 +35,9 @@ internal sealed class NodeWork(
     {
         switch (effect)
         {
+            case NodeEffect.OfEntry { Effect: HistoryEffect ofHistory }:
+                node.Histories.CarryOut(ofHistory);
+                break;
             case NodeEffect.OfEntry { Effect: var ofEntry }:
                 _entry.CarryOut(ofEntry);
                 TellPeers(ofEntry);
@@ -80,6 +81,7 @@ internal sealed class NodeWork(
                 break;
             case NodeEffect.Admit admit:
                 spec.Region.Tell(new StopAccepting(admit.Refusal, admit.IsDrained));
+                spec.Regions.Failover?.Tell(new StopAccepting(admit.Refusal, admit.IsDrained));
                 break;
             case NodeEffect.SayGoodbye:
                 node.Connections.Leave();
@@ -91,7 +93,7 @@ internal sealed class NodeWork(
 
     private void Connect(MetaState meta)
     {
-        _stores.StoreIs(meta.Cluster);
+        node.Histories.Publish();
         node.Self = node.Standby.Follow(meta, node.Self, node.Peers);
         node.Connections.Follow(meta, node.Self, node.Replicas.Hosted(), node.Core.Entry.Drained is not null);
         pace.Changed(spec.Clock.Now);
@@ -128,18 +130,13 @@ internal sealed class NodeWork(
         {
             case Bootstrapped { Record: var record }:
                 node.Self = node.Self with { Cluster = record.Cluster };
-                _stores.StoreIs(record.Cluster);
+                node.Histories.Publish();
                 node.Peers.TellAll(new IdentityIs(node.Self));
                 foreach (var member in record.Members)
                 {
                     node.Peers.Tell(member.Name, new ExpectPeer(new KnownPeer(member.Incarnation, [])));
                 }
 
-                break;
-            case ClusterYields yields:
-                node.Self = node.Self with { YieldedTo = yields.To };
-                _stores.StoreIs(null);
-                node.Peers.TellAll(new IdentityIs(node.Self));
                 break;
             case NodeIsCopied:
                 node.Connections.EndAll();

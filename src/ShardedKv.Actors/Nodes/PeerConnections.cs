@@ -12,6 +12,7 @@ using ShardedKv.Actors.Time;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Bootstrap;
+using ShardedKv.Engine.Histories;
 using ShardedKv.Engine.Nodes;
 
 namespace ShardedKv.Actors.Nodes;
@@ -40,6 +41,9 @@ internal sealed class PeerConnections(
 
     public IActorRef? Failover { get; init; }
 
+    /// <inheritdoc cref="PeerLinkOptions.History"/>
+    public Func<HistoryView>? History { get; init; }
+
     /// <param name="address">Of the node's actor system.</param>
     /// <param name="linkAddress">As in <see cref="NodeRecord.LinkAddress"/>.</param>
     /// <param name="isClient">It takes no links.</param>
@@ -61,6 +65,7 @@ internal sealed class PeerConnections(
             LinkTo = peers.LinkTo,
             Reads = Reads,
             Failover = Failover,
+            History = History,
             Reconnect = Reconnecting(remote),
         };
         var link = context.ActorOf(Props.Create(() => new PeerLink(options)).OnRequestThreads(), PeerLink.NameFor(node));
@@ -99,9 +104,7 @@ internal sealed class PeerConnections(
         }
     }
 
-    /// <param name="timeOfDay">As in <see cref="Presence"/>.</param>
-    /// <param name="isClusterWorking">As in <see cref="Presence"/>.</param>
-    public void Take(SearchMessage message, PeerIdentity self, long timeOfDay = 0, bool isClusterWorking = false)
+    public void Take(SearchMessage message, PeerIdentity self)
     {
         var present = peers.Heard
             .Select(row => (Node: new NodeName(row.Node), row.Address))
@@ -118,9 +121,8 @@ internal sealed class PeerConnections(
                 {
                     Peers = [.. present.Select(peer => new FirstNode(peer.Node, default, peer.Address))],
                     HasCluster = self.Cluster is not null,
-                    Cluster = self.YieldedTo is null ? self.Cluster : null,
-                    TimeOfDay = timeOfDay,
-                    IsClusterWorking = isClusterWorking,
+                    Cluster = self.Cluster,
+                    History = History?.Invoke().Own,
                 });
                 break;
             case SearchMessage.Found found when missing.Contains(found.Node):
@@ -169,7 +171,7 @@ internal sealed class PeerConnections(
         Introduce(stranger.Identity, self, hosted);
         if (stranger.Identity.IsClient && self.Cluster is not null)
         {
-            context.Sender.Tell(new PeerWire.Hello(self, 0, 0));
+            context.Sender.Tell(new PeerWire.Hello(self, 0, 0) { History = History?.Invoke().Own });
         }
     }
 

@@ -12,9 +12,9 @@ internal static class PeerMail
 {
     public static void Read(PeerMessage peerMessage, NodeParts node, NodeSpec spec, ILoggingAdapter log)
     {
-        // The nodes of a cluster that has yielded still tell operators that they run, and why they do not serve.
-        var hasYielded = node.Self.YieldedTo is not null;
-        if (hasYielded && peerMessage.Kind is not (PeerMessageKind.StatusQuery or PeerMessageKind.StatusAnswer))
+        // The nodes of a history that has stopped still tell operators that they run, and why they do not serve.
+        var isStopped = node.Core.Entry.Histories.IsStopped;
+        if (isStopped && peerMessage.Kind is not (PeerMessageKind.StatusQuery or PeerMessageKind.StatusAnswer))
         {
             return;
         }
@@ -40,7 +40,7 @@ internal static class PeerMail
                 node.Peers.Tell(peerMessage.Peer, new PeerMessage(peerMessage.Peer, PeerMessageKind.StatusAnswer, own));
                 break;
             case PeerMessageKind.StatusAnswer:
-                if (node.Status.Take(peerMessage, node.Picture) is { } report && !hasYielded)
+                if (node.Status.Take(peerMessage, node.Picture) is { } report && !isStopped)
                 {
                     node.Core.Heard(ReportedFacts.Of(report));
                 }

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Akka.Event;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Engine.Bootstrap;
+using ShardedKv.Engine.Histories;
 
 namespace ShardedKv.Actors.Nodes;
 
@@ -28,18 +29,12 @@ internal sealed record Presence(bool IsPeerMissing, IReadOnlyList<string> Addres
 
     public bool HasCluster { get; init; }
 
-    /// <summary>Null if the node has no cluster, or one that has yielded.</summary>
+    /// <summary>Null if the node has no cluster.</summary>
     public ClusterId? Cluster { get; init; }
 
-    /// <inheritdoc cref="FoundingWork.TimeOfDay"/>
-    public long TimeOfDay { get; init; }
-
-    /// <inheritdoc cref="FoundingWork.IsClusterWorking"/>
-    public bool IsClusterWorking { get; init; }
+    /// <summary>Null for a client, and if the node has no cluster.</summary>
+    public HistoryReport? History { get; init; }
 }
-
-/// <summary>To a node: discovery lists working nodes of another cluster.</summary>
-internal sealed record OtherClusterFound(OtherCluster Cluster) : IDeadLetterSuppression;
 
 /// <summary>To a node or client: nodes that belong to a cluster, or are about to.</summary>
 internal sealed record NodesFound(ImmutableArray<FirstNode> Nodes) : IDeadLetterSuppression;

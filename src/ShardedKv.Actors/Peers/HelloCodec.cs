@@ -2,6 +2,7 @@ using Google.Protobuf;
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Life;
+using ShardedKv.Engine.Histories;
 using ShardedKv.Engine.Life;
 using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
@@ -35,6 +36,7 @@ internal static class HelloCodec
         IsReadOnly = hello.Identity.IsReadOnly,
         RestoresOnStart = hello.Identity.RestoresOnStart,
         Relays = hello.Relays,
+        History = UnsafeByteOperations.UnsafeWrap(hello.History?.Encode() ?? []),
         ObjectedAt = hello.ObjectedAt ?? 0,
         Callee = hello.Callee?.Value ?? "",
         CalleeAddress = hello.CalleeAddress,
@@ -73,6 +75,7 @@ internal static class HelloCodec
             hello.KnownLink)
         {
             Relays = hello.Relays,
+            History = HistoryReport.Decode(hello.History.Span),
             ObjectedAt = hello.ObjectedAt == 0 ? null : hello.ObjectedAt,
             Callee = hello.Callee.Length == 0 ? null : new NodeName(hello.Callee),
             CalleeAddress = hello.CalleeAddress,

@@ -28,6 +28,7 @@ internal sealed class OwnHellos(PeerLinkOptions options, IActorContext context, 
     public PeerWire.Hello Own() => Self.Hello(KnownLink, Quarantine.Uid) with
     {
         Relays = options.Links is not null,
+        History = options.History?.Invoke().ReportTo(options.Peer),
         Callee = options.Peer,
         CalleeAddress = RegisteredAt.Length == 0 ? "" : _foundAt ?? RegisteredAt,
     };

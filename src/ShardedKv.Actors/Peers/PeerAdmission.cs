@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Core.Bootstrap;
+using ShardedKv.Engine.Histories;
 using ShardedKv.Engine.Network;
 using ShardedKv.Raft;
 
@@ -21,13 +22,19 @@ internal sealed class PeerAdmission(
 {
     private readonly PeerAtLink _who = new(options.Settings.HelloInterval, log);
     private readonly OneWayConnection _oneWay = new(2 * options.Settings.SilenceMax);
+    private Contact _contact = Contact.Full;
 
-    public PeerTrust Trust => _who.Trust;
+    public PeerTrust Trust => _contact switch
+    {
+        Contact.None => PeerTrust.None,
+        Contact.StatusOnly when _who.Trust == PeerTrust.All => PeerTrust.NodeMessages,
+        _ => _who.Trust,
+    };
 
     public void Expect(KnownPeer known)
     {
-        _who.Expect(hellos.Self.Identity, known);
-        delivery.Trust = _who.Trust;
+        _who.Expect(known);
+        delivery.Trust = Trust;
     }
 
     /// <summary>The link is down, so the peer has to say hello again.</summary>
@@ -35,7 +42,7 @@ internal sealed class PeerAdmission(
     {
         hellos.KnownLink = 0;
         _who.Lost();
-        delivery.Trust = _who.Trust;
+        delivery.Trust = Trust;
     }
 
     /// <summary>Answers a hello that came through Akka.Remote.</summary>
@@ -172,9 +179,19 @@ internal sealed class PeerAdmission(
             return null;
         }
 
-        var verdict = _who.Meet(
-            hellos.Self.Identity, hello.Identity, new MonotonicTime(end.HeardAt), new MonotonicTime(options.Clock()));
-        delivery.Trust = _who.Trust;
+        // A node of another history must neither count as present, nor hold the name against this history's node.
+        var contact = options.History is { } own ? hello.ContactWith(own()) : Contact.Full;
+        if (contact == Contact.None || hello.History is { IsAnswer: true })
+        {
+            _contact = _who.Holder?.Incarnation == hello.Identity.Incarnation ? contact : _contact;
+            delivery.Trust = Trust;
+            context.Parent.Tell(new PeerRefused(hello));
+            return null;
+        }
+
+        var verdict = _who.Meet(hello.Identity, new MonotonicTime(end.HeardAt), new MonotonicTime(options.Clock()));
+        _contact = verdict == ClaimVerdict.IsNode ? contact : _contact;
+        delivery.Trust = Trust;
         if (verdict == ClaimVerdict.IsNode)
         {
             hellos.Quarantine.Heard(hello.QuarantinedUid);
@@ -196,12 +213,13 @@ internal sealed class PeerAdmission(
 
     private void See(PeerWire.Hello hello)
     {
-        end.Routing.Heard(hello, _who.Trust);
+        end.Routing.Heard(hello, Trust);
         hellos.Search.Heard(hello.Disk.IsStopping);
         context.Parent.Tell(new PeerSeen(hello.Identity)
         {
+            Call = hello.AsCall(),
             Disk = hello.Disk,
-            Leads = _who.Trust == PeerTrust.All ? hello.Leads : [],
+            Leads = Trust == PeerTrust.All ? hello.Leads : [],
             Detour = ways.Current is RemotingWay ? ways.Failure : null,
         });
     }

@@ -20,25 +20,25 @@ internal sealed class PeerAtLink(TimeSpan proof, ILoggingAdapter log)
     public NameClaim? Holder => _claims.Holder;
 
     /// <summary>Takes over how the cluster knows the node.</summary>
-    public void Expect(PeerIdentity self, KnownPeer known)
+    public void Expect(KnownPeer known)
     {
         _known = known;
         if (Holder is not null)
         {
-            Judge(self, _met!);
+            Judge(_met!);
         }
     }
 
     /// <summary>It has said hello. Whoever is not the node is not heard: as a node that comes back it would take the first one's place in g0, and what that one holds would
     /// count as lost.</summary>
     /// <param name="heardAt">When something was last heard at the link.</param>
-    public ClaimVerdict Meet(PeerIdentity self, PeerIdentity peer, MonotonicTime heardAt, MonotonicTime now)
+    public ClaimVerdict Meet(PeerIdentity peer, MonotonicTime heardAt, MonotonicTime now)
     {
         var claim = new NameClaim(peer.Incarnation, peer.Address);
         var verdict = _claims.Judge(claim, isKnown: _known is not null && Trust == PeerTrust.All, heardAt, now);
         if (verdict == ClaimVerdict.IsNode)
         {
-            Judge(self, peer);
+            Judge(peer);
         }
         else if (verdict == ClaimVerdict.IsSecond && _second != claim)
         {
@@ -62,18 +62,12 @@ internal sealed class PeerAtLink(TimeSpan proof, ILoggingAdapter log)
         Trust = PeerTrust.None;
     }
 
-    private void Judge(PeerIdentity self, PeerIdentity peer)
+    private void Judge(PeerIdentity peer)
     {
         var before = _met == peer ? Trust : PeerTrust.All;
         _met = peer;
-        Trust = PeerTrusts.Judge(self, peer, _known);
-        if (Trust == PeerTrust.None && before != Trust)
-        {
-            log.Error(
-                "Node {0} belongs to cluster {1}, but this node belongs to cluster {2}; its messages are ignored",
-                peer.Node, peer.Cluster, self.Cluster);
-        }
-        else if (Trust == PeerTrust.NodeMessages && before != Trust)
+        Trust = PeerTrusts.Judge(peer, _known);
+        if (Trust == PeerTrust.NodeMessages && before != Trust)
         {
             log.Info(
                 _known!.Incarnation == peer.Incarnation

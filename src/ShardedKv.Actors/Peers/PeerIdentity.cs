@@ -22,7 +22,7 @@ internal sealed record PeerIdentity(
     /// <summary>The sender is a client: it asks, and holds nothing.</summary>
     public bool IsClient { get; init; }
 
-    /// <summary>As <see cref="Engine.Bootstrap.ClusterEntry.YieldedTo"/>.</summary>
+    /// <summary>As <see cref="Engine.Bootstrap.ClusterCall.YieldedTo"/>. Earlier releases know no other stop.</summary>
     public ClusterId? YieldedTo { get; init; }
 
     /// <summary>As <see cref="Core.Bootstrap.NodeHello.RestoresOnStart"/>.</summary>

@@ -4,6 +4,7 @@ using ShardedKv.Actors.Memory;
 using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Engine.Histories;
 
 namespace ShardedKv.Actors.Peers;
 
@@ -30,6 +31,9 @@ internal sealed record PeerLinkOptions(
 
     /// <summary>The node's link to another peer, or null; from any thread.</summary>
     public Func<NodeName, IActorRef?> LinkTo { get; init; } = _ => null;
+
+    /// <summary>The node's history as it is now; from any thread. Null on a client node.</summary>
+    public Func<HistoryView>? History { get; init; }
 
     /// <summary>Null on a client node.</summary>
     public ISharedReads? Reads { get; init; }

@@ -4,6 +4,7 @@ using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Life;
 using ShardedKv.Engine.Bootstrap;
+using ShardedKv.Engine.Histories;
 using ShardedKv.Engine.Routing;
 
 namespace ShardedKv.Actors.Peers;
@@ -43,10 +44,19 @@ internal abstract record PeerWire : IDeadLetterSuppression
         /// <summary>The sender answers probes and understands relayed messages.</summary>
         public bool Relays { get; init; }
 
-        /// <returns>Null unless the sender is a node of a cluster that goes on.</returns>
-        public ClusterCall? AsCall() => Identity is { Cluster: { } cluster, IsClient: false, YieldedTo: null }
+        /// <summary>As in <see cref="ClusterCall"/>.</summary>
+        public HistoryReport? History { get; init; }
+
+        public Contact ContactWith(HistoryView own) =>
+            own.ContactWith(Identity.Node, Identity.Incarnation, Identity.Cluster, History);
+
+        /// <returns>Null unless the sender is a node of a cluster.</returns>
+        public ClusterCall? AsCall() => Identity is { Cluster: { } cluster, IsClient: false }
             ? new ClusterCall(Identity.Node, cluster, Callee)
             {
+                Incarnation = Identity.Incarnation,
+                History = History,
+                YieldedTo = Identity.YieldedTo,
                 CalleeAddress = CalleeAddress,
                 Leads = !Leads.IsEmpty,
                 ObjectedAt = ObjectedAt,

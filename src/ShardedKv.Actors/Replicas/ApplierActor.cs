@@ -144,7 +144,7 @@ internal sealed class ApplierActor(ReplicaSpec spec, GroupStore store, IActorRef
 
     private void Answer(ApplyEntry<Caller> work, ImmutableArray<ApplyResult> results)
     {
-        var callers = default(CallerReplies);
+        var (callers, hasWritten) = (default(CallerReplies), false);
         foreach (var result in results)
         {
             if (result.Reply is HandOffReply handOff)
@@ -159,6 +159,7 @@ internal sealed class ApplierActor(ReplicaSpec spec, GroupStore store, IActorRef
             else if (result.Reply is KvReply reply && work.Origins[result.Position] is { Actor: not null } waiting)
             {
                 callers.Add(waiting, reply);
+                hasWritten = hasWritten || MayHaveChangedKeys(reply);
                 if (reply is KeyLocked)
                 {
                     replica.Tell(new FoundLocked(waiting));
@@ -167,5 +168,13 @@ internal sealed class ApplierActor(ReplicaSpec spec, GroupStore store, IActorRef
         }
 
         callers.Send();
+        if (hasWritten)
+        {
+            spec.Counters.WrittenAt = spec.Clock.Wall;
+        }
     }
+
+    /// <summary>Locks and watches write by themselves, also in a cluster that nobody uses any more.</summary>
+    private static bool MayHaveChangedKeys(KvReply reply) => reply is not (Watched or Compacted or LockHeld or LockTaken
+        or LockLost or LockReleased or KeyLocked or ConditionFailed or Rejected or WrongShard or Busy);
 }

@@ -4,7 +4,9 @@ using System.Text.Json;
 using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors.AkkaAdapter;
+using ShardedKv.Actors.Nodes;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Engine.Histories;
 using ShardedKv.Engine.Nodes;
 
 namespace ShardedKv.Actors.Stores;
@@ -57,6 +59,9 @@ internal sealed class StoreComparison : IExtension
     public bool IsClear =>
         !Refused.IsCompleted && (!_isStarted || _isSettled || _members.Older() is not { Count: > 0 });
 
+    /// <summary>The node, which is told of the other histories among the members. A client has none.</summary>
+    public IActorRef? Listener { get; set; }
+
     public static StoreComparison Get(ActorSystem system) => system.WithExtension<StoreComparison, Provider>();
 
     /// <summary>Called once, by the node or client.</summary>
@@ -77,6 +82,15 @@ internal sealed class StoreComparison : IExtension
         lock (_lock)
         {
             _own = _own with { Store = store?.Value };
+        }
+    }
+
+    /// <param name="report">Null if the node has no history, or one that has stopped.</param>
+    public void HistoryIs(HistoryReport? report)
+    {
+        lock (_lock)
+        {
+            _own = _own with { Store = report?.History.Cluster, History = _isStarted ? report?.Encode() : null };
         }
     }
 
@@ -150,6 +164,14 @@ internal sealed class StoreComparison : IExtension
         }
 
         var (refusal, warning) = StoreRules.Judge(_own, _older);
+        var own = _own.Report();
+        foreach (var other in _older.Where(member => member.Store is not null).Select(member => member.Report())
+            .Where(other => HistoryRules.KinshipOf(own, other) != Kinship.Same))
+        {
+            var meeting = new Meeting(other) { MayBeIntended = refusal is null };
+            Listener?.Tell(new HistoryFound(meeting), ActorRefs.NoSender);
+        }
+
         if (refusal is not null)
         {
             _own = _own with { IsRefused = true };
@@ -179,6 +201,7 @@ internal sealed class StoreComparison : IExtension
 
             var text = await identity.Subject.Ask<string>(ActorName, AnswerMax).ConfigureAwait(false);
             return JsonSerializer.Deserialize<MemberStore>(text) is { Uses.IsDefault: false, Roles.IsDefault: false } it
+                && (it.Store is null || it.Report().History.Cluster == it.Store)
                 ? it with { Address = silent.Address }
                 : silent;
         }

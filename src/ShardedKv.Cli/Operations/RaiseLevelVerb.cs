@@ -7,7 +7,6 @@ using ShardedKv.Cli.Verbs;
 using ShardedKv.Client;
 using ShardedKv.Client.Http;
 using ShardedKv.Http.Json;
-using ShardedKv.Http.Problems;
 using ShardedKv.Http.Routes;
 
 namespace ShardedKv.Cli.Operations;
@@ -45,23 +44,11 @@ internal static class RaiseLevelVerb
 
         if (answer is not NodeAnswer.Answered { IsSuccess: true } raised)
         {
-            throw FailureOf(answer!);
+            throw SingleOrder.FailureOf(answer!);
         }
 
         var level = JsonSerializer.Deserialize(raised.Body.Span, ContractJson.Types.FeatureLevelDocument)!.FeatureLevel;
         await Output.LineAsync($"the cluster is at feature level {level}").ConfigureAwait(false);
         return ExitCode.Ok;
     }
-
-    private static TransferException FailureOf(NodeAnswer answer) => answer switch
-    {
-        _ when answer.IsUnknownPath || (answer as NodeAnswer.Answered)?.Is(ProblemTypes.NoSuchResource) == true => new(
-            ExitCode.Refused, "the node runs a version without this command. Upgrade all nodes first."),
-        NodeAnswer.Answered unknown when unknown.Is(ProblemTypes.NotKnownTaken) =>
-            new(ExitCode.OutcomeUnknown, answer.Words),
-        NodeAnswer.Answered { Status: < 500 and not 429 } => new(ExitCode.Refused, answer.Words),
-        NodeAnswer.Lost => new(
-            ExitCode.OutcomeUnknown, $"{answer.Words.TrimEnd('.')}. The level may still rise; it is safe to retry."),
-        _ => new(ExitCode.Unavailable, answer.Words),
-    };
 }

@@ -69,6 +69,7 @@ internal static class ForeignAnswers
             Resource.Change => Has(answer, "operation"),
             Resource.Recovery => Has(answer, "survivors", "shardsAtRisk"),
             Resource.FeatureLevel => Has(answer, "featureLevel"),
+            Resource.Keep => Has(answer, "history", "serves"),
             Resource.Cut => Has(answer, "shards"),
             Resource.Restore => Has(answer, "rows"),
             Resource.Origin => Has(answer, "ancestors"),

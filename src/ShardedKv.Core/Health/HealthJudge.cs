@@ -21,7 +21,9 @@ internal static class HealthJudge
         var nodes = new NodeReadiness(status, probes);
         if (Outage.HasYielded(status))
         {
-            return Judge($"0 of {nodes.Voters.Count} nodes are ready", [.. Outage.Of(status), .. NotReady(nodes)]);
+            return Judge(
+                $"0 of {nodes.Voters.Count} nodes are ready",
+                [.. Outage.Of(status), .. NotReady(nodes, node => node.OtherHistory is null)]);
         }
 
         var served = status.IsRestoring ? 0 : Serving.Count(status);
@@ -32,7 +34,7 @@ internal static class HealthJudge
                 .. Unserved(status, probes),
                 .. Redundancy(status),
                 .. FullDisks(status),
-                .. NotReady(nodes),
+                .. NotReady(nodes, _ => true),
                 .. HealthWarnings.Of(status, nodes, now),
             ]);
     }
@@ -124,8 +126,8 @@ internal static class HealthJudge
         }
     }
 
-    private static IEnumerable<HealthFinding> NotReady(NodeReadiness nodes) =>
-        from node in nodes.Voters
+    private static IEnumerable<HealthFinding> NotReady(NodeReadiness nodes, Func<NodeRow, bool> isListed) =>
+        from node in nodes.Voters.Where(isListed)
         let reason = nodes.Obstacle(node)
         where reason is not null
         select Finding("node-not-ready", Degraded, $"{node.Name}: {reason}", "If this lasts, see its log.");

@@ -26,6 +26,8 @@ internal static class HealthWarnings
         .. status.Nodes.Where(node => node.SecurityWarning is not null).GroupBy(node => node.SecurityWarning).Select(
             exposed => Finding(
                 "node-exposed", Warning, $"{Names(exposed)}: {exposed.Key}", "See the manual's page on security.")),
+        .. status.Nodes.Select(node => node.OtherHistory).OfType<HealthFinding>().Take(1).Select(
+            other => Finding(other.Code, Warning, other.Text, other.Remedy)),
         .. Versions(status),
         .. LevelStatus.Findings(status),
         .. DeadMembers(status, now),

@@ -67,13 +67,17 @@ internal static class Outage
     public static string NotReachable(ClusterStatus status) =>
         $"not reachable from {Reporter(status) ?? "the node that answered"}";
 
-    /// <summary>Neither starting nodes nor a recovery helps such a cluster.</summary>
+    /// <summary>The cluster has stopped for another history. Neither starting nodes nor a recovery helps it.</summary>
     public static bool HasYielded(ClusterStatus status) =>
-        status.Nodes.Any(node => node.Self && YieldReason.Is(node.Fault));
+        StopOf(status) is not null || status.Nodes.Any(node => node.Self && YieldReason.Is(node.Fault));
+
+    private static HealthFinding? StopOf(ClusterStatus status) => status.Nodes
+        .FirstOrDefault(node => node is { Self: true, OtherHistory.Severity: Unavailable })?.OtherHistory;
 
     /// <summary>The states in which starting the missing nodes as they are would not help, or would do harm.</summary>
     private static HealthFinding? Special(ClusterStatus status) => status switch
     {
+        _ when StopOf(status) is { } stop => stop,
         _ when HasYielded(status) => Finding(
             "cluster-yielded", Unavailable,
             "This cluster was created by accident beside an older one, and has stopped serving",
@@ -83,7 +87,7 @@ internal static class Outage
             "If none is running, run `skv recover` again. Keep the lost nodes off."),
         { Recovery.LostNodes: [_, ..] lost } => Finding(
             "nodes-given-up", Degraded, $"A recovery has given up {Listed([.. lost], "and")}",
-            "Start each with an empty data directory."),
+            "Start each with an empty data directory. `skv backup --as-is` first saves what an old one has."),
         _ => null,
     };
 

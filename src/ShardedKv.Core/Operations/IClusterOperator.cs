@@ -126,5 +126,19 @@ public interface IClusterOperator
     /// <exception cref="TimeoutException">The level may still rise. It is safe to call again.</exception>
     Task<int> RaiseFeatureLevelAsync(TimeSpan wait) =>
         throw new NotSupportedException($"{GetType()} cannot raise the feature level.");
+
+    /// <summary>
+    /// Chooses which of two histories goes on, after the cluster's health has named both. If it is this node's own,
+    /// that serves, even if it had stopped. If it is the other, this node's history stops, and keeps its data. The
+    /// choice spreads to all nodes of this history, and the next call can reverse it. The other history is not told.
+    /// </summary>
+    /// <param name="history">The name of the history to keep, as the health shows it.</param>
+    /// <returns>True if this node's history goes on, and false if it has stopped.</returns>
+    /// <exception cref="InvalidOperationException">
+    /// Nothing was changed, because this node knows no history of that name.
+    /// </exception>
+    /// <exception cref="TimeoutException">The node did not answer. It is safe to call again.</exception>
+    Task<bool> KeepHistoryAsync(string history) =>
+        throw new NotSupportedException($"{GetType()} cannot choose a history.");
 #pragma warning restore RS0030
 }

@@ -67,6 +67,9 @@ public sealed record NodeRow(string Name, string? HttpAddress, string? RemotingA
     /// <summary>Says why the cluster's scheduled backups are failing or late. It is null if they are not.</summary>
     public string? BackupWarning { get; init; }
 
+    /// <summary>The node has met another history of the data, or has stopped for one. Null if it has not.</summary>
+    public HealthFinding? OtherHistory { get; init; }
+
     /// <summary>
     /// Says that the node can be reached from other machines without TLS or without a login, and what to do about it.
     /// Null if there is nothing to warn of.

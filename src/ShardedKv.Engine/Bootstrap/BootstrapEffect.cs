@@ -39,10 +39,6 @@ internal sealed record DistrustPeer(string Reason) : BootstrapEffect;
 /// <summary>The replicas here are another process's: nothing that they say may be heard, and nobody may be told what they hold. Once.</summary>
 internal sealed record NodeIsCopied(string Reason) : BootstrapEffect;
 
-/// <summary>This node's cluster was founded by accident beside another. Record that durably, stop the replicas, keep
-/// their data, and tell the peers. Once.</summary>
-internal sealed record ClusterYields(ClusterId To, string Reason) : BootstrapEffect;
-
 /// <summary>This program knows too little to take part. Once.</summary>
 internal sealed record ProgramIsOutdated(string Reason) : BootstrapEffect;
 

@@ -25,36 +25,24 @@ internal static class ClusterAges
 
     public static bool IsOlder(ClusterId cluster, ClusterId than) => FoundedAt(cluster) < FoundedAt(than);
 
-    /// <summary>The cluster was founded within the last hour. Weaker evidence suffices to stop such a cluster.
-    /// </summary>
+    /// <summary>The cluster was founded within the last hour.</summary>
     /// <param name="now">Milliseconds since 1970.</param>
     public static bool IsNew(ClusterId cluster, long now) =>
         IsDated(cluster) && now - FoundedAt(cluster) is > -ClockSlackMilliseconds and < NewMillisecondsMax;
 
-    /// <summary>Whether this node's cluster must stop serving because of the other one.</summary>
-    /// <remarks>The IDs alone would let a newcomer whose clock is behind pass for the older. So each cluster's age is
-    /// also measured by its own clock. A cluster that an earlier release has founded never yields.</remarks>
-    /// <param name="now">Milliseconds since 1970.</param>
-    public static bool MustYield(ClusterId own, OtherCluster other, long now)
+    /// <summary>The IDs alone would let a newcomer whose clock is behind pass for the older. So each cluster's age is
+    /// also measured by its own clock.</summary>
+    /// <param name="itsNow">By the clock of <paramref name="cluster"/>; null if it does not say.</param>
+    /// <param name="now">By the clock of <paramref name="than"/>. Both are milliseconds since 1970.</param>
+    public static bool IsOlder(ClusterId cluster, long? itsNow, ClusterId than, long now)
     {
-        var isNew = IsNew(own, now);
-
-        // A cluster that was given up and is started again must not stop the one that has taken its place.
-        var wasOverlooked = other.IsMutual && !(other.RunsFor < now - FoundedAt(own) - ClockSlackMilliseconds);
-        if (own == other.Id || !IsDated(own) || !(isNew || wasOverlooked))
+        if (!IsDated(cluster) || itsNow is null)
         {
-            return false;
+            return IsOlder(cluster, than);
         }
 
-        if (!IsDated(other.Id) || other.TimeOfDay is not { } otherNow)
-        {
-            return IsOlder(other.Id, than: own);
-        }
-
-        var othersLead = otherNow - FoundedAt(other.Id) - (now - FoundedAt(own));
-        return IsOlder(other.Id, than: own)
-            ? othersLead > -ClockSlackMilliseconds
-            : isNew && othersLead > ClockSlackMilliseconds;
+        var lead = itsNow - FoundedAt(cluster) - (now - FoundedAt(than));
+        return lead > (IsOlder(cluster, than) ? -ClockSlackMilliseconds : ClockSlackMilliseconds);
     }
 
     private static bool IsDated(ClusterId cluster) => cluster.Value.Version == Version;

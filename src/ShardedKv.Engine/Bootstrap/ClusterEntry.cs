@@ -3,8 +3,8 @@ using System.Diagnostics.CodeAnalysis;
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
-using ShardedKv.Core.Health;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Histories;
 
 namespace ShardedKv.Engine.Bootstrap;
 
@@ -29,24 +29,21 @@ internal sealed class ClusterEntry
     /// <param name="candidate">As for a <see cref="Bootstrapper"/>.</param>
     /// <param name="directory">The data directory's path, for the operator.</param>
     /// <param name="listens">The only bootstrap node founds no cluster before <see cref="StopListening"/>.</param>
-    /// <param name="yieldedTo">As the data directory has it from <see cref="ClusterYields"/>.</param>
+    /// <param name="history">Null if the data directory says nothing about it.</param>
     /// <param name="restoresOnStart">As in <see cref="NodeHello"/>.</param>
     public ClusterEntry(
         NodeRecord self, ImmutableArray<NodeName> first, BootstrapRecord? kept, ClusterId candidate, string directory,
-        bool listens = false, ClusterId? yieldedTo = null, bool restoresOnStart = false)
+        bool listens = false, HistoryStart? history = null, bool restoresOnStart = false)
     {
         (this.self, this.first, this.candidate) = (self, first, candidate);
         (this.directory, this.restoresOnStart) = (directory, restoresOnStart);
+        Histories = new KnownHistories(self, directory, history ?? new(null, HasReplicas: false), effects.Enqueue);
         var isNamed = first.Contains(self.Name) && !(self.IsReadOnly && kept is null);
         WaitingFor = isNamed
             ? "the other bootstrap nodes"
             : $"the cluster of {string.Join(", ", first)} to admit this node";
 
-        if (yieldedTo is { } established)
-        {
-            Yield(established);
-        }
-        else if (listens && kept is null && isNamed && first.Length == 1)
+        if (listens && kept is null && isNamed && first.Length == 1)
         {
             IsListening = true;
             WaitingFor = "calls from an existing cluster, before it creates a new one";
@@ -67,6 +64,9 @@ internal sealed class ClusterEntry
         }
     }
 
+    /// <summary>The node's history, and the others that it has met.</summary>
+    public KnownHistories Histories { get; }
+
     /// <summary>What the node waits for before it can serve.</summary>
     public string WaitingFor { get; private set; }
 
@@ -76,8 +76,7 @@ internal sealed class ClusterEntry
     /// <summary>Why this node is of the cluster no more; null: it is, or was not yet.</summary>
     public string? Drained { get; private set; }
 
-    /// <summary>Why the cluster goes on without this data directory: another process runs with a copy of it, a
-    /// recovery has barred it, or it belongs to a second cluster that has yielded.
+    /// <summary>Why the cluster goes on without this data directory: another process runs with a copy of it.
     /// That holds until this process ends, because it lacks what was acknowledged meanwhile.
     /// Null: nobody has said so.</summary>
     public string? Copied { get; private set; }
@@ -86,19 +85,20 @@ internal sealed class ClusterEntry
     public string? Outdated { get; private set; }
 
     /// <summary>Why this node takes no part in the cluster any more, whichever it is.</summary>
-    public string? IsOver => Copied ?? Outdated ?? Drained;
+    public string? IsOver => Copied ?? Histories.StopReason ?? Outdated ?? Drained;
+
+    /// <summary>The node neither directs nor joins anything, because it is a copy or its history has stopped.</summary>
+    public bool IsHalted => Copied is not null || Histories.IsStopped;
 
     /// <summary>The node would found a cluster alone, and waits for <see cref="StopListening"/>.</summary>
     public bool IsListening { get; private set; }
-
-    /// <summary>The cluster beside which this node's own was founded by accident; null: there is none.</summary>
-    public ClusterId? YieldedTo { get; private set; }
 
     private BootstrapRecord? Record => joiner is null ? bootstrapper?.Record : joiner.Record;
 
     /// <summary>Why requests are refused at once; null: they go to where they can be answered, or wait for it.</summary>
     /// <param name="isAlone">No other node is there, which could answer them for a drained one.</param>
-    public string? Refusal(bool isAlone) => Copied ?? Outdated ?? (isAlone ? Drained : null);
+    public string? Refusal(bool isAlone) =>
+        Copied ?? Histories.StopReason ?? Outdated ?? (isAlone ? Drained : null);
 
     /// <summary>As for a <see cref="Bootstrapper"/>.</summary>
     public void PeerSeen(NodeHello hello)
@@ -118,26 +118,22 @@ internal sealed class ClusterEntry
         }
     }
 
-    /// <param name="now">Milliseconds since 1970.</param>
+    /// <summary>A node of some cluster has said hello, on a link or without one.</summary>
     /// <returns>True if this node joins the caller's cluster, and so needs a link to the caller.</returns>
-    public bool Called(ClusterCall call, long now)
+    public bool Called(ClusterCall call)
     {
-        if (YieldedTo is not null || (call.Callee ?? self.Name) != self.Name)
+        if ((call.Callee ?? self.Name) != self.Name)
         {
             return false;
         }
 
         if (Record is { } record)
         {
-            if (call.ObjectedAt is not null && first.IndexOf(call.From) == 0)
-            {
-                Discovered(new OtherCluster(call.Cluster, call.ObjectedAt, IsMutual: true), now);
-            }
-            else if (IsAccident(record, call, now))
-            {
-                Yield(call.Cluster);
-            }
+            Histories.Meet(MeetingOf(call, record));
+        }
 
+        if (Record is not null || call.IsStopped)
+        {
             return false;
         }
 
@@ -154,24 +150,17 @@ internal sealed class ClusterEntry
 
     /// <summary>Whether to object to this call. A process that has founded its cluster knows that it came later.
     /// </summary>
-    public bool Objects(ClusterCall call) => Copied is null && Record is { } record && record.Cluster != candidate
+    public bool Objects(ClusterCall call) => !IsHalted && Record is { } record && record.Cluster != candidate
         && first.IndexOf(self.Name) == 0 && call.MistakesForItsOwn(self, record.Cluster);
 
-    /// <param name="now">Milliseconds since 1970.</param>
-    public void Discovered(OtherCluster other, long now)
+    /// <summary>The data directory has this state from the last run. Call before the node meets another.</summary>
+    /// <remarks>An earlier release has also saved the state of a recovery that gave it up. That is not its own.
+    /// </remarks>
+    public void Recall(MetaState saved)
     {
-        if (YieldedTo is null && Record is { } record && ClusterAges.MustYield(record.Cluster, other, now))
+        if (saved.Recovery?.Bars(self.Name, self.Incarnation) != true)
         {
-            Yield(other.Id);
-        }
-    }
-
-    /// <summary>A peer says that its cluster has yielded to another.</summary>
-    public void PeerYielded(ClusterId? cluster, ClusterId to)
-    {
-        if (YieldedTo is null && Record is { } record && record.Cluster == cluster)
-        {
-            Yield(to);
+            Histories.Follow(saved);
         }
     }
 
@@ -230,7 +219,8 @@ internal sealed class ClusterEntry
     /// <returns>True: it is to be kept, and then followed. False: it is old, or of another cluster, or this node may not be in it.</returns>
     public bool MetaSeen(MetaState meta)
     {
-        if (YieldedTo is not null || !IsNewer(meta))
+        // To follow the state of another history would delete replicas that may have the only copies of some writes.
+        if (!IsNewer(meta) || (meta.Cluster == Record?.Cluster && !Histories.Meet(meta)))
         {
             return false;
         }
@@ -246,19 +236,6 @@ internal sealed class ClusterEntry
             }
 
             return false;
-        }
-
-        if (meta.Recovery?.Bars(self.Name, self.Incarnation) == true)
-        {
-            // It keeps the state, so that it is still barred after a restart. It does not follow it, which would delete
-            // replicas that may have the writes that the others lost.
-            if (Copied is null)
-            {
-                Copied = Registration.Refusal(meta, self)!;
-                effects.Enqueue(new NodeIsCopied(Copied));
-            }
-
-            return true;
         }
 
         if (Registration.IsDrained(meta, self))
@@ -295,6 +272,7 @@ internal sealed class ClusterEntry
         }
 
         Meta = meta;
+        Histories.Follow(meta);
         return true;
     }
 
@@ -348,29 +326,25 @@ internal sealed class ClusterEntry
         }
     }
 
-    /// <summary>Whether this node founded its cluster in the place of a member of the caller's.</summary>
-    /// <remarks>
-    /// Only the younger cluster may yield, because the calls go the other way when the original disk comes back. While
-    /// the founding process runs, that needs no clock: whoever else knew a node here knew it earlier. A cluster of
-    /// several nodes does not yield to one without leaders, such as a forgotten node of a cluster that was rebuilt.
-    /// An earlier release does not say whom it calls, so only a new cluster takes that for evidence.
-    /// </remarks>
-    private bool IsAccident(BootstrapRecord record, ClusterCall call, long now)
+    /// <summary>A call shows an accident only to a founder that stands where the caller has known a member, and to a
+    /// node whose first bootstrap node objects. Any other may come from an address that has passed to another store.
+    /// </summary>
+    /// <remarks>While the founding process runs, it needs no clock to know that it came later: whoever else knew a
+    /// node here knew it earlier.</remarks>
+    private Meeting MeetingOf(ClusterCall call, BootstrapRecord record)
     {
-        var isFounder = record.Members is [var founder, ..] && founder.Incarnation == self.Incarnation
-            && founder.Address == self.Address;
-        var isInItsPlace = call.Cluster != record.Cluster && call.CalleeAddress == self.Address
-            && (call.Callee is not null || ClusterAges.IsNew(record.Cluster, now));
-        var isYounger = record.Cluster == candidate || ClusterAges.IsOlder(call.Cluster, than: record.Cluster);
-        var isAlone = record.Members.Length == 1 && Meta is { Nodes.Count: 1 };
-        return isFounder && isInItsPlace && isYounger && (call.Leads || isAlone);
-    }
-
-    private void Yield(ClusterId to)
-    {
-        YieldedTo = to;
-        Copied = YieldReason.Of(to, directory);
-        effects.Enqueue(new ClusterYields(to, Copied));
+        var isFounderInItsPlace = record.Members is [var founder, ..] && founder.Incarnation == self.Incarnation
+            && founder.Address == self.Address && call.CalleeAddress == self.Address;
+        var isObjection = call.ObjectedAt is not null && first.IndexOf(call.From) == 0;
+        var isInPlaceOfVoter = self.IsReadOnly && Meta?.VotingNodes.ContainsKey(call.From) == true
+            && call.Report.History.IsRestored;
+        return new Meeting(call.Report)
+        {
+            IsInOwnPlace = isFounderInItsPlace || isObjection || isInPlaceOfVoter,
+            IsKnownOlder = isFounderInItsPlace && record.Cluster == candidate,
+            IsPersonal = true,
+            Peer = call.Incarnation,
+        };
     }
 
     private void Await(ClusterIsThere there)
@@ -382,6 +356,7 @@ internal sealed class ClusterEntry
     private void Enter(BootstrapRecord record)
     {
         WaitingFor = "the meta group's first configuration";
+        Histories.Enter(record.Cluster);
         effects.Enqueue(new Bootstrapped(record));
     }
 

@@ -42,11 +42,9 @@ internal abstract record GatheringMessage
         /// <summary>The sender's time, in milliseconds since 1970. Null unless its cluster works.</summary>
         public long? TimeOfDay { get; init; }
 
-        /// <summary>For how many milliseconds the sender has been running.</summary>
-        public long RunsFor { get; init; }
-
-        /// <summary>The sender's discovery lists the recipient.</summary>
-        public bool ListsRecipient { get; init; }
+        /// <summary>An encoded <see cref="Histories.HistoryReport"/>. Null if the sender has no cluster yet, or runs an
+        /// earlier release.</summary>
+        public byte[]? History { get; init; }
     }
 
     public sealed record Prepare(Ballot Ballot) : GatheringMessage;

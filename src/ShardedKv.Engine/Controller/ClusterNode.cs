@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
+using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Controller;
 using ShardedKv.Core.Formats;
@@ -117,7 +118,9 @@ internal sealed class ClusterNode<TAsker>
         // A replica of g0 that restarts without a leader may not apply the end of its log. Without a saved copy, its
         // node would then accept credentials that were revoked, or wait for a restore that is over.
         // A read-only node saves every state, because it has to route by it after a restart without any voter.
-        var isRestored = Meta is { Origin.IsRestoring: true } && !meta.Origin.IsRestoring;
+        // A node must also know from its start that its cluster was restored, because that one never yields.
+        var isRestored = (Meta is { Origin.IsRestoring: true } && !meta.Origin.IsRestoring)
+            || meta.Origin.Point != (Meta?.Origin.Point ?? "");
 
         // An older version that is started here learns from the saved state that it must not serve. Otherwise only its
         // replica of g0 would stay down.
@@ -227,13 +230,16 @@ internal sealed class ClusterNode<TAsker>
         }
     }
 
-    /// <summary>Another node has said hello. If a recovery has barred it, it learns that at once, and stops serving.
-    /// </summary>
-    public void Greeted(NodeName node, IncarnationId incarnation)
+    /// <summary>A node of an earlier release has said hello. After a recovery it stops only if a state bars it by name,
+    /// and otherwise deletes its replicas. So one that is not a member gets a state that bars it, even if the survivors
+    /// have never known it.</summary>
+    public void Greeted(NodeRecord node)
     {
-        if (Meta?.Recovery?.Bars(node, incarnation) == true)
+        if (Meta is { Recovery: { } recovery } && !Registration.IsDrained(Meta, node)
+            && Meta.Nodes.GetValueOrDefault(node.Name)?.Incarnation != node.Incarnation)
         {
-            effects.Enqueue(new ClusterEffect.Tell(node, ClusterMessageKind.State, MetaStateCodec.Encode(Meta)));
+            var barring = Meta with { Recovery = recovery with { Barred = [new(node.Name, node.Incarnation)] } };
+            effects.Enqueue(new ClusterEffect.Tell(node.Name, ClusterMessageKind.State, MetaStateCodec.Encode(barring)));
         }
     }
 

@@ -49,11 +49,13 @@ internal sealed class NodeCore<TActor, TAsker>(
 
     /// <summary>The first input.</summary>
     /// <param name="saved">The state that the data directory has from the last run, if any.</param>
+    /// <remarks>The entry must have been told it by <see cref="ClusterEntry.Recall"/> before any link was made.
+    /// </remarks>
     public Effects Begin(MetaState? saved) =>
         Input(EntryEffects, () => saved is null ? [] : IfWanted(saved, () => Follow(saved)));
 
     /// <summary>Call once a second.</summary>
-    public Effects Tick() => entry.Copied is not null || IsClosed ? [] : Input(
+    public Effects Tick() => entry.IsHalted || IsClosed ? [] : Input(
         () => _unsaved is { } record ? Save(record) : [],
         EntryEffects,
         () => ClusterEffects(() =>
@@ -66,19 +68,19 @@ internal sealed class NodeCore<TActor, TAsker>(
         () => ReplicaEffects(replicas.Tick));
 
     /// <summary>Another node has said hello.</summary>
-    /// <param name="yieldedTo">As that node's <see cref="ClusterEntry.YieldedTo"/>.</param>
-    public Effects PeerSeen(NodeHello hello, ClusterId? yieldedTo) => Input(
+    /// <param name="call">The same hello; null if that node has no cluster.</param>
+    public Effects PeerSeen(NodeHello hello, ClusterCall? call) => Input(
         () =>
         {
             entry.PeerSeen(hello);
-            if (yieldedTo is { } established)
+            if (call is not null && entry.Histories.Own is not null)
             {
-                entry.PeerYielded(hello.Cluster, established);
+                entry.Called(call);
             }
 
             return EntryEffects();
         },
-        () => ClusterEffects(() => cluster.Greeted(hello.Node.Name, hello.Node.Incarnation)));
+        () => call is { History: null } ? ClusterEffects(() => cluster.Greeted(hello.Node)) : []);
 
     public Effects PeerLost(NodeName peer) => TellEntry(node => node.PeerLost(peer));
 
@@ -209,7 +211,7 @@ internal sealed class NodeCore<TActor, TAsker>(
         return _isRouting && Meta is { } state ? [new NodeEffect.Route(state)] : [];
     }
 
-    private Effects DirectNow() => ClusterEffects(() => cluster.Direct(around.Facts));
+    private Effects DirectNow() => entry.IsHalted ? [] : ClusterEffects(() => cluster.Direct(around.Facts));
 
     private Effects Save(BootstrapRecord record)
     {
@@ -233,7 +235,7 @@ internal sealed class NodeCore<TActor, TAsker>(
                 Bootstrapped entered => told.Concat(ReplicaEffects(() => replicas.Enter(entered.Record))),
 
                 // The replicas here are no longer the cluster's, and nothing that they say may be heard.
-                NodeIsCopied or ClusterYields => told.Concat(ReplicaEffects(replicas.Stop)),
+                NodeIsCopied => told.Concat(ReplicaEffects(replicas.Stop)),
                 _ => told,
             };
             foreach (var next in effects)
@@ -249,8 +251,9 @@ internal sealed class NodeCore<TActor, TAsker>(
         input();
         while (cluster.TryNextEffect(out var effect))
         {
-            foreach (var next in effect is ClusterEffect.Adopt adopt
-                ? Adopt(adopt.State, adopt.Bytes)
+            // The replicas of a stopped history run, but it must not change its nodes or its groups any more.
+            foreach (var next in effect is ClusterEffect.Adopt adopt ? Adopt(adopt.State, adopt.Bytes)
+                : effect is ClusterEffect.Propose && entry.Histories.IsStopped ? []
                 : [new NodeEffect.OfCluster(effect)])
             {
                 yield return next;
@@ -290,8 +293,11 @@ internal sealed class NodeCore<TActor, TAsker>(
         }
 
         health = health.Behind(around.Fence);
-        return health is NodeHealth.Serving serving && Meta?.IsReadOnly(self.Name) == true
+        health = health is NodeHealth.Serving serving && Meta?.IsReadOnly(self.Name) == true
             ? HealthRules.OfReadOnly(serving, Meta, own, view.There.Contains)
+            : health;
+        return health is NodeHealth.Serving { IsCutOff: true } && entry.Histories.Displacement is { } displacement
+            ? new NodeHealth.NotServing(displacement)
             : health;
     }
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ShardedKv.Engine.Histories;
 
 namespace ShardedKv.Engine.Nodes;
 
@@ -7,7 +8,15 @@ namespace ShardedKv.Engine.Nodes;
 /// <param name="Uses">What it has in the store that must be in one store only, in words.</param>
 /// <param name="IsRefused">It has found that its store is not that of an older member.</param>
 internal sealed record MemberStore(
-    string Address, Guid? Store, ImmutableArray<string> Uses, ImmutableArray<string> Roles, bool IsRefused);
+    string Address, Guid? Store, ImmutableArray<string> Uses, ImmutableArray<string> Roles, bool IsRefused)
+{
+    /// <summary>An encoded <see cref="HistoryReport"/>. Null from a client node or an earlier release.</summary>
+    public byte[]? History { get; init; }
+
+    /// <summary>Call only if the member has a store. Without a report, it fits every history of its cluster.</summary>
+    /// <exception cref="ArgumentException">The report cannot be read.</exception>
+    public HistoryReport Report() => HistoryReport.Decode(History) ?? new(new History(Store!.Value)) { IsBlank = true };
+}
 
 /// <summary>Decides whether members of one Akka.Cluster may have different stores.</summary>
 internal static class StoreRules
@@ -30,14 +39,19 @@ internal static class StoreRules
         foreach (var other in older.Where(member => member is { Store: not null, IsRefused: false }))
         {
             var shared = open.Where(use => IsShared(use, own, other)).ToList();
-            if (other.Store == own.Store)
+
+            // Of two histories that a recovery connects, the older one stops or catches up by itself.
+            var kinship = HistoryRules.KinshipOf(own.Report(), other.Report());
+            if (kinship is Kinship.Same or Kinship.Successor or Kinship.Predecessor)
             {
                 open.RemoveAll(shared.Contains);
                 continue;
             }
 
-            var difference = $"this member uses store {own.Store:n}, but the older member {other.Address} of the "
-                + $"same Akka cluster uses store {other.Store:n}";
+            var difference = $"this member uses store {NameOf(own)}, but the older member {other.Address} of the "
+                + $"same Akka cluster uses store {NameOf(other)}";
+            string NameOf(MemberStore member) =>
+                kinship == Kinship.Sibling ? member.Report().History.Name() : $"{member.Store:n}";
             if (shared.Count > 0)
             {
                 return ($"{difference}, and both have {string.Join(" and ", shared)}. Give all members the same "

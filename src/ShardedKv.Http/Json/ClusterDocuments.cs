@@ -84,6 +84,18 @@ internal sealed class OriginDocument
     public string[] Ancestors { get; set; } = [];
 }
 
+[Document("Keep", "The choice between two histories.")]
+internal sealed class KeepDocument
+{
+    [Field("The name of the history that is to go on, as the cluster's health shows it.")]
+    [JsonRequired]
+    public string History { get; set; } = "";
+
+    [Field("Only in the response: true if the node's own history goes on, and false if it has stopped.")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? Serves { get; set; }
+}
+
 [Document("FeatureLevel", "The cluster's feature level.")]
 internal sealed class FeatureLevelDocument
 {

@@ -95,6 +95,7 @@ internal static class ContractJson
 [JsonSerializable(typeof(CutDocument))]
 [JsonSerializable(typeof(OriginDocument))]
 [JsonSerializable(typeof(FeatureLevelDocument))]
+[JsonSerializable(typeof(KeepDocument))]
 [JsonSerializable(typeof(RecoveryPlanDocument))]
 [JsonSerializable(typeof(RestoredDocument))]
 [JsonSerializable(typeof(LoginDocument))]

@@ -260,6 +260,23 @@ internal static class ClusterRoutes
         ],
     };
 
+    public static readonly HttpRoute Keep = new("POST", "/v1/keep", Resource.Keep, "keepHistory")
+    {
+        Tag = RouteTags.Cluster,
+        Rule = RouteRule.Operate,
+        Summary = "Choose which of two histories goes on",
+        Description = "If it is this node's own history, that serves, even if it had stopped. If it is one that the "
+            + "node has met, its own stops and keeps its data. The choice spreads to all nodes of this history, and "
+            + "can be reversed. Send the same request to a node of the other history.",
+        Body = new(typeof(KeepDocument)) { Example = """{"history":"5f0c1b7e-1a2d4"}""" },
+        Responses = () =>
+        [
+            new(200, "The choice is in effect on this node.") { Contents = [new(typeof(KeepDocument))] },
+            Responses.Malformed, Responses.BodyStalled, Responses.TooLarge, new([ProblemTypes.Refused]),
+            Responses.BodyNotTaken, Responses.ChangeUnknown,
+        ],
+    };
+
     public static readonly HttpRoute RaiseLevel = new(
         "POST", "/v1/raise-level", Resource.FeatureLevel, "raiseFeatureLevel")
     {
@@ -353,7 +370,7 @@ internal static class ClusterRoutes
     public static readonly ImmutableArray<HttpRoute> All =
     [
         Status, Configuration, Cut, Export, Restore, Origin, Join, Leave, Move, Drain, Cancel, RecoveryPlan, Recover,
-        RaiseLevel, Operations, Operation, Query, Addresses,
+        Keep, RaiseLevel, Operations, Operation, Query, Addresses,
     ];
 
     /// <param name="cut">Null for the shard as it is now.</param>

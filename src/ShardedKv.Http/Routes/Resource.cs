@@ -29,6 +29,7 @@ internal enum Resource
     Origin,
     Change,
     Recovery,
+    Keep,
     FeatureLevel,
     Operations,
     Query,

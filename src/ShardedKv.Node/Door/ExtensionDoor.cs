@@ -51,6 +51,9 @@ internal sealed class ExtensionDoor(ShardedKvExtension extension)
     public Task<int> RaiseFeatureLevelAsync(TimeSpan wait) => extension.Operator.RaiseFeatureLevelAsync(wait);
 
     /// <inheritdoc />
+    public Task<bool> KeepHistoryAsync(string history) => extension.Operator.KeepHistoryAsync(history);
+
+    /// <inheritdoc />
     public Task<MetaState?> MetaAsync() => extension.MetaAsync();
 
     /// <inheritdoc />

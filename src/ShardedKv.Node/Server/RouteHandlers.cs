@@ -85,6 +85,7 @@ internal sealed class RouteHandlers
         Add(ClusterRoutes.Origin, new OriginEndpoint(door).HandleAsync);
         WithQuery(ClusterRoutes.RecoveryPlan, recovery.PlanAsync);
         WithQuery(ClusterRoutes.Recover, recovery.RecoverAsync);
+        Add(ClusterRoutes.Keep, new KeepHistoryEndpoint(door).HandleAsync);
         WithQuery(ClusterRoutes.RaiseLevel, new RaiseLevelEndpoint(door).HandleAsync);
         WithTarget(ClusterRoutes.Operations, operations.HandleAsync);
         WithTarget(ClusterRoutes.Operation, operations.HandleAsync);

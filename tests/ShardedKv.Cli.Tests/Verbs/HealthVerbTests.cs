@@ -122,7 +122,7 @@ public class HealthVerbTests
     [Fact]
     public void Nobody_is_told_to_start_or_recover_the_nodes_of_a_cluster_that_has_yielded()
     {
-        var self = new NodeRow("n4", null, null, true, true) { Fault = YieldReason.Of(default, "/data") };
+        var self = new NodeRow("n4", null, null, true, true) { Fault = YieldReason.Of(Guid.Empty) };
         var status = Leaderless with { Nodes = [new NodeRow("n1", null, null, false, false), self] };
 
         Assert.Equal(

@@ -1,6 +1,10 @@
+using System.Collections.Immutable;
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Bootstrap;
+using ShardedKv.Engine.Histories;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Tests.Meta;
 using ShardedKv.Raft;
 
@@ -31,10 +35,10 @@ public sealed class SecondClusterTests
     {
         var entry = new ClusterEntry(Self, [Self.Name], kept: null, Own, "/data", listens: true);
 
-        Assert.False(entry.Called(Call with { Callee = new NodeName("n9") }, Later));
+        Assert.False(entry.Called(Call with { Callee = new NodeName("n9") }));
         Assert.True(entry.IsListening);
-        Assert.True(entry.Called(Call with { Callee = null }, Later));
-        Assert.False(entry.Called(Call with { Cluster = Own }, Later));
+        Assert.True(entry.Called(Call with { Callee = null }));
+        Assert.False(entry.Called(Call with { Cluster = Own }));
         entry.StopListening();
 
         Assert.True(entry.TryNextEffect(out var effect));
@@ -43,14 +47,14 @@ public sealed class SecondClusterTests
     }
 
     [Fact]
-    public void A_cluster_of_three_yields_only_to_an_older_working_one_that_had_a_member_in_its_founders_place()
+    public void A_new_cluster_yields_only_to_an_older_working_one_that_had_a_member_in_its_founders_place()
     {
         Assert.True(Yields(Call));
+        Assert.False(Yields(Call, Later));
         Assert.True(Yields(Call with { Cluster = Released }));
         Assert.False(Yields(Call with { Cluster = ClusterAges.NewId(Guid.Empty, Founded + Day) }));
         Assert.False(Yields(Call with { Leads = false }));
         Assert.False(Yields(Call with { CalleeAddress = "elsewhere:1" }));
-        Assert.False(Yields(Call with { Callee = null }));
         Assert.False(Yields(Call with { Callee = new NodeName("n9") }));
     }
 
@@ -70,9 +74,9 @@ public sealed class SecondClusterTests
         var moved = Self with { Address = "elsewhere:1" };
         var entry = Member(moved);
 
-        entry.Called(Call with { CalleeAddress = moved.Address }, Later);
+        entry.Called(Call with { CalleeAddress = moved.Address });
 
-        Assert.Null(entry.YieldedTo);
+        Assert.False(entry.Histories.IsStopped);
     }
 
     [Fact]
@@ -94,49 +98,69 @@ public sealed class SecondClusterTests
     {
         var entry = Member(MetaUnderTest.Node(2));
 
-        entry.Called(new ClusterCall(new NodeName(from), Call.Cluster, null) { ObjectedAt = Later }, Later);
+        entry.Called(new ClusterCall(new NodeName(from), Call.Cluster, null) { ObjectedAt = Soon });
 
-        Assert.Equal(yields, entry.YieldedTo == Call.Cluster);
+        Assert.Equal(yields, entry.Histories.IsStopped);
     }
 
     /// <param name="age">Of this node's cluster, in minutes. The other times are in minutes too.</param>
     /// <param name="earlier">How long before it the other cluster was really founded.</param>
     /// <param name="behind">How far the other cluster's clock is behind.</param>
     [Theory]
-    [InlineData(50_000, 10, 0, true, true)]
-    [InlineData(50_000, -10, 0, true, false)]
-    [InlineData(50_000, 10, 0, false, false)]
-    [InlineData(30, 10, 0, false, true)]
-    [InlineData(50_000, -49_000, 900_000, true, false)]
-    [InlineData(30, -20, 900_000, true, false)]
-    [InlineData(30, 50_000, -900_000, true, true)]
-    public void The_younger_cluster_yields_even_if_one_has_a_wrong_clock_but_not_for_a_stale_address(
-        long age, long earlier, long behind, bool isMutual, bool yields)
+    [InlineData(30, 10, 0, true)]
+    [InlineData(30, -10, 0, false)]
+    [InlineData(61, 10, 0, false)]
+    [InlineData(50_000, 10, 0, false)]
+    [InlineData(30, -20, 900_000, false)]
+    [InlineData(30, 50_000, -900_000, true)]
+    public void The_younger_cluster_yields_in_its_first_hour_even_if_one_has_a_wrong_clock(
+        long age, long earlier, long behind, bool yields)
     {
-        var entry = Member(MetaUnderTest.Node(2));
         var now = Founded + (age * Minute);
-        var other = ClusterAges.NewId(Guid.Empty, Founded - ((earlier + behind) * Minute));
+        var entry = Member(MetaUnderTest.Node(2), now: now);
+        var other = new History(ClusterAges.NewId(Guid.Empty, Founded - ((earlier + behind) * Minute)).Value);
 
-        entry.Discovered(new OtherCluster(other, now - (behind * Minute), isMutual), now);
+        entry.Histories.Meet(
+            new Meeting(new(other) { TimeOfDay = now - (behind * Minute), HasMajority = true }) { IsInOwnPlace = true });
 
-        Assert.Equal(yields, entry.YieldedTo == other);
+        Assert.Equal(yields, entry.Histories.IsStopped);
+        Assert.Contains(other.Name(), entry.Histories.Finding!.Text, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_cluster_that_an_earlier_release_founded_never_yields_to_discovery()
+    public void A_cluster_that_an_earlier_release_founded_never_yields()
     {
-        Assert.False(ClusterAges.MustYield(Released, new OtherCluster(Own, Later, IsMutual: true), Later));
-        Assert.True(ClusterAges.MustYield(Own, new OtherCluster(Released, Later, IsMutual: true), Later));
-        Assert.True(ClusterAges.MustYield(Own, new OtherCluster(Released, null, IsMutual: false), Soon));
-        Assert.False(ClusterAges.MustYield(Own, new OtherCluster(Released, null, IsMutual: false), Later));
+        var own = new HistoryReport(new History(Released.Value)) { TimeOfDay = Soon };
+
+        Assert.False(HistoryRules.MustStop(
+            own, Self.Incarnation, new Meeting(Call.Report) { IsInOwnPlace = true, IsKnownOlder = true }));
     }
 
-    [Theory, InlineData(5 * Minute, false), InlineData(29 * Day, false), InlineData(31 * Day, true)]
-    public void An_established_cluster_yields_only_to_a_node_that_was_running_at_its_founding(long runsFor, bool yields)
+    [Fact]
+    public void A_restored_cluster_yields_neither_to_a_call_nor_because_a_node_of_an_earlier_release_has()
     {
-        var other = new OtherCluster(Call.Cluster, Later, IsMutual: true) { RunsFor = runsFor };
+        var entry = Member(Self);
+        entry.Recall(new MetaState(
+            Own, default!, 1, 1, ImmutableSortedDictionary<NodeName, NodeRecord>.Empty, [],
+            ImmutableSortedDictionary<GroupId, Placement>.Empty, 0, "", 1, 1)
+        {
+            Origin = OriginRecord.None with { Point = "point" },
+        });
 
-        Assert.Equal(yields, ClusterAges.MustYield(Own, other, Later));
+        entry.Called(Call);
+        entry.Called(new ClusterCall(new NodeName("n2"), Own, Self.Name) { YieldedTo = Call.Cluster });
+
+        Assert.False(entry.Histories.IsStopped);
+    }
+
+    [Theory, InlineData(Soon, true), InlineData(Later, false)]
+    public void Only_a_new_cluster_follows_a_node_of_an_earlier_release_that_has_yielded(long now, bool yields)
+    {
+        var entry = Member(Self, now: now);
+
+        entry.Called(new ClusterCall(new NodeName("n2"), Own, Self.Name) { YieldedTo = Call.Cluster });
+
+        Assert.Equal(yields, entry.Histories.IsStopped);
     }
 
     [Fact]
@@ -162,16 +186,18 @@ public sealed class SecondClusterTests
         Assert.Equal(["member:1"], gathering.Unanswered);
     }
 
-    private static ClusterEntry Member(NodeRecord node, ClusterId candidate = default)
+    private static ClusterEntry Member(NodeRecord node, ClusterId candidate = default, long now = Soon)
     {
         var record = MetaUnderTest.Bootstrap(3) with { Cluster = Own };
-        return new ClusterEntry(node, [.. record.Members.Select(member => member.Name)], record, candidate, "/data");
+        var entry = new ClusterEntry(node, [.. record.Members.Select(one => one.Name)], record, candidate, "/data");
+        entry.Histories.Tick(now, hasMajority: true, writtenAt: 0);
+        return entry;
     }
 
-    private static bool Yields(ClusterCall call, long now = Later)
+    private static bool Yields(ClusterCall call, long now = Soon)
     {
-        var entry = Member(Self);
-        entry.Called(call, now);
-        return entry.YieldedTo == call.Cluster;
+        var entry = Member(Self, now: now);
+        entry.Called(call);
+        return entry.Histories.IsStopped;
     }
 }

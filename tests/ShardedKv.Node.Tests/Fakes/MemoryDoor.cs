@@ -97,6 +97,9 @@ internal sealed class MemoryDoor : IStoreDoor, IExportsCuts, IInspectsNodes, IRe
 
     public Task<int> RaiseFeatureLevelAsync(TimeSpan wait) => Task.FromResult(50);
 
+    public Task<bool> KeepHistoryAsync(string history) =>
+        history.Length > 0 ? Task.FromResult(true) : throw new InvalidOperationException("there is no such history");
+
     Task<ExportAnswer> IExportsCuts.ExportAsIsAsync(ShardId shard, TimeSpan deadline) => ExportAsync(shard, deadline);
 
     Task<ExportAnswer> IExportsCuts.ExportAsync(ShardId shard, CutPlace? cut, TimeSpan deadline) =>

@@ -28,7 +28,7 @@ public sealed class AccessMatrixTests(SecuredNodes nodes)
         ("write backup+write", "putKey changeKey deleteKey putKey64 changeKey64 deleteKey64"),
         ("monitor", "getStatus getMetrics listOperations getOperation queryShardMap findHotKeys getSettings"),
         ("monitor", "getBackups"),
-        ("operate", "join leave move drain cancel planRecovery recover raiseFeatureLevel breakLock"),
+        ("operate", "join leave move drain cancel planRecovery recover keepHistory raiseFeatureLevel breakLock"),
         ("backup+read", "takeCut takeRestorePoint exportShard"),
         ("backup+write", "restoreShard recordOrigin"),
         ("administer", "getAccess requireLogin allowAnonymous addUser changeUser deleteUser addRole changeRole"),

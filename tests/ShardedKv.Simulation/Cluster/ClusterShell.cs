@@ -6,6 +6,7 @@ using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Deployments;
+using ShardedKv.Engine.Histories;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Network;
 using ShardedKv.Engine.Nodes;
@@ -50,9 +51,10 @@ internal sealed class ClusterShell : INodeSurroundings
     {
         (_world, _node, _shells, _setup) = (world, node, shells, setup);
         Replicas = shells.Replicas;
-        Links = new NodeLinks(world, node);
         var entry = new ClusterEntry(
-            node.Record, setup.BootstrapNodes, node.Directory.Bootstrap, new ClusterId(setup.NewId()), $"{node.Name}");
+            node.Record, setup.BootstrapNodes, node.Directory.Bootstrap, new ClusterId(setup.NewId()), $"{node.Name}",
+            history: new HistoryStart(node.Directory.History, node.Directory.Replicas.Any()));
+        Links = new NodeLinks(world, node, () => entry.Histories.View);
         var cluster = new ClusterNode<Action<object>>(
             node.Record,
             world.Cluster!.Settings,
@@ -67,6 +69,9 @@ internal sealed class ClusterShell : INodeSurroundings
 
     /// <summary>Whether the node's health says that it was drained.</summary>
     public bool IsDrained => _core.Entry.Drained is not null;
+
+    /// <summary>Its history has stopped for another.</summary>
+    public bool IsStopped => _core.Entry.Histories.IsStopped;
 
     public NodeLinks Links { get; }
 
@@ -94,13 +99,18 @@ internal sealed class ClusterShell : INodeSurroundings
 
     public void Begin()
     {
+        var state = _node.Directory is { Bootstrap: not null, SavedMeta: { } saved } ? MetaStateCodec.Decode(saved) : null;
+        if (state is not null)
+        {
+            _core.Entry.Recall(state);
+        }
+
         foreach (var first in _setup.BootstrapNodes)
         {
             Links.Connect(first);
         }
 
-        Run(_core.Begin(
-            _node.Directory is { Bootstrap: not null, SavedMeta: { } saved } ? MetaStateCodec.Decode(saved) : null));
+        Run(_core.Begin(state));
         Every(TickInterval, Tick);
         Every(NodeLinks.HelloInterval, () => Links.Tick().ToList().ForEach(peer => Run(_core.PeerLost(peer))));
     }
@@ -148,12 +158,9 @@ internal sealed class ClusterShell : INodeSurroundings
     {
         if (packet is NodePacket.Hello hello)
         {
-            if (Links.Hear(hello, isOpen: _core.Entry.IsOver is null) && !hello.IsClient)
-            {
-                Run(_core.PeerSeen(hello.Identity, yieldedTo: null));
-            }
+            Hear(hello);
         }
-        else if (Links.Has(packet.From))
+        else if (Links.Hears(packet.From) && (!IsStopped || packet is NodePacket.AskReport or NodePacket.Goodbye))
         {
             Read(packet);
         }
@@ -193,6 +200,25 @@ internal sealed class ClusterShell : INodeSurroundings
     };
 
     private void Ask(Action<ClusterNode<Action<object>>> input) => Post(() => Run(_core.TellCluster(input)));
+
+    private void Hear(NodePacket.Hello hello)
+    {
+        var (call, joins) = (hello.AsCall(_node.Name), false);
+        if (call is not null)
+        {
+            Run(_core.TellEntry(entry => joins = entry.Called(call)));
+        }
+
+        if (joins && IsRunning)
+        {
+            Links.Connect(hello.From);
+        }
+
+        if (IsRunning && Links.Hear(hello, isOpen: _core.Entry.IsOver is null || IsStopped) && !hello.IsClient)
+        {
+            Run(_core.PeerSeen(hello.Identity, call));
+        }
+    }
 
     private void Read(NodePacket packet)
     {
@@ -346,9 +372,9 @@ internal sealed class ClusterShell : INodeSurroundings
             case ClusterIsThere or NodeIsDrained:
                 // The product only logs these.
                 break;
-            case NodeIsCopied when !_world.Checks.AreOn:
-                // A recovery has barred it. The product's process stays, with no replica and no link.
-                _node.Crash();
+            case HistoryEffect when !_world.Checks.AreOn:
+                // Only a recovery makes a second history in these worlds.
+                _node.Directory.History = _core.Entry.Histories.Own;
                 break;
             case RefuseBootstrap refusal when _node.IsReadOnly && _world.Scenario.Mixed?.RaiseAt is not null
                 && refusal.Reason.Contains("feature level", StringComparison.Ordinal):

@@ -1,6 +1,7 @@
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Histories;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Simulation.Links;
 using ShardedKv.Simulation.Network;
@@ -12,7 +13,7 @@ namespace ShardedKv.Simulation.Cluster;
 /// The links of one process. As in the product, it only talks to the bootstrap nodes, to the nodes that the meta group
 /// names, and to newcomers that <see cref="PeerRules"/> lets in. A link is up while hellos arrive.
 /// </summary>
-internal sealed class NodeLinks(World world, SimulatedNode node)
+internal sealed class NodeLinks(World world, SimulatedNode node, Func<HistoryView> history)
 {
     public static readonly TimeSpan HelloInterval = TimeSpan.FromMilliseconds(500);
 
@@ -39,7 +40,11 @@ internal sealed class NodeLinks(World world, SimulatedNode node)
 
     /// <summary>Whether the replicas of this incarnation of the peer are heard.</summary>
     public bool Trusts(NodeName peer, IncarnationId incarnation) =>
-        _links.TryGetValue(peer, out var link) && (link.Expected ?? incarnation) == incarnation;
+        _links.TryGetValue(peer, out var link) && (link.Expected ?? incarnation) == incarnation
+        && link.Contact == Contact.Full;
+
+    /// <summary>Whether what the peer says as a node is heard.</summary>
+    public bool Hears(NodeName peer) => _links.TryGetValue(peer, out var link) && link.Contact != Contact.None;
 
     public void Connect(NodeName peer, IncarnationId? expected = null)
     {
@@ -84,14 +89,36 @@ internal sealed class NodeLinks(World world, SimulatedNode node)
     /// <returns>False if the hello is ignored.</returns>
     public bool Hear(NodePacket.Hello hello, bool isOpen)
     {
-        if (!_links.TryGetValue(hello.From, out var link))
+        var (peer, cluster) = (hello.Identity.Node, hello.Identity.Cluster);
+        var contact = history().ContactWith(peer.Name, peer.Incarnation, cluster, hello.History);
+        if (_links.TryGetValue(hello.From, out var link))
+        {
+            link.Contact = contact;
+        }
+
+        if (contact == Contact.None)
+        {
+            if (hello.History is { IsAnswer: false })
+            {
+                world.Cluster!.Send(hello.From, HelloTo(hello.From, isAnswer: true));
+            }
+
+            return false;
+        }
+
+        if (hello.History is { IsAnswer: true })
+        {
+            return false;
+        }
+
+        if (link is null)
         {
             if (!isOpen || !PeerRules.Concerns(_cluster, isClient: false, hello.Identity.Cluster))
             {
                 return false;
             }
 
-            _links.Add(hello.From, link = new Link { IsClient = hello.IsClient });
+            _links.Add(hello.From, link = new Link { IsClient = hello.IsClient, Contact = contact });
         }
 
         if (hello.SentAt < link.StoppedAt)
@@ -147,12 +174,15 @@ internal sealed class NodeLinks(World world, SimulatedNode node)
         }
     }
 
-    private void Greet(NodeName peer) =>
-        Send(peer, new NodePacket.Hello(new NodeHello(node.Identity, _cluster), IsClient: false)
+    private void Greet(NodeName peer) => Send(peer, HelloTo(peer, isAnswer: false));
+
+    private NodePacket.Hello HelloTo(NodeName peer, bool isAnswer) =>
+        new(new NodeHello(node.Identity, _cluster), IsClient: false)
         {
             IsStopping = node.IsStopping,
             SentAt = world.Time.Now,
-        });
+            History = _cluster is not null && history().ReportTo(peer) is { } own ? own with { IsAnswer = isAnswer } : null,
+        };
 
     private bool IsSilent(Link link) =>
         world.Time.Now - link.HeardAt > (world.Links is null ? SilenceMax : SimulatedLink.SilenceMax);
@@ -165,6 +195,8 @@ internal sealed class NodeLinks(World world, SimulatedNode node)
         public bool IsClient { get; init; }
 
         public bool IsUp { get; set; }
+
+        public Contact Contact { get; set; } = Contact.Full;
 
         public TimeSpan HeardAt { get; set; }
 

@@ -2,6 +2,7 @@ using ShardedKv.Core.Meta;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Checks;
 using ShardedKv.Simulation.Founding;
+using ShardedKv.Simulation.Histories;
 using ShardedKv.Simulation.Scenarios;
 
 namespace ShardedKv.Simulation.Commands;
@@ -44,6 +45,7 @@ internal static class SeedRun
             if (scenario.Cluster is not null)
             {
                 new FoundingWorld(scenario.Seed).Run();
+                new HistoryWorld(scenario.Seed).Run();
             }
 
             world = new World(scenario, trace);

@@ -1,6 +1,7 @@
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Engine.Bootstrap;
+using ShardedKv.Engine.Histories;
 
 namespace ShardedKv.Simulation.Founding;
 
@@ -34,5 +35,5 @@ internal sealed record FoundingDisk(IncarnationId Incarnation)
 {
     public BootstrapRecord? Bootstrap { get; init; }
 
-    public ClusterId? YieldedTo { get; init; }
+    public HistoryReport? History { get; init; }
 }

@@ -3,6 +3,7 @@ using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Bootstrap;
+using ShardedKv.Engine.Histories;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Checks;
 using ShardedKv.Simulation.Time;
@@ -147,23 +148,26 @@ internal sealed class FoundingWorld(ulong seed)
         var call = new ClusterCall(node.Name, state.Cluster, peer.Name)
         {
             CalleeAddress = state.Nodes.GetValueOrDefault(peer.Name)?.Address ?? "",
-            Leads = HasMajority(node),
+            History = ReportOf(node, peer),
         };
-        if (node.Entry!.YieldedTo is { } established)
-        {
-            peer.Entry!.PeerYielded(state.Cluster, established);
-        }
-        else if (peer.Entry!.Called(call, Wall) && !peer.Contacts.Contains(node))
+        var ofPeer = ReportOf(peer, node);
+        if (peer.Entry!.Called(call) && !peer.Contacts.Contains(node))
         {
             peer.Contacts.Add(node);
         }
-        else if (peer.Entry.Objects(call) && HasMajority(peer))
+        else if (!call.IsStopped && peer.Entry.Objects(call) && HasMajority(peer))
         {
-            node.Entry.Called(new ClusterCall(peer.Name, peer.Serves!.Value, node.Name) { ObjectedAt = Wall }, Wall);
+            node.Entry!.Called(new(peer.Name, peer.Serves!.Value, node.Name) { ObjectedAt = Wall, History = ofPeer });
             CarryOut(node);
         }
 
         CarryOut(peer);
+    }
+
+    private HistoryReport? ReportOf(FoundingNode node, FoundingNode receiver)
+    {
+        node.Entry!.Histories.Tick(Wall, HasMajority(node), writtenAt: 0);
+        return node.Entry.Histories.View.ReportTo(receiver.Name);
     }
 
     private void Join(FoundingNode node, FoundingNode contact)
@@ -200,7 +204,8 @@ internal sealed class FoundingWorld(ulong seed)
     {
         var candidate = ClusterAges.NewId(NewId(), Wall);
         node.Entry = new ClusterEntry(
-            node.Record, [Founder.Name], node.Disk.Bootstrap, candidate, "/data", listens: true, node.Disk.YieldedTo);
+            node.Record, [Founder.Name], node.Disk.Bootstrap, candidate, "/data", listens: true,
+            new HistoryStart(node.Disk.History, HasReplicas: node.Disk.Bootstrap is not null));
         node.StartedAt = _now;
         node.Contacts.Clear();
         node.Contacts.Add(Founder);
@@ -217,9 +222,9 @@ internal sealed class FoundingWorld(ulong seed)
                 _clusters.TryAdd(record.Cluster, FirstState(record.Cluster, node.Record));
                 node.Entry.Persisted(record);
             }
-            else if (effect is ClusterYields yields)
+            else if (effect is HistoryEffect.Chosen)
             {
-                node.Disk = node.Disk with { YieldedTo = yields.To };
+                node.Disk = node.Disk with { History = node.Entry.Histories.Own };
             }
         }
     }

@@ -1,7 +1,9 @@
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Controller;
+using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Histories;
 
 namespace ShardedKv.Simulation.Network;
 
@@ -15,6 +17,13 @@ internal abstract record NodePacket(NodeName From) : Packet(Group: null)
 
         /// <summary>Simulated packets overtake each other, which those of a real connection do not.</summary>
         public TimeSpan SentAt { get; init; }
+
+        public HistoryReport? History { get; init; }
+
+        /// <returns>Null unless the sender is a node of a cluster.</returns>
+        public ClusterCall? AsCall(NodeName callee) => Identity.Cluster is { } cluster
+            ? new(From, cluster, callee) { Incarnation = Identity.Node.Incarnation, History = History }
+            : null;
     }
 
     /// <summary>The sender closes its connection in order.</summary>

@@ -1,5 +1,6 @@
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Engine.Histories;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Disks;
@@ -24,6 +25,9 @@ internal sealed class NodeDirectory(IncarnationId incarnation) : IReplicaRecords
 
     /// <summary>How long the node has waited for its feature level. An old version that starts discards it.</summary>
     public TimeSpan? LevelWait { get; set; }
+
+    /// <summary>What the node has saved of its history; null: nothing.</summary>
+    public HistoryReport? History { get; set; }
 
     /// <summary>The node has never been ready with this directory.</summary>
     public bool IsNew { get; set; } = true;

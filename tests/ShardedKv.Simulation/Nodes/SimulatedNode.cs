@@ -231,6 +231,9 @@ internal sealed class SimulatedNode
     {
         switch (packet)
         {
+            case RequestPacket refused when Cluster is { IsStopped: true }:
+                _world.Send(this, refused.Region, Replies.NotLeader(refused, null));
+                break;
             case { Group: { } group } when Find(group) is { } shell:
                 shell.Receive(packet);
                 break;

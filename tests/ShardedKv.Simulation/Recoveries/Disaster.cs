@@ -1,11 +1,13 @@
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Operations;
+using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Checks;
 using ShardedKv.Simulation.Faults;
 using ShardedKv.Simulation.Nodes;
 using ShardedKv.Simulation.Time;
+using ShardedKv.Storage;
 
 namespace ShardedKv.Simulation.Recoveries;
 
@@ -15,6 +17,7 @@ internal sealed class Disaster(World world)
 {
     private static readonly TimeSpan StepMax = TimeSpan.FromSeconds(120);
     private static readonly TimeSpan SettlingMax = TimeSpan.FromSeconds(240);
+    private static readonly TimeSpan ReturnTime = TimeSpan.FromSeconds(5);
 
     private readonly SeededRandom _random = world.Source("disaster");
     private readonly Ledger _ledger = new(world, world.Source("ledger"));
@@ -38,7 +41,7 @@ internal sealed class Disaster(World world)
 
         CheckRoles(survivors);
         _ledger.IsRecovered = true;
-        BringBack(lost);
+        BringBack();
         Pass(TimeSpan.FromSeconds(2));
         world.TakesLoad = false;
         world.Cluster!.Operator.GiveUp();
@@ -182,20 +185,36 @@ internal sealed class Disaster(World world)
         _atRisk.UnionWith(plan.ShardsAtRisk);
     }
 
-    /// <summary>One lost node first returns with its data, and must stop by itself without deleting anything.</summary>
-    private void BringBack(List<SimulatedNode> lost)
+    /// <summary>All nodes that are down first return with their data, also those that the survivors have never known.
+    /// Each must stop as soon as it meets a survivor, and may delete only what its own history has removed.</summary>
+    private void BringBack()
     {
-        if (lost.Find(node => world.Meta.Recovery?.Bars(node.Name, node.Directory.Incarnation) == true) is { } barred
-            && _random.Chance(50))
+        var recovered = world.Meta;
+        var down = world.Nodes.Where(node => !node.IsUp).ToList();
+        var returned = down.Where(node => node is { IsGone: false, Directory.Bootstrap: not null })
+            .Select(node => (Node: node, Held: ((IReplicaRecords)node.Directory).Replicas)).ToList();
+        returned.ForEach(one => one.Node.Start());
+        Pass(ReturnTime);
+        foreach (var (node, held) in returned)
         {
-            barred.Start();
-            if (!world.Time.RunUntil(world.Time.Now + TimeSpan.FromSeconds(5), () => !barred.IsUp))
+            var isKnown = recovered.Recovery!.Bars(node.Name, node.Directory.Incarnation);
+            var knowsSurvivor = node.Meta?.Nodes.Keys.Intersect(world.Cluster!.Survivors).Any() == true;
+            if (held.Count > 0 && (node.Meta?.Recovery is not null || !held.All(replica => IsKept(node, replica))))
             {
-                throw new PropertyViolation(Property.Recovery, $"{barred.Name} was lost, and takes part again");
+                throw new PropertyViolation(Property.Recovery, $"{node.Name} was lost, and deletes its replicas");
+            }
+
+            if ((isKnown || (knowsSurvivor && held.Count > 0)) && node.Cluster is { IsStopped: false })
+            {
+                throw new PropertyViolation(Property.Recovery, $"{node.Name} was lost, and takes part again");
             }
         }
 
-        world.Nodes.Where(node => !node.IsUp).ToList().ForEach(node => node.BeReplaced());
+        down.ForEach(node => node.BeReplaced());
+
+        static bool IsKept(SimulatedNode node, HostedReplica replica) =>
+            node.Directory.Find(replica.Group)?.Replica == replica.Replica
+            || node.Meta is not { } own || ReplicaRemovals.IsOver(own, replica);
     }
 
     private void Settle()

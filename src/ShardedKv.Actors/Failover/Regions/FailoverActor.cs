@@ -33,6 +33,9 @@ internal sealed class FailoverActor(NodeName self, NodeClock clock, IActorRef re
     private IReadOnlyDictionary<NodeName, IActorRef> _links = new Dictionary<NodeName, IActorRef>();
     private SharedLinkMap? _network;
     private IActorRef? _metaReplica;
+
+    // The meta group of a history that has stopped still runs, but must neither grant leases nor declare members dead.
+    private bool _isStopped;
     private MetaState? _meta;
     private MemberWork? _member;
     private BackupTicks? _backupTicks;
@@ -116,6 +119,9 @@ internal sealed class FailoverActor(NodeName self, NodeClock clock, IActorRef re
                 var replica = hosted.Groups.GetValueOrDefault(MetaState.MetaGroup);
                 _metaReplica = replica is { IsStarting: false } started ? started.Actor : null;
                 break;
+            case StopAccepting stop:
+                _isStopped = stop.Reason is not null;
+                break;
             case Tick tick:
                 if (tick == Tick.Instance)
                 {
@@ -134,7 +140,7 @@ internal sealed class FailoverActor(NodeName self, NodeClock clock, IActorRef re
                 break;
         }
 
-        if (_metaReplica is not null && _keeper.BeginRead(clock.Now) is { } number)
+        if (!_isStopped && _metaReplica is not null && _keeper.BeginRead(clock.Now) is { } number)
         {
             _metaReplica.Tell(new ReadVerdicts(number));
         }
@@ -171,7 +177,7 @@ internal sealed class FailoverActor(NodeName self, NodeClock clock, IActorRef re
 
     private void Propose(ReplaceVerdicts? change)
     {
-        if (change is not null)
+        if (change is not null && !_isStopped)
         {
             _metaReplica?.Tell(new ProposeMeta(MetaCommandCodec.Encode(change)));
         }

@@ -46,9 +46,14 @@ internal sealed class RecoveryRun
     public ImmutableArray<RecoveryOrders> Next(IEnumerable<NodeSurvey> surveys)
     {
         var survivors = Survivors.Of(done.Cluster, surveys.Where(survey => done.Survivors.Contains(survey.Node.Name)));
-        if (survivors is null || survivors.Nodes.Length < done.Survivors.Length)
+
+        // The recovered cluster may have drained a survivor already.
+        var silent = done.Survivors.Except(survivors?.Names ?? [])
+            .Where(node => survivors?.Meta.Recovery?.Number != number || survivors.Meta.Nodes.ContainsKey(node))
+            .ToList();
+        if (survivors is null || silent.Count > 0)
         {
-            return Wait($"{string.Join(", ", done.Survivors.Except(survivors?.Names ?? []))} to answer", []);
+            return Wait($"{string.Join(", ", silent)} to answer", []);
         }
 
         if (survivors.NewestRecovery > number)

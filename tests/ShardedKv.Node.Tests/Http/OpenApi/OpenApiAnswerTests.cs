@@ -99,6 +99,9 @@ public sealed class OpenApiAnswerTests : IAsyncLifetime
         await AskAsync(200, "POST", "/v1/shards/3/restore", Encoding.Latin1.GetString(RestoreCodec.Encode(new Restore(
             new RestoreId(Guid.NewGuid()), new ShardId(3), new RoutingRange(0, RoutingRange.EndMax), new Revision(9), 0, false, [new BackupRow(Key.FromText("k"), new Revision(7), "v"u8.ToArray())]))));
         await AskAsync(302, "GET", "/", headers: [("Accept", "text/html")]);
+        await AskAsync(200, "POST", "/v1/keep", """{"history":"5f0c1b7e"}""");
+        await AskAsync(409, "POST", "/v1/keep", """{"history":""}""");
+        await AskAsync(400, "POST", "/v1/keep", """{"history":null}""");
         await AskAsync(200, "POST", "/v1/raise-level?timeout=5s");
         await AskAsync(400, "POST", "/v1/raise-level?timeout=soon");
         await AskAsync(302, "GET", "/console");

@@ -1,0 +1,101 @@
+using System.Globalization;
+using ShardedKv.Actors.Status;
+using ShardedKv.Core.Health;
+
+namespace ShardedKv.Engine.Histories;
+
+/// <summary>Tells an operator of two histories. It gives the facts and the commands, and never advises which to keep,
+/// because either may have writes that the other lacks.</summary>
+internal static class HistoryTexts
+{
+    private const string Save = "`skv backup --as-is` on each node saves what it has";
+
+    public static string StopReason(HistoryReport own, string directory)
+    {
+        var finding = OfStop(own);
+        return $"{Cause(own)}, so this node has stopped serving. Its data stays in {directory}. "
+            + $"{Comparison(own, own.Choice!.Other)}. {finding.Remedy.TrimEnd('.')}";
+    }
+
+    public static HealthFinding OfStop(HistoryReport own)
+    {
+        var other = own.Choice!.Other;
+        var isYield = own.Choice.IsAutomatic && own.History.Cluster != other.History.Cluster;
+        var cause = isYield ? "This cluster was created by accident beside an older one"
+            : own.Choice.IsAutomatic ? "The cluster was recovered without this node"
+            : $"An operator has chosen history {other.History.Name()}";
+        return HealthWords.Finding(
+            isYield ? "cluster-yielded" : "history-stopped",
+            HealthWords.Unavailable,
+            $"{cause}, and history {own.History.Name()} has stopped serving. {Comparison(own, other)}",
+            $"{Save}; after that, a node can join {other.History.Name()} with an empty data directory. "
+            + $"To serve this history instead, run {Command(own, own, other)}.");
+    }
+
+    public static HealthFinding OfMeeting(HistoryReport own, HistoryReport other) => HealthWords.Finding(
+        "other-history",
+        HealthWords.Warning,
+        $"{(other.Node.Length > 0 ? other.Node : "a node")} belongs to {Relation(own.History.To(other.History))}"
+        + $"{(other.IsStopped ? ", and has stopped serving" : "")}. {Comparison(own, other)}",
+        other.IsStopped
+            ? $"{Save}; after that, it can join this cluster with an empty data directory. "
+                + $"To serve its history instead, run {Command(other, own, other)}."
+            : $"If both are meant to run, keep their nodes from finding each other. Otherwise run "
+                + $"{Command(own, own, other)} or {Command(other, own, other)}; the other history then stops, and "
+                + "keeps its data.");
+
+    public static string Displacement(HistoryReport own, HistoryReport other) =>
+        $"this read-only node has found a restored cluster in place of its voters, so its copies are not kept up to "
+        + $"date. {Comparison(own, other)}. `skv backup --as-is` saves what this node has; after that, it can join "
+        + $"{other.History.Name()} with an empty data directory";
+
+    public static string Unknown(HistoryReport own, string name, IEnumerable<HistoryReport> others) =>
+        $"{own.Node} has not met a history named '{name}'. It belongs to {own.History.Name()}"
+        + string.Concat(others.Select(other => other.History.Name()).Distinct().Select(one => $", and has met {one}"));
+
+    private static string Cause(HistoryReport own) => own.Choice! switch
+    {
+        { IsAutomatic: false } choice => $"an operator has chosen history {choice.Other.History.Name()}",
+        { Other.History.Cluster: var other } when other != own.History.Cluster => YieldReason.Of(other),
+        _ => "the cluster was recovered without this data directory",
+    };
+
+    private static string Relation(Kinship ownToOther) => ownToOther switch
+    {
+        Kinship.Successor => "the history that a recovery has replaced with this one",
+        Kinship.Predecessor => "a history that a recovery has made of this one",
+        Kinship.Sibling => "a separate recovery of this cluster",
+        Kinship.Copy => "the cluster that this one was restored from",
+        Kinship.Source => "a cluster that was restored from this one",
+        _ => "another cluster",
+    };
+
+    private static string Comparison(HistoryReport own, HistoryReport other)
+    {
+        var (ours, theirs) = (own.History.Name(), other.History.Name());
+        var newer = own.LastWriteAt == 0 || other.LastWriteAt == 0 ? "It is not known which has the newer writes"
+            : own.LastWriteAt == other.LastWriteAt ? "Neither has recorded a write since they parted"
+            : $"{(own.LastWriteAt > other.LastWriteAt ? ours : theirs)} has the newer writes, but each may have some "
+                + "that the other lacks";
+        return $"This is history {ours} ({LastWrite(own)}), and the other is {theirs} ({LastWrite(other)}). {newer}";
+    }
+
+    private static string LastWrite(HistoryReport report) =>
+        report.LastWriteAt <= 0 || report.LastWriteAt > DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()
+            ? "no write recorded"
+            : DateTimeOffset.FromUnixTimeMilliseconds(report.LastWriteAt)
+                .ToString("'last write' yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
+
+    /// <summary>Each history obeys only an operator who may operate it, so the command names a node of each. The one
+    /// that is to stop comes first, so that the two never serve at the same time.</summary>
+    private static string Command(HistoryReport kept, HistoryReport own, HistoryReport other) =>
+        $"`skv keep {kept.History.Name()} --address "
+        + $"{AddressOf(ReferenceEquals(kept, own) ? other : own)},{AddressOf(kept)}`";
+
+    /// <summary>The address comes from another cluster and goes into a command, so only a plain one is repeated.
+    /// </summary>
+    private static string AddressOf(HistoryReport report) => report.HttpAddress.Length > 0
+        && report.HttpAddress.All(letter => char.IsAsciiLetterOrDigit(letter) || ".:/-_[]".Contains(letter))
+        ? report.HttpAddress
+        : $"NODE-OF-{report.History.Name()}";
+}
