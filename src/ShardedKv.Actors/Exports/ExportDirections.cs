@@ -10,6 +10,8 @@ namespace ShardedKv.Actors.Exports;
 /// <summary>Takes a question for a shard to the replica here that can answer it, or says which node has one.</summary>
 internal static class ExportDirections
 {
+    private static readonly TimeSpan OfferMax = TimeSpan.FromSeconds(20);
+
     public static void Answer(ExportQuery query, MetaState? meta, NodeName self, LocalReplicas<IActorRef> replicas, IActorRef asker)
     {
         if (meta is null || meta.Configurations.IsEmpty)
@@ -57,17 +59,28 @@ internal static class ExportDirections
     /// </summary>
     private static void AnswerAsIs(ConfirmExport export, LocalReplicas<IActorRef> replicas, IActorRef asker)
     {
-        var newest = replicas.All
-            .Where(replica => replica.IsWhole && replica.Report?.HandOffs?.Serving.Contains(export.Shard) == true)
-            .MaxBy(replica => replica.Report!.HandOffs!.Configuration.Number);
-        if (newest is not null)
+        var groups = replicas.All.Where(replica => replica.IsWhole && replica.Group != MetaState.MetaGroup).ToList();
+        if (groups.Exists(replica => replica.Report is null))
         {
-            newest.Actor!.Tell(export, asker);
+            asker.Tell(new ExportAnswer.Later("This node's replicas are still starting."));
             return;
         }
 
-        asker.Tell(replicas.All.Any(replica => replica is { IsWhole: true, Report: null })
-            ? new ExportAnswer.Later("This node's replicas are still starting.")
-            : new ExportAnswer.NotHere());
+        var candidates = groups.Where(replica => replica.Report is { } report
+            && (report.HandOffs!.Serving.Contains(export.Shard) || report.Status.Applied < report.Status.LastLog.Index));
+        NewestAsync([.. candidates.Select(replica => replica.Actor!.Ask<AsIsOffer>(export, OfferMax))]).PipeTo(asker);
+    }
+
+    private static async Task<ExportAnswer> NewestAsync(Task<AsIsOffer>[] offers)
+    {
+        try
+        {
+            return (await Task.WhenAll(offers).ConfigureAwait(false)).Where(offer => offer.Ready is not null)
+                .MaxBy(offer => offer.Configuration)?.Ready ?? (ExportAnswer)new ExportAnswer.NotHere();
+        }
+        catch (Exception failure)
+        {
+            return new ExportAnswer.Later($"A replica on this node cannot be read now: {failure.Message}");
+        }
     }
 }

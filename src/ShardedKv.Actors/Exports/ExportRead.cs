@@ -9,10 +9,8 @@ namespace ShardedKv.Actors.Exports;
 /// <summary>A shard as a whole, from the replica that leads its group.</summary>
 internal sealed record ExportRead(ConfirmExport Export, ReplicaSpec Spec, GroupStore Store, IActorRef Asker) : StateQuestion(ReadMode.Linearizable)
 {
-    public ExportAnswer Ready =>
-        new ExportAnswer.Ready(() => Store.OpenExport(Export.Shard, Export.Cluster, Spec.Room));
-
-    public override void Answer() => Asker.Tell(Ready);
+    public override void Answer() =>
+        Asker.Tell(new ExportAnswer.Ready(() => Store.OpenExport(Export.Shard, Export.Cluster, Spec.Room)));
 
     public override void Refuse(StateNotConfirmed refusal, MetaState? meta) => Asker.Tell(refusal switch
     {

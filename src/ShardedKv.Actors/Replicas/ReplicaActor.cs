@@ -66,6 +66,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
         _port?.Close();
         _ticks?.Stop();
         _work?.Cuts.Dispose();
+        _work?.AsIs.Dispose();
         _spec.Counters.Follow(null);
         _spec.Counters.IsSleeping = false;
         _spec.Settings.Memory.Logs.Forget(_spec.Group);
@@ -139,7 +140,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 _opened.Store.SaveSpace(disks.SavesSpace);
                 break;
             case ConfirmExport { IsAsIs: true } export:
-                Sender.Tell(new ExportRead(export, _spec, _opened.Store, Sender).Ready);
+                _work.AsIs.Answer(export, _replica.Unapplied, Sender);
                 break;
             case ConfirmExport export:
                 _replica.Read(new ExportRead(export, _spec, _opened.Store, Sender));

@@ -28,6 +28,8 @@ internal sealed class ReplicaWork(ReplicaSpec spec, StoreOpened opened, IActorCo
 
     public ReplicaCuts Cuts { get; } = new(spec, opened.Store, log);
 
+    public AsIsExports AsIs { get; } = new(spec, opened.Store);
+
     public ReplicaTraces Traces { get; } = new(spec);
 
     /// <summary>The newest state of the meta group; null: none has come.</summary>
@@ -174,6 +176,7 @@ internal sealed class ReplicaWork(ReplicaSpec spec, StoreOpened opened, IActorCo
         replica.LogRoomIs(spec.Settings.Memory.Logs.Report(spec.Group, replica.LogBytes));
         _members.Look(replica.Status);
         Cuts.Tick();
+        AsIs.Tick();
         _backlog.Tick();
         var (writeTime, at) = replica.JournalPace;
         spec.JournalPace.Note(writeTime, at);

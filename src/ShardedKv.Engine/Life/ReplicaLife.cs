@@ -119,6 +119,8 @@ public sealed class ReplicaLife
 
     internal LogPosition DurableCommit => replica.DurableCommit;
 
+    internal ImmutableArray<Entry> Unapplied => replica.EntriesAfter(Status.Applied);
+
     /// <summary>As <see cref="Replica.RestoreCommit"/>. A voter learns what is committed only from its group.</summary>
     internal void RestoreCommit(LogPosition committed)
     {

@@ -280,6 +280,9 @@ internal sealed class GroupReplica<TOrigin>
     /// <summary>What a read-only node needs to know about this replica.</summary>
     public CopyStanding Standing => new(life.DurableCommit, life.IsJoining, KnownCommit > life.Status.LastLog.Index);
 
+    /// <summary>The entries that the store may lack, whether they are committed or not.</summary>
+    public ImmutableArray<Entry> Unapplied => life.Unapplied;
+
     /// <inheritdoc cref="ReplicaLife.RestoreCommit"/>
     public void RestoreCommit(LogPosition committed) => life.RestoreCommit(committed);
 
