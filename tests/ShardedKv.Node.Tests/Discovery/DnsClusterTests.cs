@@ -78,7 +78,7 @@ public sealed class DnsClusterTests : IAsyncLifetime
         await AssertWrittenAsync(first[0]);
         await AssertWrittenAsync(first[1]);
 
-        // These are the steps in recovery.md.
+        // Earlier releases had the operator delete this file, which must keep working.
         await Task.WhenAll(second.Select(host => host.StopAsync()));
         Array.ForEach(["n3", "n4"], name => File.Delete(Path.Combine(_folder.Sub(name), "YIELDED")));
         var apart = Listing($"n3@127.0.0.3:{_port + 1}", $"n4@127.0.0.4:{_port + 1}")
