@@ -286,7 +286,8 @@ public sealed class ShardedKvExtension : IExtension
         var health = await _readiness.HealthAsync(HealthQuery.Instance).ConfigureAwait(false);
         return Ended.IsCompleted
             ? health
-            : health.WarningOf(_condition.Certificates.Warning).WarningOf(_condition.BackupWarning);
+            : health.WarningOf(_condition.Certificates.Warning).WarningOf(_condition.BackupWarning)
+                .WarningOf(_condition.LoginWarning);
     }
 
     /// <summary>What the cluster keeps of itself, as this node knows it now; null while it knows nothing. It may lag behind, for long on a node that is cut off:

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace ShardedKv.Backups;
 
 /// <summary>A cluster that another one was restored from, directly or through others.</summary>
@@ -7,4 +9,11 @@ internal sealed record Ancestor(Guid Cluster, string Newest)
 {
     /// <summary>A cluster remembers so many, the nearest first. Their own points name the more distant ones.</summary>
     public const int CountMax = 16;
+
+    /// <summary>The stamp of its sign of life at that time; null if an earlier version made the restore. If it has
+    /// another now, it has gone on too.</summary>
+    /// <remarks>The two are compared only when a later restore needs to know. So no restore waits to see whether its
+    /// source still runs, no clock is asked, and a source that was only down for a while counts as well.</remarks>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Sign { get; init; }
 }

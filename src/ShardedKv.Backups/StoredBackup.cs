@@ -43,6 +43,9 @@ internal sealed record StoredBackup(
     /// not saved.</summary>
     public byte[]? Access { get; init; }
 
+    /// <summary>Its manifest says that the cluster required a login.</summary>
+    public bool RequiresLogin { get; init; }
+
     public OptionNames Names { get; init; } = OptionNames.CommandLine;
 
     /// <summary>The same backup, in which these shards have no rows.</summary>

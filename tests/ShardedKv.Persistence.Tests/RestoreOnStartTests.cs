@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Http.Headers;
 using System.Security.Cryptography;
 using System.Text.RegularExpressions;
 using Akka.Actor;
@@ -256,6 +257,62 @@ public sealed class RestoreOnStartTests : IAsyncLifetime, IDisposable
         Assert.Equal(HttpStatusCode.NotFound, (await http.GetAsync(key)).StatusCode);
         http.DefaultRequestHeaders.Authorization = null;
         Assert.Equal(HttpStatusCode.Unauthorized, (await http.GetAsync(key)).StatusCode);
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    [Trait("Category", "Long")]
+    public async Task A_cluster_that_required_a_login_never_comes_back_open(bool hasUsers)
+    {
+        const string User = """{"name":"ann","password":"a long password","addRoles":["admin"]}""";
+        var settings = hasUsers ? $"{On}, {KeySetting("key")}" : On;
+        using var http = new HttpClient();
+        var ann = new AuthenticationHeaderValue("Basic", Convert.ToBase64String("ann:a long password"u8));
+        await using (var lost = await StartProgramAsync("lost", settings))
+        {
+            await AddAnnAsync(lost);
+            http.DefaultRequestHeaders.Authorization = ann;
+            (await http.PostAsync(new Uri(lost.Addresses[0], "/v1/auth/enable"), null)).EnsureSuccessStatusCode();
+            await NextPointAsync();
+        }
+
+        await using (await StartProgramAsync("lost again", settings))
+        {
+            await NextPointAsync();
+        }
+
+        await using var restored = await StartProgramAsync("restored", settings);
+
+        var key = new Uri(restored.Addresses[0], "/v1/kv/owner");
+        http.DefaultRequestHeaders.Authorization = null;
+        Assert.Equal(HttpStatusCode.Unauthorized, (await http.GetAsync(key)).StatusCode);
+        if (!hasUsers)
+        {
+            await HealthAsync(namesRecover: true);
+            var (_, token, _) = await SkvProcess.RunAsync(
+                ["auth", "recover", "--data-directory", Path.Combine(_folder.Sub("restored"), "n1")]);
+            http.DefaultRequestHeaders.Authorization = new("Bearer", token.Trim());
+            await AddAnnAsync(restored);
+        }
+
+        http.DefaultRequestHeaders.Authorization = ann;
+        Assert.Equal(HttpStatusCode.NotFound, (await http.GetAsync(key)).StatusCode);
+        await HealthAsync(namesRecover: false);
+
+        async Task AddAnnAsync(RunningCluster cluster)
+        {
+            using var body = new StringContent(User, null, "application/json");
+            (await http.PostAsync(new Uri(cluster.Addresses[0], "/v1/auth/users/add"), body)).EnsureSuccessStatusCode();
+        }
+
+        async Task HealthAsync(bool namesRecover)
+        {
+            using var patience = new CancellationTokenSource(Patience);
+            while ((await http.GetStringAsync(new Uri(restored.Addresses[0], "/healthz/ready")))
+                .Contains("skv auth recover", StringComparison.Ordinal) != namesRecover)
+            {
+                await Task.Delay(TimeSpan.FromMilliseconds(50), patience.Token);
+            }
+        }
     }
 
     [Theory]

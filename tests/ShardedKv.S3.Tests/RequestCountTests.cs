@@ -111,7 +111,10 @@ public sealed class RequestCountTests(ITestOutputHelper output) : IDisposable
     {
         _aws.Bucket.Requests.Clear();
         await work();
-        var requests = _aws.Bucket.Requests.ToList();
+
+        // The signs of life go by the time, whatever work is done meanwhile.
+        var requests = _aws.Bucket.Requests
+            .Where(request => !request.Key.StartsWith("shop/alive/", StringComparison.Ordinal)).ToList();
         var counts = requests.CountBy(request => request.Operation).Select(count => $"{count.Value} {count.Key}");
         output.WriteLine($"{name}: {requests.Count} requests ({string.Join(", ", counts)})");
         return requests;

@@ -11,8 +11,7 @@ using ShardedKv.Engine.Meta;
 namespace ShardedKv.Actors.Backups;
 
 /// <summary>Reads and changes the meta group's <see cref="OriginRecord"/>. Any thread.</summary>
-/// <remarks>The record's ancestors are their <see cref="Ancestor.Newest"/> manifests' names, one on each line.
-/// </remarks>
+/// <remarks>The record's ancestors are <see cref="OriginLines"/>.</remarks>
 internal sealed class ClusterOrigin(ShardedKvExtension node)
 {
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(50);
@@ -25,22 +24,19 @@ internal sealed class ClusterOrigin(ShardedKvExtension node)
     public MetaState? Known => node.Access.Known.State is { Configurations.IsEmpty: false } state ? state : null;
 
     public static ImmutableArray<Ancestor> AncestorsOf(OriginRecord origin) =>
-    [
-        .. Encoding.UTF8.GetString(origin.Ancestors.Span).Split('\n').Select(PointName.Parse).OfType<PointName>()
-            .Select(point => new Ancestor(point.Cluster, point.Manifest)),
-    ];
+        OriginLines.Read(Encoding.UTF8.GetString(origin.Ancestors.Span).Split('\n'));
 
-    /// <summary>Records that an operator has restored all of a point into the empty cluster.</summary>
-    /// <param name="ancestors">The <see cref="Ancestor.Newest"/> of each.</param>
+    /// <summary>Records that an operator is restoring a backup into the empty cluster, or has done so.</summary>
+    /// <param name="ancestors">Its <see cref="OriginLines"/>.</param>
     /// <returns>Null if it is recorded, and otherwise the failure.</returns>
     public async Task<KvReply?> AdoptAsync(string point, string[] ancestors, CancellationToken cancellation)
     {
-        if (PointId.Parse(point) is null || ancestors.Length is 0 or > Ancestor.CountMax
-            || !ancestors.All(name => name is not null && PointName.Parse(name) is not null))
+        if ((PointId.Parse(point) is null && !OriginLines.IsId(point))
+            || ancestors.Length is 0 or > OriginLines.CountMax || !ancestors.All(OriginLines.IsValid))
         {
             return new Rejected(
                 RejectReason.Malformed,
-                $"an origin needs the id of a restore point, and the names of 1 to {Ancestor.CountMax} manifests");
+                $"an origin needs the id of a backup, and 1 to {OriginLines.CountMax} entries that name its ancestors");
         }
 
         if (Known is { FeatureLevel: < FeatureLevels.Backups })
@@ -53,8 +49,9 @@ internal sealed class ClusterOrigin(ShardedKvExtension node)
             ? null
             : new Unavailable(Known?.Origin.Obstacle ?? "the meta group did not record the origin in time");
 
-        bool IsAdopted(OriginRecord origin) =>
-            origin.Point == point && origin.Ancestors.Span.SequenceEqual(change.Ancestors.Span);
+        // The beginning of a repeated restore must not replace what the end of the first has recorded.
+        bool IsAdopted(OriginRecord origin) => origin.Point == point
+            && (ancestors.All(OriginLines.IsId) || origin.Ancestors.Span.SequenceEqual(change.Ancestors.Span));
     }
 
     public static ChangeOrigin ChangeOf(OriginStep step, string text, IEnumerable<string>? ancestors = null) =>

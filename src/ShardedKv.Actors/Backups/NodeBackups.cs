@@ -50,7 +50,11 @@ internal sealed class NodeBackups
         };
         var manifest = await new BackupWriter(Cluster, Progress.Unseen, _ => Task.CompletedTask)
             .RunAsync(layout, cancellation).ConfigureAwait(false);
-        return layout.Incomplete is not [var key, ..] ? manifest.Describe() : manifest.Describe() with
+        var made = manifest.Describe() with
+        {
+            Warning = _node.Settings.Backup?.Key is null ? null : BackupDirectory.NotEncrypted,
+        };
+        return layout.Incomplete is not [var key, ..] ? made : made with
         {
             Keys = null,
             NewBytes = null,

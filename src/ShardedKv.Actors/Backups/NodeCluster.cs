@@ -13,6 +13,8 @@ using ShardedKv.Core.Meta;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Security;
+using ShardedKv.Engine.Histories;
 using ShardedKv.Http.Json;
 using ShardedKv.Node.Http;
 using ShardedKv.Raft;
@@ -44,9 +46,12 @@ internal sealed class NodeCluster(ShardedKvExtension node, NodeCalls calls, stri
     public async Task<ClusterFacts> FactsAsync(CancellationToken cancellation)
     {
         var meta = await MetaAsync(cancellation).ConfigureAwait(false);
-        return new ClusterFacts(meta.Cluster.Value, meta.FeatureLevel, meta.Recovery?.Number ?? 0)
+        var access = await _users.SaveNewestKnownAsync(meta.Access.Content).ConfigureAwait(false);
+        return new ClusterFacts(History.Of(meta), meta.FeatureLevel)
         {
-            Access = await _users.SaveNewestKnownAsync(meta.Access.Content).ConfigureAwait(false),
+            Node = $"{node.Settings.Node} on {Environment.MachineName}:{Path.GetFullPath(node.Settings.DataDirectory)}",
+            Access = access,
+            RequiresLogin = AccessState.Decode(access).IsLoginRequired,
             Ancestors = ClusterOrigin.AncestorsOf(meta.Origin),
         };
     }
@@ -173,6 +178,10 @@ internal sealed class NodeCluster(ShardedKvExtension node, NodeCalls calls, stri
     public Task<AccessRestoredDocument> RestoreUsersAsync(
         AccessRestoreDocument request, CancellationToken cancellation) =>
         RetryAsync("the cluster did not take the users", () => _users.RestoreAsync(request), cancellation);
+
+    /// <summary>Requires a login even if nobody can log in.</summary>
+    public Task RequireLoginAsync(CancellationToken cancellation) =>
+        RetryAsync("the cluster could not be made to require a login", _users.RequireLoginAsync, cancellation);
 
     public Task<Found?> GetAsync(Key key, CancellationToken cancellation) => RetryAsync(
         $"the key {key} could not be read",

@@ -37,27 +37,40 @@ internal sealed class NodeUsers(ShardedKvExtension node)
             return answer;
         }
 
-        var (outcome, version) = await node.Access.ChangeAsync(
-            newest => Task.FromResult(Decide(newest)), TimeProvider.System.GetTimestamp(), Wait).ConfigureAwait(false);
-        answer.UnconfirmedNodes = outcome == ReplaceOutcome.Applied
-            ? await node.Access.SpreadAsync(version).ConfigureAwait(false)
-            : throw NotNow("the meta group did not confirm the change");
+        var version = await ChangeAsync(Decide).ConfigureAwait(false);
+        answer.UnconfirmedNodes = await node.Access.SpreadAsync(version).ConfigureAwait(false);
         return answer;
 
         byte[] Decide(StoredAccess newest)
         {
-            // A new cluster soon records that all of its nodes support users.
-            var next = newest.MayChange
-                ? restore.Apply(AccessState.Decode(newest.Content), TimeProvider.System.GetUtcNow())
-                : throw NotNow("users can be changed once all nodes of the cluster are upgraded");
+            var next = restore.Apply(Changeable(newest), TimeProvider.System.GetUtcNow());
             answer.LoginRequired = next.IsLoginRequired;
             return next.Encode();
         }
     }
 
+    /// <returns>The version of the change.</returns>
+    public Task<long> RequireLoginAsync() => ChangeAsync(newest => (Changeable(newest) with
+    {
+        IsLoginRequired = true,
+        SigningKey = RandomNumberGenerator.GetBytes(AccessState.SigningKeyBytes),
+    }).Encode());
+
+    /// <summary>A new cluster soon records that all of its nodes support users.</summary>
+    private static AccessState Changeable(StoredAccess newest) => newest.MayChange
+        ? AccessState.Decode(newest.Content)
+        : throw NotNow("users can be changed once all nodes of the cluster are upgraded");
+
     private static byte[] Saved(StoredAccess stored) => SavedAccess.Write(AccessState.Decode(stored.Content));
 
     private static NodeCallException NotNow(string reason) => new(reason, isAnswered: true);
+
+    private async Task<long> ChangeAsync(Func<StoredAccess, byte[]> decide)
+    {
+        var (outcome, version) = await node.Access.ChangeAsync(
+            newest => Task.FromResult(decide(newest)), TimeProvider.System.GetTimestamp(), Wait).ConfigureAwait(false);
+        return outcome == ReplaceOutcome.Applied ? version : throw NotNow("the meta group did not confirm the change");
+    }
 
     private async Task<StoredAccess> NewestAsync() =>
         await node.Access.ConfirmAsync(Wait).ConfigureAwait(false) ?? throw NotNow("the meta group has no leader");

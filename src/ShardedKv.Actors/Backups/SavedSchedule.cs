@@ -5,9 +5,10 @@ using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Actors.Backups;
 
-/// <summary>Keeps the time that a node has measured since the newest restore point in its data directory.</summary>
+/// <summary>Keeps the time that a node has measured since the newest restore point in its data directory, and the
+/// ids of the cluster's last points.</summary>
 /// <remarks>Without it, a cluster that never runs for a whole interval would count no time, and keep its points for
-/// ever. The file may be lost or out of date, which only keeps points longer.</remarks>
+/// ever. The time may be lost or out of date, which only keeps points longer.</remarks>
 internal sealed class SavedSchedule(string dataDirectory, BackupPolicy policy)
 {
     private const string FileName = "backup-schedule.json";
@@ -15,6 +16,8 @@ internal sealed class SavedSchedule(string dataDirectory, BackupPolicy policy)
     private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(30);
 
     private readonly string _path = Path.Combine(Path.GetFullPath(dataDirectory), FileName);
+    private readonly Lock _gate = new();
+    private volatile OwnPoint[] _own = [];
     private TimeSpan _unsaved;
 
     public Task Saving { get; private set; } = Task.CompletedTask;
@@ -36,26 +39,38 @@ internal sealed class SavedSchedule(string dataDirectory, BackupPolicy policy)
     }
 
     /// <summary>Saves the schedule now and then, and never waits for the disk.</summary>
-    public void Pass(TimeSpan elapsed, BackupSchedule schedule)
+    public void Pass(TimeSpan elapsed, BackupScheduler scheduler)
     {
         _unsaved += elapsed;
-        if (Saving.IsCompleted && schedule.Newest is not null
+        if (Saving.IsCompleted && scheduler.Schedule.Newest is not null
             && (_unsaved >= PauseMax || _unsaved >= policy.KeepFor / 8))
         {
             _unsaved = TimeSpan.Zero;
-            Saving = Blocking.RunAsync(() => Save(schedule));
+            Saving = Blocking.RunAsync(() => Save(scheduler));
         }
     }
 
-    private void Save(BackupSchedule schedule)
+    /// <returns>Whether the disk has the schedule's own points now.</returns>
+    public Task<bool> SaveOwnAsync(BackupScheduler scheduler) => _own.SequenceEqual(scheduler.Schedule.Own ?? [])
+        ? Task.FromResult(true)
+        : Blocking.RunAsync(() => Save(scheduler));
+
+    private bool Save(BackupScheduler scheduler)
     {
         try
         {
-            Durably.Replace(_path, BackupJson.Encode(schedule));
+            lock (_gate)
+            {
+                var schedule = scheduler.Schedule;
+                Durably.Replace(_path, BackupJson.Encode(schedule));
+                _own = [.. schedule.Own ?? []];
+                return true;
+            }
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             // The node reports a full or failing disk by itself.
+            return false;
         }
     }
 }

@@ -7,6 +7,7 @@ using ShardedKv.Backups.Points;
 using ShardedKv.Backups.Scheduling;
 using ShardedKv.Backups.Targets;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
 
 namespace ShardedKv.Actors.Backups;
@@ -29,6 +30,7 @@ internal sealed class ScheduledBackups(
 
     private readonly BackupInstruments _instruments = new(node.Meter, settings.Policy.Interval);
     private readonly PointRequests _requests = new();
+    private readonly SavedSchedule _saved = new(node.Settings.DataDirectory, settings.Policy);
     private string _address = "";
 
     /// <returns>It completes when the node has ended, and the work on the target with it.</returns>
@@ -66,12 +68,18 @@ internal sealed class ScheduledBackups(
     private async Task RunAsync()
     {
         using var ended = new CancellationTokenSource();
-        using var repository = new BackupRepository(BackupTargets.Open(settings.Target), settings.Key);
-        var scheduler = new BackupScheduler(
+        using var repository = new BackupRepository(BackupTargets.Open(settings.Target), settings.Key)
+        {
+            Url = BackupTargets.IsUrl(settings.Target) ? settings.Target : null,
+        };
+        BackupScheduler scheduler = null!;
+        scheduler = new BackupScheduler(
             new NodeCluster(node, calls, repository.Identity), repository, settings.Policy, this, TimeProvider.System,
-            Random.Shared);
-        var saved = new SavedSchedule(node.Settings.DataDirectory, settings.Policy);
-        scheduler.Follow(saved.Read() ?? scheduler.Schedule);
+            Random.Shared)
+        {
+            ExchangeAsync = cancellation => ExchangeAsync(scheduler, cancellation),
+        };
+        scheduler.Follow(_saved.Read() ?? scheduler.Schedule);
         _address = repository.Address;
         var uploads = new ShardUploads(node, repository, settings.Policy.BytesPerSecond, ended.Token);
         Serve(scheduler, uploads);
@@ -82,8 +90,9 @@ internal sealed class ScheduledBackups(
             var step = Stopwatch.GetElapsedTime(lookedAt, now);
             lookedAt = now;
             scheduler.Pass(step < StepMax ? step : StepMax);
-            saved.Pass(step, scheduler.Schedule);
+            _saved.Pass(step, scheduler);
             condition.BackupWarning = scheduler.Schedule.Warning(settings.Policy);
+            condition.BackupNote = scheduler.Schedule.Note();
             _instruments.Found(PointId.Parse(scheduler.Schedule.Newest ?? "")?.Time);
             if (!IsInCharge())
             {
@@ -97,7 +106,7 @@ internal sealed class ScheduledBackups(
 
         await ended.CancelAsync().ConfigureAwait(false);
         await uploads.Running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await Task.WhenAll(leading, saved.Saving).ConfigureAwait(false);
+        await Task.WhenAll(leading, _saved.Saving).ConfigureAwait(false);
     }
 
     private bool IsInCharge() => condition.LeadsMetaGroup && !node.Ended.IsCompleted
@@ -108,14 +117,14 @@ internal sealed class ScheduledBackups(
         calls.Handle(NodeCallKind.BackUpShard, uploads.WriteAsync);
         calls.Handle(NodeCallKind.BackUpNow, async body => BackupJson.Encode(
             await _requests.AnswerAsync(BackupJson.Decode<PointCall>(body), IsInCharge()).ConfigureAwait(false)));
-        calls.Handle(NodeCallKind.BackupSchedule, body =>
+        calls.Handle(NodeCallKind.BackupSchedule, async body =>
         {
-            if (!condition.LeadsMetaGroup)
-            {
-                scheduler.Follow(BackupJson.Decode<BackupSchedule>(body));
-            }
+            Action<BackupSchedule> take = condition.LeadsMetaGroup ? scheduler.Learn : scheduler.Follow;
+            take(BackupJson.Decode<BackupSchedule>(body));
 
-            return Task.FromResult(BackupJson.Encode(scheduler.Schedule));
+            // An answer with the own points says that they are on this node's disk.
+            var isSaved = !node.Ended.IsCompleted && await _saved.SaveOwnAsync(scheduler).ConfigureAwait(false);
+            return BackupJson.Encode(isSaved ? scheduler.Schedule : scheduler.Schedule with { Own = null });
         });
     }
 
@@ -124,7 +133,9 @@ internal sealed class ScheduledBackups(
     {
         using var over = new CancellationTokenSource();
         var (attempt, reread, sharing) = (Task.CompletedTask, Task.CompletedTask, Task.CompletedTask);
+        var sign = Task.CompletedTask;
         BackupSchedule? shared = null;
+        scheduler.Lead();
         for (var isNew = true; IsInCharge(); isNew = false)
         {
             if (attempt.IsCompleted && _requests.Take() is var request
@@ -136,6 +147,11 @@ internal sealed class ScheduledBackups(
             if (reread.IsCompleted && scheduler.IsRereadDue)
             {
                 reread = scheduler.RereadAsync(over.Token);
+            }
+
+            if (sign.IsCompleted && scheduler.IsSignDue)
+            {
+                sign = scheduler.LeaveSignAsync(over.Token);
             }
 
             // A leader that has just started knows less than the others until it has looked at the target.
@@ -152,10 +168,29 @@ internal sealed class ScheduledBackups(
         }
 
         await over.CancelAsync().ConfigureAwait(false);
-        await Task.WhenAll(attempt, reread, sharing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(attempt, reread, sharing, sign).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private async Task ShareAsync(BackupScheduler scheduler, NodeName other, CancellationToken cancellation)
+    /// <inheritdoc cref="BackupScheduler.ExchangeAsync"/>
+    private async Task<bool> ExchangeAsync(BackupScheduler scheduler, CancellationToken cancellation)
+    {
+        var meta = condition.Access.State!;
+        var answers = meta.Placements[MetaState.MetaGroup].Replicas.Select(replica => replica.Node)
+            .Where(other => other != node.Settings.Node && meta.VotingNodes.ContainsKey(other))
+            .Select(other => ShareAsync(scheduler, other, cancellation)).ToList();
+        var missing = (answers.Count + 1) / 2;
+        while (missing > 0 && answers.Count > 0)
+        {
+            var answer = await Task.WhenAny(answers).ConfigureAwait(false);
+            answers.Remove(answer);
+            missing -= await answer.ConfigureAwait(false) ? 1 : 0;
+        }
+
+        return await _saved.SaveOwnAsync(scheduler).ConfigureAwait(false) && missing == 0;
+    }
+
+    /// <returns>Whether the other node has saved the own points, and told which it knows.</returns>
+    private async Task<bool> ShareAsync(BackupScheduler scheduler, NodeName other, CancellationToken cancellation)
     {
         try
         {
@@ -163,11 +198,14 @@ internal sealed class ScheduledBackups(
             var answer = await calls.CallAsync(
                 other, NodeCallKind.BackupSchedule, BackupJson.Encode(scheduler.Schedule), wait, cancellation)
                 .ConfigureAwait(false);
-            scheduler.Learn(BackupJson.Decode<BackupSchedule>(answer));
+            var others = BackupJson.Decode<BackupSchedule>(answer);
+            scheduler.Learn(others);
+            return others.Own is not null;
         }
         catch (NodeCallException)
         {
             // It gets the next one, or it has an earlier version.
+            return false;
         }
     }
 

@@ -4,6 +4,7 @@ using ShardedKv.Actors.Administration;
 using ShardedKv.Actors.Nodes;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Backups;
+using ShardedKv.Backups.Points;
 using ShardedKv.Backups.Restoring;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Operations;
@@ -46,7 +47,7 @@ internal sealed class StartRestore(
     private bool IsInCharge => condition.LeadsMetaGroup && !node.Ended.IsCompleted
         && _origin.Known is { Origin.IsRestoring: true };
 
-    /// <summary>Call once. It ends when the cluster serves, or with the node.</summary>
+    /// <summary>Call once. It ends when the cluster serves and can be entered, or with the node.</summary>
     public async Task RunAsync()
     {
         var wasRestoring = false;
@@ -55,6 +56,11 @@ internal sealed class StartRestore(
             if (node.Access.Known.State?.Origin is { IsRestoring: false } origin)
             {
                 LogEnd(origin, wasRestoring);
+                if (origin.Point.Length > 0)
+                {
+                    await StartLogin.WarnWhileClosedAsync(condition, node.Ended, log).ConfigureAwait(false);
+                }
+
                 return;
             }
 
@@ -175,6 +181,10 @@ internal sealed class StartRestore(
         {
             (await users.RunAsync(cluster, cancellation).ConfigureAwait(false)).ForEach(Warn);
         }
+        else
+        {
+            await StartLogin.KeepAsync(stored, cluster, Warn, cancellation).ConfigureAwait(false);
+        }
 
         if (await DecideAsync(OriginStep.Choose, point, cancellation).ConfigureAwait(false) != point)
         {
@@ -187,7 +197,7 @@ internal sealed class StartRestore(
         var level = Math.Min(stored.Configuration.FeatureLevel, FeatureLevels.Known);
         await LevelRaise.RunAsync(node, level, RaiseWait, cancellation).ConfigureAwait(false);
         await NodeBackups.LoadAsync(job, backup, cluster, cancellation).ConfigureAwait(false);
-        var finish = ClusterOrigin.ChangeOf(OriginStep.Finish, point, stored.Ancestors.Select(one => one.Newest));
+        var finish = ClusterOrigin.ChangeOf(OriginStep.Finish, point, OriginLines.Of(stored.Ancestors));
         await RecordAsync(finish, origin => !origin.IsRestoring, cancellation).ConfigureAwait(false);
 
         void Warn(string warning) => log.Warning("{0}", warning);

@@ -62,6 +62,9 @@ internal sealed record NodeReport(string Node, string HttpAddress, string Remoti
     /// <summary>As in <see cref="NodeRow"/>.</summary>
     public string? BackupWarning { get; init; }
 
+    /// <summary>As in <see cref="NodeRow"/>.</summary>
+    public string? BackupNote { get; init; }
+
     /// <summary>As <see cref="NodeRow.SecurityWarning"/>.</summary>
     public string? SecurityWarning { get; init; }
 

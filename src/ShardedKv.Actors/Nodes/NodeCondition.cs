@@ -30,6 +30,12 @@ internal sealed class NodeCondition
         set => _backupWarning = value;
     }
 
+    /// <summary>Names the restore points that only an operator deletes; null if there are none.</summary>
+    public string? BackupNote { get; set; }
+
+    /// <summary>Says how to enter a restored cluster that has no users; null for any other cluster.</summary>
+    public string? LoginWarning { get; set; }
+
     /// <summary>Those of the links and of HTTPS.</summary>
     public CertificatesInUse Certificates { get; } = new();
 

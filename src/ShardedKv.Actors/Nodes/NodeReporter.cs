@@ -32,6 +32,7 @@ internal sealed class NodeReporter(NodeSpec spec)
             Detour = node.Peers.Detour,
             CertificateWarning = spec.Condition.Certificates.Warning,
             BackupWarning = spec.Condition.BackupWarning,
+            BackupNote = spec.Condition.BackupNote,
             SecurityWarning = spec.Condition.Ports.Text,
             Load = spec.Meter.Requests.Load(),
             ClientLoad = spec.Clients.Load,

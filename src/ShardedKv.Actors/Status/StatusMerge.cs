@@ -51,6 +51,7 @@ internal static class StatusMerge
                 Detour = report?.Detour,
                 CertificateWarning = report?.CertificateWarning,
                 BackupWarning = report?.BackupWarning,
+                BackupNote = report?.BackupNote,
                 SecurityWarning = report?.SecurityWarning,
                 Version = report?.Vitals?.Version,
                 SupportedLevel = report is { FeatureLevel: > 0 } ? report.FeatureLevel : null,

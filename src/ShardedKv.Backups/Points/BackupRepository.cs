@@ -14,6 +14,15 @@ internal sealed class BackupRepository(IBackupTarget target, BackupKey? key) : I
 
     public string Address => target.Address;
 
+    /// <summary>The URL with its options, which <see cref="Address"/> leaves out; null for a directory.</summary>
+    public string? Url { get; init; }
+
+    /// <summary>The target as the argument of a command that a message recommends.</summary>
+    public string Argument => (Url ?? Address) is var text
+        && text.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '/' or ':' or '.' or '_' or '-')
+            ? text
+            : $"\"{text}\"";
+
     public bool IsEncrypted => key is not null;
 
     /// <summary>Equal for two nodes that have the same target and key.</summary>
@@ -34,6 +43,10 @@ internal sealed class BackupRepository(IBackupTarget target, BackupKey? key) : I
 
     public bool Exists(PointName point, CancellationToken cancellation) =>
         Points(point.Cluster, cancellation).Any(listed => listed.Id == point.Id);
+
+    /// <summary>The stamp of a cluster's sign of life, as it is now.</summary>
+    public string StampOf(Guid cluster, CancellationToken cancellation) =>
+        LifeSign.StampOf(new LifeSigns(target, cluster, cancellation).ReadSign());
 
     public PointManifest ManifestOf(PointName point, CancellationToken cancellation)
     {

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using ShardedKv.Engine.Histories;
 
 namespace ShardedKv.Backups.Points;
 
@@ -14,6 +15,9 @@ internal sealed partial class PointChoice(
 
     /// <summary>Says if a point needs another key, which also hides where its cluster was restored from.</summary>
     public Func<PointName, BackupKeyException?> KeyFaultOf { get; init; } = _ => null;
+
+    /// <summary>Reads the stamp of a cluster's sign of life.</summary>
+    public Func<Guid, string> StampOf { get; init; } = _ => LifeSign.StampOf(null);
 
     /// <param name="at">An id or a time; null for the newest point.</param>
     /// <param name="cluster">The beginning of a cluster's id; null for any.</param>
@@ -51,7 +55,7 @@ internal sealed partial class PointChoice(
     {
         var clusters = ancestors.ToHashSet();
         while (_clusters.FirstOrDefault(other => !clusters.Contains(other.Key)
-            && AncestorsOf(other.Key).Any(ancestor => clusters.Contains(ancestor.Cluster))) is { } descendant)
+            && clusters.Any(cluster => IsCopy(other.Key, cluster))) is { } descendant)
         {
             clusters.Add(descendant.Key);
         }
@@ -59,10 +63,12 @@ internal sealed partial class PointChoice(
         return clusters;
     }
 
-    /// <summary>Whether a cluster has taken a point since another was restored from it.</summary>
-    public static bool HasGoneOn(Ancestor ancestor, PointName newest) =>
+    /// <summary>Whether a cluster has taken a point or left a sign of life since another was restored from it.
+    /// </summary>
+    public static bool HasGoneOn(Ancestor ancestor, PointName newest, Func<Guid, string> stampOf) =>
         PointName.Parse(ancestor.Newest) is not { } then
-        || !(newest.Id == then.Id || (newest.Clock is null && then.Clock is not null) || newest.Clock < then.Clock);
+        || !(newest.Id == then.Id || (newest.Clock is null && then.Clock is not null) || newest.Clock < then.Clock)
+        || (ancestor.Sign is { } sign && sign != stampOf(ancestor.Cluster));
 
     public PointName NewestOf(Guid cluster) => _clusters[cluster].Last();
 
@@ -81,16 +87,20 @@ internal sealed partial class PointChoice(
     {
         var faults = several.ConvertAll(point => KeyFaultOf(point));
         var clusters = several.Zip(faults, (point, key) =>
-            $"{point.Cluster} (until {Text(point.Id.Time)}{(key is null ? "" : $"; its point {key.Fault}")})");
+            $"{point.Cluster} (until {Text(point.Id.Time)}; its point {key?.Fault ?? $"is {point.Id}"})");
         return !faults.Contains(null) ? faults[^1]! : new BackupException(
             BackupFailure.Invalid,
             $"the target has restore points of {several.Count} clusters: {string.Join(", ", clusters)}. "
             + $"Choose one with {names.Cluster}, or give a point's id with {names.At}.");
     }
 
-    /// <summary>Whether a cluster was restored from that of a point, which has taken no point since.</summary>
+    /// <summary>Whether a cluster was restored from that of a point, which has not gone on since.</summary>
     private bool HasReplaced(Guid cluster, PointName point) => AncestorsOf(cluster).Any(ancestor =>
-        ancestor.Cluster == point.Cluster && !HasGoneOn(ancestor, NewestOf(point.Cluster)));
+        ancestor.Cluster == point.Cluster && !HasGoneOn(ancestor, NewestOf(point.Cluster), StampOf));
+
+    private bool IsCopy(Guid cluster, Guid of) =>
+        new History(cluster) { Sources = [.. AncestorsOf(cluster).Select(ancestor => ancestor.Cluster)] }
+            .To(new History(of)) == Kinship.Copy;
 
     private List<Ancestor> AncestorsOf(Guid cluster) => _ancestors.TryGetValue(cluster, out var known)
         ? known

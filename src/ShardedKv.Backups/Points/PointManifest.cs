@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using ShardedKv.Core.Formats;
+using ShardedKv.Engine.Histories;
 using ShardedKv.Node.Http;
 
 namespace ShardedKv.Backups.Points;
@@ -13,6 +14,19 @@ internal sealed record PointManifest(int Format, ConfigurationDocument Configura
 
     /// <summary>The number of the cluster's newest recovery from a lost majority; 0 if there was none.</summary>
     public long Recovery { get; init; }
+
+    /// <summary>As <see cref="History.Recoveries"/>; null in the points of earlier versions.</summary>
+    public ImmutableArray<long>? Recoveries { get; init; }
+
+    /// <summary>The node, its machine and its data directory; null in the points of earlier versions.</summary>
+    public string? TakenBy { get; init; }
+
+    /// <summary>A majority of the meta group's nodes had saved the point's id before it was published. Only then does a
+    /// cluster that does not know the id know that the point is not its own.</summary>
+    public bool IsAnnounced { get; init; }
+
+    /// <summary>The cluster required a login. Earlier versions say that only in <see cref="Access"/>.</summary>
+    public bool RequiresLogin { get; init; }
 
     /// <summary>The clusters that this one was restored from; null in the points of earlier versions.</summary>
     public ImmutableArray<Ancestor>? Ancestors { get; init; }
@@ -28,6 +42,20 @@ internal sealed record PointManifest(int Format, ConfigurationDocument Configura
     /// <summary>A large value counts once, except in shards that lack <see cref="PointShard.Keys"/>.</summary>
     [JsonIgnore]
     public long Keys => Shards.Sum(shard => shard.Keys ?? shard.Rows);
+
+    /// <summary>What a history of the same cluster is to that of this point.</summary>
+    public Kinship KinshipOf(History own) => own.To(HistoryBeside(own));
+
+    /// <summary>Earlier versions recorded only the newest recovery, and took one with a higher number for a later one.
+    /// So their points are placed in the line of another history of the same cluster.</summary>
+    public History HistoryBeside(History other) => new(Configuration.Cluster)
+    {
+        Recoveries = Recoveries ?? (
+            Recovery == 0 ? []
+            : Recovery < other.Recoveries.LastOrDefault() ? other.Recoveries[..^1]
+            : Recovery == other.Recoveries.LastOrDefault() ? other.Recoveries
+            : other.Recoveries.Add(Recovery)),
+    };
 
     /// <summary>The bytes of the layers that a point has added to its target.</summary>
     public long BytesAddedBy(PointId point) => Shards
@@ -109,4 +137,6 @@ internal sealed record Layer(string Point, long RowsBytes, long KeysBytes)
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, RespectNullableAnnotations = true)]
 [JsonSerializable(typeof(PointManifest))]
+[JsonSerializable(typeof(LifeSign))]
+[JsonSerializable(typeof(CopyMark))]
 internal sealed partial class PointJson : JsonSerializerContext;

@@ -31,8 +31,12 @@ internal static class RestorePoint
             Point = name.Id.ToString(),
             Access = manifest.Access,
             KeysOf = (shard, token) => repository.KeysOf(name.Cluster, shards[shard], token),
+            RequiresLogin = manifest.RequiresLogin,
             Ancestors =
-                [new(name.Cluster, newest.Manifest), .. (manifest.Ancestors ?? []).Take(Ancestor.CountMax - 1)],
+            [
+                new(name.Cluster, newest.Manifest) { Sign = repository.StampOf(name.Cluster, cancellation) },
+                .. (manifest.Ancestors ?? []).Take(Ancestor.CountMax - 1),
+            ],
         };
 
         async IAsyncEnumerable<ImmutableArray<BackupRow>> BlocksAsync(
@@ -104,6 +108,7 @@ internal static class RestorePoint
         Keys = manifest?.Keys,
         NewBytes = manifest?.BytesAddedBy(point.Id),
         HasUsers = manifest?.Access is not null,
+        TakenBy = manifest?.TakenBy,
     };
 
     private static ImmutableArray<BackupRow> NextBlock(IEnumerator<BackupRow> rows)

@@ -77,6 +77,16 @@ internal sealed class BackupSource(BackupRepository repository, OptionNames name
 
         var choice = Choice(Points(cancellation), cancellation);
         var point = choice.Of(at, cluster, withDescendants);
+        if (PointId.Parse(at ?? "") is null
+            && new LifeSigns(repository.Target, point.Cluster, cancellation).ReadMark()?.Covers(point) == true)
+        {
+            throw new BackupException(
+                BackupFailure.Invalid,
+                $"two clusters have written restore points under the id {point.Cluster}, as copies of the same disks "
+                + $"do, and {point.Id} may be of either. Give a point's id with {names.At}. {names.List} shows which "
+                + "node took each point.");
+        }
+
         Release();
         try
         {
@@ -106,7 +116,27 @@ internal sealed class BackupSource(BackupRepository repository, OptionNames name
         names)
     {
         KeyFaultOf = point => KeyFaultOf(point, cancellation),
+        StampOf = cluster => repository.StampOf(cluster, cancellation),
     };
+
+    /// <summary>Says for an operator that only one cluster writes under each id again.</summary>
+    /// <param name="cluster">The beginning of a cluster's id; null for any.</param>
+    /// <returns>The clusters for which a copy had been noticed.</returns>
+    public List<Guid> ResolveCopies(string? cluster, CancellationToken cancellation)
+    {
+        var resolved = new List<Guid>();
+        foreach (var points in PointChoice.OfCluster(Points(cancellation), cluster).GroupBy(point => point.Cluster))
+        {
+            var files = new LifeSigns(repository.Target, points.Key, cancellation);
+            if (files.ReadMark() is { ResolvedAt: null } mark)
+            {
+                files.Write(mark with { ResolvedAt = points.Last().Clock ?? TimeSpan.Zero });
+                resolved.Add(points.Key);
+            }
+        }
+
+        return resolved;
+    }
 
     /// <summary>Looks below an empty target, whose path may be one level off.</summary>
     /// <returns>A file of a backup; null if there is none among the first files.</returns>

@@ -67,6 +67,10 @@ internal sealed class PointDeletion(BackupSource source, string? cluster, Cancel
             pruning.Delete(chosen);
             pruning.Release(holds);
             reason = pruning.Sweep() ?? reason;
+            if (_points.Where(point => point.Cluster == chosen.Key).All(chosen.Contains))
+            {
+                new LifeSigns(source.Repository.Target, chosen.Key, cancellation).Delete();
+            }
         }
 
         return reason;

@@ -1,3 +1,4 @@
+using ShardedKv.Backups.Points;
 using ShardedKv.Core.Security;
 
 namespace ShardedKv.Backups.Restoring;
@@ -10,8 +11,8 @@ internal sealed class RestoreJob(BackupSource source, RestoreOptions options, Sh
 
     private readonly HashSet<int>? _shards = options.Shards?.Select(shard => shard.Value).ToHashSet();
 
-    /// <summary>Is given a point and the <see cref="Ancestor.Newest"/> of each ancestor, and returns why it has failed,
-    /// or null. It is null if the caller records the origin itself.</summary>
+    /// <summary>Is given the id of a backup and its <see cref="OriginLines"/>, and returns why it has failed, or null.
+    /// It is null if the caller records the origin itself.</summary>
     public Func<string, string[], Task<string?>>? RecordOrigin { get; init; }
 
     /// <param name="cluster">The cluster that it will be restored into; null if it is only verified.</param>
@@ -92,6 +93,20 @@ internal sealed class RestoreJob(BackupSource source, RestoreOptions options, Sh
         }
     }
 
+    /// <summary>Before the first row goes into an empty cluster, has that cluster remember that it is a copy of others.
+    /// That does not make its points follow theirs yet, because the restore may stay incomplete.</summary>
+    private async Task RecordSourcesAsync(StoredBackup backup)
+    {
+        var sources = backup.Ancestors.Select(one => one.Cluster).Prepend(backup.Configuration.Cluster).Distinct();
+        if (RecordOrigin is { } record
+            && await record(backup.ShownId, [.. sources.Select(id => $"{id}")]).ConfigureAwait(false) is { } failure)
+        {
+            await warn(
+                "The cluster could not record that it begins with a restore. To record it, run this restore again. "
+                + $"The reason was: {failure}").ConfigureAwait(false);
+        }
+    }
+
     /// <summary>After a complete restore of a point into an empty cluster, has that cluster remember its origin.
     /// Its own points then count as newer than those of the cluster that it replaces. This comes before the users,
     /// whose restore may end the caller's login.</summary>
@@ -99,8 +114,7 @@ internal sealed class RestoreJob(BackupSource source, RestoreOptions options, Sh
     {
         if (RecordOrigin is { } record && result is { WasEmpty: true, Different.IsEmpty: true }
             && options is { Prefix: null, Shards: null } && backup is { Lost: null, Stored.Point: { } point }
-            && await record(point, [.. backup.Stored.Ancestors.Select(one => one.Newest)]).ConfigureAwait(false)
-                is { } failure)
+            && await record(point, OriginLines.Of(backup.Stored.Ancestors)).ConfigureAwait(false) is { } failure)
         {
             await warn(
                 "The cluster could not record where it was restored from, so a later restore from the same target will "
@@ -127,8 +141,13 @@ internal sealed class RestoreJob(BackupSource source, RestoreOptions options, Sh
     {
         try
         {
-            var result = await new RestoreRun(cluster, show) { Shards = _shards }
-                .RunAsync(backup, options.Overwrite, cancellation).ConfigureAwait(false);
+            var run = new RestoreRun(cluster, show)
+            {
+                Shards = _shards,
+                Warn = warn,
+                BeginInEmpty = () => RecordSourcesAsync(backup.Stored),
+            };
+            var result = await run.RunAsync(backup, options.Overwrite, cancellation).ConfigureAwait(false);
             await RecordOriginAsync(backup, result).ConfigureAwait(false);
             return _shards is null || result.Rows > 0 ? result : throw new BackupException(
                 BackupFailure.Refused,

@@ -22,6 +22,11 @@ internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
     /// <summary>The shards of the target that are restored; null for all.</summary>
     public IReadOnlySet<int>? Shards { get; init; }
 
+    public Func<string, Task> Warn { get; init; } = _ => Task.CompletedTask;
+
+    /// <summary>Is called before the first row is written, if nothing else was ever written to the cluster.</summary>
+    public Func<Task> BeginInEmpty { get; init; } = () => Task.CompletedTask;
+
     /// <exception cref="BackupException">The target does not take the backup.</exception>
     public async Task<RestoreResult> RunAsync(VerifiedBackup backup, bool overwrite, CancellationToken cancellation)
     {
@@ -32,8 +37,8 @@ internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
             throw new BackupException(BackupFailure.Refused, $"the cluster has no shard {unknown}. Nothing was changed.");
         }
 
-        var plans = RestorePlan.For(backup, target, Time.GetUtcNow())
-            .RemoveAll(plan => Shards?.Contains(plan.Target.Shard) == false);
+        var all = RestorePlan.For(backup, target, Time.GetUtcNow());
+        var plans = all.RemoveAll(plan => Shards?.Contains(plan.Target.Shard) == false);
         var headers = await HeadersAsync(plans, cancellation).ConfigureAwait(false);
         var (id, recordsLast) = OrderOf(backup, overwrite, headers);
         var written = headers.Where(header => header.Revision.Value != 0 && header.Restored?.Id != id)
@@ -68,6 +73,15 @@ internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
                 BackupFailure.Refused,
                 $"the cluster and the backup both have the collection '{collection}', and a mix of the two would have "
                 + "wrong indexes. Nothing was changed. Restore into a new cluster.");
+        }
+
+        if (written.Count == 0 && await AreEmptyAsync(all.RemoveRange(plans), cancellation).ConfigureAwait(false))
+        {
+            await BeginInEmpty().ConfigureAwait(false);
+        }
+        else if (overwrite)
+        {
+            await WarnOfLaterWritesAsync(backup.Stored, plans, headers, cancellation).ConfigureAwait(false);
         }
 
         // A node may be about to delete the very parts that the restore brings back.
@@ -118,6 +132,46 @@ internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
         return backup.Survey.HasLargeValues && headers.All(header => header.Restored?.Id != inFileOrder)
             ? (new RestoreId(RequestId.FromText($"{backup.Stored.Id:n} records last").Value), true)
             : (inFileOrder, false);
+    }
+
+    /// <summary>A restore of some shards does not depend on the others, so one that does not answer counts as used.
+    /// </summary>
+    private async Task<bool> AreEmptyAsync(ImmutableArray<RestorePlan> others, CancellationToken cancellation)
+    {
+        try
+        {
+            return others.IsEmpty || Array.TrueForAll(
+                await HeadersAsync(others, cancellation).ConfigureAwait(false), header => header.Revision.Value == 0);
+        }
+        catch (BackupException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>A restore that overwrites begins anew each time, although its caller may mean to resume one that has in
+    /// fact finished. It cannot be refused, because scripts reset a cluster in this way.</summary>
+    private async Task WarnOfLaterWritesAsync(
+        StoredBackup backup, ImmutableArray<RestorePlan> plans, BackupHeader[] headers, CancellationToken cancellation)
+    {
+        var used = headers.Where(header => header.Restored is { } mark && header.Revision != mark.Last)
+            .Select(header => header.Shard.Value).ToHashSet();
+        var changed = 0L;
+        await ForEachAsync(
+            plans.RemoveAll(plan => !used.Contains(plan.Target.Shard)), ExportsAtOnce,
+            async (plan, token) =>
+            {
+                var keys = await CompareKeysAsync(backup, plan, token).ConfigureAwait(false);
+                Interlocked.Add(ref changed, keys.Since + keys.Wrong);
+            },
+            cancellation).ConfigureAwait(false);
+        if (changed > 0)
+        {
+            await Warn(
+                $"The cluster was restored before, and has been written to since. {backup.Names.Overwrite} does not "
+                + $"resume that restore: it replaces {changed} keys that are now changed or absent.")
+                .ConfigureAwait(false);
+        }
     }
 
     private async Task<BackupHeader[]> HeadersAsync(ImmutableArray<RestorePlan> plans, CancellationToken cancellation)

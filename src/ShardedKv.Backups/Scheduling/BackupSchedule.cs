@@ -10,6 +10,10 @@ internal sealed record BackupPolicy(
 {
     /// <summary>Whether points have the users, roles and tokens even if they are not encrypted.</summary>
     public bool UnencryptedUsers { get; init; }
+
+    /// <summary>How often the cluster leaves a sign of life.</summary>
+    public TimeSpan SignPeriod =>
+        new[] { TimeSpan.FromSeconds(1), new[] { LifeSign.PeriodMax, Interval, KeepFor / 8 }.Min() }.Max();
 }
 
 /// <summary>What is due when. The leader sends this to the other nodes, so that its successor can go on with it.
@@ -70,8 +74,24 @@ internal sealed record BackupSchedule
     /// <summary>When all of the cluster's points were found gone from that target; null if they were not.</summary>
     public TimeSpan? VanishedAt { get; init; }
 
-    /// <summary>The cluster that this one was restored from, if it still writes to the same target.</summary>
-    public Guid? Rival { get; init; }
+    /// <summary>The last points of this cluster; null in the schedules of earlier versions.</summary>
+    public ImmutableArray<OwnPoint>? Own { get; init; }
+
+    /// <summary>Says that a copy of this cluster has written to the target; null if none has.</summary>
+    public string? CopyWarning { get; init; }
+
+    /// <summary>Says that the cluster that this one was restored from has gone on in the same target.</summary>
+    public string? SourceWarning { get; init; }
+
+    /// <summary>Names the points of the clusters that this one has replaced; null if there are none.</summary>
+    public string? SourceNote { get; init; }
+
+    /// <summary>Names the points from before recoveries that would have expired; null if there are none.</summary>
+    public string? RecoveryNote { get; init; }
+
+    /// <returns>Null unless the target has points that only an operator deletes.</returns>
+    public string? Note() =>
+        SourceNote is null || RecoveryNote is null ? SourceNote ?? RecoveryNote : $"{SourceNote}; {RecoveryNote}";
 
     public TimeSpan SinceNewest() => Now - NewestAt;
 
@@ -117,15 +137,22 @@ internal sealed record BackupSchedule
     };
 
     /// <summary>A node that has known the newest point for longer has measured more of its age.</summary>
-    public BackupSchedule Learn(BackupSchedule other) =>
-        other.Newest == Newest && other.SinceNewest() > SinceNewest()
-            ? this with { NewestAt = Now - other.SinceNewest() }
-            : this;
+    public BackupSchedule Learn(BackupSchedule other) => this with
+    {
+        NewestAt = other.Newest == Newest && other.SinceNewest() > SinceNewest() ? Now - other.SinceNewest() : NewestAt,
+        Own = OwnPoint.Union(Own ?? [], other.Own ?? []),
+    };
+
+    public BackupSchedule Owning(PointName point) => this with { Own = OwnPoint.With(Own ?? [], point) };
+
+    /// <inheritdoc cref="OwnPoint.Strangers"/>
+    public List<PointName> Strangers(List<PointName> listed) => OwnPoint.Strangers(Own ?? [], listed);
 
     /// <summary>One failure is no cause for concern, because any election can cause it.</summary>
     /// <returns>Null if backups work.</returns>
     public string? Warning(BackupPolicy policy) =>
         Failures > 1 ? $"backups are failing: {Failure}"
+        : CopyWarning is not null ? CopyWarning
         : SinceNewest() > (2 * policy.Interval) + LateMin
             ? $"no restore point has been taken for {SinceNewest().TotalMinutes:f0} minutes; see the log of the meta "
                 + "group's leader, and check that all nodes have the same sharded-kv.backup settings"
@@ -133,8 +160,5 @@ internal sealed record BackupSchedule
         : Now - VanishedAt < new[] { TimeSpan.FromDays(1), policy.KeepFor }.Min()
             ? $"all earlier restore points have vanished from {Target}, and a new history has begun there; unless you "
                 + "have deleted them, check that the target is still mounted"
-        : Rival is { } rival
-            ? $"this cluster was restored from cluster {rival}, which still backs up to the same target; give one of "
-                + "them a target of its own, or a restore may take one for the other"
-        : null;
+        : SourceWarning;
 }

@@ -30,9 +30,26 @@ internal sealed class BackupScheduler(
     /// <summary>Stands in place of a shard's number if the manifest itself is damaged.</summary>
     private const int ManifestsShard = -1;
 
+    /// <summary>The clusters that this one was restored from are looked at once they have had the time to leave a sign
+    /// of life, and then every few minutes.</summary>
+    private const int SignsBeforeSurvey = 4, SignsPerSurvey = 60;
+
     private readonly Lock _gate = new();
     private volatile BackupSchedule _schedule = new() { Rereads = random.Next(ushort.MaxValue) };
     private volatile Tuple<PointName, PointManifest>? _newest;
+
+    private volatile CopyGuard? _guard;
+
+    /// <summary>Null until this leadership has looked at the target.</summary>
+    private volatile ClusterFacts? _facts;
+
+    private volatile bool _isPruningPutOff;
+
+    /// <summary>A copy was resolved, and the newest point may be the copy's.</summary>
+    private volatile bool _isPointWanted;
+
+    private bool _isSignFailing;
+    private TimeSpan _untilSign;
 
     /// <summary>It is not part of the schedule, which other nodes may change while a point is being written.</summary>
     private TimeSpan _sinceCut;
@@ -50,14 +67,29 @@ internal sealed class BackupScheduler(
 
     public BackupSchedule Schedule => _schedule;
 
-    public bool IsAttemptDue => _schedule.IsAttemptDue(policy, time.GetUtcNow());
+    /// <summary>Exchanges schedules with the other nodes, and returns whether a majority of the meta group's nodes,
+    /// this one among them, have saved the <see cref="BackupSchedule.Own"/> points and told theirs.</summary>
+    public Func<CancellationToken, Task<bool>> ExchangeAsync { get; init; } = _ => Task.FromResult(false);
+
+    public bool IsAttemptDue => _schedule.IsAttemptDue(policy, time.GetUtcNow()) || _isPointWanted
+        || (_isPruningPutOff && Guard.IsAlone);
+
+    public bool IsSignDue => _facts is not null && _schedule.Newest is not null && _untilSign <= TimeSpan.Zero;
 
     public bool IsRereadDue => _newest is var (_, manifest) && _schedule.IsRereadDue(policy, manifest.Shards.Length);
+
+    private CopyGuard Guard =>
+        _guard ??= new(repository, policy.SignPeriod, Random.Shared.NextInt64(), time, NoteCopy);
+
+    /// <summary>Begins a leadership, while no other call runs. Others have written signs of life since the last one.
+    /// </summary>
+    public void Lead() => (_guard, _facts, _untilSign) = (null, null, TimeSpan.Zero);
 
     /// <param name="elapsed">Measured by a monotonic clock.</param>
     public void Pass(TimeSpan elapsed) => Change(schedule =>
     {
         _sinceCut += elapsed;
+        _untilSign -= elapsed;
         return schedule with { Now = schedule.Now + elapsed };
     });
 
@@ -80,10 +112,15 @@ internal sealed class BackupScheduler(
         var began = time.GetTimestamp();
         ClusterFacts? facts = null;
         PointLayout? layout = null;
+        request ??= _isPointWanted ? new BackupOptions() : null;
+        (_isPointWanted, _isPruningPutOff) = (false, false);
         try
         {
             facts = await cluster.FactsAsync(cancellation).ConfigureAwait(false);
-            layout = await Blocking.RunAsync(() => Plan(facts, request, cancellation)).ConfigureAwait(false);
+            var points = await Blocking.RunAsync(() => List(facts, cancellation)).ConfigureAwait(false);
+            await AccountForAsync(facts, points, cancellation).ConfigureAwait(false);
+            _facts = facts;
+            layout = await Blocking.RunAsync(() => Plan(facts, points, request, cancellation)).ConfigureAwait(false);
             var point = layout is null ? null : await WriteAsync(layout, began, cancellation).ConfigureAwait(false);
             var sweep = point is { NewBytes: > 0 } ? Sweep.Now : Sweep.IfOverdue;
             await Blocking.RunAsync(() => Prune(facts, sweep, cancellation)).ConfigureAwait(false);
@@ -106,6 +143,37 @@ internal sealed class BackupScheduler(
             }
 
             throw new BackupException(BackupFailure.Unavailable, $"the backup has failed: {reason}", failure);
+        }
+    }
+
+    /// <summary>Leaves a sign of life, and looks for those of others. It may run beside an attempt.</summary>
+    public async Task LeaveSignAsync(CancellationToken cancellation)
+    {
+        // Two clusters must not keep the same pace, in which one would always overwrite the other's sign unread.
+        lock (_gate)
+        {
+            _untilSign = policy.SignPeriod * (1 - (random.NextDouble() / 4));
+        }
+
+        try
+        {
+            await Blocking.RunAsync(() => Guard.LeaveSign(_facts!, cancellation)).ConfigureAwait(false);
+            if (Guard.Signs % SignsPerSurvey == SignsBeforeSurvey)
+            {
+                var facts = await cluster.FactsAsync(cancellation).ConfigureAwait(false);
+                await Blocking.RunAsync(() => SurveySources(facts, cancellation)).ConfigureAwait(false);
+            }
+
+            _isSignFailing = false;
+        }
+        catch (BackupException failure) when (!_isSignFailing)
+        {
+            _isSignFailing = true;
+            observer.Warn($"The cluster could not leave a sign of life in its backups' target: {failure.Message}");
+        }
+        catch (BackupException)
+        {
+            // It has been logged, and the backups go on.
         }
     }
 
@@ -148,8 +216,7 @@ internal sealed class BackupScheduler(
         }
     }
 
-    /// <returns>Null if no point is needed.</returns>
-    private PointLayout? Plan(ClusterFacts facts, BackupOptions? request, CancellationToken cancellation)
+    private List<PointName> List(ClusterFacts facts, CancellationToken cancellation)
     {
         var points = repository.Points(facts.Cluster, cancellation);
         var vanishedAt = _schedule.VanishedAt;
@@ -159,6 +226,53 @@ internal sealed class BackupScheduler(
             observer.Warn($"All restore points of this cluster have vanished from {repository.Address}");
         }
 
+        return points;
+    }
+
+    /// <summary>Finds out who has taken the points that this node does not know.</summary>
+    private async Task AccountForAsync(ClusterFacts facts, List<PointName> points, CancellationToken cancellation)
+    {
+        if (_schedule.Strangers(points) is [])
+        {
+            return;
+        }
+
+        // A cluster that remembers no point, as after an upgrade, takes those in the target on trust.
+        var isInformed = await ExchangeAsync(cancellation).ConfigureAwait(false) && _schedule.Own is [_, ..];
+        if (_schedule.Strangers(points) is [.., var newest] strangers
+            && await Blocking.RunAsync(() => Guard.Judge(facts, strangers, isInformed, cancellation))
+                .ConfigureAwait(false))
+        {
+            Change(schedule => schedule.Owning(newest));
+        }
+    }
+
+    private async Task<bool> AnnounceAsync(PointName point, CancellationToken cancellation)
+    {
+        Change(schedule => schedule.Owning(point));
+        return await ExchangeAsync(cancellation).ConfigureAwait(false)
+            && _schedule.Own!.Value.Any(own => own.Id == $"{point.Id}");
+    }
+
+    private void NoteCopy(Guid id, string? evidence)
+    {
+        var before = _schedule.CopyWarning;
+        var warning = evidence is null ? null : CopyGuard.WarningOf(repository, id);
+        Change(schedule => schedule with { CopyWarning = warning });
+        if (before is null && warning is not null)
+        {
+            observer.Warn($"This cluster is not alone in its backups' target, because {evidence}: {warning}");
+        }
+        else if (before is not null && warning is null)
+        {
+            _isPointWanted = true;
+        }
+    }
+
+    /// <returns>Null if no point is needed.</returns>
+    private PointLayout? Plan(
+        ClusterFacts facts, List<PointName> points, BackupOptions? request, CancellationToken cancellation)
+    {
         if (request is null && !_schedule.NeedsPoint(policy, time.GetUtcNow())
             && repository.TryRead(points[^1], cancellation).Manifest is { } manifest)
         {
@@ -183,6 +297,7 @@ internal sealed class BackupScheduler(
         var order = new PointOrder(facts, points, NoteCut, fullEvery, _schedule.Damaged)
         {
             MayIgnoreParent = _schedule.Failures > 1,
+            AnnounceAsync = AnnounceAsync,
         };
         return new PointLayout(cluster, repository, order, time, random);
     }
@@ -228,6 +343,12 @@ internal sealed class BackupScheduler(
         string? fault = null;
         try
         {
+            if (!Guard.MayDelete(facts.Cluster, cancellation))
+            {
+                _isPruningPutOff = _schedule.CopyWarning is null;
+                return;
+            }
+
             var pruning = new Pruning(repository, facts.Cluster, cancellation);
             if (sweep == Sweep.Now || (sweep == Sweep.IfOverdue && _schedule.IsSweepOverdue(policy)))
             {
@@ -237,18 +358,13 @@ internal sealed class BackupScheduler(
 
             var held = ReleaseLeftovers(pruning).Select(hold => hold.Read).ToHashSet();
             var points = repository.Points(facts.Cluster, cancellation);
-            var newest = points.LastOrDefault();
-            var since = (newest?.Clock ?? TimeSpan.Zero) + _schedule.AgeOf(newest) - policy.KeepFor;
-            pruning.Delete(PointHistory.Expired(points, since, policy.Interval).Where(one => !held.Contains(one.Id)));
+            pruning.Delete(Expired(facts, points, cancellation).Where(one => !held.Contains(one.Id)));
             if (needsRoom)
             {
                 pruning.Sweep();
             }
 
-            var rival = facts.Ancestors.Take(1).FirstOrDefault(ancestor =>
-                repository.Points(ancestor.Cluster, cancellation) is [.., var last]
-                && PointChoice.HasGoneOn(ancestor, last));
-            Change(schedule => schedule with { Rival = rival?.Cluster });
+            SurveySources(facts, cancellation);
         }
         catch (BackupException failure)
         {
@@ -261,6 +377,29 @@ internal sealed class BackupScheduler(
 
         // A pass that has failed is repeated after the next attempt.
         Change(schedule => schedule with { PrunedAt = fault is null ? schedule.Now : null, PruningFailure = fault });
+    }
+
+    /// <returns>None while the target has points that are not accounted for.</returns>
+    private List<PointName> Expired(ClusterFacts facts, List<PointName> points, CancellationToken cancellation)
+    {
+        if (_schedule.Strangers(points) is not [])
+        {
+            return [];
+        }
+
+        var newest = points.LastOrDefault();
+        var since = (newest?.Clock ?? TimeSpan.Zero) + _schedule.AgeOf(newest) - policy.KeepFor;
+        var expired = PointHistory.Expired(points, since, policy.Interval);
+        var others = new OtherHistories(repository, facts, cancellation);
+        var kept = others.BeforeRecoveries(points, expired.Count);
+        Change(schedule => schedule with { RecoveryNote = others.NoteOn(kept) });
+        return [.. expired.Except(kept)];
+    }
+
+    private void SurveySources(ClusterFacts facts, CancellationToken cancellation)
+    {
+        var (warning, note) = new OtherHistories(repository, facts, cancellation).Sources();
+        Change(schedule => schedule with { SourceWarning = warning, SourceNote = note });
     }
 
     /// <returns>The holds whose holders may be alive.</returns>

@@ -10,6 +10,11 @@ namespace ShardedKv.Backups.Single;
 /// <summary>The directory of a single backup: a file for each shard, and a manifest.</summary>
 internal sealed class BackupDirectory(string path)
 {
+    /// <summary>For whoever makes one of a cluster that has an encryption key.</summary>
+    public const string NotEncrypted =
+        "This backup is not encrypted, although the cluster has an encryption key. Protect its directory, or take a "
+        + "restore point instead.";
+
     private const int OpenShardsMax = 256;
 
     public string Path => path;

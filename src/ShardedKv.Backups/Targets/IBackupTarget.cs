@@ -1,6 +1,6 @@
 namespace ShardedKv.Backups.Targets;
 
-/// <summary>Where restore points are kept: files with names like <c>a/b/c</c>, each written once.</summary>
+/// <summary>Where restore points are kept: files with names like <c>a/b/c</c>, each written whole.</summary>
 /// <remarks>The methods block, may be called from several threads, and throw <see cref="BackupTargetException"/>.
 /// </remarks>
 internal interface IBackupTarget : IDisposable
@@ -28,6 +28,6 @@ internal interface IBackupUpload : IDisposable
 {
     void Write(ReadOnlySpan<byte> bytes);
 
-    /// <summary>Makes the whole file durable and visible.</summary>
+    /// <summary>Makes the whole file durable and visible, in place of any that has its name.</summary>
     void Commit();
 }

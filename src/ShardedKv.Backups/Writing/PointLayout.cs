@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ShardedKv.Backups.Points;
 using ShardedKv.Backups.Targets;
 using ShardedKv.Core.Groups;
+using ShardedKv.Engine.Histories;
 using ShardedKv.Node.Http;
 
 namespace ShardedKv.Backups.Writing;
@@ -15,9 +16,15 @@ internal interface IWritesPoints : ITakesCuts
 }
 
 /// <summary>What a point needs of the cluster's own records. They are read before its cut.</summary>
-/// <param name="Recovery">The number of the newest recovery from a lost majority; 0 if there was none.</param>
-internal sealed record ClusterFacts(Guid Cluster, int FeatureLevel, long Recovery)
+internal sealed record ClusterFacts(History History, int FeatureLevel)
 {
+    public Guid Cluster => History.Cluster;
+
+    /// <inheritdoc cref="PointManifest.TakenBy"/>
+    public string Node { get; init; } = "";
+
+    public bool RequiresLogin { get; init; }
+
     /// <summary>The clusters that this one was restored from.</summary>
     public ImmutableArray<Ancestor> Ancestors { get; init; } = [];
 
@@ -37,6 +44,9 @@ internal sealed record PointOrder(
     /// <summary>Attempts keep failing, so a newest point that the target refuses to give leads to a full copy.
     /// </summary>
     public bool MayIgnoreParent { get; init; }
+
+    /// <summary>Is called before a point is published, and returns <see cref="PointManifest.IsAnnounced"/>.</summary>
+    public required Func<PointName, CancellationToken, Task<bool>> AnnounceAsync { get; init; }
 }
 
 /// <summary>Stores a backup as a restore point, which has only what has changed since its parent.</summary>
@@ -78,7 +88,7 @@ internal sealed class PointLayout(
                 : new PointName(configuration.Cluster, id, _parent?.Id);
             _hold = new PointHold(repository.Target, configuration.Cluster, _parent?.Id, id, time, cancellation);
             var parent = ReadParent(cancellation);
-            if (parent?.Recovery > order.Facts.Recovery)
+            if (parent?.KinshipOf(order.Facts.History) == Kinship.Predecessor)
             {
                 throw Failed(
                     "the target's newest point shows that the cluster was recovered without this node; stop this node");
@@ -87,7 +97,10 @@ internal sealed class PointLayout(
             var damaged = DamageOf(parent, clock, cancellation);
             _manifest = new(PointManifest.FormatNow, configuration, [])
             {
-                Recovery = order.Facts.Recovery,
+                Recovery = order.Facts.History.Recoveries.LastOrDefault(),
+                Recoveries = order.Facts.History.Recoveries,
+                TakenBy = order.Facts.Node,
+                RequiresLogin = order.Facts.RequiresLogin,
                 Ancestors = order.Facts.Ancestors,
                 Access = order.Facts.Access,
                 Damaged = damaged is [] ? null : [.. damaged.TakeLast(DamagedMax)],
@@ -109,32 +122,16 @@ internal sealed class PointLayout(
             : throw Failed("the shard map changed during the backup");
     }
 
-    public Task<(PointName Name, PointManifest Manifest)> FinishAsync(
-        Dictionary<int, PointShard> shards, CancellationToken cancellation) => Blocking.RunAsync(() =>
+    public async Task<(PointName Name, PointManifest Manifest)> FinishAsync(
+        Dictionary<int, PointShard> shards, CancellationToken cancellation)
     {
-        var manifest = _manifest with { Shards = [.. shards.Values.OrderBy(shard => shard.Shard)] };
-        if (_hold!.HasLapsed)
+        var manifest = _manifest with
         {
-            throw Failed("the target could not be reached for so long that the point's files may have been deleted");
-        }
-
-        if (manifest.BytesAddedBy(_name!.Id) > 0
-            && repository.FindMissing(manifest, $"{_name.Id}", cancellation) is [var missing, ..])
-        {
-            throw Failed(
-                $"{repository.Address}/{PointName.LayerFile(_name.Cluster, missing.Point, missing.Shard, default)} "
-                + "was written, but this node does not find it. All nodes must reach the same files at "
-                + "sharded-kv.backup.target, so a directory must be on a shared file system");
-        }
-
-        // If this fails, the manifest may be there all the same, so the layers stay.
-        cancellation.ThrowIfCancellationRequested();
-        _mayBePublished = true;
-        var name = repository.Publish(_name, manifest, cancellation);
-        _hold.Dispose();
-        _hold = null;
-        return (name, manifest);
-    });
+            Shards = [.. shards.Values.OrderBy(shard => shard.Shard)],
+            IsAnnounced = await order.AnnounceAsync(_name!, cancellation).ConfigureAwait(false),
+        };
+        return (await Blocking.RunAsync(() => Publish(manifest, cancellation)).ConfigureAwait(false), manifest);
+    }
 
     /// <summary>Deletes the layers of a point that has failed. What it misses goes with the expired points. It blocks.
     /// </summary>
@@ -160,6 +157,31 @@ internal sealed class PointLayout(
     public void Discard() => Dispose();
 
     private static BackupException Failed(string reason) => new(BackupFailure.Unavailable, reason);
+
+    private PointName Publish(PointManifest manifest, CancellationToken cancellation)
+    {
+        if (_hold!.HasLapsed)
+        {
+            throw Failed("the target could not be reached for so long that the point's files may have been deleted");
+        }
+
+        if (manifest.BytesAddedBy(_name!.Id) > 0
+            && repository.FindMissing(manifest, $"{_name.Id}", cancellation) is [var missing, ..])
+        {
+            throw Failed(
+                $"{repository.Address}/{PointName.LayerFile(_name.Cluster, missing.Point, missing.Shard, default)} "
+                + "was written, but this node does not find it. All nodes must reach the same files at "
+                + "sharded-kv.backup.target, so a directory must be on a shared file system");
+        }
+
+        // If this fails, the manifest may be there all the same, so the layers stay.
+        cancellation.ThrowIfCancellationRequested();
+        _mayBePublished = true;
+        var name = repository.Publish(_name, manifest, cancellation);
+        _hold.Dispose();
+        _hold = null;
+        return name;
+    }
 
     private PointManifest? ReadParent(CancellationToken cancellation)
     {

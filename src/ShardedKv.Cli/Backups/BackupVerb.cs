@@ -94,6 +94,11 @@ internal static class BackupVerb
             CultureInfo.InvariantCulture,
             $"{manifest.Keys} keys in {manifest.Shards.Length} shards, {manifest.Shards.Sum(file => file.Bytes)} bytes, "
             + $"in {time.GetElapsedTime(began).TotalSeconds:f1} s: backup {manifest.Backup} in {Path.GetFullPath(path)}")).ConfigureAwait(false);
+        if (await cluster.HasEncryptionKeyAsync(cancellation).ConfigureAwait(false))
+        {
+            await ErrorOutput.WarnAsync(BackupDirectory.NotEncrypted).ConfigureAwait(false);
+        }
+
         foreach (var key in layout.Incomplete)
         {
             await ErrorOutput.LineAsync($"The backup is missing parts of the large value of {key}" + (isAsIs

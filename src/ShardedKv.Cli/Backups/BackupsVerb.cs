@@ -34,6 +34,7 @@ internal sealed class BackupsVerb
         command.Options.Add(verb._json);
         command.Subcommands.Add(TakeBackupVerb.Create());
         command.Subcommands.Add(DeleteBackupsVerb.Create());
+        command.Subcommands.Add(ResolveBackupsVerb.Create());
         foreach (var other in command.Subcommands)
         {
             other.Validators.Add(RefuseOptionsBeforeVerb);
@@ -77,7 +78,8 @@ internal sealed class BackupsVerb
         if (!isJson)
         {
             await Output.LineAsync(
-                $"{"ID".PadRight(width)}  {"TIME",-23}  {"CLUSTER",-8}  {"KEYS",12}  {"NEW BYTES",14}  USERS")
+                $"{"ID".PadRight(width)}  {"TIME",-23}  {"CLUSTER",-8}  {"KEYS",12}  {"NEW BYTES",14}  USERS  "
+                + "TAKEN BY")
                 .ConfigureAwait(false);
         }
 
@@ -91,7 +93,7 @@ internal sealed class BackupsVerb
         $"{row.Id.PadRight(idWidth)}  {PointChoice.Text(row.Time)}  {row.Cluster.ToString()[..8]}  "
         + (row.Fault is null
             ? string.Create(CultureInfo.InvariantCulture, $"{row.Keys,12}  {row.NewBytes,14}  ")
-                + (row.HasUsers ? "yes" : "no")
+                + $"{(row.HasUsers ? "yes" : "no"),-5}  {row.TakenBy}".TrimEnd()
             : $"({row.Fault})");
 
     private static string JsonOf(BackupInfo row) => new JsonObject
@@ -103,5 +105,6 @@ internal sealed class BackupsVerb
         ["newBytes"] = row.NewBytes,
         ["hasUsers"] = row.Fault is null ? row.HasUsers : null,
         ["fault"] = row.Fault,
+        ["takenBy"] = row.TakenBy,
     }.ToJsonString();
 }

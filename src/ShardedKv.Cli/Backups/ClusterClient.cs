@@ -4,6 +4,7 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using ShardedKv.Backups;
+using ShardedKv.Backups.Points;
 using ShardedKv.Client;
 using ShardedKv.Client.Http;
 using ShardedKv.Core.Backups;
@@ -106,6 +107,7 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
     /// <returns>Why it has failed; null if it has not, or if the nodes are too old to record an origin.</returns>
     public async Task<string?> RecordOriginAsync(string point, string[] ancestors, CancellationToken cancellation)
     {
+        var manifests = Array.FindAll(ancestors, OriginLines.IsManifest);
         var origin = new OriginDocument { Point = point, Ancestors = ancestors };
         var request =
             NodeRequest.To(ClusterRoutes.Origin, ContractJson.Write(origin, ContractJson.Types.OriginDocument));
@@ -116,6 +118,11 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
             {
                 NodeAnswer.Answered { IsSuccess: true } or NodeAnswer.Answered { Status: 404 or 501 }
                     or { IsUnknownPath: true } => new Verdict<string?>.Settled(null),
+
+                // Earlier versions take only the names of manifests.
+                NodeAnswer.Answered { Status: 400 } when manifests.Length < ancestors.Length =>
+                    new Verdict<string?>.Settled(manifests is [] ? null
+                        : await RecordOriginAsync(point, manifests, cancellation).ConfigureAwait(false)),
                 var refused when refused is NodeAnswer.Answered { Status: < 500 } or { Foreign.Status: < 500 } =>
                     new Verdict<string?>.Settled(refused.Words),
                 var other => new Verdict<string?>.Elsewhere(other.Words),
@@ -123,6 +130,12 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
             cancellation).ConfigureAwait(false);
         return verdict is Verdict<string?>.Settled settled ? settled.Value : verdict.Said;
     }
+
+    /// <returns>False also if the node does not tell this caller.</returns>
+    public async Task<bool> HasEncryptionKeyAsync(CancellationToken cancellation) =>
+        await _cluster.SendAsync(NodeRequest.To(InspectionRoutes.Backups), patience, cancellation).ConfigureAwait(false)
+            is NodeAnswer.Answered { IsSuccess: true } answer
+        && JsonSerializer.Deserialize(answer.Body.Span, ContractJson.Types.BackupsDocument)?.Encrypted == true;
 
     public Task KeepCutAsync(int shard, string cut, CancellationToken cancellation)
     {

@@ -23,6 +23,14 @@ public sealed record BackupInfo
     /// <summary>Whether the users, roles and tokens were saved in it. False if it has a <see cref="Fault"/>.</summary>
     public bool HasUsers { get; init; }
 
+    /// <summary>The node that took a restore point, with its machine and data directory. Null if that is not known.
+    /// </summary>
+    public string? TakenBy { get; init; }
+
+    /// <summary>What the maker of a new backup should know, such as that it is not encrypted although the cluster has a
+    /// key. Null if there is nothing to say.</summary>
+    public string? Warning { get; init; }
+
     /// <summary>What is known to be wrong with it, such as <c>is damaged</c>. Null if nothing is.</summary>
     public string? Fault { get; init; }
 }

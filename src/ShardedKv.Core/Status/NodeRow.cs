@@ -68,6 +68,12 @@ public sealed record NodeRow(string Name, string? HttpAddress, string? RemotingA
     public string? BackupWarning { get; init; }
 
     /// <summary>
+    /// Names the restore points of earlier histories, which do not expire, and how to delete them. Null if there are
+    /// none.
+    /// </summary>
+    public string? BackupNote { get; init; }
+
+    /// <summary>
     /// Says that the node can be reached from other machines without TLS or without a login, and what to do about it.
     /// Null if there is nothing to warn of.
     /// </summary>

@@ -75,11 +75,12 @@ internal sealed class CutShardDocument
 [Document("Origin", "The restore point that a cluster was restored from.")]
 internal sealed class OriginDocument
 {
-    [Field("The point's id.")]
+    [Field("The id of the restore point or single backup.")]
     [JsonRequired]
     public string Point { get; set; } = "";
 
-    [Field("The name of the newest manifest of the point's cluster, and of each cluster that it descends from.")]
+    [Field("For the backup's cluster and each that it descends from: its id, or, after a complete restore of a point, "
+        + "the name of its newest manifest and `alive/CLUSTER/STAMP` for its sign of life.")]
     [JsonRequired]
     public string[] Ancestors { get; set; } = [];
 }

@@ -116,8 +116,8 @@ internal static class ClusterRoutes
         Tag = RouteTags.Cluster,
         Rule = RouteRule.Restore,
         Summary = "Record where the cluster was restored from",
-        Description = "`skv restore` sends this after a complete restore into an empty cluster. The cluster's own "
-            + "restore points then count as newer than those of its ancestors.",
+        Description = "`skv restore` sends this before it writes to an empty cluster, and again after a complete "
+            + "restore of a point. The cluster's own restore points then count as newer than those of its ancestors.",
         Body = new(typeof(OriginDocument))
         {
             Example = """

@@ -128,6 +128,8 @@ internal static class StatusNotes
                 "A warning that one of the node's TLS certificates expires soon or has expired, with the date."),
             [nameof(NodeRow.BackupWarning)] = new(
                 "A warning that the cluster's scheduled backups are failing or late, with the reason."),
+            [nameof(NodeRow.BackupNote)] = new(
+                "Names the restore points of earlier histories, which do not expire, and how to delete them."),
             [nameof(NodeRow.SecurityWarning)] = new(
                 "A warning that other machines can reach the node without TLS or without a login."),
             [nameof(NodeRow.Detour)] = new(

@@ -7,6 +7,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Histories;
 
 namespace ShardedKv.Actors.Tests.Backups;
 
@@ -45,6 +46,7 @@ public sealed class EmbeddedBackupTests : IDisposable
             Assert.Contains("RestoreOptions.Overwrite", refusal.Message, StringComparison.Ordinal);
             Assert.Equal(1, (await source[2].Operator.RestoreAsync(undo with { Overwrite = true })).Keys);
             Assert.Equal("first", await GetAsync(source, "a/1"));
+            Assert.False(History.Of(source[2].Origin.Known!).IsRestored);
         }
 
         await using var other = await TestCluster.StartAsync(2, groups: 2, settings: "replication-factor = 1");
@@ -52,6 +54,7 @@ public sealed class EmbeddedBackupTests : IDisposable
 
         Assert.Equal((2, "second"), (restored.Keys, await GetAsync(other, "a/1")));
         Assert.Equal(large, (await other[0].Store.GetAsync<byte[]>("large"))!);
+        Assert.True(History.Of(other[1].Origin.Known!) is { IsRestored: true, Sources.Length: 1 });
     }
 
     [Fact]
@@ -160,6 +163,44 @@ public sealed class EmbeddedBackupTests : IDisposable
         await production[0].Operator.BackUpAsync();
 
         await AllWarnAsync(copy, warning => warning.Contains($"{point.Cluster}, which still", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_node_that_starts_on_an_older_copy_of_its_disk_warns_of_the_points_that_it_has_not_taken()
+    {
+        await using var cluster = await TestCluster.StartAsync(1, groups: 1, settings: Settings());
+        await cluster[0].Operator.BackUpAsync();
+        await cluster.StopAsync(0);
+        Copy(cluster.DirectoryOf(0), Path.Combine(_folder, "copy"));
+        await cluster.StartAllAsync();
+        await cluster[0].Operator.BackUpAsync();
+        var newest = await cluster[0].Operator.VerifyBackupAsync();
+        await cluster.StopAsync(0);
+
+        Directory.Delete(cluster.DirectoryOf(0), recursive: true);
+        Copy(Path.Combine(_folder, "copy"), cluster.DirectoryOf(0));
+        await cluster.StartAllAsync();
+
+        await AllWarnAsync(cluster, warning => warning.Contains("skv backups resolve", StringComparison.Ordinal));
+        await Assert.ThrowsAsync<BackupException>(() => cluster[0].Operator.VerifyBackupAsync());
+        await cluster[0].Operator.VerifyBackupAsync(new() { At = newest.Backup });
+    }
+
+    [Fact]
+    public async Task Points_are_announced_to_a_majority_so_that_no_later_leader_takes_them_for_a_copys()
+    {
+        await using var cluster = await TestCluster.StartAsync(3, groups: 1, settings: Settings());
+        for (var node = 0; node < 3; node++)
+        {
+            await cluster.StopAsync(node);
+            await cluster[(node + 1) % 3].Operator.BackUpAsync();
+            await cluster.StartAllAsync();
+        }
+
+        using var repository = new BackupRepository(new DirectoryTarget(Target), null);
+        Assert.True(repository.ManifestOf(repository.Points(null, default)[^1], default).IsAnnounced);
+        var point = await cluster[0].Operator.BackUpAsync();
+        Assert.Equal(point.Id, (await cluster[0].Operator.VerifyBackupAsync()).Backup);
     }
 
     private static Task AllWarnAsync(TestCluster cluster, Predicate<string> fits) =>

@@ -82,7 +82,7 @@ internal sealed class ModelNode : IWritesPoints, IBackupObserver
     }
 
     public Task<ClusterFacts> FactsAsync(CancellationToken cancellation) => Task.FromResult(
-        new ClusterFacts(_world.Cluster.Id, _world.Cluster.FeatureLevel, 0) { Ancestors = _world.Cluster.Ancestors });
+        new ClusterFacts(new(_world.Cluster.Id), _world.Cluster.FeatureLevel) { Ancestors = _world.Cluster.Ancestors });
 
     public Task<ConfigurationDocument> ConfigurationAsync(CancellationToken cancellation) =>
         Task.FromResult(_world.Cluster.Configuration);

@@ -21,6 +21,9 @@ internal sealed class BackupFolder : IDisposable
     /// <summary>Sends the requests of a restore; null for the usual handler.</summary>
     public HttpMessageHandler? Handler { get; set; }
 
+    /// <summary>What the restores have warned of.</summary>
+    public List<string> Warnings { get; } = [];
+
     public string Sub(string name) => Path.Combine(_path, name);
 
     public async Task<BackupManifest> BackUpAsync(StoreInProcess store, string name)
@@ -42,8 +45,16 @@ internal sealed class BackupFolder : IDisposable
     {
         var backup = await VerifyAsync(name, prefix);
         using var cluster = new ClusterClient(new([store.Address]) { Handler = Handler }, Patience);
-        return await new RestoreRun(cluster, Unseen) { Time = new StoppedClock(backup.Stored.Taken + Age) }
-            .RunAsync(backup, overwrite, default);
+        var run = new RestoreRun(cluster, Unseen)
+        {
+            Time = new StoppedClock(backup.Stored.Taken + Age),
+            Warn = warning =>
+            {
+                Warnings.Add(warning);
+                return Task.CompletedTask;
+            },
+        };
+        return await run.RunAsync(backup, overwrite, default);
     }
 
     public void Dispose() => Directory.Delete(_path, true);

@@ -28,6 +28,7 @@ public sealed class RestoreBesideClientsTests : IDisposable
 
         Assert.Equal((1, 0, new ShardKeys(2, 0, 0)), (first.Skipped, first.Different.Length, first.Besides));
         Assert.Equal(("A@v1", "B@v2", "mine@v2"), (target.Text("a"), target.Text("b"), target.Text("c")));
+        Assert.Contains("it replaces 1 keys", Assert.Single(_folder.Warnings), StringComparison.Ordinal);
     }
 
     [Fact]

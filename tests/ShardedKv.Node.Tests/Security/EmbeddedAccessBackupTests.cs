@@ -62,8 +62,9 @@ public sealed class EmbeddedAccessBackupTests : IDisposable
         await File.WriteAllTextAsync(key, RandomNumberGenerator.GetHexString(64));
         await using (var lost = await StartSecuredAsync($"encryption-key-file = \"{key}\""))
         {
-            await lost[0].Extension.Operator.BackUpAsync();
-            await lost[0].Extension.Operator.BackUpAsync(new() { Directory = single });
+            Assert.Null((await lost[0].Extension.Operator.BackUpAsync()).Warning);
+            var plain = await lost[0].Extension.Operator.BackUpAsync(new() { Directory = single });
+            Assert.StartsWith("This backup is not encrypted", plain.Warning, StringComparison.Ordinal);
         }
 
         await using var cluster = await StartAsync("");
