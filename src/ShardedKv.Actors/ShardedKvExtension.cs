@@ -295,7 +295,7 @@ public sealed class ShardedKvExtension : IExtension
         return Ended.IsCompleted
             ? health
             : health.WarningOf(_condition.Certificates.Warning).WarningOf(_condition.BackupWarning)
-                .WarningOf(_condition.HistoryWarning);
+                .WarningOf(_condition.HistoryWarning).WarningOf(_condition.LoginWarning);
     }
 
     /// <summary>What the cluster keeps of itself, as this node knows it now; null while it knows nothing. It may lag behind, for long on a node that is cut off:
