@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using ShardedKv.Actors.Replicas;
-using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
+using ShardedKv.Core.Keys;
 using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 
@@ -43,7 +43,7 @@ internal sealed class AsIsExports(ReplicaSpec spec, GroupStore store) : IDisposa
         }
         catch (Exception failure)
         {
-            asker.Tell(new Status.Failure(failure));
+            asker.Tell(new Akka.Actor.Status.Failure(failure));
         }
     });
 
