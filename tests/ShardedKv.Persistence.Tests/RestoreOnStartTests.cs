@@ -287,7 +287,8 @@ public sealed class RestoreOnStartTests : IAsyncLifetime, IDisposable
         Assert.Equal(HttpStatusCode.Unauthorized, (await http.GetAsync(key)).StatusCode);
         if (!hasUsers)
         {
-            await HealthAsync(namesRecover: true);
+            var health = await SkvProcess.RunAsync(["health", "--address", $"{restored.Addresses[0]}"]);
+            Assert.Contains("skv auth recover", $"{health}", StringComparison.Ordinal);
             var (_, token, _) = await SkvProcess.RunAsync(
                 ["auth", "recover", "--data-directory", Path.Combine(_folder.Sub("restored"), "n1")]);
             http.DefaultRequestHeaders.Authorization = new("Bearer", token.Trim());
@@ -296,22 +297,11 @@ public sealed class RestoreOnStartTests : IAsyncLifetime, IDisposable
 
         http.DefaultRequestHeaders.Authorization = ann;
         Assert.Equal(HttpStatusCode.NotFound, (await http.GetAsync(key)).StatusCode);
-        await HealthAsync(namesRecover: false);
 
         async Task AddAnnAsync(RunningCluster cluster)
         {
             using var body = new StringContent(User, null, "application/json");
             (await http.PostAsync(new Uri(cluster.Addresses[0], "/v1/auth/users/add"), body)).EnsureSuccessStatusCode();
-        }
-
-        async Task HealthAsync(bool namesRecover)
-        {
-            using var patience = new CancellationTokenSource(Patience);
-            while ((await http.GetStringAsync(new Uri(restored.Addresses[0], "/healthz/ready")))
-                .Contains("skv auth recover", StringComparison.Ordinal) != namesRecover)
-            {
-                await Task.Delay(TimeSpan.FromMilliseconds(50), patience.Token);
-            }
         }
     }
 

@@ -194,7 +194,8 @@ public sealed class EmbeddedBackupTests : IDisposable
         {
             await cluster.StopAsync(node);
             await cluster[(node + 1) % 3].Operator.BackUpAsync();
-            await cluster.StartAllAsync();
+            cluster.Start(node);
+            await cluster.ServingAsync(node);
         }
 
         using var repository = new BackupRepository(new DirectoryTarget(Target), null);

@@ -13,6 +13,12 @@ internal static class Refusals
         RejectReason.Unauthenticated,
         "This request needs a login, and its credentials are missing, wrong, expired or revoked.");
 
+    /// <summary>It is all that <c>skv health</c> can learn of a cluster that was restored without its users.</summary>
+    public static readonly Rejected NoUsers = new(
+        RejectReason.Unauthenticated,
+        "This request needs a login, but the cluster has no users yet. On the machine of a node, run "
+        + "`skv auth recover --data-directory DIRECTORY`, and use its token for `skv user add NAME --role admin`.");
+
     public static Rejected Lacks(Caller caller, Permissions permission) =>
         Forbidden(caller, $"does not have the permission '{AccessInput.WordsOf(permission)[0]}'");
 

@@ -15,7 +15,10 @@ internal static class RouteRules
     public static Rejected? Refusal(Caller caller, HttpRoute route) => route.Rule switch
     {
         RouteRule.Public or RouteRule.Health => null,
-        _ when caller.Credential is null && caller.Rights.IsEmpty => Refusals.NotLoggedIn,
+        _ when caller.Credential is null && caller.Rights.IsEmpty =>
+            caller.Directory?.State is { IsLoginRequired: true, Users.IsEmpty: true }
+                ? Refusals.NoUsers
+                : Refusals.NotLoggedIn,
         RouteRule.LoggedIn or RouteRule.Keys => null,
         RouteRule.Monitor => Needs(caller, Permissions.Monitor),
         RouteRule.Operate => Needs(caller, Permissions.Operate),
