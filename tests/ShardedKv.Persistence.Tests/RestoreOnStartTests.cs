@@ -269,6 +269,9 @@ public sealed class RestoreOnStartTests : IAsyncLifetime, IDisposable
         var ann = new AuthenticationHeaderValue("Basic", Convert.ToBase64String("ann:a long password"u8));
         await using (var lost = await StartProgramAsync("lost", settings))
         {
+            var (_, _, errors) =
+                await SkvProcess.RunAsync(["backup", "--out", _folder.Sub("single"), "-a", $"{lost.Addresses[0]}"]);
+            Assert.Equal(hasUsers, errors.Contains("is not encrypted", StringComparison.Ordinal));
             await AddAnnAsync(lost);
             http.DefaultRequestHeaders.Authorization = ann;
             (await http.PostAsync(new Uri(lost.Addresses[0], "/v1/auth/enable"), null)).EnsureSuccessStatusCode();
@@ -290,7 +293,7 @@ public sealed class RestoreOnStartTests : IAsyncLifetime, IDisposable
             var health = await SkvProcess.RunAsync(["health", "--address", $"{restored.Addresses[0]}"]);
             Assert.Contains("skv auth recover", $"{health}", StringComparison.Ordinal);
             var (_, token, _) = await SkvProcess.RunAsync(
-                ["auth", "recover", "--data-directory", Path.Combine(_folder.Sub("restored"), "n1")]);
+                ["auth", "recover", "--data-directory", Path.Combine(restored.Directory, "n1", "data")]);
             http.DefaultRequestHeaders.Authorization = new("Bearer", token.Trim());
             await AddAnnAsync(restored);
         }

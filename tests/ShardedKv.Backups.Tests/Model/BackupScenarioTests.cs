@@ -209,6 +209,26 @@ public sealed class BackupScenarioTests
         Assert.Equal(newest.Layers.Append(newest.File).Order(), _world.Storage.Names.Order());
     }
 
+    [Fact]
+    public async Task A_restore_into_an_empty_cluster_records_its_source_before_the_first_row()
+    {
+        var point = Take();
+        var (cluster, recorded) = (new EmptyCluster(_world.Cluster.Configuration), new List<(bool, string)>());
+        using var source = NewSource();
+        var job = new RestoreJob(source, new RestoreOptions(), Progress.Unseen, _ => Task.CompletedTask)
+        {
+            RecordOrigin = (_, lines) =>
+            {
+                recorded.Add((cluster.Rows.Any(), lines[0]));
+                return Task.FromResult<string?>(null);
+            },
+        };
+
+        await job.LoadAsync(await job.VerifyAsync(cluster, default), cluster, default);
+
+        Assert.Equal([(false, $"{point.Name.Cluster}"), (true, point.File)], recorded);
+    }
+
     private static string RefusalOf(Func<object?> work) => Assert.Throws<BackupException>(work).Message;
 
     private Machine NewMachine() => new(_world.Activities, _world.Renewals);
