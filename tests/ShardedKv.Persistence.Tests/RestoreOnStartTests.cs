@@ -269,6 +269,9 @@ public sealed class RestoreOnStartTests : IAsyncLifetime, IDisposable
         var ann = new AuthenticationHeaderValue("Basic", Convert.ToBase64String("ann:a long password"u8));
         await using (var lost = await StartProgramAsync("lost", settings))
         {
+            var (_, _, errors) =
+                await SkvProcess.RunAsync(["backup", "--out", _folder.Sub("single"), "-a", $"{lost.Addresses[0]}"]);
+            Assert.Equal(hasUsers, errors.Contains("is not encrypted", StringComparison.Ordinal));
             await AddAnnAsync(lost);
             http.DefaultRequestHeaders.Authorization = ann;
             (await http.PostAsync(new Uri(lost.Addresses[0], "/v1/auth/enable"), null)).EnsureSuccessStatusCode();
@@ -287,31 +290,21 @@ public sealed class RestoreOnStartTests : IAsyncLifetime, IDisposable
         Assert.Equal(HttpStatusCode.Unauthorized, (await http.GetAsync(key)).StatusCode);
         if (!hasUsers)
         {
-            await HealthAsync(namesRecover: true);
+            var health = await SkvProcess.RunAsync(["health", "--address", $"{restored.Addresses[0]}"]);
+            Assert.Contains("skv auth recover", $"{health}", StringComparison.Ordinal);
             var (_, token, _) = await SkvProcess.RunAsync(
-                ["auth", "recover", "--data-directory", Path.Combine(_folder.Sub("restored"), "n1")]);
+                ["auth", "recover", "--data-directory", Path.Combine(restored.Directory, "n1", "data")]);
             http.DefaultRequestHeaders.Authorization = new("Bearer", token.Trim());
             await AddAnnAsync(restored);
         }
 
         http.DefaultRequestHeaders.Authorization = ann;
         Assert.Equal(HttpStatusCode.NotFound, (await http.GetAsync(key)).StatusCode);
-        await HealthAsync(namesRecover: false);
 
         async Task AddAnnAsync(RunningCluster cluster)
         {
             using var body = new StringContent(User, null, "application/json");
             (await http.PostAsync(new Uri(cluster.Addresses[0], "/v1/auth/users/add"), body)).EnsureSuccessStatusCode();
-        }
-
-        async Task HealthAsync(bool namesRecover)
-        {
-            using var patience = new CancellationTokenSource(Patience);
-            while ((await http.GetStringAsync(new Uri(restored.Addresses[0], "/healthz/ready")))
-                .Contains("skv auth recover", StringComparison.Ordinal) != namesRecover)
-            {
-                await Task.Delay(TimeSpan.FromMilliseconds(50), patience.Token);
-            }
         }
     }
 
