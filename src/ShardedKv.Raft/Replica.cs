@@ -143,8 +143,8 @@ public sealed class Replica
     public LogPosition DurableCommit => _state.DurableCommit;
 
     /// <summary>The log's entries after an index, whether they are committed or not.</summary>
-    public ImmutableArray<Entry> EntriesAfter(LogIndex index) =>
-        _state.Log.Slice((index > _state.Log.Start.Index ? index : _state.Log.Start.Index).Next(), _state.Log.LastIndex);
+    public ImmutableArray<Entry> EntriesAfter(LogIndex index) => _state.Log.Slice(
+        (index > _state.Log.Start.Index ? index : _state.Log.Start.Index).Next(), _state.Log.LastIndex);
 
     /// <summary>Takes an earlier life's <see cref="DurableCommit"/> as committed if the log has that entry. Logs that
     /// share an entry are equal up to it, so this is safe however old the position is.</summary>

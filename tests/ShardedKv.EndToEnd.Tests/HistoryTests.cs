@@ -78,7 +78,8 @@ public sealed partial class HistoryTests : IDisposable
         standby.Start();
         await Eventually.HoldsAsync(
             "the read-only node is unready",
-            async () => (await RunAsync(standby, "health")).Text.Contains("in place of its voters", StringComparison.Ordinal),
+            async () => (await RunAsync(standby, "health")).Text
+                .Contains("in place of its voters", StringComparison.Ordinal),
             () => standby.Output);
         nodes[1].Start();
         nodes[2].Start();

@@ -66,8 +66,8 @@ internal static class ExportDirections
             return;
         }
 
-        var candidates = groups.Where(replica => replica.Report is { } report
-            && (report.HandOffs!.Serving.Contains(export.Shard) || report.Status.Applied < report.Status.LastLog.Index));
+        var candidates = groups.Where(replica => replica.Report is { Status: var log, HandOffs: { } shards }
+            && (shards.Serving.Contains(export.Shard) || log.Applied < log.LastLog.Index));
         NewestAsync([.. candidates.Select(replica => replica.Actor!.Ask<AsIsOffer>(export, OfferMax))]).PipeTo(asker);
     }
 

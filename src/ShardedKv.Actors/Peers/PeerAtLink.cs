@@ -49,7 +49,7 @@ internal sealed class PeerAtLink(TimeSpan proof, ILoggingAdapter log)
                 peer.Address,
                 Holder!.Address,
                 peer.Incarnation == Holder.Incarnation
-                    ? "Both use copies of the same data directory: stop one of them and delete its copy."
+                    ? "Both use copies of the same data directory: stop one of them and move its copy away."
                     : "Give the second process a different node name.");
         }
 

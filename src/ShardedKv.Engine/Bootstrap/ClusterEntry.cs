@@ -203,8 +203,8 @@ internal sealed class ClusterEntry
         {
             // Which of the two is the original nobody can tell.
             Copied =
-                $"{other} with a copy of the same data directory. Stop this process and delete {directory}. To keep "
-                + "this process instead, stop the other one and restart this one. "
+                $"{other} with a copy of the same data directory. Stop this process and move {directory} away. To "
+                + "keep this process instead, stop the other one and restart this one. "
                 + "An additional node needs its own name and an empty data directory";
             effects.Enqueue(new NodeIsCopied(Copied));
         }

@@ -239,7 +239,8 @@ internal sealed class ClusterNode<TAsker>
             && Meta.Nodes.GetValueOrDefault(node.Name)?.Incarnation != node.Incarnation)
         {
             var barring = Meta with { Recovery = recovery with { Barred = [new(node.Name, node.Incarnation)] } };
-            effects.Enqueue(new ClusterEffect.Tell(node.Name, ClusterMessageKind.State, MetaStateCodec.Encode(barring)));
+            effects.Enqueue(
+                new ClusterEffect.Tell(node.Name, ClusterMessageKind.State, MetaStateCodec.Encode(barring)));
         }
     }
 

@@ -176,8 +176,8 @@ internal sealed class KnownHistories(NodeRecord self, string directory, HistoryS
     private static HistoryReport Plain(HistoryReport report) =>
         report with { Choice = null, Member = null, IsAnswer = false };
 
-    /// <summary>An operator's choice holds for the whole history. A peer's own stop is only news, which this node judges
-    /// by the same rules, so that one mistaken node cannot stop the others.</summary>
+    /// <summary>An operator's choice holds for the whole history. A peer's own stop is only news, which this node
+    /// judges by the same rules, so that one mistaken node cannot stop the others.</summary>
     private void HearPeer(HistoryReport peer)
     {
         var isCertain = !peer.IsBlank && !Own!.IsBlank;

@@ -120,8 +120,8 @@ public sealed class SecondClusterTests
         var entry = Member(MetaUnderTest.Node(2), now: now);
         var other = new History(ClusterAges.NewId(Guid.Empty, Founded - ((earlier + behind) * Minute)).Value);
 
-        entry.Histories.Meet(
-            new Meeting(new(other) { TimeOfDay = now - (behind * Minute), HasMajority = true }) { IsInOwnPlace = true });
+        var report = new HistoryReport(other) { TimeOfDay = now - (behind * Minute), HasMajority = true };
+        entry.Histories.Meet(new Meeting(report) { IsInOwnPlace = true });
 
         Assert.Equal(yields, entry.Histories.IsStopped);
         Assert.Contains(other.Name(), entry.Histories.Finding!.Text, StringComparison.Ordinal);

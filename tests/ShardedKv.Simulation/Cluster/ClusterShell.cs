@@ -99,7 +99,9 @@ internal sealed class ClusterShell : INodeSurroundings
 
     public void Begin()
     {
-        var state = _node.Directory is { Bootstrap: not null, SavedMeta: { } saved } ? MetaStateCodec.Decode(saved) : null;
+        var state = _node.Directory is { Bootstrap: not null, SavedMeta: { } saved }
+            ? MetaStateCodec.Decode(saved)
+            : null;
         if (state is not null)
         {
             _core.Entry.Recall(state);

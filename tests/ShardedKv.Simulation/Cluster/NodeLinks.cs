@@ -181,7 +181,9 @@ internal sealed class NodeLinks(World world, SimulatedNode node, Func<HistoryVie
         {
             IsStopping = node.IsStopping,
             SentAt = world.Time.Now,
-            History = _cluster is not null && history().ReportTo(peer) is { } own ? own with { IsAnswer = isAnswer } : null,
+            History = _cluster is not null && history().ReportTo(peer) is { } own
+                ? own with { IsAnswer = isAnswer }
+                : null,
         };
 
     private bool IsSilent(Link link) =>

@@ -32,7 +32,7 @@ internal sealed class HistoryWorld(ulong seed)
 
     private List<HistoryNode> Running => _nodes.FindAll(node => node.Entry is not null);
 
-    /// <exception cref="PropertyViolation">A node has stopped, gone on or followed a state against the rules.</exception>
+    /// <exception cref="PropertyViolation">A node has stopped, gone on or followed against the rules.</exception>
     public void Run()
     {
         Found(source: null);
@@ -55,7 +55,8 @@ internal sealed class HistoryWorld(ulong seed)
     private static bool IsMember(HistoryNode node, TrueHistory history) =>
         history.State.Nodes.GetValueOrDefault(node.Record.Name)?.Incarnation == node.Record.Incarnation;
 
-    private static bool IsGivenUp(HistoryNode node, TrueHistory by) => by.HasReplaced(node.History) && !IsMember(node, by);
+    private static bool IsGivenUp(HistoryNode node, TrueHistory by) =>
+        by.HasReplaced(node.History) && !IsMember(node, by);
 
     private void Act(HistoryNode one, HistoryNode other)
     {
@@ -128,7 +129,8 @@ internal sealed class HistoryWorld(ulong seed)
             History = report,
         });
         var contact = to.Known.View.ContactWith(from.Record.Name, from.Record.Incarnation, cluster, report);
-        var isSurvivor = (theirs.HasReplaced(own) && IsMember(to, theirs)) || (own.HasReplaced(theirs) && IsMember(from, own));
+        var isSurvivor = (theirs.HasReplaced(own) && IsMember(to, theirs))
+            || (own.HasReplaced(theirs) && IsMember(from, own));
         Must(contact == Contact.None || theirs == own || isSurvivor, $"{to} listens to {from}");
         Must(contact == Contact.Full || theirs != own || from.Serves != to.Serves, $"{to} does not listen to {from}");
         Must(
@@ -183,10 +185,12 @@ internal sealed class HistoryWorld(ulong seed)
         _now += 2 * Minute;
         var cluster = ClusterAges.NewId(NewId(), _now);
         var voters = _random.Pick([1, 3]);
-        NodeRecord[] records = [.. Enumerable.Range(1, voters + _random.Next(2)).Select(one => NewNode(one, one > voters))];
+        NodeRecord[] records =
+            [.. Enumerable.Range(1, voters + _random.Next(2)).Select(one => NewNode(one, one > voters))];
         var state = new MetaState(
-            cluster, default!, ShardCount: 1, Version: 1, records.ToImmutableSortedDictionary(one => one.Name, one => one),
-            [], ImmutableSortedDictionary<GroupId, Placement>.Empty, Epoch: 0, EpochHolder: "", NextGroup: 1, NextReplica: 2)
+            cluster, default!, ShardCount: 1, Version: 1,
+            records.ToImmutableSortedDictionary(one => one.Name, one => one), [],
+            ImmutableSortedDictionary<GroupId, Placement>.Empty, Epoch: 0, EpochHolder: "", NextGroup: 1, NextReplica: 2)
         {
             Origin = source is null
                 ? OriginRecord.None
@@ -232,7 +236,8 @@ internal sealed class HistoryWorld(ulong seed)
         };
         Must(first.Entry!.MetaSeen(state) && first.Entry.Follow(state), $"{first} refuses its own recovery");
         var parent = first.History;
-        (first.SavedState, first.History) = (state, new TrueHistory(state, parent.FoundedAt, parent.IsRestored, parent));
+        first.SavedState = state;
+        first.History = new TrueHistory(state, parent.FoundedAt, parent.IsRestored, parent);
         _histories.Add(first.History);
     }
 
