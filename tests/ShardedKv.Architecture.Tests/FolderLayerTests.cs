@@ -16,7 +16,7 @@ public sealed class FolderLayerTests
         ["ShardedKv.Engine"] =
         [
             ["Network"], ["Store"], ["Integrity"], ["Formats"], ["Sessions"], ["Backups"], ["Groups", "HandOff"],
-            ["Meta"], ["Bootstrap"], ["Snapshots"], ["Life"], ["Controller"], ["Members"], ["Replicas"],
+            ["Meta"], ["Bootstrap", "Histories"], ["Snapshots"], ["Life"], ["Controller"], ["Members"], ["Replicas"],
             ["Admission", "Routing"], ["Nodes"],
         ],
         ["ShardedKv.Storage"] = [["Files"], ["Memory", "Sqlite", "RocksDb"], ["Stores"], ["Scrubs"], ["Directories"], ["Logs"], ["Snapshots"]],

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Nodes;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Settings;

@@ -9,9 +9,6 @@ using ShardedKv.Storage.Directories;
 
 namespace ShardedKv.Actors.Nodes;
 
-/// <summary>To a node: discovery or Akka.Cluster has shown it a history.</summary>
-internal sealed record HistoryFound(Meeting Meeting) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
-
 /// <summary>To a node, from an operator. Answered with <see cref="HistoryKept"/>.</summary>
 internal sealed record KeepHistory(string Name) : INoSerializationVerificationNeeded;
 

@@ -4,7 +4,7 @@ using System.Text.Json;
 using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors.AkkaAdapter;
-using ShardedKv.Actors.Nodes;
+using ShardedKv.Actors.Messages;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Engine.Histories;
 using ShardedKv.Engine.Nodes;

@@ -1,6 +1,7 @@
 using ShardedKv.Backups.Points;
 using ShardedKv.Backups.Single;
 using ShardedKv.Backups.Targets;
+using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Backups.Restoring;
 
@@ -31,7 +32,7 @@ internal sealed class BackupSource(BackupRepository repository, OptionNames name
     {
         try
         {
-            key = keyFile is null ? key : BackupKey.Load(keyFile);
+            key = keyFile is null ? key : BackupKey.Load(GivenPath.Of(keyFile).Path);
             return new(new BackupRepository(BackupTargets.Open(address), key), names, TimeProvider.System);
         }
         catch (BackupException invalid)

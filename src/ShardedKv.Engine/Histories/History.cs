@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Recoveries;
 
 namespace ShardedKv.Engine.Histories;
 
@@ -34,7 +35,7 @@ internal enum Kinship
 internal sealed record History(Guid Cluster)
 {
     /// <summary>Stands for a recovery whose number was not kept. It matches every number.</summary>
-    public const long UnknownRecovery = 0;
+    public const long UnknownRecovery = RecoveryRecord.UnknownNumber;
 
     private const int IdDigitsShown = 8;
 

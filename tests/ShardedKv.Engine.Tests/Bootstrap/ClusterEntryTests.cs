@@ -164,7 +164,7 @@ public sealed class ClusterEntryTests
         Assert.Equal([new NodeIsCopied(entry.Copied!)], Drain(entry));
         Assert.StartsWith(
             "n2 is connected to another process that runs as n1, at there:1 with a copy of the same data directory. "
-            + "Stop this process and delete /data/n1.",
+            + "Stop this process and move /data/n1 away.",
             entry.Copied, StringComparison.Ordinal);
         Assert.Equal((entry.Copied, entry.Copied), (entry.IsOver, entry.Refusal(isAlone: false)));
         Assert.False(entry.Follow(State()));

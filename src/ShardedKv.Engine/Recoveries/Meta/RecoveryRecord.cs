@@ -4,7 +4,6 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Formats;
-using ShardedKv.Engine.Histories;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Recoveries;
@@ -31,6 +30,9 @@ internal sealed record RecoveryRecord(
     /// </summary>
     public const long VersionGap = 1_000_000_000;
 
+    /// <summary>Stands in a <see cref="Lineage"/> for a recovery whose number was not kept.</summary>
+    public const long UnknownNumber = 0;
+
     /// <summary>A lost node stays registered with this incarnation, which no data directory has. So it is shown as
     /// missing, its replicas are not listened to, and a node with an empty directory can take its name.</summary>
     public static readonly IncarnationId NoDirectory = new(Guid.AllBitsSet);
@@ -47,7 +49,7 @@ internal sealed record RecoveryRecord(
     /// <summary>The numbers of the recoveries that have led to this state, the oldest first and this one last.</summary>
     public ImmutableArray<long> Lineage =>
     [
-        .. Enumerable.Repeat(History.UnknownRecovery, Math.Max(0, (int)(Version / VersionGap) - 1 - Earlier.Length)),
+        .. Enumerable.Repeat(UnknownNumber, Math.Max(0, (int)(Version / VersionGap) - 1 - Earlier.Length)),
         .. Earlier,
         Number,
     ];
