@@ -187,21 +187,17 @@ public sealed class EmbeddedBackupTests : IDisposable
     }
 
     [Fact]
-    public async Task Points_are_announced_to_a_majority_so_that_no_later_leader_takes_them_for_a_copys()
+    public async Task A_majority_has_saved_the_id_of_each_point()
     {
         await using var cluster = await TestCluster.StartAsync(3, groups: 1, settings: Settings());
-        for (var node = 0; node < 3; node++)
-        {
-            await cluster.StopAsync(node);
-            await cluster[(node + 1) % 3].Operator.BackUpAsync();
-            cluster.Start(node);
-            await cluster.ServingAsync(node);
-        }
+
+        var point = await cluster[0].Operator.BackUpAsync();
 
         using var repository = new BackupRepository(new DirectoryTarget(Target), null);
+        var saved = Enumerable.Range(0, 3)
+            .Select(node => new SavedSchedule(cluster.DirectoryOf(node), cluster[node].Settings.Backup!.Policy).Read());
+        Assert.InRange(saved.Count(schedule => schedule?.Own?.Any(own => own.Id == point.Id) == true), 2, 3);
         Assert.True(repository.ManifestOf(repository.Points(null, default)[^1], default).IsAnnounced);
-        var point = await cluster[0].Operator.BackUpAsync();
-        Assert.Equal(point.Id, (await cluster[0].Operator.VerifyBackupAsync()).Backup);
     }
 
     private static Task AllWarnAsync(TestCluster cluster, Predicate<string> fits) =>

@@ -188,6 +188,20 @@ public sealed class SharedTargetTests
         Assert.Null(site.Warning);
     }
 
+    [Fact]
+    public async Task A_point_that_only_a_lost_leader_knew_raises_no_alarm()
+    {
+        var site = await StartAsync();
+        site.LossChance = 1;
+        await _target.RunAsync(Interval);
+
+        site.LossChance = 0;
+        site.LoseLeader();
+        await _target.RunAsync(Interval);
+
+        Assert.Null(site.Warning);
+    }
+
     /// <summary>It has three points, and the next is due in half an interval.</summary>
     private async Task<Site> StartAsync(int keepForSeconds = Week)
     {

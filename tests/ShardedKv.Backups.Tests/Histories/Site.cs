@@ -69,10 +69,14 @@ internal sealed class Site : IWritesPoints, IBackupObserver
 
     public bool Has(Machine machine) => _machines.Contains(machine);
 
-    public void Elect()
+    public void Elect() => Elect(_target.Random.Next(Nodes));
+
+    /// <summary>An empty node takes the leader's place, and another one leads.</summary>
+    public void LoseLeader()
     {
-        (_leader, _isNewLeader) = (_target.Random.Next(Nodes), true);
-        _schedulers[_leader].Lead();
+        _disks[_leader] = null;
+        Restart(_leader);
+        Elect((_leader + 1) % Nodes);
     }
 
     /// <param name="losesDisks">As when an earlier version has run, which does not save the cluster's points.</param>
@@ -153,6 +157,12 @@ internal sealed class Site : IWritesPoints, IBackupObserver
     }
 
     private BackupRepository RepositoryOf(Machine machine) => new(_target.Storage.TargetOf(machine), null);
+
+    private void Elect(int node)
+    {
+        (_leader, _isNewLeader) = (node, true);
+        _schedulers[node].Lead();
+    }
 
     private void Restart(int node)
     {
