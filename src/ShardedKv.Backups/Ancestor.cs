@@ -12,8 +12,8 @@ internal sealed record Ancestor(Guid Cluster, string Newest)
 
     /// <summary>The stamp of its sign of life at that time; null if an earlier version made the restore. If it has
     /// another now, it has gone on too.</summary>
-    /// <remarks>The two are compared only when a later restore needs to know. So no restore waits to see whether its
-    /// source still runs, no clock is asked, and a source that was only down for a while counts as well.</remarks>
+    /// <remarks>The two are compared only when a later restore needs to know. So no clock is asked, and a source
+    /// that was only down for a while counts as well.</remarks>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Sign { get; init; }
 }

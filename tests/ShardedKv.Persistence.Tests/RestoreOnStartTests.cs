@@ -97,6 +97,20 @@ public sealed class RestoreOnStartTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Long")]
+    public async Task A_staging_copy_is_not_the_successor_of_a_cluster_that_is_lost_a_moment_later()
+    {
+        var production = await ReadyAsync();
+        await production.Store.PutAsync("owner", "ann");
+        await production.Operator.BackUpAsync();
+        (_disks, _network) = (_disks + 1, new LinkNetwork());
+
+        await BackUpAndLoseAsync(await ReadyAsync(On), "staging");
+
+        await ReasonAsync(Start(On).Store, "restore points of 2 clusters");
+    }
+
+    [Fact]
     public async Task A_wrong_key_stops_the_start_until_it_is_corrected()
     {
         var (right, wrong) = (KeySetting("right"), KeySetting("wrong"));

@@ -3,8 +3,10 @@ using System.Diagnostics;
 using System.Text;
 using ShardedKv.Backups;
 using ShardedKv.Backups.Points;
+using ShardedKv.Backups.Targets;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
+using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Meta;
 
@@ -16,6 +18,9 @@ internal sealed class ClusterOrigin(ShardedKvExtension node)
 {
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+
+    /// <summary>A sign of life may take this long to be written.</summary>
+    private static readonly TimeSpan SignSlack = TimeSpan.FromSeconds(1);
 
     /// <summary>A proposal may get lost, so it is repeated after so many looks.</summary>
     private const int LooksPerProposal = 10;
@@ -44,6 +49,7 @@ internal sealed class ClusterOrigin(ShardedKvExtension node)
             return new Rejected(RejectReason.FeatureLevel, "an origin can be recorded once all nodes are upgraded");
         }
 
+        await AwaitSourceAsync(OriginLines.Read(ancestors), cancellation).ConfigureAwait(false);
         var change = ChangeOf(OriginStep.Adopt, point, ancestors);
         return await ChangeAsync(change, IsAdopted, cancellation).ConfigureAwait(false)
             ? null
@@ -52,6 +58,33 @@ internal sealed class ClusterOrigin(ShardedKvExtension node)
         // The beginning of a repeated restore must not replace what the end of the first has recorded.
         bool IsAdopted(OriginRecord origin) => origin.Point == point
             && (ancestors.All(OriginLines.IsId) || origin.Ancestors.Span.SequenceEqual(change.Ancestors.Span));
+    }
+
+    /// <summary>Gives the cluster that is being copied the time to leave its next sign of life in this one's target.
+    /// Otherwise it could be lost before it has, and this copy would pass for its successor.</summary>
+    public async Task AwaitSourceAsync(ImmutableArray<Ancestor> ancestors, CancellationToken cancellation)
+    {
+        if (node.Settings.Backup is not { } settings || ancestors is not [{ Sign: { } stamp } source, ..])
+        {
+            return;
+        }
+
+        var waited = Stopwatch.StartNew();
+        try
+        {
+            using var target = BackupTargets.Open(settings.Target);
+            var signs = new LifeSigns(target, source.Cluster, cancellation);
+            while (await Blocking.RunAsync(signs.ReadSign).ConfigureAwait(false) is { } sign
+                && LifeSign.StampOf(sign) == stamp
+                && waited.Elapsed < SignSlack + (sign.Period < LifeSign.PeriodMax ? sign.Period : LifeSign.PeriodMax))
+            {
+                await Task.Delay(SignSlack / 2, cancellation).ConfigureAwait(false);
+            }
+        }
+        catch (BackupException)
+        {
+            // A target that cannot be read gets no points of this cluster for now either.
+        }
     }
 
     public static ChangeOrigin ChangeOf(OriginStep step, string text, IEnumerable<string>? ancestors = null) =>

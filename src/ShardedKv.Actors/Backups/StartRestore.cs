@@ -196,7 +196,9 @@ internal sealed class StartRestore(
         // The release that wrote the point can then still take over, as it could in the cluster that is restored.
         var level = Math.Min(stored.Configuration.FeatureLevel, FeatureLevels.Known);
         await LevelRaise.RunAsync(node, level, RaiseWait, cancellation).ConfigureAwait(false);
+        var sourceHasHadTime = _origin.AwaitSourceAsync(stored.Ancestors, cancellation);
         await NodeBackups.LoadAsync(job, backup, cluster, cancellation).ConfigureAwait(false);
+        await sourceHasHadTime.ConfigureAwait(false);
         var finish = ClusterOrigin.ChangeOf(OriginStep.Finish, point, OriginLines.Of(stored.Ancestors));
         await RecordAsync(finish, origin => !origin.IsRestoring, cancellation).ConfigureAwait(false);
 
