@@ -27,9 +27,6 @@ internal sealed class BackupScheduler(
     private const int ReasonLengthMax = 1000;
     private const int HoldsMax = 256;
 
-    /// <summary>Stands in place of a shard's number if the manifest itself is damaged.</summary>
-    private const int ManifestsShard = -1;
-
     /// <summary>The clusters that this one was restored from are looked at once they have had the time to leave a sign
     /// of life, and then every few minutes.</summary>
     private const int SignsBeforeSurvey = 4, SignsPerSurvey = 60;
@@ -187,20 +184,7 @@ internal sealed class BackupScheduler(
 
         var shard = manifest.Shards[_schedule.Rereads % manifest.Shards.Length];
         Change(schedule => schedule with { RereadAt = schedule.Now });
-        try
-        {
-            Reread(point, shard, cancellation);
-            if (shard == manifest.Shards[0] && repository.TryRead(point, cancellation).Fault is { } fault
-                && repository.Exists(point, cancellation))
-            {
-                Note(new DamagedLayer(ManifestsShard, $"{point.Id}"));
-                observer.Warn($"The manifest of restore point {point.Id} {fault}. The next point is a full copy");
-            }
-        }
-        catch (BackupException failure)
-        {
-            observer.Warn($"Shard {shard.Shard} of restore point {point.Id} could not be reread: {failure.Message}");
-        }
+        new Rereading(repository, policy, observer, Note).Read(point, manifest, shard, cancellation);
 
         // Also after a failure, so that one unreadable file does not keep the other shards from being read.
         Change(schedule => schedule with { Rereads = (schedule.Rereads + 1) & int.MaxValue });
@@ -420,44 +404,6 @@ internal sealed class BackupScheduler(
         return holds;
     }
 
-    private void Reread(PointName point, PointShard shard, CancellationToken cancellation)
-    {
-        // A file that cannot be read twice, although its manifest can in between, is replaced too.
-        var fault = FaultOf(point, shard, cancellation);
-        if (fault is BackupTargetException)
-        {
-            repository.ManifestOf(point, cancellation);
-            fault = FaultOf(point, shard, cancellation);
-            repository.ManifestOf(point, cancellation);
-        }
-
-        // The files of a point that has been deleted are missing, but that is no damage.
-        if (fault is not null && repository.Exists(point, cancellation))
-        {
-            var layer = repository.LayerAtFault(point.Cluster, shard, fault);
-            Note(new DamagedLayer(shard.Shard, layer.Point) { IsInDoubt = fault is BackupTargetException });
-            observer.Warn($"{fault.Message}. The next restore point copies shard {shard.Shard} in full again");
-        }
-    }
-
     private void Note(DamagedLayer found) =>
         Change(schedule => schedule with { Damaged = schedule.Damaged.Remove(found).Add(found) });
-
-    private BackupException? FaultOf(PointName point, PointShard shard, CancellationToken cancellation)
-    {
-        try
-        {
-            var pace = new ReadPace(policy.BytesPerSecond, cancellation);
-            foreach (var row in repository.RowsOf(point.Cluster, shard, cancellation))
-            {
-                pace.Pass(row);
-            }
-
-            return null;
-        }
-        catch (BackupException failure)
-        {
-            return failure;
-        }
-    }
 }

@@ -20,10 +20,14 @@ internal sealed class KeepHistoryEndpoint(IClusterOperator cluster)
         var problem = body is null ? ControllerProblems.BodyTooLong(BodyBytesMax)
             : choice is null ? ControllerProblems.Malformed("The body must be a JSON object with the member history.")
             : DigestHeader.Check(exchange, body) ?? await KeepAsync(choice).ConfigureAwait(false);
-        await (problem is not null
-            ? exchange.ProblemAsync(problem)
-            : exchange.ContentAsync(ContractJson.Line(choice!, ContractJson.Types.KeepDocument), "application/json"))
-            .ConfigureAwait(false);
+        if (problem is not null)
+        {
+            await exchange.ProblemAsync(problem).ConfigureAwait(false);
+            return;
+        }
+
+        var json = ContractJson.Line(choice!, ContractJson.Types.KeepDocument);
+        await exchange.ContentAsync(json, "application/json").ConfigureAwait(false);
     }
 
     private static KeepDocument? Read(ReadOnlyMemory<byte> body)

@@ -119,7 +119,7 @@ internal sealed class HistoryWorld(ulong seed)
         Save(to);
     }
 
-    private void Call(HistoryNode from, HistoryNode to, HistoryReport report)
+    private static void Call(HistoryNode from, HistoryNode to, HistoryReport report)
     {
         var (theirs, own, cluster) = (from.History, to.History, from.SavedState.Cluster);
         to.Entry!.Called(new ClusterCall(from.Record.Name, cluster, to.Record.Name)
