@@ -178,16 +178,17 @@ internal sealed class NodeCore<TActor, TAsker>(
         () => [new NodeEffect.Publish(state)],
         DirectNow);
 
-    /// <summary>A state that places a new replica here is saved first. If the node restarts after the meta group has
-    /// lost its majority, it cannot apply that state again. It would not start the replica then, and a recovery would
-    /// overlook what may be the last copy of its shards.</summary>
+    /// <summary>A node that restarts after the meta group has lost its majority cannot apply its last states again. So
+    /// a state is saved first if a recovery needs it: one with the first shard map, or with a new replica here, which
+    /// the node would not start otherwise, although it may be the last copy of its shards.</summary>
     private Effects FollowApplied(MetaState state)
     {
-        var isPlacedAnew = state.Version > (Meta?.Version ?? 0) && state.DataGroups()
-            .SelectMany(group => state.Placements[group].Hosted)
+        var hasFirstShardMap = !state.Configurations.IsEmpty && Meta is not { Configurations.IsEmpty: false };
+        var hasNewReplica = state.DataGroups().SelectMany(group => state.Placements[group].Hosted)
             .Any(placed => placed.Node == self.Name && placed.Replica.Value >= (Meta?.NextReplica ?? 0));
+        var isNeeded = (hasFirstShardMap || hasNewReplica) && state.Version > (Meta?.Version ?? 0);
         return InOrder(
-            () => isPlacedAnew && entry.Copied is null ? [new NodeEffect.SaveState(MetaStateCodec.Encode(state))] : [],
+            () => isNeeded && entry.Copied is null ? [new NodeEffect.SaveState(MetaStateCodec.Encode(state))] : [],
             () => Follow(state));
     }
 
