@@ -231,6 +231,8 @@ public sealed class ShardedKvExtension : IExtension
 
     internal PortWarnings Ports => _condition.Ports;
 
+    internal Engine.Histories.HistoryChoice? HistoryChoice => _condition.HistoryChoice;
+
     /// <summary>Why the node takes no requests for now; null if it takes them.</summary>
     internal string? Refusal => _gate.Refusal;
 

@@ -96,6 +96,42 @@ public sealed partial class HistoryTests : IDisposable
         await SaysAsync(first, "new", "get", "key");
     }
 
+    [Fact]
+    public async Task Backups_follow_the_operators_choice_and_an_outdated_command_stops_nothing()
+    {
+        var target = _folder.Sub("target");
+        Directory.CreateDirectory(target);
+        await using var nodes = await TestNodes.StartAsync(
+            _folder.Sub("nodes"), 3, $"{Cluster}\nsharded-kv.backup.target = \"{target}\"");
+        await SucceedsAsync(nodes[0], "put", "old", "1");
+
+        // Nothing has been flushed yet, as when somebody rehearses the runbook.
+        await Task.WhenAll(nodes.All.Select(node => node.KillAsync()));
+        nodes[0].Start();
+        await SaysAsync(nodes[0], "n2, n3", "recover", "--yes");
+        await SucceedsAsync(nodes[0], "put", "recovered", "2");
+        await SaysAsync(nodes[0], "", "backups", "take");
+        nodes[1].Start();
+        nodes[2].Start();
+        var commands = KeepCommand().Match(await SaysAsync(nodes[0], "and has stopped serving", "health"));
+        var recovered = Names().Match(await SaysAsync(nodes[0], "This is history", "health")).Groups[1].Value;
+
+        Assert.Equal(0, (await SkvProcess.RunAsync(commands.Groups[1].Value.Split(' '))).Code);
+
+        await Eventually.HoldsAsync(
+            "the newest point is of the history that was kept",
+            async () => (await SkvProcess.RunAsync("restore", "--check", "--from", target)) is var (_, output, error)
+                && (output + error).Contains("1 key", StringComparison.Ordinal),
+            () => nodes[1].Output + nodes[2].Output);
+        await nodes[0].KillAsync();
+        Directory.Delete(nodes[0].DataDirectory, recursive: true);
+        nodes[0].Start();
+        Assert.DoesNotContain("skv keep", await SaysAsync(nodes[1], "3 of 3 nodes are ready", "health"));
+        var both = $"{nodes[1].Address.Authority},{nodes[0].Address.Authority}";
+        Assert.Equal(3, (await SkvProcess.RunAsync("keep", recovered, "-a", both)).Code);
+        await SaysAsync(nodes[0], "1", "get", "old");
+    }
+
     /// <summary>A last <c>--out</c> gets a new folder.</summary>
     private async Task<(int Code, string Text)> RunAsync(TestNode node, params string[] words)
     {

@@ -51,6 +51,7 @@ internal sealed class NodeCluster(ShardedKvExtension node, NodeCalls calls, stri
         {
             Node = $"{node.Settings.Node} on {Environment.MachineName}:{Path.GetFullPath(node.Settings.DataDirectory)}",
             Access = access,
+            Rejected = node.HistoryChoice?.Rejected,
             RequiresLogin = AccessState.Decode(access).IsLoginRequired,
             Ancestors = ClusterOrigin.AncestorsOf(meta.Origin),
         };

@@ -32,6 +32,7 @@ internal sealed class ScheduledBackups(
     private readonly PointRequests _requests = new();
     private readonly SavedSchedule _saved = new(node.Settings.DataDirectory, settings.Policy);
     private string _address = "";
+    private long _choice;
 
     /// <returns>It completes when the node has ended, and the work on the target with it.</returns>
     public static Task Start(ShardedKvExtension node, NodeCondition condition, NodeCalls calls, ILoggingAdapter log)
@@ -91,6 +92,12 @@ internal sealed class ScheduledBackups(
             lookedAt = now;
             scheduler.Pass(step < StepMax ? step : StepMax);
             _saved.Pass(step, scheduler);
+            if (node.HistoryChoice is { IsStopped: false, Number: var choice } && choice != _choice)
+            {
+                _choice = choice;
+                scheduler.WantPoint();
+            }
+
             condition.BackupWarning = scheduler.Schedule.Warning(settings.Policy);
             condition.BackupNote = scheduler.Schedule.Note();
             _instruments.Found(PointId.Parse(scheduler.Schedule.Newest ?? "")?.Time);

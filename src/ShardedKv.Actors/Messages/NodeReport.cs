@@ -65,6 +65,9 @@ internal sealed record NodeReport(string Node, string HttpAddress, string Remoti
     /// <summary>As in <see cref="NodeRow"/>.</summary>
     public string? BackupNote { get; init; }
 
+    /// <summary>As <see cref="NodeRow.History"/>.</summary>
+    public string? History { get; init; }
+
     /// <summary>As <see cref="NodeRow.OtherHistory"/>.</summary>
     public HealthFinding? OtherHistory { get; init; }
 

@@ -68,6 +68,7 @@ internal sealed class HistoryWork(NodeSpec spec, NodeParts node, ActorSystem sys
         }
 
         _stores.HistoryIs(Known.IsStopped ? null : view.Own);
+        spec.Condition.HistoryChoice = Known.Choice;
         spec.Condition.HistoryWarning = Known.IsStopped ? null : Known.Finding?.ToString();
     }
 

@@ -1,5 +1,6 @@
 using ShardedKv.Actors.Certificates;
 using ShardedKv.Actors.Security;
+using ShardedKv.Engine.Histories;
 
 namespace ShardedKv.Actors.Nodes;
 
@@ -43,6 +44,9 @@ internal sealed class NodeCondition
         get => _historyWarning;
         set => _historyWarning = value;
     }
+
+    /// <inheritdoc cref="KnownHistories.Choice"/>
+    public HistoryChoice? HistoryChoice { get; set; }
 
     /// <summary>Those of the links and of HTTPS.</summary>
     public CertificatesInUse Certificates { get; } = new();

@@ -29,6 +29,7 @@ internal sealed class NodeReporter(NodeSpec spec)
             PreferredLeaderZone = spec.Settings.PreferredLeaderZone,
             Heard = node.Peers.Heard,
             Fault = node.Core.Entry.Histories.StopReason ?? spec.Fence.Now.Fault,
+            History = node.Core.Entry.Histories.Own?.History.Name(),
             OtherHistory = node.Core.Entry.Histories.Finding,
             Detour = node.Peers.Detour,
             CertificateWarning = spec.Condition.Certificates.Warning,

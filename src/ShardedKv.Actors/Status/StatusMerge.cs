@@ -52,6 +52,7 @@ internal static class StatusMerge
                 CertificateWarning = report?.CertificateWarning,
                 BackupWarning = report?.BackupWarning,
                 BackupNote = report?.BackupNote,
+                History = report?.History,
                 OtherHistory = report?.OtherHistory,
                 SecurityWarning = report?.SecurityWarning,
                 Version = report?.Vitals?.Version,

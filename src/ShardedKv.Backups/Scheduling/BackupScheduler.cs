@@ -78,6 +78,10 @@ internal sealed class BackupScheduler(
     private CopyGuard Guard =>
         _guard ??= new(repository, policy.SignPeriod, Random.Shared.NextInt64(), time, NoteCopy);
 
+    /// <summary>An operator has chosen this history, and a restore finds it only by a point that is the newest.
+    /// </summary>
+    public void WantPoint() => _isPointWanted = true;
+
     /// <summary>Begins a leadership, while no other call runs. Others have written signs of life since the last one.
     /// </summary>
     public void Lead() => (_guard, _facts, _untilSign) = (null, null, TimeSpan.Zero);

@@ -67,7 +67,7 @@ internal sealed class CopyGuard(
             .Where(one => one.Manifest is not null)
             .Select(one => (one.Point, Manifest: one.Manifest!, Kinship: one.Manifest!.KinshipOf(facts.History)))
             .ToList();
-        if (read.Exists(one => one.Kinship == Kinship.Predecessor))
+        if (read.Exists(one => facts.IsReplacedBy(one.Manifest)))
         {
             return false;
         }

@@ -10,17 +10,17 @@ internal sealed class OtherHistories(BackupRepository repository, ClusterFacts f
 {
     private const int NamedMax = 3;
 
-    /// <summary>The expired points after which a recovery began a new history. They may have writes that it lost.
-    /// </summary>
+    /// <summary>The expired points after which another history went on. They may have writes that it lacks.</summary>
     /// <param name="points">The oldest first, beginning with the expired ones.</param>
     public List<PointName> BeforeRecoveries(List<PointName> points, int expired)
     {
         var (kept, later) = (new List<PointName>(), facts.History);
-        for (var place = expired; place >= 0 && expired > 0 && !facts.History.Recoveries.IsEmpty; place--)
+        var hasOthers = !facts.History.Recoveries.IsEmpty || facts.Rejected?.Cluster == facts.Cluster;
+        for (var place = expired; place >= 0 && expired > 0 && hasOthers; place--)
         {
             if (repository.TryRead(points[place], cancellation).Manifest?.HistoryBeside(later) is { } history)
             {
-                if (place < expired && later.To(history) == Kinship.Successor)
+                if (place < expired && later.To(history) != Kinship.Same)
                 {
                     kept.Add(points[place]);
                 }

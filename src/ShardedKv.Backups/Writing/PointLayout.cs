@@ -30,6 +30,14 @@ internal sealed record ClusterFacts(History History, int FeatureLevel)
 
     /// <inheritdoc cref="PointManifest.Access"/>
     public byte[]? Access { get; init; }
+
+    /// <summary>The history against which an operator has chosen this one; null if there is none.</summary>
+    public History? Rejected { get; init; }
+
+    /// <summary>Whether the point shows that a recovery has replaced this history, and no operator has undone that.
+    /// </summary>
+    public bool IsReplacedBy(PointManifest point) =>
+        History.IsReplacedBy(point.HistoryBeside(History), Rejected);
 }
 
 /// <summary>What the scheduler has decided about the next point.</summary>
@@ -88,10 +96,11 @@ internal sealed class PointLayout(
                 : new PointName(configuration.Cluster, id, _parent?.Id);
             _hold = new PointHold(repository.Target, configuration.Cluster, _parent?.Id, id, time, cancellation);
             var parent = ReadParent(cancellation);
-            if (parent?.KinshipOf(order.Facts.History) == Kinship.Predecessor)
+            if (parent is not null && order.Facts.IsReplacedBy(parent))
             {
                 throw Failed(
-                    "the target's newest point shows that the cluster was recovered without this node; stop this node");
+                    "the target's newest point shows that the cluster was recovered without this node; stop this node, "
+                    + "or let it reach the recovered cluster and choose one of the two with `skv keep`");
             }
 
             var damaged = DamageOf(parent, clock, cancellation);

@@ -8,6 +8,7 @@ using ShardedKv.Client;
 using ShardedKv.Client.Http;
 using ShardedKv.Http.Json;
 using ShardedKv.Http.Routes;
+using ShardedKv.Node.Http;
 
 namespace ShardedKv.Cli.Operations;
 
@@ -40,19 +41,41 @@ internal static class KeepVerb
         using var cluster = new ClusterHttp(connection);
         var type = ContractJson.Types.KeepDocument;
         var request = NodeRequest.To(ClusterRoutes.Keep, ContractJson.Write(new() { History = history }, type));
+        List<string?> histories = [];
         foreach (var node in cluster.Nodes.Given)
         {
-            var answer = await cluster.Http.SendAsync(node, request, patience, cancellation).ConfigureAwait(false);
-            if (answer is not NodeAnswer.Answered { IsSuccess: true } told)
-            {
-                throw SingleOrder.FailureOf(answer);
-            }
+            var status = await SendAsync(node, NodeRequest.To(ClusterRoutes.Status)).ConfigureAwait(false);
+            var nodes = StatusJson.Read(status.Body.Span) is { Nodes.IsDefault: false } read ? read.Nodes : [];
+            histories.Add(nodes.FirstOrDefault(row => row.Self)?.History);
+        }
 
+        // A command from an outdated warning would otherwise stop everything that is left.
+        if (histories.Count > 1 && !histories.Contains(history, StringComparer.OrdinalIgnoreCase))
+        {
+            throw new TransferException(
+                ExitCode.Refused, $"none of these nodes belongs to the history '{history}', so nothing was stopped.");
+        }
+
+        foreach (var node in cluster.Nodes.Given)
+        {
+            var told = await SendAsync(node, request).ConfigureAwait(false);
             await Output.LineAsync(JsonSerializer.Deserialize(told.Body.Span, type)!.Serves == true
                 ? $"the history at {node.Authority} goes on"
                 : $"the history at {node.Authority} has stopped, and keeps its data").ConfigureAwait(false);
         }
 
+        if (histories.Distinct().Count() == 1)
+        {
+            await ErrorOutput.LineAsync("Only this history was told. Give the same command to a node of the other.")
+                .ConfigureAwait(false);
+        }
+
         return ExitCode.Ok;
+
+        async Task<NodeAnswer.Answered> SendAsync(Uri node, NodeRequest sent)
+        {
+            var answer = await cluster.Http.SendAsync(node, sent, patience, cancellation).ConfigureAwait(false);
+            return answer is NodeAnswer.Answered { IsSuccess: true } done ? done : throw SingleOrder.FailureOf(answer);
+        }
     }
 }

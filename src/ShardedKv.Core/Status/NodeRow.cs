@@ -67,6 +67,10 @@ public sealed record NodeRow(string Name, string? HttpAddress, string? RemotingA
     /// <summary>Says why the cluster's scheduled backups are failing or late. It is null if they are not.</summary>
     public string? BackupWarning { get; init; }
 
+    /// <summary>The name of the node's history. Null if it has none yet, did not answer, or runs an earlier release.
+    /// </summary>
+    public string? History { get; init; }
+
     /// <summary>The node has met another history of the data, or has stopped for one. Null if it has not.</summary>
     public HealthFinding? OtherHistory { get; init; }
 

@@ -77,6 +77,13 @@ internal sealed record History(Guid Cluster)
             : Kinship.Same;
     }
 
+    /// <summary>An operator's choice holds against one recovery and its successors, and not against a later recovery
+    /// of the history that was kept.</summary>
+    /// <param name="rejected">The history against which an operator has chosen this one; null if there is none.</param>
+    public bool IsReplacedBy(History other, History? rejected) => To(other) == Kinship.Predecessor
+        && !(rejected is not null && To(rejected) == Kinship.Predecessor
+            && rejected.To(other) is Kinship.Same or Kinship.Predecessor);
+
     /// <summary>Each line is a cluster's ID, or a file's name in which one part is such an ID.</summary>
     private static ImmutableArray<Guid> SourcesOf(ReadOnlySpan<byte> ancestors) => ancestors.IsEmpty ? [] :
     [

@@ -111,4 +111,8 @@ internal sealed record HistoryReport(History History)
 /// <param name="Other">Without a choice of its own.</param>
 /// <param name="IsAutomatic">The rules have decided, and not an operator.</param>
 /// <param name="Number">Of two choices by operators, the one with the higher number is the later.</param>
-internal sealed record HistoryChoice(HistoryReport Other, bool IsStopped, bool IsAutomatic, long Number);
+internal sealed record HistoryChoice(HistoryReport Other, bool IsStopped, bool IsAutomatic, long Number)
+{
+    /// <summary>The history against which an operator has chosen this one; null if this one has stopped.</summary>
+    public History? Rejected => IsStopped ? null : Other.History;
+}

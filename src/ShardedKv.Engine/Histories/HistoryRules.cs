@@ -45,8 +45,8 @@ internal static class HistoryRules
         _ when meeting.Other.IsStopped => false,
 
         // A list of the lost nodes could only be incomplete. So a node goes on only if it is named as a survivor.
-        Kinship.Predecessor =>
-            meeting.IsPersonal && meeting.Other.Member != self && !IsKeptInSpiteOf(own, meeting.Other.History),
+        Kinship.Predecessor => meeting.IsPersonal && meeting.Other.Member != self
+            && own.History.IsReplacedBy(meeting.Other.History, own.Choice?.Rejected),
         Kinship.Unrelated => own.Choice is null && IsAccident(own, meeting),
         _ => false,
     };
@@ -94,10 +94,4 @@ internal static class HistoryRules
             && (meeting.IsKnownOlder
                 || ClusterAges.IsOlder(new ClusterId(other.History.Cluster), other.TimeOfDay, than: cluster, now));
     }
-
-    /// <summary>An operator's choice holds against one recovery and its successors, and not against a later recovery
-    /// of the history that was kept.</summary>
-    private static bool IsKeptInSpiteOf(HistoryReport own, History other) =>
-        own.Choice is { IsStopped: false, Other.History: var given }
-        && own.History.To(given) == Kinship.Predecessor && given.To(other) is Kinship.Same or Kinship.Predecessor;
 }

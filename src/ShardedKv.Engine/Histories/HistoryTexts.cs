@@ -84,7 +84,7 @@ internal static class HistoryTexts
         report.LastWriteAt <= 0 || report.LastWriteAt > DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()
             ? "no write recorded"
             : DateTimeOffset.FromUnixTimeMilliseconds(report.LastWriteAt)
-                .ToString("'last write' yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
+                .ToString("'last recorded write' yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
 
     /// <summary>Each history obeys only an operator who may operate it, so the command names a node of each. The one
     /// that is to stop comes first, so that the two never serve at the same time.</summary>

@@ -180,6 +180,8 @@ internal sealed class KnownHistories(NodeRecord self, string directory, HistoryS
     /// judges by the same rules, so that one mistaken node cannot stop the others.</summary>
     private void HearPeer(HistoryReport peer)
     {
+        // The node may have been of another history, and have joined this one since with an empty data directory.
+        _others.RemoveAll(known => peer.HttpAddress.Length > 0 && known.Meeting.Other.HttpAddress == peer.HttpAddress);
         var isCertain = !peer.IsBlank && !Own!.IsBlank;
         _lastWriteAt = Math.Max(_lastWriteAt, isCertain ? peer.LastWriteAt : 0);
         if (isCertain && peer.Choice is { IsAutomatic: false } chosen && chosen.Number > (Choice?.Number ?? 0))

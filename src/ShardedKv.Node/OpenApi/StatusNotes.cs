@@ -130,6 +130,8 @@ internal static class StatusNotes
                 "A warning that the cluster's scheduled backups are failing or late, with the reason."),
             [nameof(NodeRow.BackupNote)] = new(
                 "Names the restore points of earlier histories, which do not expire, and how to delete them."),
+            [nameof(NodeRow.History)] = new(
+                "The name of the node's history, which founding a cluster begins, and each recovery."),
             [nameof(NodeRow.OtherHistory)] = new(
                 "The node has met another history of the data, or has stopped for one."),
             [nameof(NodeRow.SecurityWarning)] = new(
