@@ -22,6 +22,9 @@ public sealed class LinkSeedTests
     [Fact]
     public void A_watch_works_soon_after_two_attempts_of_a_probe_were_lost() => Run(900_896_914_069, seeds: 1);
 
+    [Fact]
+    public void A_shard_whose_leader_has_just_answered_does_not_count_as_silent() => Run(349_419_629_125, seeds: 1);
+
     private static void Run(ulong first, long seeds)
     {
         using var text = new StringWriter(CultureInfo.InvariantCulture);

@@ -41,6 +41,9 @@ internal sealed class FeedContact
     /// <param name="newest">The shard's revision; null when the probe has failed.</param>
     public void ProbeEnded(Revision? newest) => (_awaited, _isProbeOut) = (newest, false);
 
+    /// <summary>The leader has answered, so the time for fetching what it has named counts from now.</summary>
+    public void Heard(MonotonicTime now) => _waitingSince = now;
+
     /// <summary>The feed has got further. It is not silent, though it may still be behind.</summary>
     public void Advanced(MonotonicTime now) => _waitingSince = IsBehind ? now : _waitingSince;
 

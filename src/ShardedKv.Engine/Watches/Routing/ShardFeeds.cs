@@ -271,6 +271,7 @@ internal sealed class ShardFeeds<TClient>(
 
         feed.LastProbe = (sent.Number, HasRevision: true);
         feed.Contact.ProbeEnded(newest);
+        feed.Contact.Heard(now);
         Confirm(feed, now);
         Hear(feed, newest, now);
         if (feed is { IsResting: true, Contact.IsBehind: true })
