@@ -49,6 +49,10 @@ public sealed class ClusterSeedTests(ITestOutputHelper output)
         Assert.Equal(first, second);
     }
 
+    [Fact]
+    public void An_operation_is_not_refused_while_its_own_proposal_can_still_arrive() =>
+        Assert.Null(SeedRun.Run(349419629626, null, WorldKind.Cluster).Violation);
+
     private static string Trace(Scenario world)
     {
         using var text = new StringWriter(CultureInfo.InvariantCulture);

@@ -74,9 +74,13 @@ internal sealed class OperationAskers<TAsker>(Queue<ClusterEffect> effects, Meta
         var fault = OperationRules.FaultOnSubmission(state, waiting.Operation);
         if (fault is not null && waiting.Confirmed is not null && waiting.IsPastProposal(waiting.AskedAt))
         {
+            // A proposal can be late by any time, and g0 accepts it if the reason has passed by then.
+            var reason = RefusalWording.Of(fault, state, waiting.Operation);
             return waiting.Operation is Drain drain && Departed.WasDone(state, drain)
                 ? Done(drain, state.LastConfiguration().Number, state)
-                : new OperationAnswer.Refused(RefusalWording.Of(fault, state, waiting.Operation));
+                : waiting.ProposedAt is null ? new OperationAnswer.Refused(reason)
+                : new OperationAnswer.Unknown(
+                    $"the operation cannot be carried out now, but was sent before that was known: {reason}");
         }
 
         if (isOver)
