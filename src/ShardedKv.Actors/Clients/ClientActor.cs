@@ -53,6 +53,7 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
     private readonly NetworkHealth _network = new();
     private readonly MetaTurns _turns = new();
     private readonly ILoggingAdapter _log = Context.GetLogger();
+    private SparseLog? _refusals;
     private PeerIdentity _self;
     private MetaState? _meta;
 
@@ -101,6 +102,14 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
         {
             case PeerSeen seen:
                 See(seen);
+                break;
+            case PeerRefused { Hello: { Identity: var node, History: not { IsStopped: true } } }
+                when _self.Cluster is { } own && node.Cluster != own:
+                (_refusals ??= new(_log)).Warning(
+                    $"Node {node.Node} belongs to cluster {node.Cluster}, but this client belongs to cluster {own}; "
+                    + "its messages are ignored");
+                break;
+            case PeerRefused:
                 break;
             case NodesFound found:
                 _connections.Take(found, _self, _none);

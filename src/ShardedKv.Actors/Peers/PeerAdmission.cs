@@ -163,6 +163,10 @@ internal sealed class PeerAdmission(
         return true;
     }
 
+    /// <summary>For an end that knows no more of its history than its cluster, if it has one.</summary>
+    private static HistoryView ViewOf(PeerIdentity self) =>
+        new(self.Record(), self.Cluster is { } own ? new(new History(own.Value)) { IsBlank = true } : null, null);
+
     /// <summary>Whether who says this is the node at the other end. Null: it cannot be.</summary>
     private ClaimVerdict? Judge(PeerWire.Hello hello)
     {
@@ -180,7 +184,7 @@ internal sealed class PeerAdmission(
         }
 
         // A node of another history must neither count as present, nor hold the name against this history's node.
-        var contact = options.History is { } own ? hello.ContactWith(own()) : Contact.Full;
+        var contact = hello.ContactWith(options.History?.Invoke() ?? ViewOf(hellos.Self.Identity));
         if (contact == Contact.None || hello.History is { IsAnswer: true })
         {
             _contact = _who.Holder?.Incarnation == hello.Identity.Incarnation ? contact : _contact;
