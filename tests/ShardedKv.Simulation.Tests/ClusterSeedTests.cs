@@ -53,6 +53,10 @@ public sealed class ClusterSeedTests(ITestOutputHelper output)
     public void An_operation_is_not_refused_while_its_own_proposal_can_still_arrive() =>
         Assert.Null(SeedRun.Run(349419629626, null, WorldKind.Cluster).Violation);
 
+    [Fact]
+    public void A_join_goes_on_after_a_short_retirement_of_one_of_its_nodes() =>
+        Assert.Null(SeedRun.Run(681858223517, null, WorldKind.Cluster).Violation);
+
     private static string Trace(Scenario world)
     {
         using var text = new StringWriter(CultureInfo.InvariantCulture);

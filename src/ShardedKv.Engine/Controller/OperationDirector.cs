@@ -68,8 +68,7 @@ internal static class OperationDirector
             return null;
         }
 
-        // With the nodes: what was refused because one was to be drained meanwhile is another step with others.
-        return new FormGroup(StepId.Of(state, settings, $"form {operation.Id} {string.Join(' ', nodes)}", ordinal), state.Epoch, nodes)
+        return new FormGroup(StepId.OfAttempt(state, settings, $"form {operation.Id}"), state.Epoch, nodes)
         {
             Part = new OperationPart(operation.Id, ordinal),
         };
@@ -104,7 +103,7 @@ internal static class OperationDirector
         };
 
     public static FinishOperation Finish(MetaState state, Operation operation, DirectorSettings settings, OperationOutcome outcome) =>
-        new(IdOf(state, operation, settings, "finish"), state.Epoch, operation.Id, outcome);
+        new(StepId.OfAttempt(state, settings, $"finish {operation.Id}"), state.Epoch, operation.Id, outcome);
 
     private static RequestId IdOf(MetaState state, Operation operation, DirectorSettings settings, string step) =>
         StepId.Of(state, settings, $"{step} {operation.Id}", state.LastConfiguration().Number.Value);

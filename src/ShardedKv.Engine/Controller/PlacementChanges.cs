@@ -100,10 +100,8 @@ internal sealed class PlacementChanges(MetaState state, DirectorSettings setting
 
     private PlaceReplica Place(Placement placement, NodeRecord node, ReplicaId? instead)
     {
-        // The node's incarnation too: what was refused for the old one is another step for the new one.
-        var step = $"place {placement.Group} {node.Name} {node.Incarnation} {instead}";
-        return new PlaceReplica(
-            StepId.Of(state, settings, step, placement.Version), state.Epoch, placement.Group, placement.Version, node.Name, instead);
+        var id = StepId.OfAttempt(state, settings, $"place {placement.Group} {node.Name} {instead}");
+        return new PlaceReplica(id, state.Epoch, placement.Group, placement.Version, node.Name, instead);
     }
 
     private static bool Has(Placement placement, NodeRecord node) =>

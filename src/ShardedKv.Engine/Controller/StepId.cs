@@ -12,6 +12,12 @@ internal static class StepId
     public static RequestId Of(MetaState state, DirectorSettings settings, string step, long ordinal) =>
         Of($"{state.Cluster}/{step}/{ordinal}/{state.Epoch}/{settings.Holder}");
 
+    /// <summary>Names a step that does no harm if it is applied twice, and that may be refused for a passing reason,
+    /// such as a drain that begins just before it arrives. The meta group remembers a refusal under the request's ID,
+    /// so the step gets a new ID with each version of the state.</summary>
+    public static RequestId OfAttempt(MetaState state, DirectorSettings settings, string step) =>
+        Of(state, settings, step, state.Version);
+
     /// <summary>The same whoever takes the step.</summary>
     public static RequestId Of(MetaState state, string step, long ordinal) => Of($"{state.Cluster}/{step}/{ordinal}");
 

@@ -28,6 +28,21 @@ public sealed class ControllerDirectorTests
     }
 
     [Fact]
+    public void A_step_that_a_drain_has_overtaken_is_taken_again_once_that_drain_is_cancelled()
+    {
+        var controller = new ControllerUnderTest();
+        var join = controller.Submit(JoinOf([4, 5, 6]));
+        var overtaken = Assert.IsType<FormGroup>(controller.Next());
+        var drain = controller.Submit(new Drain([new("n6")]));
+        Assert.IsType<MetaRefused>(controller.Meta.Apply(overtaken));
+
+        controller.Submit(new Cancel(drain));
+        controller.Run();
+
+        Assert.IsType<OperationDone>(controller.State.OperationOf(join)!.Outcome);
+    }
+
+    [Fact]
     public void What_is_planned_is_published_once_every_shard_that_moves_is_copied_ahead()
     {
         var controller = new ControllerUnderTest(groups: 2, shards: 4);

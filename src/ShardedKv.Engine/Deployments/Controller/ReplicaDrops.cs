@@ -47,7 +47,7 @@ internal sealed class ReplicaDrops(MetaState state, DirectorSettings settings, C
     private bool IsUp(ReplicaPlacement replica) => !loads.IsLost(replica) && !facts.GoneFor.ContainsKey(replica.Node);
 
     private DropReplica Drop(Placement placement, ReplicaPlacement dropped, ReplicaPlacement? kept) => new(
-        StepId.Of(state, settings, $"drop {dropped.Replica} {kept?.Replica}", placement.Version),
+        StepId.OfAttempt(state, settings, $"drop {dropped.Replica} {kept?.Replica}"),
         state.Epoch,
         placement.Group,
         placement.Version,
