@@ -1,3 +1,5 @@
+using System.Net.Http.Json;
+using System.Security.Cryptography;
 using System.Text.RegularExpressions;
 
 namespace ShardedKv.EndToEnd.Tests;
@@ -130,6 +132,59 @@ public sealed partial class HistoryTests : IDisposable
         var both = $"{nodes[1].Address.Authority},{nodes[0].Address.Authority}";
         Assert.Equal(3, (await SkvProcess.RunAsync("keep", recovered, "-a", both)).Code);
         await SaysAsync(nodes[0], "1", "get", "old");
+    }
+
+    [Fact]
+    public async Task A_crashed_node_alone_saves_the_transactions_expiry_and_large_values_in_its_log()
+    {
+        var (large, saved, copy) = (_folder.Sub("large"), _folder.Sub("saved"), _folder.Sub("copy"));
+        await File.WriteAllBytesAsync(large, RandomNumberGenerator.GetBytes(3 << 20));
+        await using (var nodes = await TestNodes.StartAsync(_folder.Sub("nodes"), 2, Cluster))
+        {
+            await SucceedsAsync(nodes[0], "put", "large", "-f", large);
+            await SucceedsAsync(nodes[0], "put", "lasting", "1", "--ttl", "1h");
+            await SucceedsAsync(nodes[0], "put", "deleted", "1");
+            await SucceedsAsync(nodes[0], "delete", "deleted");
+            var puts = Enumerable.Range(0, 8).Select(one => new { op = "put", key = $"t{one}", value = "both" });
+            using var http = new HttpClient { BaseAddress = nodes[0].Address };
+            using var answer = await http.PostAsJsonAsync("/v1/transaction", new { then = puts });
+            answer.EnsureSuccessStatusCode();
+            await Task.WhenAll(nodes.All.Select(node => node.KillAsync()));
+            nodes[1].Start();
+            await SaysAsync(nodes[1], "10 keys", "backup", "--as-is", "--out");
+            await SucceedsAsync(nodes[1], "backup", "--as-is", "--out", saved);
+        }
+
+        await using var fresh = await TestNodes.StartAsync(_folder.Sub("fresh"), 1, Cluster);
+        await SucceedsAsync(fresh[0], "restore", "--from", saved);
+        await SucceedsAsync(fresh[0], "get", "large", "-o", copy);
+
+        Assert.Equal(await File.ReadAllBytesAsync(large), await File.ReadAllBytesAsync(copy));
+        Assert.Equal(8, (await RunAsync(fresh[0], "scan", "t")).Text.Split("both").Length - 1);
+        Assert.Equal(1, (await RunAsync(fresh[0], "get", "deleted")).Code);
+        Assert.Contains("expires", (await RunAsync(fresh[0], "export", "--prefix", "lasting")).Text);
+    }
+
+    [Fact]
+    public async Task The_original_of_a_recovered_copy_stops_and_keeps_its_writes()
+    {
+        await using var nodes = await TestNodes.StartAsync(_folder.Sub("nodes"), 3, Cluster);
+        await SucceedsAsync(nodes[0], "put", "old", "1");
+        await nodes[0].StopAsync();
+        await using var staging = nodes[0].Copy(_folder.Sub("staging"));
+        nodes[0].Start();
+        await SaysAsync(nodes[0], "3 of 3 nodes are ready", "health");
+        await nodes[2].StopAsync();
+        await SucceedsAsync(nodes[0], "put", "new", "2");
+        await Task.WhenAll(nodes.All.Take(2).Select(node => node.KillAsync()));
+        staging.Start();
+        await SaysAsync(staging, "n2, n3", "recover", "--yes");
+
+        nodes[2].Start();
+        nodes[0].Start();
+
+        await SaysAsync(nodes[0], "recovered without this node", "health");
+        await SaysAsync(nodes[0], "2 keys in 4 shards", "backup", "--as-is", "--out");
     }
 
     /// <summary>A last <c>--out</c> gets a new folder.</summary>

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Formats;
@@ -14,6 +15,9 @@ internal sealed record HistoryReport(History History)
 
     /// <inheritdoc cref="Node"/>
     public string HttpAddress { get; init; } = "";
+
+    /// <summary>The sender's address for other nodes. Empty if it does not say.</summary>
+    public string Address { get; init; } = "";
 
     /// <summary>By the sender's clock, in milliseconds since 1970. Null if it does not say.</summary>
     public long? TimeOfDay { get; init; }
@@ -32,9 +36,10 @@ internal sealed record HistoryReport(History History)
     /// <summary>Null if the history has never had to choose between itself and another.</summary>
     public HistoryChoice? Choice { get; init; }
 
-    /// <summary>The data directory that the sender's history has under the receiver's name; null if it has none.
-    /// </summary>
-    public IncarnationId? Member { get; init; }
+    /// <summary>The node that the sender's history has under the receiver's name; null if it has none.</summary>
+    /// <remarks>The address counts too, because a recovery may have run on a copy of the receiver's data directory.
+    /// </remarks>
+    public NameClaim? Member { get; init; }
 
     /// <summary>It answers a hello, and is not answered in turn.</summary>
     public bool IsAnswer { get; init; }
@@ -57,7 +62,13 @@ internal sealed record HistoryReport(History History)
 
     /// <summary>What a state of the meta group says of its history to one node.</summary>
     public static HistoryReport Of(MetaState state, NodeName receiver) =>
-        new(History.Of(state)) { Member = state.Nodes.GetValueOrDefault(receiver)?.Incarnation };
+        new(History.Of(state)) { Member = MemberOf(state, receiver) };
+
+    public static NameClaim? MemberOf(MetaState? state, NodeName name) =>
+        state?.Nodes.GetValueOrDefault(name) is { } node ? new NameClaim(node.Incarnation, node.Address) : null;
+
+    /// <summary>Whether the sender's history has the receiver among its nodes.</summary>
+    public bool Names(NodeRecord receiver) => Member == new NameClaim(receiver.Incarnation, receiver.Address);
 
     public byte[] Encode() => ToMessage().ToByteArray();
 
@@ -70,6 +81,7 @@ internal sealed record HistoryReport(History History)
     {
         Node = message.Node,
         HttpAddress = message.HttpAddress,
+        Address = message.Address,
         TimeOfDay = message.TimeOfDay == 0 ? null : message.TimeOfDay,
         HasMajority = message.HasMajority,
         LastWriteAt = message.LastWriteAt,
@@ -77,7 +89,9 @@ internal sealed record HistoryReport(History History)
         Choice = message.Choice is { Other: { } other } choice
             ? new HistoryChoice(Of(other), choice.IsStopped, choice.IsAutomatic, choice.Number)
             : null,
-        Member = message.Member.IsEmpty ? null : new IncarnationId(new Guid(message.Member.Span)),
+        Member = message.Member.IsEmpty
+            ? null
+            : new NameClaim(new IncarnationId(new Guid(message.Member.Span)), message.MemberAddress),
         IsAnswer = message.IsAnswer,
     };
 
@@ -91,6 +105,7 @@ internal sealed record HistoryReport(History History)
         Sources = { History.Sources.Select(Bytes) },
         Node = Node,
         HttpAddress = HttpAddress,
+        Address = Address,
         TimeOfDay = TimeOfDay ?? 0,
         HasMajority = HasMajority,
         LastWriteAt = LastWriteAt,
@@ -102,7 +117,8 @@ internal sealed record HistoryReport(History History)
             IsAutomatic = Choice.IsAutomatic,
             Number = Choice.Number,
         },
-        Member = Member is { } member ? Bytes(member.Value) : ByteString.Empty,
+        Member = Member is { } member ? Bytes(member.Incarnation.Value) : ByteString.Empty,
+        MemberAddress = Member?.Address ?? "",
         IsAnswer = IsAnswer,
     };
 }

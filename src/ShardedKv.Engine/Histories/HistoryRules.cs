@@ -1,4 +1,6 @@
+using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Bootstrap;
 
 namespace ShardedKv.Engine.Histories;
@@ -38,14 +40,13 @@ internal enum Contact
 internal static class HistoryRules
 {
     /// <summary>A history stops for another in two cases, unless an operator has chosen to keep it.</summary>
-    /// <param name="self">This node's data directory.</param>
-    public static bool MustStop(HistoryReport own, IncarnationId self, Meeting meeting) => KinshipOf(own, meeting.Other)
+    public static bool MustStop(HistoryReport own, NodeRecord self, Meeting meeting) => KinshipOf(own, meeting.Other)
         switch
     {
         _ when meeting.Other.IsStopped => false,
 
         // A list of the lost nodes could only be incomplete. So a node goes on only if it is named as a survivor.
-        Kinship.Predecessor => meeting.IsPersonal && meeting.Other.Member != self
+        Kinship.Predecessor => meeting.IsPersonal && !meeting.Other.Names(self)
             && own.History.IsReplacedBy(meeting.Other.History, own.Choice?.Rejected),
         Kinship.Unrelated => own.Choice is null && IsAccident(own, meeting),
         _ => false,
@@ -57,7 +58,7 @@ internal static class HistoryRules
     /// <param name="theirs">Null from a client, an empty node or an earlier release.</param>
     /// <param name="cluster">The peer's; null if it has none.</param>
     public static Contact ContactWith(
-        HistoryReport own, IncarnationId self, HistoryReport? theirs, IncarnationId peer, ClusterId? cluster)
+        HistoryReport own, NodeRecord self, HistoryReport? theirs, IncarnationId peer, ClusterId? cluster)
     {
         if (theirs is null)
         {
@@ -73,8 +74,8 @@ internal static class HistoryRules
         {
             Kinship.Same => own.IsStopped == theirs.IsStopped ? Contact.Full : Contact.StatusOnly,
             _ when own.IsStopped || theirs.IsStopped => Contact.None,
-            Kinship.Predecessor when theirs.Member == self => Contact.Full,
-            Kinship.Successor when own.Member == peer => Contact.Full,
+            Kinship.Predecessor when theirs.Names(self) => Contact.Full,
+            Kinship.Successor when own.Member == new NameClaim(peer, theirs.Address) => Contact.Full,
             _ => Contact.None,
         };
     }

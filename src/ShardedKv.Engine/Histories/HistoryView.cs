@@ -11,11 +11,11 @@ internal sealed record HistoryView(NodeRecord Self, HistoryReport? Own, MetaStat
 {
     /// <summary>What this node says to another; null if it has no history.</summary>
     public HistoryReport? ReportTo(NodeName peer) =>
-        Own is null ? null : Own with { Member = State?.Nodes.GetValueOrDefault(peer)?.Incarnation };
+        Own is null ? null : Own with { Member = HistoryReport.MemberOf(State, peer) };
 
     /// <inheritdoc cref="HistoryRules.ContactWith"/>
     public Contact ContactWith(NodeName peer, IncarnationId incarnation, ClusterId? cluster, HistoryReport? theirs) =>
         ReportTo(peer) is { } own
-            ? HistoryRules.ContactWith(own, Self.Incarnation, theirs, incarnation, cluster)
+            ? HistoryRules.ContactWith(own, Self, theirs, incarnation, cluster)
             : theirs is { IsStopped: true } ? Contact.None : Contact.Full;
 }

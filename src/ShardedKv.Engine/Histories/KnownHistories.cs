@@ -10,7 +10,7 @@ namespace ShardedKv.Engine.Histories;
 internal sealed record HistoryStart(HistoryReport? Saved, bool HasReplicas);
 
 /// <summary>A node's own history, the others that it has met, and whether it has stopped for one of them.</summary>
-/// <remarks>Pure. Its one caller is the node's <see cref="Bootstrap.ClusterEntry"/>.</remarks>
+/// <remarks>Pure. It belongs to the node's <see cref="Bootstrap.ClusterEntry"/>, and has that object's thread.</remarks>
 /// <param name="directory">The data directory's path, for the operator.</param>
 /// <param name="say">Takes what the node is to log and to save.</param>
 internal sealed class KnownHistories(NodeRecord self, string directory, HistoryStart start, Action<HistoryEffect> say)
@@ -38,6 +38,7 @@ internal sealed class KnownHistories(NodeRecord self, string directory, HistoryS
     {
         Node = self.Name.Value,
         HttpAddress = self.HttpAddress,
+        Address = self.Address,
         TimeOfDay = _now,
         HasMajority = _hasMajority && !IsStopped,
         LastWriteAt = _lastWriteAt,
@@ -115,7 +116,7 @@ internal sealed class KnownHistories(NodeRecord self, string directory, HistoryS
             return true;
         }
 
-        if (kinship == Kinship.Predecessor && meeting.IsPersonal && other.Member == self.Incarnation)
+        if (kinship == Kinship.Predecessor && meeting.IsPersonal && other.Names(self))
         {
             // A lost node may have told it to stop before the recovery's own word arrived.
             _isSurvivor = true;
@@ -123,7 +124,7 @@ internal sealed class KnownHistories(NodeRecord self, string directory, HistoryS
             return !IsStopped;
         }
 
-        if (!IsStopped && HistoryRules.MustStop(own, self.Incarnation, meeting))
+        if (!IsStopped && HistoryRules.MustStop(own, self, meeting))
         {
             Choose(new HistoryChoice(Plain(other), IsStopped: true, IsAutomatic: true, Choice?.Number ?? 0));
         }
@@ -136,8 +137,7 @@ internal sealed class KnownHistories(NodeRecord self, string directory, HistoryS
         {
             // Only a link says whether the node of the older history is a survivor, which is about to catch up.
             Kinship.Predecessor => meeting.IsPersonal,
-            Kinship.Successor => meeting.Peer is { } peer
-                && (other.IsStopped || _state?.Nodes.Values.Any(node => node.Incarnation == peer) != true),
+            Kinship.Successor => meeting.Peer is { } peer && (other.IsStopped || !HasNode(peer, other.Address)),
             Kinship.Unrelated => !meeting.MayBeIntended,
             _ => true,
         };
@@ -161,7 +161,11 @@ internal sealed class KnownHistories(NodeRecord self, string directory, HistoryS
         List<HistoryReport> others =
             [.. Choice is null ? [] : new[] { Choice.Other }, .. _others.Select(other => other.Meeting.Other)];
         var isOwn = IsNamed(own);
-        var other = !isOwn ? others.Find(IsNamed) : IsStopped ? Choice!.Other : others.LastOrDefault();
+
+        // A choice is made against one history. Only a recovery of this one could stop it later, so that goes first.
+        var other = !isOwn ? others.Find(IsNamed)
+            : IsStopped ? Choice!.Other
+            : others.OrderBy(one => own.History.To(one.History) == Kinship.Predecessor).LastOrDefault();
         if (other is not null)
         {
             var number = Math.Max((Choice?.Number ?? 0) + 1, _now ?? 0);
@@ -172,6 +176,9 @@ internal sealed class KnownHistories(NodeRecord self, string directory, HistoryS
 
         bool IsNamed(HistoryReport report) => report.History.Name().Equals(name, StringComparison.OrdinalIgnoreCase);
     }
+
+    private bool HasNode(IncarnationId incarnation, string address) => _state?.Nodes.Values.Any(
+        node => node.Incarnation == incarnation && (address.Length == 0 || node.Address == address)) == true;
 
     private static HistoryReport Plain(HistoryReport report) =>
         report with { Choice = null, Member = null, IsAnswer = false };

@@ -133,7 +133,7 @@ public sealed class SecondClusterTests
         var own = new HistoryReport(new History(Released.Value)) { TimeOfDay = Soon };
 
         Assert.False(HistoryRules.MustStop(
-            own, Self.Incarnation, new Meeting(Call.Report) { IsInOwnPlace = true, IsKnownOlder = true }));
+            own, Self, new Meeting(Call.Report) { IsInOwnPlace = true, IsKnownOlder = true }));
     }
 
     [Fact]

@@ -18,6 +18,9 @@ internal sealed class TrueHistory(MetaState state, long foundedAt, bool isRestor
 
     public TrueHistory? Parent => parent;
 
+    /// <summary>The history whose disks were copied to begin this one; otherwise this one itself.</summary>
+    public TrueHistory Original { get => field ?? this; private init; }
+
     /// <summary>What an operator has last told it: true to go on, and false to stop. Null if nothing.</summary>
     public bool? IsKept { get; set; }
 
@@ -27,7 +30,17 @@ internal sealed class TrueHistory(MetaState state, long foundedAt, bool isRestor
     /// <summary>While it was under an hour old, it has met an older cluster that had a majority.</summary>
     public bool MayYield { get; set; }
 
-    public bool HasReplaced(TrueHistory other) => parent == other || parent?.HasReplaced(other) == true;
+    /// <summary>A recovery cannot know whether it runs on copied disks, so it replaces the original as well.</summary>
+    public bool HasReplaced(TrueHistory other) =>
+        parent?.Original == other.Original || parent?.HasReplaced(other) == true;
+
+    public TrueHistory Copy(MetaState copied) => new(copied, foundedAt, isRestored, parent)
+    {
+        Original = Original,
+        IsKept = IsKept,
+        WasToldToStop = WasToldToStop,
+        MayYield = MayYield,
+    };
 }
 
 /// <summary>A machine in a <see cref="HistoryWorld"/>, with one data directory.</summary>

@@ -13,13 +13,14 @@ using ShardedKv.Simulation.Time;
 
 namespace ShardedKv.Simulation.Histories;
 
-/// <summary>Clusters with the same node names and addresses are founded, restored, recovered and abandoned. Their nodes
-/// run the product's <see cref="ClusterEntry"/>, and meet at any age and on every way.</summary>
+/// <summary>Clusters with the same node names and addresses are founded, restored, recovered and abandoned, and their
+/// disks are copied. Their nodes run the product's <see cref="ClusterEntry"/>, and meet at any age and on every way.
+/// </summary>
 /// <remarks>The other worlds and their checks assume one cluster. Here each meta group is a stand-in.</remarks>
 internal sealed class HistoryWorld(ulong seed)
 {
     private const int Steps = 150;
-    private const int HistoriesMax = 5;
+    private const int HistoriesMax = 6;
     private const long Minute = 60_000;
     private const long Hour = 60 * Minute;
 
@@ -53,7 +54,7 @@ internal sealed class HistoryWorld(ulong seed)
     }
 
     private static bool IsMember(HistoryNode node, TrueHistory history) =>
-        history.State.Nodes.GetValueOrDefault(node.Record.Name)?.Incarnation == node.Record.Incarnation;
+        history.State.Nodes.GetValueOrDefault(node.Record.Name) == node.Record;
 
     private static bool IsGivenUp(HistoryNode node, TrueHistory by) =>
         by.HasReplaced(node.History) && !IsMember(node, by);
@@ -83,7 +84,10 @@ internal sealed class HistoryWorld(ulong seed)
             case 9 when one.Entry is not null && _random.Chance(40):
                 Keep(one, _random.Chance(60) ? one.History : other.History);
                 break;
-            case > 9 when one != other && one.Entry is not null && other.Entry is not null:
+            case 10 when _histories.Count < HistoriesMax:
+                CopyDisks(one);
+                break;
+            case > 10 when one != other && one.Entry is not null && other.Entry is not null:
                 Meet(one, other);
                 break;
             default:
@@ -95,6 +99,12 @@ internal sealed class HistoryWorld(ulong seed)
     {
         Running.ForEach(node => node.Known.Tick(_now, HasMajority(node), writtenAt: 0));
         var (theirs, own) = (from.History, to.History);
+        if (theirs != own && theirs.Original == own.Original)
+        {
+            MeetCopy(from, to);
+            return;
+        }
+
         var report = HistoryReport.Decode(from.Known.View.ReportTo(to.Record.Name)!.Encode())!;
         var isAccident = own is { IsRestored: false, Parent: null } && _now - own.FoundedAt < Hour
             && theirs.FoundedAt < own.FoundedAt && HasMajority(from);
@@ -117,6 +127,21 @@ internal sealed class HistoryWorld(ulong seed)
         }
 
         Save(to);
+    }
+
+    /// <summary>A node knows a copy only by the link that it has to the copy's original. Without that link, a copy is
+    /// the same as a node that has moved, and no property can be asked for.</summary>
+    private void MeetCopy(HistoryNode from, HistoryNode to)
+    {
+        var twin = Running.Find(node => node != to && node.History == to.History
+            && node.Record.Incarnation == from.Record.Incarnation);
+        if (twin is not null)
+        {
+            from.Entry!.NameTaken(to.Record.Name, new NameClaim(twin.Record.Incarnation, twin.Record.Address));
+            Must(!from.Serves, $"{from} goes on beside another process with its data directory");
+            Offer(to, from);
+            from.Entry = null;
+        }
     }
 
     private static void Call(HistoryNode from, HistoryNode to, HistoryReport report)
@@ -168,8 +193,8 @@ internal sealed class HistoryWorld(ulong seed)
         node.Known.Tick(_now, HasMajority(node), writtenAt: 0);
         if (node.Known.Keep(History.Of(kept.State).Name()) is null)
         {
-            node.History.IsKept = kept == node.History;
-            node.History.WasToldToStop |= kept != node.History;
+            node.History.IsKept = kept.Original == node.History.Original;
+            node.History.WasToldToStop |= node.History.IsKept == false;
             Save(node);
             Start(node);
             Must(node.Serves == node.History.IsKept, $"after a restart, {node} does not do as the operator has chosen");
@@ -203,6 +228,27 @@ internal sealed class HistoryWorld(ulong seed)
         Array.ForEach(records, record => Add(new HistoryNode(record, bootstrap, history)));
     }
 
+    /// <summary>Some or all disks of a cluster are started at other addresses, as for a staging system.</summary>
+    private void CopyDisks(HistoryNode first)
+    {
+        var share = _random.Pick([40, 100]);
+        var originals = _nodes.FindAll(
+            node => node == first || (node.History == first.History && _random.Chance(share)));
+        var records = originals.ConvertAll(
+            node => node.Record with { Address = $"{node.Record.Name}:{_histories.Count + 1}" });
+        var state = first.History.State;
+        var copy = first.History.Copy(state with
+        {
+            Version = state.Version + 1,
+            Nodes = state.Nodes.SetItems(records.Select(record => KeyValuePair.Create(record.Name, record))),
+        });
+        _histories.Add(copy);
+        foreach (var (node, record) in originals.Zip(records))
+        {
+            Add(new HistoryNode(record, node.Bootstrap, copy) { SavedReport = node.SavedReport });
+        }
+    }
+
     /// <summary>The other nodes hear of the new one only when they meet one that knows it.</summary>
     private void Join(HistoryNode member)
     {
@@ -218,14 +264,14 @@ internal sealed class HistoryWorld(ulong seed)
     {
         var old = first.SavedState;
         var survivors = _nodes.Where(node => node == first || (node.Serves && node.History == first.History
-            && _random.Chance(30))).Select(node => node.Record.Incarnation).ToHashSet();
+            && _random.Chance(30))).Select(node => node.Record).ToList();
         var version = old.Version + RecoveryRecord.VersionGap;
-        var lost = old.Nodes.Values.Where(node => !survivors.Contains(node.Incarnation)).ToList();
+        var lost = old.Nodes.Values.Where(node => !survivors.Exists(one => one.Name == node.Name)).ToList();
         var state = old with
         {
             Version = version,
-            Nodes = old.Nodes.SetItems(lost.Select(node =>
-                KeyValuePair.Create(node.Name, node with { Incarnation = RecoveryRecord.NoDirectory }))),
+            Nodes = lost.Select(node => node with { Incarnation = RecoveryRecord.NoDirectory }).Concat(survivors)
+                .ToImmutableSortedDictionary(node => node.Name, node => node),
             Recovery = new RecoveryRecord(
                 _histories.Count, version, default, default, [],
                 [.. lost.Select(node => new DrainedNode(node.Name, node.Incarnation))],
