@@ -45,4 +45,26 @@ public sealed class SecuredSettingsTests
                 $"on the {name} port: its certificate (CN=alice) is not trusted: CN=alice does not allow both");
         }
     }
+
+    [Fact]
+    public async Task The_TLS_files_and_the_audit_file_may_be_in_the_home_directory()
+    {
+        using var folder = new TestFolder();
+        var ports = FreePorts.Blocks(1);
+        var certificates = new CertificateDirectory(folder.Path);
+        var authority = Path.GetFileName(certificates.CreateAuthority().Certificate);
+        var own = certificates.CreateNode("n1", ["127.0.0.1"], days: 60);
+        var files = $"certificate = \"~/{Path.GetFileName(own.Certificate)}\", key = \"~/{Path.GetFileName(own.Key)}\", "
+            + $"authority = \"~/{authority}\"";
+        await using var node = new TestNode("n1", folder.Sub("n1"), ports.Http, ports.Remote, $$"""
+            sharded-kv { groups = 1, bootstrap.nodes = ["n1@127.0.0.1:{{ports.Remote}}"] }
+            sharded-kv { links.tls { {{files}} }, http.tls { {{files}} }, security.audit-file = "~/audit" }
+            """);
+        node.Environment["HOME"] = folder.Path;
+
+        node.Start();
+        await node.SaysAsync("listens on https://");
+
+        Assert.True(File.Exists(folder.Sub("audit")), node.Output);
+    }
 }

@@ -31,16 +31,17 @@ public sealed class RecoverySeedTests
     }
 
     [Theory]
-    [InlineData(14, 1, "only a read-only node survives, and it has only a part of a moving shard")]
-    [InlineData(9, 0, "one read-only node is absent, and the other hands a group over to the surviving voter")]
-    [InlineData(19, 2, "only two read-only nodes survive")]
-    public void A_cluster_is_recovered_from_the_copies_on_read_only_nodes(int seed, int promoted, string disaster)
+    [InlineData(16, 1, true, "only a read-only node survives, and it has only a part of a moving shard")]
+    [InlineData(9, 0, false, "one read-only node is absent, and the other hands a group over to the surviving voter")]
+    [InlineData(19, 2, false, "only two read-only nodes survive")]
+    public void A_cluster_is_recovered_from_the_copies_on_read_only_nodes(
+        int seed, int promoted, bool hasIncompleteShard, string disaster)
     {
         var result = SeedRun.RunInThreeRounds((ulong)seed, worlds: WorldKind.Recovery, readOnlyPercent: 100);
 
         Assert.True(result.Violation is null, $"{result.Violation?.Message}; in this seed, {disaster}");
         Assert.True(result.IsRecovered);
-        Assert.Equal(promoted, result.Promoted);
+        Assert.Equal((promoted, hasIncompleteShard), (result.Promoted, result.IncompleteShards > 0));
         Assert.NotEqual(0, result.TakeOvers);
     }
 

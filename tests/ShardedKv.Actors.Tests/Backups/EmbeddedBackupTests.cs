@@ -58,6 +58,20 @@ public sealed class EmbeddedBackupTests : IDisposable
     }
 
     [Fact]
+    public async Task A_tilde_in_a_backups_directory_is_the_home_directory()
+    {
+        var home = Environment.GetFolderPath(Environment.SpecialFolder.UserProfile);
+        await using var cluster = await TestCluster.StartAsync(1, groups: 1);
+
+        await cluster[0].Operator.BackUpAsync(new() { Directory = $"~/{Path.GetRelativePath(home, Target)}" });
+        var refusal = await Assert.ThrowsAsync<BackupException>(
+            () => cluster[0].Operator.BackUpAsync(new() { Directory = "$HOME/backup" }));
+
+        Assert.NotEmpty(Directory.GetFiles(Target));
+        Assert.Contains("begins with $HOME", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_write_after_a_rollback_of_the_disk_is_backed_up_although_its_revision_was_used_before()
     {
         await using var cluster = await TestCluster.StartAsync(1, groups: 1, settings: Settings());

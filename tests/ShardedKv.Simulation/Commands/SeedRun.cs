@@ -79,6 +79,7 @@ internal static class SeedRun
             Replaced = world?.Director?.Removed ?? world?.Checks.Meta.Replaced ?? 0,
             IsRecovered = meta?.Recovery is not null,
             Promoted = meta?.Recovery?.Promoted.Length ?? 0,
+            IncompleteShards = meta?.Recovery?.IncompleteShards.Length ?? 0,
             TakeOvers = world?.Checks.ReadOnly.TakeOvers ?? 0,
             Drained = meta?.Drained.Length ?? 0,
             Operations = meta?.Operations.Count(operation => operation.Outcome is OperationDone) ?? 0,
@@ -114,6 +115,9 @@ internal sealed record SeedResult(
 
     /// <summary>Read-only nodes that a recovery has made voters.</summary>
     public int Promoted { get; init; }
+
+    /// <summary>Shards that a recovery has taken from the unfinished copy of a move.</summary>
+    public int IncompleteShards { get; init; }
 
     /// <summary>Read-only replicas that a recovery has told to take over their groups.</summary>
     public int TakeOvers { get; init; }
