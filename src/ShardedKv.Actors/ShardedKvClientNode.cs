@@ -93,7 +93,10 @@ public sealed class ShardedKvClientNode : IExtension
         _readiness = new ReadinessWatch(_client, EndAsync(_client), gate);
         _ = _readiness.RunAsync(Logging.GetLogger(system, typeof(ReadinessWatch)));
         var timeOfDay = new ClusterClock(calls, () => known.State);
-        Store = new RegionStore(partitions, system, settings.Region.Deadline, timeOfDay, _readiness);
+        Store = new RegionStore(partitions, system, settings.Region.Deadline, timeOfDay, _readiness)
+        {
+            Level = () => known.State?.FeatureLevel,
+        };
         _stopped = new Lazy<Task>(StopClientAsync);
         OrderlyEnd.Register(system, region, ("sharded-kv-client-downed", () => Task.CompletedTask), ("sharded-kv-client-stop", StopAsync));
     }

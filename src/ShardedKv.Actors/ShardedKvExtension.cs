@@ -123,7 +123,10 @@ public sealed class ShardedKvExtension : IExtension
             _readiness = new ReadinessWatch(_node, Ended, gate);
             _ = _readiness.RunAsync(Logging.GetLogger(system, typeof(ReadinessWatch)));
             var timeOfDay = new ClusterClock(calls, () => condition.Access.State);
-            Store = new RegionStore(Partitions, system, settings.Region.Deadline, timeOfDay, _readiness);
+            Store = new RegionStore(Partitions, system, settings.Region.Deadline, timeOfDay, _readiness)
+            {
+                Level = () => condition.Access.State?.FeatureLevel,
+            };
             _ = new ObjectCleaning(Store, condition, clock, Logging.GetLogger(system, typeof(ObjectCleaning))).RunAsync(Ended);
             _backups = Task.WhenAll(
                 new StartRestore(this, condition, calls, Logging.GetLogger(system, typeof(StartRestore))).RunAsync(),

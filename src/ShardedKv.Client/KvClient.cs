@@ -1,8 +1,10 @@
 using System.Runtime.CompilerServices;
+using System.Text.Json;
 using ShardedKv.Client.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Typed;
 using ShardedKv.Http.Json;
 using ShardedKv.Http.Routes;
 
@@ -33,7 +35,8 @@ namespace ShardedKv.Client;
 /// <exception cref="ArgumentException">
 /// A header, a certificate or the handler in <paramref name="options"/> cannot be used.
 /// </exception>
-public sealed class KvClient(KvClientOptions options) : IKvStore, IServesBlockingCalls, IHasDeadline, IDisposable
+public sealed class KvClient(KvClientOptions options)
+    : IKvStore, IServesBlockingCalls, IHasDeadline, ITellsLevel, IDisposable
 {
     private readonly ClusterHttp _cluster = new(options);
     private readonly WriteNumbers _numbers = new(TimeProvider.System);
@@ -54,6 +57,19 @@ public sealed class KvClient(KvClientOptions options) : IKvStore, IServesBlockin
     /// </exception>
     /// <exception cref="OperationCanceledException">A read was cancelled.</exception>
     public Task<KvAnswer> AskAsync(KvRequest request, AskOptions? with = null, CancellationToken cancellation = default) => WithinAsync(options.Timeout, request, with, cancellation);
+
+    async Task<int?> ITellsLevel.GetLevelAsync(CancellationToken cancellation)
+    {
+        var request = NodeRequest.To(ClusterRoutes.Configuration);
+        if (await _cluster.SendAsync(request, options.Timeout, cancellation).ConfigureAwait(false)
+            is not NodeAnswer.Answered { IsSuccess: true, Body: var body })
+        {
+            return null;
+        }
+
+        using var configuration = JsonDocument.Parse(body);
+        return configuration.RootElement.GetProperty("featureLevel").GetInt32();
+    }
 
     async Task<KvReply> IKvStore.AskAsync(KvRequest request, TimeSpan? deadline, CancellationToken cancellation)
     {

@@ -10,7 +10,7 @@ namespace ShardedKv.Hosting;
 
 /// <summary>The store for services that are made before the actor system starts: requests wait for the region until their deadline.</summary>
 internal sealed class HostedStore(IServiceProvider services)
-    : IServesBlockingCalls, IHasDeadline, IReportsReadiness, ITellsTime
+    : IServesBlockingCalls, IHasDeadline, IReportsReadiness, ITellsTime, ITellsLevel
 {
     private const string NotStarted =
         "the application's actor system has not started the store yet. Use AddShardedKv, or "
@@ -39,6 +39,9 @@ internal sealed class HostedStore(IServiceProvider services)
 
     public Task<TimeBounds?> GetTimeAsync() =>
         Started is { } store ? ITellsTime.OfAsync(store) : Task.FromResult<TimeBounds?>(null);
+
+    public Task<int?> GetLevelAsync(CancellationToken cancellation) =>
+        Started is { } store ? ITellsLevel.OfAsync(store, cancellation) : Task.FromResult<int?>(null);
 
     public Task<Unready?> CheckAsync(TimeSpan wait, CancellationToken cancellation) => Started is { } store
         ? KvReadiness.CheckAsync(store, wait, cancellation)

@@ -10,11 +10,14 @@ namespace ShardedKv.Actors.Regions;
 /// <param name="readiness">Null for a region without a node, which is always ready.</param>
 internal sealed class RegionStore(
     RegionPartitions region, ActorSystem system, TimeSpan usual, ITellsTime clock, IReportsReadiness? readiness = null)
-    : IServesBlockingCalls, IHasDeadline, IReportsReadiness, IRegionStore, ITellsTime
+    : IServesBlockingCalls, IHasDeadline, IReportsReadiness, IRegionStore, ITellsTime, ITellsLevel
 {
     private static readonly TimeSpan DeadlineMax = TimeSpan.FromDays(1);
 
     public TimeSpan Deadline => usual;
+
+    /// <summary>Gives the feature level that the node knows, or null if it knows none.</summary>
+    public Func<int?> Level { get; init; } = () => null;
 
     public KvStore View => field ??= new KvStore(this, ViewOptions.Default);
 
@@ -28,6 +31,8 @@ internal sealed class RegionStore(
         readiness?.CheckAsync(wait, cancellation) ?? Task.FromResult<Unready?>(null);
 
     public Task<TimeBounds?> GetTimeAsync() => clock.GetTimeAsync();
+
+    public Task<int?> GetLevelAsync(CancellationToken cancellation) => Task.FromResult(Level());
 
     public KvReply? TryReadAtOnce(Get request) =>
         system.WhenTerminated.IsCompleted ? null : region.Direct.TryReadAtOnce(request);

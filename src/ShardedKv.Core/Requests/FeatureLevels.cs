@@ -177,6 +177,11 @@ public static class FeatureLevels
     /// keeps the numbers of earlier recoveries.</summary>
     internal const int Histories = 51;
 
+    /// <summary>A journal keeps deleted events for its projections, which can change their number of slices. A queue of
+    /// reminders can be paused, and lists every failed occurrence. No entry needs it: the last release would neither
+    /// erase those events nor obey the rest.</summary>
+    internal const int Jobs = Histories;
+
     /// <summary>By default, the levels up to this one take effect as soon as all nodes know them, as earlier releases
     /// have promised. Every higher level first waits, so that a release can be rolled back.</summary>
     internal const int LastImmediate = ParallelCommits;

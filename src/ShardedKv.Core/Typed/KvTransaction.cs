@@ -42,6 +42,9 @@ public sealed class KvTransaction
 
     internal KvStore Store => _store;
 
+    /// <summary>The event that a projection's handler is working on; null in any other transaction.</summary>
+    internal HandledEvent? Event { get; set; }
+
     /// <summary>Hold it to recall and write several keys in one step.</summary>
     internal Lock Gate => _lock;
 

@@ -37,7 +37,7 @@ internal sealed class IndexWriter
     }
 
     /// <summary>Runs until it is cancelled or fails.</summary>
-    /// <exception cref="IndexTakenOverException">Another process has updated the index.</exception>
+    /// <exception cref="JobTakenOverException">Another process has updated the index.</exception>
     public static async Task RunAsync(StoreCalls store, JournalKeys keys, IndexPace pace)
     {
         var (state, stored) = await IndexProgress.StateAsync(store, keys).ConfigureAwait(false);
@@ -144,7 +144,7 @@ internal sealed class IndexWriter
         _stateRevision = await _store.ExpectAsync<TransactionDone>(transaction).ConfigureAwait(false)
             is { Conflict: null, Replies: [.., Done state] }
             ? state.Revision
-            : throw new IndexTakenOverException();
+            : throw new JobTakenOverException();
         _uncommitted.ForEach(row => _trimmer.Add(row.Partition, [row.Key]));
         _uncommitted.Clear();
         await _trimmer.TrimAsync(_state).ConfigureAwait(false);

@@ -62,7 +62,7 @@ internal sealed class OutboxFeed(StoreCalls store, JournalKeys keys, PartitionKe
 
     private static OutboxItem ItemOf(Key key, Revision revision, ReadOnlyMemory<byte>? value) => value is { } bytes
         ? new OutboxItem(revision.Value, OutboxRow.Parser.ParseFrom(bytes.Span), key)
-        : throw new IndexTakenOverException();
+        : throw new JobTakenOverException();
 
     private OutboxPage Page(IReadOnlyList<OutboxItem> items, long through) =>
         new(items, _position = Math.Max(_position, through));
@@ -102,6 +102,3 @@ internal sealed class OutboxFeed(StoreCalls store, JournalKeys keys, PartitionKe
         yield return Page([], through);
     }
 }
-
-/// <summary>Another process has updated the index, so this one's view of it is out of date.</summary>
-internal sealed class IndexTakenOverException() : Exception("Another process has updated the index.");

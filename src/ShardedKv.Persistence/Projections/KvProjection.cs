@@ -133,4 +133,8 @@ public sealed record KvProjectionStatus
 
     /// <summary>What keeps the projection from going on, or null if nothing does.</summary>
     public string? Error { get; init; }
+
+    /// <summary>Why the read model may be incomplete or wrong although the projection goes on; null if nothing is known.
+    /// </summary>
+    public string? Warning { get; init; }
 }

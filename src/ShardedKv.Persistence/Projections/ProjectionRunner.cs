@@ -1,6 +1,6 @@
 using Akka.Event;
 using Akka.Persistence.Query;
-using ShardedKv.Core.Requests;
+using ShardedKv.Persistence.Access;
 using ShardedKv.Persistence.Formats;
 using ShardedKv.Persistence.Queries;
 
@@ -16,49 +16,11 @@ internal sealed class ProjectionRunner(
 {
     private const int ErrorLengthMax = 2_000;
 
-    /// <summary>When the holder crashes, its slices wait about this long.</summary>
-    private static readonly TimeSpan LockLifetime = TimeSpan.FromSeconds(4);
-
-    private static readonly RetryPolicy AfterFailure = new()
-    {
-        PauseMin = TimeSpan.FromMilliseconds(250),
-        FirstPauseMax = TimeSpan.FromMilliseconds(500),
-        PauseMax = TimeSpan.FromSeconds(30),
-    };
-
+    private readonly JobLoop _loop = new($"The projection '{projection.Name}'", log);
     private readonly ProjectionKeys _keys = new(journal.Settings.Name, projection.Name);
 
     /// <summary>Completes when it has been cancelled and has released its locks.</summary>
-    public Task RunAsync(CancellationToken stop) => RepeatAsync(_ => RunUntilChangedAsync(stop), stop);
-
-    /// <summary>Whether the cause is an outage or another member's takeover, and not this projection.</summary>
-    public static bool IsInterruption(Exception failure) =>
-        failure is SliceTakenOverException or KvUnavailableException or KvOutcomeUnknownException
-            or KvPersistenceException { IsTemporary: true } or LockException { Reply: not Rejected };
-
-    /// <param name="attempt">Calls its argument when it makes progress, after which the pauses are short again.</param>
-    private async Task RepeatAsync(Func<Action, Task> attempt, CancellationToken stop)
-    {
-        var (restarts, failures) = (new RetryLoop(RetryPolicy.Restart), new RetryLoop(AfterFailure));
-        while (!stop.IsCancellationRequested)
-        {
-            try
-            {
-                await attempt(() => failures = new RetryLoop(AfterFailure)).ConfigureAwait(false);
-            }
-            catch (Exception failure) when (failure is OperationCanceledException || IsInterruption(failure))
-            {
-                log.Debug("The projection '{0}' was interrupted: {1}", projection.Name, failure.Message);
-                await restarts.PauseAsync(null, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-            catch (Exception failure)
-            {
-                // The lock is free during the pause, so a member with a corrected handler can take over.
-                log.Error(failure, "The projection '{0}' has failed, and will try again.", projection.Name);
-                await failures.PauseAsync(null, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-        }
-    }
+    public Task RunAsync(CancellationToken stop) => _loop.RepeatAsync(_ => RunUntilChangedAsync(stop), stop);
 
     private async Task RunUntilChangedAsync(CancellationToken stop)
     {
@@ -74,7 +36,7 @@ internal sealed class ProjectionRunner(
 
         var slices = obstacle is not null || stored.Row.IsPaused ? 0 : stored.Row.IsClearing ? 1 : projection.Slices;
         var running = Task.WhenAll(Enumerable.Range(0, slices).Select(slice => Task.Run(
-            () => RepeatAsync(progress => RunSliceAsync(open, stored, slice, progress, end.Token), end.Token),
+            () => _loop.RepeatAsync(progress => JobLoop.HoldAsync(open.Store.Store, _keys.Lock(slice), held => RunSliceAsync(open, stored, slice, progress, held), end.Token), end.Token),
             CancellationToken.None)));
         try
         {
@@ -90,9 +52,7 @@ internal sealed class ProjectionRunner(
     private async Task RunSliceAsync(
         OpenJournal open, StoredProjection stored, int slice, Action progress, CancellationToken stop)
     {
-        var held = await open.Store.Store.LockAsync(_keys.Lock(slice), LockLifetime, stop).ConfigureAwait(false);
-        await using var releasing = held.ConfigureAwait(false);
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(stop, held.Lost);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
         var rows = new ProjectionRows(open.Store.WithoutTimeout with { Cancellation = end.Token }, _keys);
         var start = await rows.ReadSliceAsync(slice).ConfigureAwait(false);
         var writer = new SliceWriter(projection, rows, stored, slice, envelopesOf) { Offset = start.Offset };
@@ -122,7 +82,7 @@ internal sealed class ProjectionRunner(
                 progress();
             }
         }
-        catch (Exception failure) when (!end.IsCancellationRequested && !IsInterruption(failure))
+        catch (Exception failure) when (!end.IsCancellationRequested && !JobLoop.IsInterruption(failure))
         {
             var error = failure.Message[..Math.Min(failure.Message.Length, ErrorLengthMax)];
             await rows.NoteErrorAsync(stored, slice, new SliceRow { Offset = writer.Offset, Error = error })

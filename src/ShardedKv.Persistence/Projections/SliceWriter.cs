@@ -4,13 +4,11 @@ using Akka.Persistence.Query;
 using Google.Protobuf;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Typed;
+using ShardedKv.Persistence.Access;
 using ShardedKv.Persistence.Formats;
 using ShardedKv.Persistence.Queries;
 
 namespace ShardedKv.Persistence.Projections;
-
-/// <summary>The projection was paused or rebuilt, or another member has moved the slice's offset.</summary>
-internal sealed class SliceTakenOverException() : Exception("Its stored state has changed.");
 
 /// <summary>Gives the events of one slice to the handler, and commits their offset.</summary>
 internal sealed class SliceWriter(
@@ -70,7 +68,7 @@ internal sealed class SliceWriter(
             return batch.Handled;
         }
         catch (Exception failure)
-            when (batch.Events.Count > 0 && !_stop.IsCancellationRequested && !ProjectionRunner.IsInterruption(failure))
+            when (batch.Events.Count > 0 && !_stop.IsCancellationRequested && !JobLoop.IsInterruption(failure))
         {
             var tried = Math.Min(batch.Events.Count, batch.Handled + 1);
             _batchEvents = tried > 1 ? tried / 2 : throw FailureAt(batch.Events[0], failure);
@@ -140,7 +138,7 @@ internal sealed class SliceWriter(
                 .ConfigureAwait(false);
             if (read[0]?.Revision != stored.Revision || ProjectionRows.SliceIn(read[1]).Offset != Offset)
             {
-                throw new SliceTakenOverException();
+                throw new JobTakenOverException();
             }
 
             await body(transaction).ConfigureAwait(false);

@@ -9,39 +9,24 @@ namespace ShardedKv.Persistence.Reminders;
 /// holds it.</summary>
 internal sealed class ReminderRunner(KvReminders queue, ICanTell receiver, ActorSystem system, ILoggingAdapter log)
 {
-    /// <summary>When the holder crashes, its reminders wait about this long.</summary>
-    private static readonly TimeSpan LockLifetime = TimeSpan.FromSeconds(4);
-
-    private static readonly TimeSpan FailurePause = TimeSpan.FromSeconds(5);
-
     private readonly AwaitedReplies _replies = new(receiver, queue.Options.AckTimeout);
     private long _nextWarningAt;
 
     /// <summary>Completes when it has been cancelled and has released the lock.</summary>
-    public async Task RunAsync(CancellationToken stop)
+    public Task RunAsync(CancellationToken stop)
     {
         _ = JobMetrics.ReportQueueAsync(system, queue.Queue, () => MeasureAsync(stop), stop);
-        while (!stop.IsCancellationRequested)
+        return new JobLoop($"The queue of reminders '{queue.Queue}'", log).RepeatAsync(AttemptAsync, stop);
+
+        async Task AttemptAsync(Action progress)
         {
-            try
-            {
-                // A member that does not know the time must not keep the lock from one that does.
-                await queue.NowAsync(stop).ConfigureAwait(false);
-                var store = await queue.StoreAsync(stop).ConfigureAwait(false);
-                var held = await store.LockAsync(queue.Keys.Lock, LockLifetime, stop).ConfigureAwait(false);
-                await using var releasing = held.ConfigureAwait(false);
-                using var end = CancellationTokenSource.CreateLinkedTokenSource(stop, held.Lost);
-                await QueueReader.RunAsync(queue, store, DeliverAsync, end.Token).ConfigureAwait(false);
-            }
-            catch (OperationCanceledException)
-            {
-                log.Debug("This member has stopped delivering the reminders of '{0}'.", queue.Queue);
-            }
-            catch (Exception failure)
-            {
-                Warn($"This member cannot deliver now, and will try again. {failure.Message}");
-                await Task.Delay(FailurePause, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
+            // A member that does not know the time must not keep the lock from one that does.
+            await queue.NowAsync(stop).ConfigureAwait(false);
+            var store = await queue.StoreAsync(stop).ConfigureAwait(false);
+            await JobLoop.HoldAsync(
+                store, queue.Keys.Lock, held => QueueReader.RunAsync(queue, store, DeliverAsync, held), stop)
+                .ConfigureAwait(false);
+            progress();
         }
     }
 
