@@ -25,6 +25,9 @@ public sealed class LinkSeedTests
     [Fact]
     public void A_shard_whose_leader_has_just_answered_does_not_count_as_silent() => Run(349_419_629_125, seeds: 1);
 
+    [Theory, InlineData(547_627_261_018), InlineData(547_627_261_110)]
+    public void A_watch_that_the_leaders_have_just_begun_does_not_find_them_silent(ulong seed) => Run(seed, seeds: 1);
+
     private static void Run(ulong first, long seeds)
     {
         using var text = new StringWriter(CultureInfo.InvariantCulture);

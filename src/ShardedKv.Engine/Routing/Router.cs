@@ -101,6 +101,11 @@ public sealed class Router<TClient>
     {
         if (_table.Find(correlation) is { IsStarted: true } request)
         {
+            if (reply is Watched && request is { Whole: not null, Request: ProbeShard start })
+            {
+                Watches.LeaderAnswered(start.Shard, now);
+            }
+
             _caller.Replied(request, KeyLocked.FromReleased(reply), now);
         }
     }

@@ -157,6 +157,20 @@ internal sealed class ShardFeeds<TClient>(
         }
     }
 
+    /// <summary>A shard's leader has answered the start of a watch. A feed that still waits for it has lost a message
+    /// in an outage that is over, so it asks again at once, and that watch does not find it silent.</summary>
+    public void LeaderAnswered(RoutingRange shard, MonotonicTime now)
+    {
+        foreach (var feed in _feeds.Values)
+        {
+            if (feed.Assignment.Range == shard && feed.Contact.HasWaited(ProbeInterval, now))
+            {
+                feed.Contact.Heard(now);
+                feed.RepeatProbe?.Invoke(now.Milliseconds);
+            }
+        }
+    }
+
     public void Clear() => _feeds.Clear();
 
     private void AskForChanges(ShardFeed feed, MonotonicTime now)

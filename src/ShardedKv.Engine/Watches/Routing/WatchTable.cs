@@ -79,6 +79,9 @@ internal sealed class WatchTable<TClient>
         Accept(new(request, shards) { AskedAt = now.Milliseconds, ProbesBefore = _feeds.Probes }, now);
     }
 
+    /// <inheritdoc cref="ShardFeeds{TClient}.LeaderAnswered"/>
+    public void LeaderAnswered(RoutingRange shard, MonotonicTime now) => _feeds.LeaderAnswered(shard, now);
+
     public void Tick(MonotonicTime now)
     {
         _tickedAt = now;
