@@ -61,6 +61,10 @@ public sealed class RecoverySeedTests
     public void A_recovery_is_not_refused_while_the_halt_of_another_is_still_to_be_applied() =>
         Assert.Null(SeedRun.Run(312981795352, null, WorldKind.Recovery, readOnlyPercent: 100).Violation);
 
+    [Fact]
+    public void A_rebuilt_group_and_its_lost_original_can_have_leaders_of_the_same_term() =>
+        Assert.Null(SeedRun.Run(146726009077, null, WorldKind.Recovery, readOnlyPercent: 0).Violation);
+
     [Theory]
     [InlineData(7338953358764872321, "a drained node did not listen to the recovery that had given it up")]
     [InlineData(795861002249, "a recovery waited for a survivor that the recovered cluster had drained")]

@@ -87,10 +87,13 @@ internal sealed class GroupReports
         && (!reports.TryGetValue(name, out var report) || report.Heard.Any(heard => heard.Key == node.Name && heard.Value != node.Address)));
 
     /// <summary>A leader of whom a later term is known, or whose node is away, leads no more.</summary>
+    /// <remarks>A group that a recovery has rebuilt counts its terms anew, so a survivor's report from before can name
+    /// a second leader of the same term. The rebuilt group's replica has the higher number.</remarks>
     private IEnumerable<ReplicaFacts> Leaders(IReadOnlySet<NodeName> there)
     {
         var terms = Replicas.GroupBy(replica => replica.Group).ToDictionary(group => group.Key, group => group.Max(replica => replica.Term));
         return Of(there).SelectMany(report => report.Replicas)
-            .Where(replica => replica.Leads && replica.Term == terms[replica.Group]);
+            .Where(replica => replica.Leads && replica.Term == terms[replica.Group])
+            .GroupBy(replica => replica.Group, (_, leaders) => leaders.MaxBy(replica => replica.Replica)!);
     }
 }
