@@ -101,9 +101,9 @@ public sealed class Router<TClient>
     {
         if (_table.Find(correlation) is { IsStarted: true } request)
         {
-            if (reply is Watched && request is { Whole: not null, Request: ProbeShard start })
+            if (reply is Watched && request.Whole is not null)
             {
-                Watches.LeaderAnswered(start.Shard, now);
+                Watches.LeaderAnswered(request.Shard, now);
             }
 
             _caller.Replied(request, KeyLocked.FromReleased(reply), now);

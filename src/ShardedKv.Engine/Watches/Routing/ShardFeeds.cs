@@ -159,11 +159,11 @@ internal sealed class ShardFeeds<TClient>(
 
     /// <summary>A shard's leader has answered the start of a watch. A feed that still waits for it has lost a message
     /// in an outage that is over, so it asks again at once, and that watch does not find it silent.</summary>
-    public void LeaderAnswered(RoutingRange shard, MonotonicTime now)
+    public void LeaderAnswered(ShardId shard, MonotonicTime now)
     {
         foreach (var feed in _feeds.Values)
         {
-            if (feed.Assignment.Range == shard && feed.Contact.HasWaited(ProbeInterval, now))
+            if (feed.Assignment.Shard == shard && feed.Contact.HasWaited(ProbeInterval, now))
             {
                 feed.Contact.Heard(now);
                 feed.RepeatProbe?.Invoke(now.Milliseconds);

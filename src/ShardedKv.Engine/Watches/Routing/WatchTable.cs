@@ -80,7 +80,7 @@ internal sealed class WatchTable<TClient>
     }
 
     /// <inheritdoc cref="ShardFeeds{TClient}.LeaderAnswered"/>
-    public void LeaderAnswered(RoutingRange shard, MonotonicTime now) => _feeds.LeaderAnswered(shard, now);
+    public void LeaderAnswered(ShardId shard, MonotonicTime now) => _feeds.LeaderAnswered(shard, now);
 
     public void Tick(MonotonicTime now)
     {
