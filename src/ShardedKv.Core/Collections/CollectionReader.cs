@@ -5,8 +5,9 @@ using ShardedKv.Core.Typed;
 
 namespace ShardedKv.Core.Collections;
 
-/// <summary>Reads a collection outside of transactions.</summary>
-internal sealed class CollectionReader<T>(KvCollection<T> collection, IKvStore store)
+/// <summary>Reads a collection.</summary>
+/// <param name="transaction">Its writes count as if they were committed. Null outside of transactions.</param>
+internal sealed class CollectionReader<T>(KvCollection<T> collection, IKvStore store, KvTransaction? transaction = null)
 {
     private const int RowsAtOnce = 100;
 
@@ -15,10 +16,13 @@ internal sealed class CollectionReader<T>(KvCollection<T> collection, IKvStore s
     public CollectionKeys Keys { get; } = collection.KeysIn(KvStore.Of(store));
 
     public async Task<StoredCollection?> DefinitionAsync(CancellationToken cancellation) => StoredCollection.Decode(
-        (await _whole.ReadAsync(Keys.Definition(0), cancellation).ConfigureAwait(false))?.Value);
+        transaction?.WritesIn(KeyRange.Only(Keys.Definition(0))) is [var written]
+            ? written.Value
+            : (await _whole.ReadAsync(Keys.Definition(0), cancellation).ConfigureAwait(false))?.Value);
 
     public async Task<T?> GetAsync(Key id, CancellationToken cancellation) =>
-        await _whole.ReadAsync(Keys.Value(id.Span), cancellation).ConfigureAwait(false) is { } found
+        Keys.Value(id.Span) is var key
+        && Seen(key, await _whole.ReadAsync(key, cancellation).ConfigureAwait(false)) is { } found
             ? ValueOf(id, StoredValue.Decode(found.Value)!)
             : default;
 
@@ -27,8 +31,10 @@ internal sealed class CollectionReader<T>(KvCollection<T> collection, IKvStore s
     public IAsyncEnumerable<(Key Id, StoredValue Stored, Revision Revision)> RowsAsync(CancellationToken cancellation)
     {
         var start = Keys.Value([]);
-        return _whole.RowsAsync(new Scan(KeyRange.Prefix(start)), cancellation)
-            .Select(row => (new KeyPrefix(start).Remove(row.Key), StoredValue.Decode(row.Value)!, row.Revision));
+        return from row in MergedAsync(new Scan(KeyRange.Prefix(start)), cancellation)
+               let found = Seen(row.Key, new Found(row.Value, row.Revision))
+               where found is not null
+               select (new KeyPrefix(start).Remove(row.Key), StoredValue.Decode(found.Value)!, found.Revision);
     }
 
     public IAsyncEnumerable<KvEntry<T>> ListAsync(CancellationToken cancellation) => RowsAsync(cancellation)
@@ -72,7 +78,7 @@ internal sealed class CollectionReader<T>(KvCollection<T> collection, IKvStore s
         Scan scan, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var start = new KeyPrefix(Keys.Entry([]));
-        await foreach (var rows in _whole.RowsAsync(scan, cancellation).Chunk(RowsAtOnce).ConfigureAwait(false))
+        await foreach (var rows in MergedAsync(scan, cancellation).Chunk(RowsAtOnce).ConfigureAwait(false))
         {
             var get = new GetMany([.. rows.Select(row => Keys.Value(row.Value.Span))]) { NeedsNoSnapshot = true };
             var answer = await _whole.AskAsync(get, null, cancellation).ConfigureAwait(false);
@@ -83,8 +89,39 @@ internal sealed class CollectionReader<T>(KvCollection<T> collection, IKvStore s
                 var found = reply.IsResult
                     ? reply as Found
                     : await _whole.ReadAsync(key, cancellation).ConfigureAwait(false);
-                yield return (start.Remove(row.Key), Key.Of(row.Value), found);
+                yield return (start.Remove(row.Key), Key.Of(row.Value), Seen(key, found));
             }
+        }
+    }
+
+    private Found? Seen(Key key, Found? stored) => transaction is null ? stored : transaction.Overlay(key, stored);
+
+    /// <summary>Lists the stored rows together with those that the transaction had written when the listing began. So
+    /// a loop that changes what it finds does not find its own changes.</summary>
+    private async IAsyncEnumerable<ScannedRow> MergedAsync(
+        Scan scan, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var written = transaction?.WritesIn(scan.Range) ?? [];
+        var replaced = written.Select(write => write.Key).ToHashSet();
+        var puts = written.Where(write => write.Value is not null)
+            .Select(write => new ScannedRow(write.Key, default, write.Value!.Value));
+        var waiting = new Queue<ScannedRow>(scan.Descending ? puts.Reverse() : puts);
+        await foreach (var row in _whole.RowsAsync(scan, cancellation).ConfigureAwait(false))
+        {
+            while (waiting.TryPeek(out var put) && (scan.Descending ? put.Key > row.Key : put.Key < row.Key))
+            {
+                yield return waiting.Dequeue();
+            }
+
+            if (!replaced.Contains(row.Key))
+            {
+                yield return row;
+            }
+        }
+
+        foreach (var put in waiting)
+        {
+            yield return put;
         }
     }
 

@@ -81,7 +81,7 @@ public sealed class KvCollection<T>
     /// <summary>Reads a value.</summary>
     /// <returns>The value, or the type's default if there is none.</returns>
     public Task<T?> GetAsync(IKvStore store, string id, CancellationToken cancellation = default) =>
-        new CollectionReader<T>(this, store).GetAsync(IdOf(id), cancellation);
+        ReaderOf(store).GetAsync(IdOf(id), cancellation);
 
     /// <inheritdoc cref="GetAsync(IKvStore, string, CancellationToken)"/>
     public async Task<T?> GetAsync(KvTransaction transaction, string id) =>
@@ -91,7 +91,12 @@ public sealed class KvCollection<T>
 
     /// <summary>Lists all values in the order of their IDs, which are the entries' keys.</summary>
     public IAsyncEnumerable<KvEntry<T>> ListAsync(IKvStore store, CancellationToken cancellation = default) =>
-        new CollectionReader<T>(this, store).ListAsync(cancellation);
+        ReaderOf(store).ListAsync(cancellation);
+
+    /// <summary>Lists all values in the order of their IDs, as if the transaction's writes were committed.</summary>
+    /// <inheritdoc cref="FindAsync(KvTransaction, KvQuery{T})" path="/remarks"/>
+    public IAsyncEnumerable<KvEntry<T>> ListAsync(KvTransaction transaction) =>
+        ReaderIn(transaction).ListAsync(transaction.Cancellation);
 
     /// <summary>
     /// Lists the values that match a query, in the order of its index. Each matched when it was read. One whose field
@@ -99,14 +104,15 @@ public sealed class KvCollection<T>
     /// </summary>
     /// <exception cref="KvIndexException">The index is not complete, or differs from the stored one.</exception>
     public IAsyncEnumerable<KvEntry<T>> FindAsync(
-        IKvStore store, KvQuery<T> query, CancellationToken cancellation = default)
-    {
-        ArgumentNullException.ThrowIfNull(query);
-        return Indexes.Any(index => index.Name == query.Index.Name)
-            ? new CollectionReader<T>(this, store).FindAsync(query, cancellation)
-            : throw new ArgumentException(
-                $"The collection '{Name}' was created without the index '{query.Index.Name}'.", nameof(query));
-    }
+        IKvStore store, KvQuery<T> query, CancellationToken cancellation = default) =>
+        ReaderOf(store).FindAsync(Checked(query), cancellation);
+
+    /// <summary>Lists the values that match a query, as if the transaction's writes were committed.</summary>
+    /// <remarks>The transaction is repeated if others change a found value that it goes on to get, put or delete. It is
+    /// not repeated for other changes, such as a new value that matches. Its own writes have no revision yet.</remarks>
+    /// <exception cref="KvIndexException">The index is not complete, or differs from the stored one.</exception>
+    public IAsyncEnumerable<KvEntry<T>> FindAsync(KvTransaction transaction, KvQuery<T> query) =>
+        ReaderIn(transaction).FindAsync(Checked(query), transaction.Cancellation);
 
     /// <summary>Returns the indexes that the store has. It has none before the first put.</summary>
     public async Task<IReadOnlyList<KvIndexStatus>> GetIndexesAsync(
@@ -168,6 +174,18 @@ public sealed class KvCollection<T>
         TextKeys.Strict.GetBytes(text ?? "") is var bytes && bytes.Length > 0 && bytes.Length <= bytesMax
             ? Key.Of(bytes)
             : throw new ArgumentException($"{what} must have 1 to {bytesMax} bytes, but this one has {bytes.Length}.");
+
+    private KvQuery<T> Checked(KvQuery<T> query)
+    {
+        ArgumentNullException.ThrowIfNull(query);
+        return Indexes.Any(index => index.Name == query.Index.Name) ? query : throw new ArgumentException(
+            $"The collection '{Name}' was created without the index '{query.Index.Name}'.", nameof(query));
+    }
+
+    private CollectionReader<T> ReaderOf(IKvStore store) => new(this, store, KvTransaction.Ambient);
+
+    private CollectionReader<T> ReaderIn(KvTransaction transaction) =>
+        new(this, (transaction ?? throw new ArgumentNullException(nameof(transaction))).Store, transaction);
 
     private CollectionWriter<T> WriterIn(KvTransaction transaction) =>
         new(this, transaction ?? throw new ArgumentNullException(nameof(transaction)));

@@ -79,7 +79,7 @@ public sealed class KvIndex<T, TField>(string name, Func<T, TField?> field) : Kv
         : throw new ArgumentNullException(nameof(value), "An index leaves out the values whose field is null.");
 }
 
-/// <summary>A part of an index, for <see cref="KvCollection{T}.FindAsync"/>.</summary>
+/// <summary>A part of an index, for a collection's <c>FindAsync</c>.</summary>
 public sealed class KvQuery<T>
 {
     private readonly byte[]? _first;

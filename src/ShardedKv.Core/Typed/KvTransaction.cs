@@ -22,6 +22,8 @@ namespace ShardedKv;
 /// </remarks>
 public sealed class KvTransaction
 {
+    private static readonly AsyncLocal<KvTransaction?> OfHandler = new();
+
     private readonly Lock _lock = new();
     private readonly KvStore _store;
     private readonly UpdateReads _reads;
@@ -34,13 +36,27 @@ public sealed class KvTransaction
 
     /// <summary>Keys that were read at one instant before the callback began.</summary>
     private readonly Dictionary<Key, Found?> _ahead = [];
+
+    /// <summary>The revisions at which lookups have found values. They count only if the value is also read.</summary>
+    private Dictionary<Key, Revision>? _found;
     private List<Task>? _changes;
     private bool _hasEnded;
 
     internal KvTransaction(KvStore store, UpdateReads reads, CancellationToken cancellation) =>
         (_store, _reads, _cancellation) = (store, reads, cancellation);
 
+    /// <summary>The transaction of the projection's handler that is running, if any. A collection's lookups see its
+    /// writes even if they are given the store, or their results would depend on where a batch of events
+    /// ends.</summary>
+    internal static KvTransaction? Ambient
+    {
+        get => OfHandler.Value is { _hasEnded: false } open ? open : null;
+        set => OfHandler.Value = value;
+    }
+
     internal KvStore Store => _store;
+
+    internal CancellationToken Cancellation => _cancellation;
 
     /// <summary>The event that a projection's handler is working on; null in any other transaction.</summary>
     internal HandledEvent? Event { get; set; }
@@ -90,6 +106,37 @@ public sealed class KvTransaction
             CheckOpen();
             _read.TryAdd(key, found);
             return _read[key];
+        }
+    }
+
+    /// <summary>What a key holds for this transaction, given what a lookup has found in the store.</summary>
+    /// <remarks>A lookup may find more values than a transaction can compare. So only those that it goes on to read or
+    /// change are compared, with the revision that the lookup has seen.</remarks>
+    internal Found? Overlay(Key key, Found? stored)
+    {
+        lock (_lock)
+        {
+            if (_written.TryGetValue(key, out var written))
+            {
+                return written.Value is { } value ? new Found(value, default) : null;
+            }
+
+            if (_read.TryGetValue(key, out var read))
+            {
+                return read;
+            }
+
+            _ = stored is not null && (_found ??= []).TryAdd(key, stored.Revision);
+            return stored;
+        }
+    }
+
+    /// <summary>What it has written in a range so far, in order. A null value stands for a deletion.</summary>
+    internal List<(Key Key, ReadOnlyMemory<byte>? Value)> WritesIn(KeyRange range)
+    {
+        lock (_lock)
+        {
+            return [.. _written.Where(write => range.Contains(write.Key)).Select(one => (one.Key, one.Value.Value))];
         }
     }
 
@@ -247,8 +294,11 @@ public sealed class KvTransaction
         lock (_lock)
         {
             _hasEnded = true;
-            var comparisons = _read.Select(read =>
-                new Compare(read.Key, read.Value is { } found ? new IfRevision(found.Revision) : new IfAbsent()));
+            var comparisons = _read.Select(read => new Compare(
+                read.Key,
+                _found?.TryGetValue(read.Key, out var seen) == true ? new IfRevision(seen)
+                : read.Value is { } found ? new IfRevision(found.Revision)
+                : new IfAbsent()));
             return ([.. comparisons], [.. _written.Values.Select(write => write.Request)]);
         }
     }
