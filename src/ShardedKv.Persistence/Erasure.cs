@@ -2,10 +2,11 @@ using Akka.Persistence;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Persistence.Access;
+using ShardedKv.Persistence.Deletions;
 using ShardedKv.Persistence.Formats;
 using ShardedKv.Persistence.Index;
+using ShardedKv.Persistence.Projections;
 using ShardedKv.Persistence.Snapshots;
-using ShardedKv.Persistence.Writes;
 
 namespace ShardedKv.Persistence;
 
@@ -21,12 +22,23 @@ internal sealed class Erasure(JournalAccess journal, StoreCalls store, IndexInte
         await ForEachAsync(async place => heads[place] = await EmptyAsync(entities[place]).ConfigureAwait(false))
             .ConfigureAwait(false);
 
+        var ids = entities.Select(entity => entity.Id).ToHashSet(StringComparer.Ordinal);
+        foreach (var partition in entities.Select(entity => entity.Partition).Distinct())
+        {
+            await new KeptEvents(store, journal.Keys)
+                .DropWhereAsync(partition, row => ids.Contains(partition.IdOfEventRow(row.Key))).ConfigureAwait(false);
+        }
+
         // Whatever the index gets after this belongs to a new actor of the same ID.
         var indexed = await IndexProgress.CurrentAsync(store, journal.Keys, interest).ConfigureAwait(false);
         await ForEachAsync(place => ForgetAsync(entities[place], heads[place])).ConfigureAwait(false);
-        var ids = entities.Select(entity => entity.Id).ToHashSet(StringComparer.Ordinal);
         await SweepAsync(journal.Keys.Index.Ids.All, ids, indexed.Ids).ConfigureAwait(false);
         await SweepAsync(journal.Keys.Index.EventPages, ids, indexed.LastOffset).ConfigureAwait(false);
+        await foreach (var name in ProjectionRows.NamesAsync(store, journal.Keys.Name).ConfigureAwait(false))
+        {
+            await new SkippedEvents(new(store, new ProjectionKeys(journal.Keys.Name, name))).EraseAsync(ids)
+                .ConfigureAwait(false);
+        }
 
         // A copy from another plugin announces all events in the first partition.
         foreach (var partition in entities.Select(entity => entity.Partition).Union([journal.Keys.Partitions[0]]))
@@ -45,7 +57,7 @@ internal sealed class Erasure(JournalAccess journal, StoreCalls store, IndexInte
         await Task.WhenAll(journal.Writes.WhenDone(entity.Id), journal.Snapshots.WhenDone(entity.Id))
             .ConfigureAwait(false);
         var head = await store.GetAsync(entity.Head).ConfigureAwait(false);
-        await EventDeletion.RunAsync(store, entity, long.MaxValue, journal.Settings.InlineBytesMax)
+        await new EventDeletion(store, entity, journal.Settings.InlineBytesMax).RunAsync(long.MaxValue)
             .ConfigureAwait(false);
         await new SnapshotRows(store, entity).DeleteAsync(SnapshotSelectionCriteria.Latest).ConfigureAwait(false);
         return head;
@@ -73,7 +85,7 @@ internal sealed class Erasure(JournalAccess journal, StoreCalls store, IndexInte
         var scan = new Scan(pages) { Limit = IndexCleaner.PagesAtOnce };
         await foreach (var rows in store.PagesAsync(scan).ConfigureAwait(false))
         {
-            await IndexCleaner.RemoveAsync(store, rows, one =>
+            await IndexCleaner.RemoveAsync(store, journal.Keys.Index, rows, one =>
                 one.LastOffset <= lastOffset && ids.Contains(one.PersistenceId))
                 .ConfigureAwait(false);
         }

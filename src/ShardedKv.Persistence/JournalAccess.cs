@@ -5,6 +5,7 @@ using Akka.Persistence;
 using ShardedKv.Actors.Stores;
 using ShardedKv.Core.Requests;
 using ShardedKv.Persistence.Access;
+using ShardedKv.Persistence.Deletions;
 using ShardedKv.Persistence.Formats;
 using ShardedKv.Persistence.Index;
 using ShardedKv.Persistence.Writes;
@@ -54,6 +55,9 @@ internal sealed class JournalAccess
     public JournalSettings Settings { get; }
 
     public JournalKeys Keys { get; }
+
+    /// <summary>Whether this process has started a projection of the journal.</summary>
+    public Func<bool> HasProjection { get; set; } = () => false;
 
     /// <summary>The writes of events, by persistence ID.</summary>
     public KeyedQueue<string> Writes { get; } = new();
@@ -136,6 +140,21 @@ internal sealed class JournalAccess
             : await opening.ConfigureAwait(false);
     }
 
+    /// <summary>A member that cannot write must still recover its actors, so it stores its settings later.</summary>
+    private async Task ConfigureKeepingAsync(StoreCalls store)
+    {
+        try
+        {
+            await new KeptEvents(store with { WaitsForSpace = false }, Keys).ConfigureAsync(Settings)
+                .ConfigureAwait(false);
+        }
+        catch (KvPersistenceException refused) when (refused.Reply is ReadOnly)
+        {
+            Background.Run(async stop => await new KeptEvents(store.WithoutTimeout with { Cancellation = stop }, Keys)
+                .ConfigureAsync(Settings).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing));
+        }
+    }
+
     private async Task<OpenJournal> PrepareAsync()
     {
         var found = _separate?.Store
@@ -150,6 +169,7 @@ internal sealed class JournalAccess
 
         var store = new StoreCalls(found, Settings.Timeout, _terminated);
         await JournalLayout.PrepareAsync(store, Keys, isSeparate: _separate is not null).ConfigureAwait(false);
+        await ConfigureKeepingAsync(store).ConfigureAwait(false);
         var log = Logging.GetLogger(_system, typeof(Indexer));
         Background.Run(stop => Indexer.RunAsync(store with { Cancellation = stop }, Keys, Settings, log));
         return new OpenJournal(store, new EventWriter(store, Keys, Settings), new IndexInterest(store, Keys.Index));

@@ -18,6 +18,8 @@ public sealed class KvPersistenceException : IOException
 
     internal bool IsTemporary => Reply is not null && Access.StoreCalls.Policy.IsTemporary(Reply);
 
+    internal bool IsDiskFull => Reply is ReadOnly { NodeRefusesWrites: false };
+
     internal static KvPersistenceException Of(string failedAction, KvReply reply) => new(
         $"{failedAction}: " + reply switch
         {

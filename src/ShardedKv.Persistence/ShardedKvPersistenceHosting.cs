@@ -53,6 +53,8 @@ public static class ShardedKvPersistenceHosting
         var milliseconds = (long?)options.Timeout?.TotalMilliseconds;
         Override("name", options.Name?.ToHocon());
         Override("partitions", options.Partitions?.ToString(CultureInfo.InvariantCulture));
+        Override("keep-deleted-events", options.KeepsDeletedEvents is { } keeps ? keeps ? "on" : "off" : null);
+        Override("kept-size-max", options.KeptBytesMax?.ToString(CultureInfo.InvariantCulture));
         Override("timeout", milliseconds is null ? null : FormattableString.Invariant($"{milliseconds}ms"));
         return builder
             .WithJournal(plugins.JournalOptions, options.Journal)

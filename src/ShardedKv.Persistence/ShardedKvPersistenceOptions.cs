@@ -32,6 +32,14 @@ public sealed class ShardedKvPersistenceOptions
     /// <summary>How long a write or a read waits for the store before it fails.</summary>
     public TimeSpan? Timeout { get; set; }
 
+    /// <summary>Whether events that actors delete are kept for later rebuilds of projections. Otherwise they are kept
+    /// only until the projections have handled them. The journal stores this choice for all members.</summary>
+    public bool? KeepsDeletedEvents { get; set; }
+
+    /// <summary>The most bytes of deleted events that the journal keeps. The journal stores it for all members, and
+    /// begins with 1 GiB.</summary>
+    public long? KeptBytesMax { get; set; }
+
     /// <summary>A store to use instead of the actor system's own node or client node, such as a test's.</summary>
     public IKvStore? Store { get; set; }
 

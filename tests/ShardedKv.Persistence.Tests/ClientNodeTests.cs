@@ -71,6 +71,32 @@ public sealed class ClientNodeTests
         });
     }
 
+    /// <summary>The command reads the rows itself, with the code that recovers actors.</summary>
+    [Fact]
+    public async Task The_last_release_reads_no_event_that_is_kept_after_its_deletion()
+    {
+        using var folder = new TestFolder();
+        var older = Environment.GetEnvironmentVariable("SKV_OLDER_PROGRAM") ?? SkvProcess.Program;
+        await WithClusterAsync(folder.Sub("cluster"), "4", async (address, connect) =>
+        {
+            var system = connect();
+            var (projections, journal) = (ShardedKvPersistence.Get(system).Projections, new JournalDriver(system, "p"));
+            projections.Start(new("log", null, ProjectionSpec.AppendAsync));
+            await projections.PauseAsync("log");
+            await journal.WriteTogether(journal.Events(1, 2));
+            await journal.WriteTogether(journal.Events(3, 5));
+            await journal.Delete(4);
+
+            var (code, output, errors) = await SkvProcess.RunOtherAsync(older, ["events", "p", "--address", address]);
+
+            Assert.Equal((0, "", "5"), (code, errors, output.Split('\t')[0]));
+            await projections.ResumeAsync("log");
+            await projections.WaitAsync("log", Patience);
+            Assert.Equal(
+                "1,2,3,4,5,", (await SkvProcess.RunAsync(["get", "log/p", "--address", address])).Output.Trim());
+        });
+    }
+
     private static IActorRef SnapshotsOf(ActorSystem system) => Akka.Persistence.Persistence.Instance.Apply(system).SnapshotStoreFor(null);
 
     /// <param name="use">Gets the cluster's HTTP address, and a function that starts a client node.</param>

@@ -19,7 +19,7 @@ public sealed class FailoverTests
         var first = new JournalDriver(cluster[0].System, "first");
         await first.Write(first.Event(1));
         var system = cluster[1].System;
-        var log = new KvProjection("log", tag: null, ProjectionTests.AppendAsync) { Slices = 2 };
+        var log = new KvProjection("log", tag: null, ProjectionSpec.AppendAsync) { Slices = 2 };
         ShardedKvPersistence.Get(cluster[0].System).Projections.Start(log);
         await ShardedKvPersistence.Get(cluster[0].System).Projections.WaitAsync("log", TimeSpan.FromSeconds(90));
         ShardedKvPersistence.Get(system).Projections.Start(log);
@@ -40,7 +40,7 @@ public sealed class FailoverTests
         await Task.WhenAll(journals.Select(journal => journal.ExpectEvents(numbers, Events)));
         await ShardedKvPersistence.Get(system).Projections.WaitAsync("log", TimeSpan.FromSeconds(90));
         Assert.Equal(
-            Enumerable.Repeat(ProjectionTests.Numbers(Events), Ids),
+            Enumerable.Repeat(ProjectionSpec.Numbers(Events), Ids),
             await cluster[1].Store.ScanAsync<string>("log/p").Select(entry => entry.Value).ToListAsync());
 
         Task WriteAsync(int from) => Task.WhenAll(journals.Select(async journal =>

@@ -85,7 +85,7 @@ public sealed class ForeignOffsetTests : DoubleSpec
         await WriteAsync(3, 5);
 
         Assert.Equal([3L, 4, 5], await NumbersAfterAsync(2));
-        Assert.Equal([3L, 4, 5], await NumbersAfterAsync(4));
+        await Assert.ThrowsAsync<KvPersistenceException>(() => NumbersAfterAsync(4));
     }
 
     private Task WriteAsync(int from, int to)

@@ -1,25 +1,12 @@
 using System.Collections.Concurrent;
-using Akka.Persistence.Journal;
 using Akka.Persistence.Query;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Testing.Journals;
 
 namespace ShardedKv.Persistence.Tests;
 
-public sealed class ProjectionTests : DoubleSpec
+public sealed class ProjectionTests : ProjectionSpec
 {
-    private KvProjections Projections => ShardedKvPersistence.Get(System).Projections;
-
-    /// <summary>Appends each event's number to its ID's key, which shows every loss, repeat and swap.</summary>
-    internal static async Task AppendAsync(EventEnvelope envelope, KvTransaction transaction)
-    {
-        var key = $"log/{envelope.PersistenceId}";
-        transaction.Put(key, $"{await transaction.GetAsync<string>(key)}{envelope.SequenceNr},");
-    }
-
-    internal static string Numbers(int last) => string.Concat(Enumerable.Range(1, last).Select(one => $"{one},"));
-
     [Theory, InlineData(1), InlineData(3)]
     public async Task Each_tagged_event_counts_once_and_in_order_while_members_come_and_go(int slices)
     {
@@ -151,36 +138,19 @@ public sealed class ProjectionTests : DoubleSpec
     }
 
     [Fact]
-    public async Task Waiting_ends_without_events_and_behind_deleted_ones()
+    public async Task Waiting_ends_without_events_and_behind_erased_ones()
     {
         Projections.Start(Log());
         await Projections.WaitAsync("log", Patience);
         await Projections.PauseAsync("log");
         await WriteAsync("p", 1, 2);
         await WriteAsync("gone", 1, 2);
-        await new JournalDriver(System, "gone").Delete(2);
+        await Queries.EraseAsync(["gone"]);
 
         await Projections.ResumeAsync("log");
         await Projections.WaitAsync("log", Patience);
 
         Assert.Equal((Numbers(2), null), (await LogOfAsync("p"), await LogOfAsync("gone")));
-    }
-
-    [Fact]
-    public async Task Another_number_of_slices_needs_a_rebuild()
-    {
-        await WriteAsync("p", 1, 3);
-        Projections.Start(Log());
-        await Projections.WaitAsync("log", Patience);
-        Start();
-
-        Projections.Start(Log(slices: 4));
-
-        Assert.Contains("Slices = 4, but", (await FailureAsync()).Error, StringComparison.Ordinal);
-        await Projections.RebuildAsync("log");
-        await WriteAsync("p", 4, 5);
-        await Projections.WaitAsync("log", Patience);
-        Assert.Equal(Numbers(5), await LogOfAsync("p"));
     }
 
     [Theory, InlineData(true, "1,"), InlineData(false, "old,1,")]
@@ -257,26 +227,8 @@ public sealed class ProjectionTests : DoubleSpec
             Key.Of((byte[])[.. ShardedKvPersistence.Get(System).KeyOf("p").Span[..16], .. rest]);
     }
 
-    private static KvProjection Log(Func<EventEnvelope, KvTransaction, Task>? handler = null, int slices = 1) =>
-        new("log", "t", handler ?? AppendAsync) { ReadModelPrefix = "log/", Slices = slices };
-
     private static bool WritesLog(KvRequest request) =>
         request is Transaction commit && commit.Then.Any(write => write.Key.Span.StartsWith("log/"u8));
-
-    private Task<string?> LogOfAsync(string id) => Store.GetAsync<string>($"log/{id}");
-
-    private Task WriteAsync(string id, int first, int last, string tag = "t")
-    {
-        var journal = new JournalDriver(System, id);
-        return journal.WriteTogether(
-            [.. Enumerable.Range(first, last - first + 1).Select(one => journal.Event(one, new Tagged("e", [tag])))]);
-    }
-
-    private async Task<KvProjectionStatus> FailureAsync()
-    {
-        await UntilAsync(async () => (await Projections.GetStatusAsync("log")).Error is not null);
-        return await Projections.GetStatusAsync("log");
-    }
 
     /// <summary>Keeps the projection's first commit back, as a slow network would, and never answers it.</summary>
     private sealed class HeldCommit(IKvStore store) : IKvStore

@@ -78,7 +78,7 @@ public sealed class StoredJobsTests : NodeSpec
     {
         var journal = new JournalDriver(System, "a");
         await journal.Write(journal.Event(number));
-        Queries.Projections.Start(new("log", null, ProjectionTests.AppendAsync) { Slices = 3 });
+        Queries.Projections.Start(new("log", null, ProjectionSpec.AppendAsync) { Slices = 3 });
         await Queries.Projections.WaitAsync("log", Patience);
     }
 }

@@ -63,7 +63,7 @@ internal static class JobVerbs
         projection.Paused ? "paused" : projection.Error is null ? "active" : "failing",
         $"{projection.Offset}",
         Cells.Time(projection.LagMs),
-        MessageText.Cell(projection.Error ?? ""),
+        MessageText.Cell(projection.Error ?? projection.Warning ?? ""),
     ];
 
     private static string TablesOf(ReminderQueuesDocument all) => all.Queues.Length == 0

@@ -91,4 +91,7 @@ internal sealed class ProjectionDocument
 
     [Field("The error that keeps it from going on.")]
     public string? Error { get; set; }
+
+    [Field("Why its read model may be incomplete or wrong although it goes on.")]
+    public string? Warning { get; set; }
 }

@@ -37,8 +37,8 @@ export function showJobs(target, query) {
 
 const column = (title, cell, classes) =>
   [title, row => [h('span', { class: 'label' }, `${title} `), cell(row)], classes];
-const errorColumn =
-  column('Last error', row => row.error ? [signOf('warning'), ' ', visibleName(row.error)] : 'none', 'text');
+const problemOf = text => text ? [signOf('warning'), ' ', visibleName(text)] : 'none';
+const errorColumn = column('Last error', row => problemOf(row.error ?? row.warning), 'text');
 
 const projectionsOf = projections => h('div', { class: 'stacked' }, table(projections, row => row.name, [
   ['Projection', row => [visibleName(row.name), row.paused && ' (paused)'], 'text'],

@@ -62,6 +62,7 @@ internal static class JobPages
         Offset = status.Offset,
         LagMs = (long)Math.Ceiling(status.Lag.TotalMilliseconds),
         Error = status.Error,
+        Warning = status.Warning,
     };
 
     private static ReminderDocument DocumentOf(KvReminder reminder) => new()

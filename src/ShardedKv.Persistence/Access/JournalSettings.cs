@@ -27,6 +27,13 @@ internal sealed partial record JournalSettings(
     public const string DefaultPath = "akka.persistence.sharded-kv";
     public const string NameRule = "1 to 64 letters, digits, hyphens and underscores";
 
+    /// <summary>Whether deleted events are kept after all projections have handled them. Null leaves it as stored.
+    /// </summary>
+    public bool? KeepsDeletedEvents { get; init; }
+
+    /// <summary>Null leaves it as stored.</summary>
+    public long? KeptBytesMax { get; init; }
+
     /// <exception cref="ConfigurationException">A setting is unknown or invalid.</exception>
     public static JournalSettings Read(Config root, string path)
     {
@@ -65,7 +72,17 @@ internal sealed partial record JournalSettings(
             (int)Size("inline-size-max", 32 << 10, 512 << 10, "32KiB to 512KiB"),
             Size("pending-size-max", 1 << 20, long.MaxValue, "at least 1MiB"),
             Time("index-interval", TimeSpan.Zero, TimeSpan.FromSeconds(5), "0s to 5s"),
-            Time("index-cleaning-interval", TimeSpan.FromMilliseconds(100), TimeSpan.FromDays(30), "100ms to 30d"));
+            Time("index-cleaning-interval", TimeSpan.FromMilliseconds(100), TimeSpan.FromDays(30), "100ms to 30d"))
+        {
+            KeepsDeletedEvents = IsSet("keep-deleted-events")
+                ? Checked("keep-deleted-events", key => config.GetBoolean(key), _ => true, "on, off or empty")
+                : null,
+            KeptBytesMax = IsSet("kept-size-max")
+                ? Size("kept-size-max", 1 << 10, long.MaxValue, "at least 1KiB")
+                : null,
+        };
+
+        bool IsSet(string key) => !string.IsNullOrEmpty(config.GetString(key));
 
         TimeSpan Time(string key, TimeSpan least, TimeSpan most, string range) => Checked(
             key, _ => config.GetTimeSpan(key), time => time >= least && time <= most, $"a time of {range}");
@@ -79,7 +96,8 @@ internal sealed partial record JournalSettings(
             {
                 return read(key) is { } value && isValid(value) ? value : throw new FormatException();
             }
-            catch (Exception e) when (e is FormatException or OverflowException or InvalidOperationException or ArgumentException)
+            catch (Exception e) when (e is FormatException or OverflowException or InvalidOperationException
+                or ArgumentException or NotSupportedException)
             {
                 throw new ConfigurationException($"{path}.{key} must be {expected}, but is '{config.GetString(key)}'.");
             }

@@ -19,13 +19,18 @@ internal sealed record StoreCalls(IKvStore Store, TimeSpan Timeout, Cancellation
         IsIdempotent = true,
     };
 
+    private static readonly RetryPolicy Impatient = Policy with { WaitsForSpace = false };
+
+    /// <summary>If false, a write fails at once while the disks are full.</summary>
+    public bool WaitsForSpace { get; init; } = true;
+
     public StoreCalls WithoutTimeout => this with { Timeout = TimeSpan.MaxValue };
 
     /// <summary>A write whose time has run out in a queue still gets one attempt of a millisecond.</summary>
     /// <returns>The store's decision, or its last reply when no time is left for another attempt.</returns>
-    public Task<KvReply> AskAsync(KvRequest request) =>
-        new RetryLoop(Policy, TimeSpan.FromTicks(Math.Max(Timeout.Ticks, TimeSpan.TicksPerMillisecond)))
-            .AskAsync(Store, request, Cancellation);
+    public Task<KvReply> AskAsync(KvRequest request) => new RetryLoop(
+        WaitsForSpace ? Policy : Impatient, TimeSpan.FromTicks(Math.Max(Timeout.Ticks, TimeSpan.TicksPerMillisecond)))
+        .AskAsync(Store, request, Cancellation);
 
     public async Task<TReply> ExpectAsync<TReply>(KvRequest request)
         where TReply : KvReply

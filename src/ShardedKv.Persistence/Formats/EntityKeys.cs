@@ -13,11 +13,14 @@ internal sealed class EntityKeys(string id, byte[] idBytes, PartitionKeys partit
     /// </summary>
     public Key Head { get; } = partition.Head(idBytes);
 
-    /// <summary>Holds a sequence number up to which all events have been deleted.</summary>
+    /// <summary>Holds a sequence number up to which all events have been deleted, and none is kept.</summary>
     public Key DeletedTo => partition.DeletedTo(idBytes);
 
     /// <summary>Each holds an <see cref="EventRow"/>.</summary>
     public NumberedKeys Events { get; } = partition.Events(idBytes);
+
+    /// <summary>Where the <see cref="EventRow"/> with this stamp and last number is kept after its deletion.</summary>
+    public Key Kept(long stamp, long lastSequenceNr) => partition.Kept(idBytes, stamp)[lastSequenceNr];
 
     /// <summary>Each holds a <see cref="SnapshotRow"/>.</summary>
     public NumberedKeys Snapshots => partition.Snapshots(idBytes);

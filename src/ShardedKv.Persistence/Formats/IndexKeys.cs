@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Persistence.Formats;
@@ -17,8 +18,11 @@ internal sealed class IndexKeys(KeySpace space)
     public Key Lock { get; } = space.Stored('k');
 
     /// <summary>Holds the sum of the revisions of <see cref="PartitionKeys.LastDeletion"/> when the index was last
-    /// cleaned.</summary>
+    /// cleaned. A byte in front of it says that every cleaning so far has written <see cref="Removed"/>.</summary>
     public Key Cleaned { get; } = space.Stored('c');
+
+    /// <summary>Holds the <see cref="Formats.KeepPolicy"/>.</summary>
+    public Key KeepPolicy { get; } = space.Stored('p');
 
     /// <summary>Holds the <see cref="IndexState"/>.</summary>
     public Key State { get; } = space.Watchable('x');
@@ -34,6 +38,11 @@ internal sealed class IndexKeys(KeySpace space)
 
     /// <summary>The pages of <see cref="AllEvents"/> and of every tag.</summary>
     public KeyRange EventPages => KeyRange.Prefix(space.Watchable('e'));
+
+    /// <summary>Holds the highest offset whose pointer was removed from a list. It has only 32 bits of a hash of the
+    /// list's tag, because that may name somebody who was erased.</summary>
+    public Key Removed(NumberedKeys list) =>
+        space.Stored('m', SHA256.HashData(list.Prefix.Span).AsSpan(0, sizeof(int)));
 
     /// <summary>The pages that point to the events with a tag.</summary>
     /// <exception cref="ArgumentException">The tag is empty, too long or not valid Unicode.</exception>

@@ -18,10 +18,12 @@ internal sealed class JournalKeys
 
     public JournalKeys(string name, int partitions)
     {
-        Index = new IndexKeys(new KeySpace(name, "index"));
+        (Name, Index) = (name, new IndexKeys(new KeySpace(name, "index")));
         Partitions = [.. Enumerable.Range(0, partitions)
             .Select(number => new PartitionKeys(number, new KeySpace(name, PersistenceKeys.TagOf(number, partitions))))];
     }
+
+    public string Name { get; }
 
     public IndexKeys Index { get; }
 

@@ -13,5 +13,8 @@ internal readonly record struct NumberedKeys(Key Prefix)
     public KeyRange Between(long first, long last = long.MaxValue) =>
         new(this[first], last == long.MaxValue ? All.To : this[last + 1]);
 
+    /// <summary>The keys among which this one is.</summary>
+    public static NumberedKeys Around(Key key) => new(Key.Of(key.Memory[..^sizeof(long)]));
+
     public static long NumberOf(Key key) => JournalKeys.NumberOf(key.Span);
 }

@@ -6,6 +6,8 @@ namespace ShardedKv.Persistence.Formats;
 /// <summary>The keys of a partition, which holds everything about some of the persistence IDs.</summary>
 internal sealed class PartitionKeys(int number, KeySpace space)
 {
+    private const char KeptKind = 'y';
+
     public int Number => number;
 
     /// <summary>An empty value that is written just before the newest outbox row. The outbox has been read to its end
@@ -15,12 +17,19 @@ internal sealed class PartitionKeys(int number, KeySpace space)
     /// <summary>Holds the revision up to which outbox rows may have been deleted.</summary>
     public Key Trimmed { get; } = space.Stored('r');
 
-    /// <summary>An empty value that is written after each deletion of events.</summary>
+    /// <summary>An empty value that is written whenever deleted events are gone for good.</summary>
     public Key LastDeletion { get; } = space.Stored('c');
 
     public KeyRange Outbox => KeyRange.Prefix(space.Watchable('o'));
 
     public KeyRange EventRows => KeyRange.Prefix(space.Stored('e'));
+
+    /// <summary>The deleted rows that are kept for projections, the oldest first. Their keys are not among those of
+    /// <see cref="EventRows"/>, so no recovery finds them, whichever release runs it.</summary>
+    public KeyRange KeptRows => KeyRange.Prefix(space.Stored(KeptKind));
+
+    /// <summary>Counts the bytes of <see cref="KeptRows"/>.</summary>
+    public Key KeptBytes { get; } = space.Stored('z');
 
     /// <param name="unique">Separates the rows of different processes, and the rows of one transaction.</param>
     public Key OutboxRow(long stamp, long unique) =>
@@ -37,12 +46,19 @@ internal sealed class PartitionKeys(int number, KeySpace space)
 
     public NumberedKeys Events(byte[] id) => new(space.Stored('e', JournalKeys.WithLength(id)));
 
+    public NumberedKeys Kept(byte[] id, long stamp) =>
+        new(space.Stored(KeptKind, [.. JournalKeys.BytesOf(stamp), .. JournalKeys.WithLength(id)]));
+
     public NumberedKeys Snapshots(byte[] id) => new(space.Stored('s', JournalKeys.WithLength(id)));
 
     public NumberedKeys Erased(ushort hash) => new(space.Stored('g', [(byte)(hash >> 8), (byte)hash]));
 
     public string IdOfHead(Key head) => Encoding.UTF8.GetString(head.Span[Tip.Span.Length..]);
 
-    public string IdOfEventRow(Key row) =>
-        Encoding.UTF8.GetString(row.Span[(Tip.Span.Length + sizeof(short))..^sizeof(long)]);
+    /// <param name="row">The key of a live or a kept row.</param>
+    public string IdOfEventRow(Key row)
+    {
+        var stampBytes = row.Span[Tip.Span.Length - 1] == KeptKind ? sizeof(long) : 0;
+        return Encoding.UTF8.GetString(row.Span[(Tip.Span.Length + stampBytes + sizeof(short))..^sizeof(long)]);
+    }
 }

@@ -10,6 +10,8 @@ internal sealed class ProjectionKeys(string journal, string name)
 {
     private readonly KeySpace _space = new(journal, name);
 
+    public string Name => name;
+
     /// <summary>Holds the <see cref="ProjectionRow"/>.</summary>
     public Key Control => _space.Watchable('P');
 
@@ -26,6 +28,37 @@ internal sealed class ProjectionKeys(string journal, string name)
     /// <summary>Holds a <see cref="SliceRow"/>.</summary>
     public Key Slice(int slice) => _space.Stored('S', [(byte)slice]);
 
-    /// <summary>The lock of the process that runs a slice.</summary>
-    public Key Lock(int slice) => _space.Stored('K', [(byte)slice]);
+    /// <summary>The lock of the process that runs a slice. Release 779c931f takes that of version 0.</summary>
+    public Key Lock(int slice, int version) =>
+        _space.Stored('K', [(byte)slice, .. version == 0 ? [] : JournalKeys.BytesOf(version)]);
+
+    /// <summary>A lock that all members with this version wait for, so that it is taken while any of them runs.
+    /// </summary>
+    public Key Presence(int version) => _space.Stored('V', JournalKeys.BytesOf(version));
+
+    /// <summary>Each holds a <see cref="SkipRow"/>, under the event's offset.</summary>
+    public NumberedKeys Skips => new(_space.Stored('J'));
+
+    public KeyRange Notes => KeyRange.Prefix(_space.Stored('O'));
+
+    public static NoteKind KindOf(Key note) => (NoteKind)note.Span[^2];
+
+    /// <summary>Holds a <see cref="ProjectionNote"/>.</summary>
+    public Key Note(NoteKind kind, int slice) => _space.Stored('O', [(byte)kind, (byte)slice]);
+}
+
+/// <summary>The numbers are part of the stored format.</summary>
+internal enum NoteKind
+{
+    /// <summary>Events were gone before a slice got to them.</summary>
+    Gap = 1,
+
+    /// <summary>An older version has handled events of a slice after a newer one had.</summary>
+    OlderVersion = 2,
+
+    /// <summary>A slice's handler has not returned.</summary>
+    Hang = 3,
+
+    /// <summary>A member does not run the projection, because it defines it differently.</summary>
+    Refusal = 4,
 }

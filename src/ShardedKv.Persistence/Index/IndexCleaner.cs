@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using Google.Protobuf;
+using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Persistence.Access;
 using ShardedKv.Persistence.Formats;
@@ -25,7 +26,8 @@ internal static class IndexCleaner
             var marks = await store.GetManyAsync([.. keys.Partitions.Select(partition => partition.LastDeletion)])
                 .ConfigureAwait(false);
             var deletions = marks.Sum(mark => mark?.Revision.Value ?? 0);
-            if (deletions == (await store.GetNumberAsync(keys.Index.Cleaned).ConfigureAwait(false) ?? 0))
+            var cleaned = await store.GetAsync(keys.Index.Cleaned).ConfigureAwait(false);
+            if (deletions == (cleaned is null ? 0 : JournalKeys.NumberOf(cleaned.Value.Span)))
             {
                 continue;
             }
@@ -40,15 +42,23 @@ internal static class IndexCleaner
                 began = Stopwatch.GetTimestamp();
             }
 
-            await store.CommitAsync([], [new Put(keys.Index.Cleaned, JournalKeys.BytesOf(deletions))]).ConfigureAwait(false);
+            byte[] value = [.. HasUnmarkedRemovals(cleaned) ? [] : new byte[1], .. JournalKeys.BytesOf(deletions)];
+            await store.CommitAsync([], [new Put(keys.Index.Cleaned, value)]).ConfigureAwait(false);
         }
     }
 
+    /// <summary>Whether an earlier release has removed pointers, which left no trace of the lists that had them.
+    /// </summary>
+    /// <param name="cleaned">The value of <see cref="IndexKeys.Cleaned"/>.</param>
+    public static bool HasUnmarkedRemovals(Found? cleaned) => cleaned?.Value.Length == sizeof(long);
+
     /// <summary>Removes pointers from pages. It compares them, so that it cannot undo another process's removal.
     /// </summary>
-    public static async Task RemoveAsync(StoreCalls store, IEnumerable<ScannedRow> rows, Func<RowPointer, bool> isGone)
+    public static async Task RemoveAsync(
+        StoreCalls store, IndexKeys keys, IEnumerable<ScannedRow> rows, Func<RowPointer, bool> isGone)
     {
         var (comparisons, writes) = (new List<Compare>(), new List<KvRequest>());
+        var removed = new Dictionary<Key, long>();
         foreach (var row in rows)
         {
             var pointers = IndexPage.Parser.ParseFrom(row.Value.Span).Pointers;
@@ -57,15 +67,31 @@ internal static class IndexCleaner
             {
                 comparisons.Add(StoreCalls.Unchanged(row.Key, row.Revision));
                 writes.Add(kept.Pointers.Count == 0 ? new Delete(row.Key) : new Put(row.Key, kept.ToByteArray()));
+                if (keys.EventPages.Contains(row.Key))
+                {
+                    removed[keys.Removed(NumberedKeys.Around(row.Key))] = pointers.Last(isGone).LastOffset;
+                }
             }
         }
 
+        // The marks come first, so that a projection that misses a pointer always finds one.
+        await Task.WhenAll(removed.Select(mark => RaiseAsync(store, mark.Key, mark.Value))).ConfigureAwait(false);
         if (writes.Count > 0 && !await store.CommitAsync(comparisons, writes).ConfigureAwait(false))
         {
             var found = await store.GetManyAsync([.. writes.Select(write => write.Key)]).ConfigureAwait(false);
             var again = writes.Zip(found).Where(page => page.Second is not null)
                 .Select(page => new ScannedRow(page.First.Key, page.Second!.Revision, page.Second.Value));
-            await RemoveAsync(store, again, isGone).ConfigureAwait(false);
+            await RemoveAsync(store, keys, again, isGone).ConfigureAwait(false);
+        }
+    }
+
+    private static async Task RaiseAsync(StoreCalls store, Key key, long number)
+    {
+        while (await store.GetAsync(key).ConfigureAwait(false) is var found
+            && (found is null || JournalKeys.NumberOf(found.Value.Span) < number))
+        {
+            Put[] raise = [new(key, JournalKeys.BytesOf(number))];
+            await store.CommitAsync([StoreCalls.Unchanged(key, found?.Revision)], raise).ConfigureAwait(false);
         }
     }
 
@@ -83,6 +109,7 @@ internal static class IndexCleaner
             }
         }
 
-        await RemoveAsync(store, rows, one => one.LastSequenceNr <= deletedTo[one.PersistenceId]).ConfigureAwait(false);
+        await RemoveAsync(store, keys.Index, rows, one => one.LastSequenceNr <= deletedTo[one.PersistenceId])
+            .ConfigureAwait(false);
     }
 }

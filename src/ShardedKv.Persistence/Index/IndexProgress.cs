@@ -11,6 +11,9 @@ internal static class IndexProgress
     /// <summary>A restore or a recovery raises a shard's revision by at least this much.</summary>
     public const long RevisionJumpMin = 100_000_000_000;
 
+    /// <summary>The index remembers so many restores and recoveries.</summary>
+    private const int JumpsMax = 64;
+
     /// <returns>The revision of each partition's <see cref="PartitionKeys.Tip"/>, or -1 if it was never written.
     /// </returns>
     public static Task<long[]> TipsAsync(StoreCalls store, JournalKeys keys) => Task.WhenAll(keys.Partitions.Select(
@@ -22,14 +25,22 @@ internal static class IndexProgress
             ? (IndexState.Parser.ParseFrom(found.Value.Span), found)
             : (new IndexState { Positions = { new long[keys.Partitions.Length] } }, null);
 
-    /// <summary>The offset after which the index goes on.</summary>
+    /// <summary>Moves the offset after which the index goes on, and records that.</summary>
     /// <remarks>If the index's shard was restored or recovered since the state was stored, the following offsets may
     /// have been given to events that are now lost. The index then goes on from the shard's revision, which is above
     /// them all, so that a projection that has kept such an offset cannot skip the new events.</remarks>
-    public static long OffsetToFollow(IndexState state, Found? stored) =>
-        stored?.Mark is { Revision.Value: var newest } && newest - stored.Revision.Value >= RevisionJumpMin
-            ? Math.Max(state.LastOffset, newest)
-            : state.LastOffset;
+    public static void JumpIfRestored(IndexState state, Found? stored)
+    {
+        if (stored?.Mark is { Revision.Value: var newest } && newest - stored.Revision.Value >= RevisionJumpMin
+            && newest > state.LastOffset)
+        {
+            state.Jumps.Add(new OffsetJump { From = state.LastOffset, To = state.LastOffset = newest });
+            if (state.Jumps.Count > JumpsMax)
+            {
+                state.Jumps.RemoveAt(0);
+            }
+        }
+    }
 
     /// <summary>Waits until the index has everything that was acknowledged before this call.</summary>
     /// <param name="interest">Null if the caller is in no hurry.</param>

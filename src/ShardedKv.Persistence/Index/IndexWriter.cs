@@ -41,7 +41,7 @@ internal sealed class IndexWriter
     public static async Task RunAsync(StoreCalls store, JournalKeys keys, IndexPace pace)
     {
         var (state, stored) = await IndexProgress.StateAsync(store, keys).ConfigureAwait(false);
-        state.LastOffset = IndexProgress.OffsetToFollow(state, stored);
+        IndexProgress.JumpIfRestored(state, stored);
         var writer = new IndexWriter(store, keys, state, stored?.Revision);
         while (true)
         {

@@ -1,5 +1,6 @@
 using Akka.Event;
 using ShardedKv.Persistence.Access;
+using ShardedKv.Persistence.Deletions;
 using ShardedKv.Persistence.Formats;
 
 namespace ShardedKv.Persistence.Index;
@@ -28,6 +29,7 @@ internal static class Indexer
         var first = await Task.WhenAny(
             IndexWriter.RunAsync(store, keys, pace),
             pace.ListenAsync(),
+            KeptEventSweeper.RunAsync(store, keys, settings.IndexCleaningInterval),
             IndexCleaner.RunAsync(store, keys, settings.IndexCleaningInterval)).ConfigureAwait(false);
         await end.CancelAsync().ConfigureAwait(false);
         await first.ConfigureAwait(false);

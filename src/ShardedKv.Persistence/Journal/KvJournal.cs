@@ -4,6 +4,7 @@ using Akka.Configuration;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
 using ShardedKv.Persistence.Access;
+using ShardedKv.Persistence.Deletions;
 using ShardedKv.Persistence.Formats;
 using ShardedKv.Persistence.Writes;
 
@@ -76,8 +77,12 @@ internal sealed class KvJournal : AsyncWriteJournal
     {
         await _journal.Writes.WhenDone(persistenceId).ConfigureAwait(false);
         var open = await _journal.OpenAsync().ConfigureAwait(false);
-        await EventDeletion.RunAsync(open.Store, _journal.Keys.Of(persistenceId), toSequenceNr, _journal.Settings.InlineBytesMax)
-            .ConfigureAwait(false);
+        await EventDeletion.RunAsync(
+            new KeptEvents(open.Store, _journal.Keys),
+            _journal.Keys.Of(persistenceId),
+            toSequenceNr,
+            _journal.Settings.InlineBytesMax,
+            _journal.HasProjection()).ConfigureAwait(false);
     }
 
     /// <returns>For each write, null or the reason for its rejection.</returns>

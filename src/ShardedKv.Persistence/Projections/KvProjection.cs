@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Akka.Persistence.Query;
 using ShardedKv.Core.Typed;
 using ShardedKv.Persistence.Formats;
@@ -8,10 +9,14 @@ namespace ShardedKv.Persistence;
 /// Says which events a projection follows, and what it does with them. Start it on every member, with
 /// <c>WithProjection</c> or <see cref="KvProjections.Start"/>.
 /// </summary>
-public sealed class KvProjection
+/// <remarks>To set the properties of one that <see cref="AtLeastOnce"/> has made, use <c>with</c>.</remarks>
+public sealed record KvProjection
 {
     /// <summary>The largest number of <see cref="Slices"/>.</summary>
     public const int SlicesMax = 32;
+
+    /// <summary>The largest <see cref="BatchSize"/>.</summary>
+    public const int BatchSizeMax = 1_000;
 
     private const int PrefixBytesMax = 1_024;
 
@@ -46,7 +51,7 @@ public sealed class KvProjection
 
     /// <summary>
     /// Into how many parts the persistence IDs are divided. The parts run in parallel, and the events of one ID stay in
-    /// order. The default is 1.
+    /// order. The default is 1. The member that has started last decides, and a change repeats no event.
     /// </summary>
     public int Slices
     {
@@ -54,6 +59,49 @@ public sealed class KvProjection
         init => field = value is >= 1 and <= SlicesMax ? value
             : throw new ArgumentOutOfRangeException(nameof(value), value, $"A projection has 1 to {SlicesMax} slices.");
     } = 1;
+
+    /// <summary>
+    /// Raise this when you change the handler. Members with a lower version then neither run nor rebuild the
+    /// projection. A new version goes on where the last has stopped, and never rebuilds by itself. The default is 0.
+    /// </summary>
+    public int Version { get; init => field = Checked(value, 0, int.MaxValue); }
+
+    /// <summary>
+    /// How long no member with a higher <see cref="Version"/> must have run before this one takes over, as after a
+    /// rollback. The default is 30 s.
+    /// </summary>
+    public TimeSpan TakesOverAfter
+    {
+        get;
+        init => field = Checked(value, TimeSpan.Zero, TimeSpan.FromDays(365));
+    } = TimeSpan.FromSeconds(30);
+
+    /// <summary>
+    /// Makes a new projection leave out the events that were persisted before its first member started it. A rebuild
+    /// begins at the same place.
+    /// </summary>
+    public bool StartsAtEnd { get; init; }
+
+    /// <summary>A new or rebuilt projection begins after this offset. The default is 0, which means all events.
+    /// </summary>
+    public long StartsAfter { get; init => field = Checked(value, 0, long.MaxValue); }
+
+    /// <summary>The most events that are committed together. The default is 1,000.</summary>
+    public int BatchSize { get; init => field = Checked(value, 1, BatchSizeMax); } = BatchSizeMax;
+
+    /// <summary>
+    /// Whether the handler gets a <see cref="KvUnreadableEvent"/> for an event that cannot be deserialized. By default
+    /// such an event stops the projection.
+    /// </summary>
+    public bool HandlesUnreadableEvents { get; init; }
+
+    /// <summary>A call of the handler that takes longer is reported as an error, and goes on. The default is 30 s.
+    /// </summary>
+    public TimeSpan HangsAfter
+    {
+        get;
+        init => field = Checked(value, TimeSpan.FromMilliseconds(10), TimeSpan.FromDays(1));
+    } = TimeSpan.FromSeconds(30);
 
     /// <summary>
     /// The prefix of the keys that the handler writes. A rebuild deletes all keys that begin with it, and is refused
@@ -91,6 +139,12 @@ public sealed class KvProjection
         string name, string? tag, Func<EventEnvelope, CancellationToken, Task> handler, int slices = 1) =>
         new(name, tag) { Effect = handler ?? throw new ArgumentNullException(nameof(handler)), Slices = slices };
 
+    /// <summary>A projection equals only itself.</summary>
+    public bool Equals(KvProjection? other) => ReferenceEquals(this, other);
+
+    /// <inheritdoc />
+    public override int GetHashCode() => RuntimeHelpers.GetHashCode(this);
+
     internal static string CheckedName(string name) => TextKeys.CheckedName(name, "a projection");
 
     internal ProjectionRow ToRow() => new()
@@ -99,6 +153,9 @@ public sealed class KvProjection
         Slices = Slices,
         IsExactlyOnce = Handler is not null,
         ReadModelPrefix = ReadModelPrefix ?? "",
+        Version = Version,
+        HighestVersion = Version,
+        StartOffset = StartsAfter,
     };
 
     /// <returns>Why this definition cannot go on from what is stored; null if it can, or is merely paused.</returns>
@@ -106,35 +163,16 @@ public sealed class KvProjection
     {
         var own = ToRow();
         var prefixFits = stored.ReadModelPrefix.Length == 0 || stored.ReadModelPrefix == own.ReadModelPrefix;
-        return (own.Tag, own.Slices) == (stored.Tag, stored.Slices) && prefixFits
+        return (own.Tag == stored.Tag && prefixFits) || Version < stored.Version
             ? null
-            : $"This member defines the projection with {Describe(own)}, but its progress belongs to "
-                + $"{Describe(stored)}. Give it a new name, or call RebuildAsync on this member.";
+            : $"A member defines the projection with {Describe(own)}, but its progress belongs to "
+                + $"{Describe(stored)}. Give it a new name, or call RebuildAsync on that member.";
 
-        static string Describe(ProjectionRow row) =>
-            $"the tag '{row.Tag}', the prefix '{row.ReadModelPrefix}' and Slices = {row.Slices}";
+        static string Describe(ProjectionRow row) => $"the tag '{row.Tag}' and the prefix '{row.ReadModelPrefix}'";
     }
-}
 
-/// <summary>The state of a projection in the whole cluster.</summary>
-public sealed record KvProjectionStatus
-{
-    /// <summary>The projection's name.</summary>
-    public required string Name { get; init; }
-
-    /// <summary>Whether it waits for <see cref="KvProjections.ResumeAsync"/>.</summary>
-    public bool IsPaused { get; init; }
-
-    /// <summary>It has handled all of its events up to this offset.</summary>
-    public long Offset { get; init; }
-
-    /// <summary>The age of the first event after <see cref="Offset"/>, or zero if there is none.</summary>
-    public TimeSpan Lag { get; init; }
-
-    /// <summary>What keeps the projection from going on, or null if nothing does.</summary>
-    public string? Error { get; init; }
-
-    /// <summary>Why the read model may be incomplete or wrong although the projection goes on; null if nothing is known.
-    /// </summary>
-    public string? Warning { get; init; }
+    private static T Checked<T>(T value, T least, T most, [CallerMemberName] string name = "")
+        where T : IComparable<T> => value.CompareTo(least) >= 0 && value.CompareTo(most) <= 0
+            ? value
+            : throw new ArgumentOutOfRangeException(name, value, $"{name} must be from {least} to {most}.");
 }

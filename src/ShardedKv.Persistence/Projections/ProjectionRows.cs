@@ -34,24 +34,39 @@ internal sealed record ProjectionRows(StoreCalls Store, ProjectionKeys Keys)
         .PagesAsync(new Scan(ProjectionKeys.ListOf(journal)))
         .SelectMany(rows => rows.Select(row => Encoding.UTF8.GetString(row.Value.Span)));
 
+    public static SliceRow SliceIn(Found? found) => found is null ? new() : SliceRow.Parser.ParseFrom(found.Value.Span);
+
     /// <summary>It reads no event, and so needs no actor system.</summary>
     public async Task<KvProjectionStatus> StatusAsync(string name, StoredProjection stored, JournalKeys journal)
     {
-        var found = await Store.GetManyAsync([.. Enumerable.Range(0, stored.Row.Slices).Select(Keys.Slice)])
-            .ConfigureAwait(false);
-        var slices = Array.ConvertAll(found, SliceIn);
+        var slices = await SlicesAsync(stored).ConfigureAwait(false);
+        var notes = await new ProjectionNotes(this, stored).ListAsync().ConfigureAwait(false);
         var offset = slices.Min(slice => slice.Offset);
         var waiting = await FirstAfterAsync(offset, stored, journal).ConfigureAwait(false);
+        var stuck = notes.Stuck(slices).FirstOrDefault();
         return new KvProjectionStatus
         {
             Name = name,
             IsPaused = stored.Row.IsPaused,
             Offset = offset,
+            Version = stored.Row.Version,
 
             // The writer's clock may be ahead, but only a projection that has caught up has no lag.
             Lag = TimeSpan.FromTicks(waiting is null ? 0 : Math.Max(1, DateTime.UtcNow.Ticks - waiting.Stamp)),
-            Error = stored.Obstacle ?? Array.Find(slices, slice => slice.Error.Length > 0)?.Error,
+            Error = stored.Obstacle ?? stuck.Error ?? notes.Refusal(stored.Revision),
+            FailedOffset = stored.Obstacle is null ? stuck.Event?.Offset : null,
+            Warning = notes.Warning(),
         };
+    }
+
+    /// <summary>Whether the projection has handled all of its events up to an offset at the end of an index update.
+    /// </summary>
+    public async Task<bool> HasPassedAsync(long offset, StoredProjection stored, JournalKeys journal)
+    {
+        var slowest = (await SlicesAsync(stored).ConfigureAwait(false)).Min(slice => slice.Offset);
+        return !stored.Row.IsClearing && (slowest >= offset
+            || await FirstAfterAsync(slowest, stored, journal).ConfigureAwait(false) is not { } next
+            || next.LastOffset > offset);
     }
 
     /// <returns>Null if the projection has no event after the offset.</returns>
@@ -60,60 +75,101 @@ internal sealed record ProjectionRows(StoreCalls Store, ProjectionKeys Keys)
         .SelectMany(pages => pages.SelectMany(page => IndexPage.Parser.ParseFrom(page.Value.Span).Pointers))
         .FirstOrDefaultAsync(pointer => pointer.LastOffset > offset);
 
-    /// <param name="own">It is stored if the projection is new. Null if this member does not run it.</param>
-    /// <returns>Null if no member has started the projection.</returns>
-    public async Task<StoredProjection?> ReadAsync(KvProjection? own = null)
-    {
-        var found = await Store.GetAsync(Keys.Control).ConfigureAwait(false);
-        if (found is null && own is not null)
-        {
-            await CreateAsync(own).ConfigureAwait(false);
-            found = await Store.GetAsync(Keys.Control).ConfigureAwait(false);
-        }
+    /// <returns>Null if no member has started the projection, or it was deleted.</returns>
+    public async Task<StoredProjection?> ReadAsync() =>
+        await Store.GetAsync(Keys.Control).ConfigureAwait(false) is { } found
+        ? new(ProjectionRow.Parser.ParseFrom(found.Value.Span), found.Revision)
+        : null;
 
-        return found is null ? null : new(ProjectionRow.Parser.ParseFrom(found.Value.Span), found.Revision);
-    }
+    public async Task<SliceRow[]> SlicesAsync(StoredProjection stored) =>
+        Array.ConvertAll(await FindSlicesAsync(stored).ConfigureAwait(false), SliceIn);
 
     public async Task<SliceRow> ReadSliceAsync(int slice) =>
         SliceIn(await Store.GetAsync(Keys.Slice(slice)).ConfigureAwait(false));
 
-    public static SliceRow SliceIn(Found? found) => found is null ? new() : SliceRow.Parser.ParseFrom(found.Value.Span);
-
-    /// <param name="startsAnew">Whether all offsets are deleted too.</param>
-    /// <returns>False if the row may have changed since it was read.</returns>
-    public Task<bool> ReplaceAsync(StoredProjection read, ProjectionRow next, bool startsAnew = false)
+    /// <summary>Stores a new projection, unless another member has done so.</summary>
+    public async Task CreateAsync(ProjectionRow row, JournalKeys journal)
     {
-        var offsets = Enumerable.Range(0, startsAnew ? read.Row.Slices : 0).Select(Keys.Slice);
-        return Store.CommitAsync(
-            [Unchanged(read)], [new Put(Keys.Control, next.ToByteArray()), .. offsets.Select(key => new Delete(key))]);
+        var notes = await ProjectionNotes.AtBeginningAsync(this, journal, row.StartOffset).ConfigureAwait(false);
+        var listed = new Put(Keys.Listed, Encoding.UTF8.GetBytes(Keys.Name));
+        row.IsPaused = row.FoundKeys = row.ReadModelPrefix.Length > 0
+            && await ReadModelOf(row).AnyAsync(rows => !rows.IsEmpty).ConfigureAwait(false);
+        await Store.CommitAsync(
+            [StoreCalls.Unchanged(Keys.Control, null)], [.. PutsOf(ProjectionChanges.Beginning(row)), listed, .. notes])
+            .ConfigureAwait(false);
+    }
+
+    /// <summary>Even an equal row makes all members stop, and begin again.</summary>
+    /// <returns>False if the row may have changed since it was read.</returns>
+    public Task<bool> ReplaceAsync(StoredProjection read, ProjectionRow next, params KvRequest[] also) =>
+        Store.CommitAsync([Unchanged(read)], [new Put(Keys.Control, next.ToByteArray()), .. also]);
+
+    /// <summary>Changes the projection's row together with its slices.</summary>
+    /// <returns>False if one of them has changed since it was read.</returns>
+    public async Task<bool> ChangeAsync(
+        StoredProjection read, Func<ProjectionState, ProjectionState> change, params KvRequest[] also)
+    {
+        var found = await FindSlicesAsync(read).ConfigureAwait(false);
+        var next = change(new(read.Row, Array.ConvertAll(found, SliceIn)));
+        var surplus = Enumerable.Range(0, found.Length).Skip(next.Slices.Length).Select(Keys.Slice);
+        var isDone = await Store.CommitAsync(
+            [Unchanged(read), .. found.Select((one, slice) => StoreCalls.Unchanged(Keys.Slice(slice), one?.Revision))],
+            [.. PutsOf(next), .. surplus.Select(key => new Delete(key)), .. also]).ConfigureAwait(false);
+
+        // Busy slices would win every time, so they are made to stop for a moment.
+        _ = isDone || await ReplaceAsync(read, read.Row).ConfigureAwait(false);
+        return isDone;
+    }
+
+    /// <summary>Deletes everything but the read model. The row goes last, so that a second call can finish.</summary>
+    /// <param name="read">It must be paused.</param>
+    public async Task<bool> DeleteAsync(StoredProjection read)
+    {
+        var slices = Enumerable.Range(0, KvProjection.SlicesMax).Select(Keys.Slice);
+        Key[] keys = [Keys.Control, Keys.Listed, .. slices, .. ProjectionNotes.AllKeys(Keys)];
+        return await DeleteAllAsync(read, KeysIn(Keys.Skips.All)).ConfigureAwait(false)
+            && await Store.CommitAsync([Unchanged(read)], keys.Select(key => new Delete(key))).ConfigureAwait(false);
     }
 
     /// <summary>Notes why a slice is stuck at an offset, unless it has moved on.</summary>
-    public async Task NoteErrorAsync(StoredProjection read, int slice, SliceRow stuck)
+    public async Task NoteErrorAsync(StoredProjection read, int slice, long offset, string error, EventName? failed)
     {
         var key = Keys.Slice(slice);
         var found = await Store.GetAsync(key).ConfigureAwait(false);
-        if (SliceIn(found) is var stored && stored.Offset == stuck.Offset && stored.Error != stuck.Error)
+        if (SliceIn(found) is var stored && stored.Offset == offset && stored.Error != error)
         {
+            var stuck = new SliceRow(stored) { Error = error, Failed = failed };
             Compare[] unchanged = [Unchanged(read), StoreCalls.Unchanged(key, found?.Revision)];
             await Store.CommitAsync(unchanged, [new Put(key, stuck.ToByteArray())]).ConfigureAwait(false);
         }
     }
 
-    /// <summary>Deletes the read model for a rebuild. A range delete could arrive late, and hit the new one.</summary>
-    public async Task ClearAsync(StoredProjection read)
+    /// <summary>Deletes the read model. A range delete could arrive late, and hit the new one.</summary>
+    /// <remarks>The build of an index can add an entry after the listing and before its value is deleted. So the
+    /// listing is repeated until it finds nothing.</remarks>
+    /// <returns>False if the projection's row has changed meanwhile.</returns>
+    public async Task<bool> ClearAsync(StoredProjection read)
     {
-        await foreach (var rows in ReadModelOf(read.Row).ConfigureAwait(false))
+        while (await ReadModelOf(read.Row).AnyAsync(rows => !rows.IsEmpty).ConfigureAwait(false))
         {
-            var deletes = rows.Select(row => new Delete(row.Key));
-            if (!await Store.CommitAsync([Unchanged(read)], deletes).ConfigureAwait(false))
+            if (!await DeleteAllAsync(read, ReadModelOf(read.Row)).ConfigureAwait(false))
             {
-                return;
+                return false;
             }
         }
 
-        await ReplaceAsync(read, new ProjectionRow(read.Row) { IsClearing = false }).ConfigureAwait(false);
+        return true;
     }
+
+    /// <summary>Whether a member with this version has started the projection, and still runs.</summary>
+    public Task<bool> IsPresentAsync(int version) => IsTakenAsync(Keys.Presence(version));
+
+    public async Task<bool> IsTakenAsync(Key name) => await Store.AskAsync(new GetLock(name)).ConfigureAwait(false) switch
+    {
+        NotFound => false,
+        LockTaken => true,
+        var failure => throw KvPersistenceException.Of("Cannot read from the store", failure),
+    };
 
     public async Task WaitForChangeAsync(StoredProjection read)
     {
@@ -124,22 +180,22 @@ internal sealed record ProjectionRows(StoreCalls Store, ProjectionKeys Keys)
         }
     }
 
-    private IAsyncEnumerable<ImmutableArray<ScannedRow>> ReadModelOf(ProjectionRow row)
-    {
-        var scan =
-            new Scan(KeyRange.Prefix(row.ReadModelPrefix)) { Content = ScanContent.Keys, Limit = KeysClearedAtOnce };
-        var collections = scan with { Range = CollectionKeys.ContentsUnder(row.ReadModelPrefix) };
-        return Store.PagesAsync(scan).Concat(Store.PagesAsync(collections));
-    }
+    public Compare Unchanged(StoredProjection read) => StoreCalls.Unchanged(Keys.Control, read.Revision);
 
-    private Compare Unchanged(StoredProjection read) => StoreCalls.Unchanged(Keys.Control, read.Revision);
+    private Task<Found?[]> FindSlicesAsync(StoredProjection stored) =>
+        Store.GetManyAsync([.. Enumerable.Range(0, stored.Row.Slices).Select(Keys.Slice)]);
 
-    private async Task CreateAsync(KvProjection own)
-    {
-        var row = own.ToRow();
-        row.IsPaused = row.FoundKeys = own.ReadModelPrefix is not null
-            && await ReadModelOf(row).AnyAsync(rows => !rows.IsEmpty).ConfigureAwait(false);
-        Put[] puts = [new(Keys.Control, row.ToByteArray()), new(Keys.Listed, Encoding.UTF8.GetBytes(own.Name))];
-        await Store.CommitAsync([StoreCalls.Unchanged(Keys.Control, null)], puts).ConfigureAwait(false);
-    }
+    private IEnumerable<Put> PutsOf(ProjectionState state) => state.Slices
+        .Select((row, slice) => new Put(Keys.Slice(slice), row.ToByteArray()))
+        .Append(new Put(Keys.Control, state.Row.ToByteArray()));
+
+    private IAsyncEnumerable<ImmutableArray<ScannedRow>> ReadModelOf(ProjectionRow row) =>
+        KeysIn(KeyRange.Prefix(row.ReadModelPrefix)).Concat(KeysIn(CollectionKeys.ContentsUnder(row.ReadModelPrefix)));
+
+    private IAsyncEnumerable<ImmutableArray<ScannedRow>> KeysIn(KeyRange range) =>
+        Store.PagesAsync(new Scan(range) { Content = ScanContent.Keys, Limit = KeysClearedAtOnce });
+
+    private ValueTask<bool> DeleteAllAsync(StoredProjection read, IAsyncEnumerable<ImmutableArray<ScannedRow>> pages) =>
+        pages.AllAsync(async (rows, _) =>
+            await Store.CommitAsync([Unchanged(read)], rows.Select(row => new Delete(row.Key))).ConfigureAwait(false));
 }

@@ -1,5 +1,7 @@
 using Akka.Event;
 using Akka.Persistence.Query;
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Typed;
 using ShardedKv.Persistence.Access;
 using ShardedKv.Persistence.Formats;
 using ShardedKv.Persistence.Queries;
@@ -9,35 +11,70 @@ namespace ShardedKv.Persistence.Projections;
 /// <summary>Runs on every member that has started a projection. It waits for the lock of each slice, follows the events
 /// while it holds it, and begins again whenever the projection's row changes.</summary>
 internal sealed class ProjectionRunner(
-    KvProjection projection,
+    StartedProjection started,
     JournalAccess journal,
     Func<IndexedEvent, IEnumerable<EventEnvelope>> envelopesOf,
     ILoggingAdapter log)
 {
-    private const int ErrorLengthMax = 2_000;
+    private readonly KvProjection _own = started.Definition;
+    private readonly JobLoop _loop = new($"The projection '{started.Definition.Name}'", log);
+    private readonly ProjectionKeys _keys = new(journal.Settings.Name, started.Definition.Name);
 
-    private readonly JobLoop _loop = new($"The projection '{projection.Name}'", log);
-    private readonly ProjectionKeys _keys = new(journal.Settings.Name, projection.Name);
+    /// <summary>A member asks for its number of slices only once, or two with different numbers would take turns.
+    /// </summary>
+    private bool _hasSetSlices;
 
-    /// <summary>Completes when it has been cancelled and has released its locks.</summary>
-    public Task RunAsync(CancellationToken stop) => _loop.RepeatAsync(_ => RunUntilChangedAsync(stop), stop);
+    /// <summary>Completes when it has been cancelled or the projection is deleted, and has released its locks.</summary>
+    /// <param name="beside">Other work that lasts as long.</param>
+    public async Task RunAsync(Func<CancellationToken, Task> beside, CancellationToken stop)
+    {
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        var running = Task.WhenAll(
+            _loop.RepeatAsync(_ => RunUntilChangedAsync(end.Token), end.Token),
+            _loop.RepeatAsync(_ => KeepVersionAsync(end.Token), end.Token),
+            beside(end.Token));
+        await Task.WhenAny(running, started.Deleted).ConfigureAwait(false);
+        await end.CancelAsync().ConfigureAwait(false);
+        await running.ConfigureAwait(false);
+    }
+
+    private ProjectionRows RowsOf(OpenJournal open, CancellationToken stop) =>
+        new(open.Store.WithoutTimeout with { Cancellation = stop }, _keys);
+
+    private async Task KeepVersionAsync(CancellationToken stop)
+    {
+        var open = await journal.OpenAsync().WaitAsync(stop).ConfigureAwait(false);
+        await JobLoop.HoldAsync(
+            open.Store.Store,
+            _keys.Presence(_own.Version),
+            held => new VersionKeeper(started, RowsOf(open, held), _loop, log).RunAsync(),
+            stop).ConfigureAwait(false);
+        throw new JobTakenOverException();
+    }
 
     private async Task RunUntilChangedAsync(CancellationToken stop)
     {
         var open = await journal.OpenAsync().WaitAsync(stop).ConfigureAwait(false);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        var rows = new ProjectionRows(open.Store.WithoutTimeout with { Cancellation = end.Token }, _keys);
-        var stored = (await rows.ReadAsync(projection).ConfigureAwait(false))!;
-        var obstacle = projection.ObstacleIn(stored.Row) ?? stored.Obstacle;
-        if (obstacle is not null)
+        var rows = RowsOf(open, end.Token);
+        var stored = await started.ReadAsync(rows).ConfigureAwait(false) ?? throw new JobTakenOverException();
+        var refusal = _own.ObstacleIn(stored.Row);
+        if ((refusal ?? stored.Obstacle) is { } obstacle)
         {
-            log.Error("The projection '{0}' does not run here. {1}", projection.Name, obstacle);
+            log.Error("The projection '{0}' does not run here. {1}", _own.Name, obstacle);
         }
 
-        var slices = obstacle is not null || stored.Row.IsPaused ? 0 : stored.Row.IsClearing ? 1 : projection.Slices;
-        var running = Task.WhenAll(Enumerable.Range(0, slices).Select(slice => Task.Run(
-            () => _loop.RepeatAsync(progress => JobLoop.HoldAsync(open.Store.Store, _keys.Lock(slice), held => RunSliceAsync(open, stored, slice, progress, held), end.Token), end.Token),
-            CancellationToken.None)));
+        var isInCharge = refusal is null && stored.Row.Version == _own.Version;
+        if (isInCharge && await TrySetSlicesAsync(rows, stored).ConfigureAwait(false))
+        {
+            return;
+        }
+
+        var slices = !isInCharge || stored.Row.IsPaused ? 0 : stored.Row.IsClearing ? 1 : stored.Row.Slices;
+        var running = refusal is not null
+            ? _loop.RepeatAsync(_ => RefuseAsync(new(rows, stored), refusal), end.Token)
+            : Task.WhenAll(Enumerable.Range(0, slices).Select(slice => Task.Run(
+                () => _loop.RepeatAsync(progress => RunSliceAsync(slice, progress), end.Token), CancellationToken.None)));
         try
         {
             await rows.WaitForChangeAsync(stored).ConfigureAwait(false);
@@ -47,47 +84,44 @@ internal sealed class ProjectionRunner(
             await end.CancelAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await running.ConfigureAwait(false);
         }
+
+        Task RunSliceAsync(int slice, Action progress) => JobLoop.HoldAsync(
+            open.Store.Store,
+            _keys.Lock(slice, _own.Version),
+            held => new SliceRunner(new(_own, RowsOf(open, held), stored, slice, envelopesOf), journal.Keys, log)
+                .RunAsync(open.Interest, progress),
+            end.Token);
     }
 
-    private async Task RunSliceAsync(
-        OpenJournal open, StoredProjection stored, int slice, Action progress, CancellationToken stop)
+    private static async Task RefuseAsync(ProjectionNotes notes, string refusal)
     {
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        var rows = new ProjectionRows(open.Store.WithoutTimeout with { Cancellation = end.Token }, _keys);
-        var start = await rows.ReadSliceAsync(slice).ConfigureAwait(false);
-        var writer = new SliceWriter(projection, rows, stored, slice, envelopesOf) { Offset = start.Offset };
-        try
-        {
-            if (stored.Row.IsClearing)
-            {
-                // That changes the projection's row, which ends this wait.
-                await rows.ClearAsync(stored).ConfigureAwait(false);
-                await Task.Delay(Timeout.Infinite, end.Token).ConfigureAwait(false);
-            }
+        await notes.RefuseAsync(refusal).ConfigureAwait(false);
+        await Task.Delay(ProjectionNotes.RefusalLifetime / 3, notes.Rows.Store.Cancellation).ConfigureAwait(false);
+    }
 
-            if (start.Error.Length > 0
-                && await rows.FirstAfterAsync(start.Offset, stored, journal.Keys).ConfigureAwait(false) is null)
-            {
-                // The failing event was deleted or erased, and no commit is coming that would clear its error.
-                await rows.NoteErrorAsync(stored, slice, new SliceRow { Offset = start.Offset }).ConfigureAwait(false);
-            }
-
-            var pages = new QueryReader(rows.Store, journal.Keys, open.Interest, isLive: true).SliceAfterAsync(
-                IndexList.Of(journal.Keys, projection.Tag),
-                start.Offset,
-                id => ProjectionKeys.SliceOf(id, projection.Slices) == slice);
-            await foreach (var (events, upTo) in pages.ConfigureAwait(false))
-            {
-                await writer.HandleAsync(events, upTo).ConfigureAwait(false);
-                progress();
-            }
-        }
-        catch (Exception failure) when (!end.IsCancellationRequested && !JobLoop.IsInterruption(failure))
+    /// <summary>Below the feature level the stored number stays, because the last release could not go on from a
+    /// change.</summary>
+    /// <returns>Whether the projection's row has changed.</returns>
+    private async Task<bool> TrySetSlicesAsync(ProjectionRows rows, StoredProjection stored)
+    {
+        _hasSetSlices |= stored.Row.Slices == _own.Slices;
+        if (_hasSetSlices)
         {
-            var error = failure.Message[..Math.Min(failure.Message.Length, ErrorLengthMax)];
-            await rows.NoteErrorAsync(stored, slice, new SliceRow { Offset = writer.Offset, Error = error })
-                .ConfigureAwait(false);
-            throw;
+            return false;
         }
+
+        if (!await ITellsLevel.HasAsync(rows.Store.Store, FeatureLevels.Jobs, rows.Store.Cancellation)
+            .ConfigureAwait(false))
+        {
+            log.Warning(
+                "The projection '{0}' keeps its {1} slices, because a change needs feature level {2}: {3}. Then start "
+                + "this member again.",
+                _own.Name, stored.Row.Slices, FeatureLevels.Jobs, FeatureLevels.Remedy);
+            return false;
+        }
+
+        _hasSetSlices = await rows.ChangeAsync(stored, state => ProjectionChanges.Resliced(state, _own.Slices))
+            .ConfigureAwait(false);
+        return true;
     }
 }

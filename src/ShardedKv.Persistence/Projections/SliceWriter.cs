@@ -11,24 +11,21 @@ using ShardedKv.Persistence.Queries;
 namespace ShardedKv.Persistence.Projections;
 
 /// <summary>Gives the events of one slice to the handler, and commits their offset.</summary>
-internal sealed class SliceWriter(
-    KvProjection projection,
-    ProjectionRows rows,
-    StoredProjection stored,
-    int slice,
-    Func<IndexedEvent, IEnumerable<EventEnvelope>> envelopesOf)
+/// <param name="skips">The offsets of skipped events. True: it is left out. False: it was skipped before a rebuild, so
+/// it is tried again, and left out if it fails.</param>
+internal sealed class SliceWriter(HeldSlice slice, Dictionary<long, bool> skips, HangWatch hangs)
 {
-    private const int BatchEventsMax = 1_000;
-
     /// <summary>A batch ends after this, so that a slow handler's progress is stored and little is repeated.</summary>
     private static readonly TimeSpan BatchTimeMax = TimeSpan.FromMilliseconds(250);
 
-    private readonly KvStore _store = projection.Serializer is { } serializer
-        ? rows.Store.Store.WithSerializer(serializer)
-        : KvStore.Of(rows.Store.Store);
+    private readonly KvStore _store = slice.Projection.Serializer is { } serializer
+        ? slice.Rows.Store.Store.WithSerializer(serializer)
+        : KvStore.Of(slice.Rows.Store.Store);
 
-    private readonly CancellationToken _stop = rows.Store.Cancellation;
-    private int _batchEvents = BatchEventsMax;
+    private readonly KvProjection _projection = slice.Projection;
+    private readonly ProjectionKeys _keys = slice.Rows.Keys;
+    private readonly CancellationToken _stop = slice.Stop;
+    private int _batchEvents = slice.Projection.BatchSize;
     private Key[] _lastRead = [];
 
     /// <summary>The keys that both of the last two batches have read. The next one gets them with one request, instead
@@ -38,6 +35,9 @@ internal sealed class SliceWriter(
     /// <summary>The offset that is stored.</summary>
     public required long Offset { get; set; }
 
+    /// <summary>The event at which it has failed, if it has.</summary>
+    public EventName? Failed { get; private set; }
+
     /// <param name="upTo">The slice has no other events up to this offset.</param>
     /// <exception cref="KvPersistenceException">An event cannot be handled. Those before it are committed.</exception>
     public async Task HandleAsync(List<IndexedEvent> events, long upTo)
@@ -46,14 +46,23 @@ internal sealed class SliceWriter(
         {
             var part = events.GetRange(done, Math.Min(_batchEvents, events.Count - done));
             var batch = new EventBatch(part, done + part.Count == events.Count ? upTo : part[^1].Offset);
-            done += await (projection.Handler is null ? DeliverAsync(batch) : ApplyAsync(batch)).ConfigureAwait(false);
+            done += await (_projection.Handler is null ? DeliverAsync(batch) : ApplyAsync(batch)).ConfigureAwait(false);
         }
     }
 
-    private static KvPersistenceException FailureAt(IndexedEvent failed, Exception cause) => new(
-        $"Event {failed.Numbered.SequenceNr} of '{failed.PersistenceId}', at offset {failed.Offset}, has failed with "
-        + $"{cause.GetType().Name}: {cause.Message}",
-        cause);
+    /// <summary>Throws, unless the event was skipped before a rebuild. Then it is skipped again.</summary>
+    private void Fail(IndexedEvent failed, Exception cause)
+    {
+        if (skips.TryGetValue(failed.Offset, out var isLeftOut) && !isLeftOut)
+        {
+            skips[failed.Offset] = true;
+            return;
+        }
+
+        Failed = HangWatch.NameOf(failed);
+        throw new KvPersistenceException(
+            $"{HangWatch.Describe(failed)} has failed with {cause.GetType().Name}: {cause.Message}", cause);
+    }
 
     /// <summary>A batch that fails is halved. That finds the event at fault, and also a size at which the handler's
     /// writes fit into a transaction.</summary>
@@ -62,16 +71,21 @@ internal sealed class SliceWriter(
     {
         try
         {
-            await CommitAsync(batch, transaction => RunAsync(batch, one => HandleOneAsync(one, transaction)))
+            await CommitAsync(batch, transaction => RunAsync(batch, transaction))
                 .ConfigureAwait(false);
-            _batchEvents = Math.Min(BatchEventsMax, _batchEvents + (_batchEvents / 16) + 1);
+            _batchEvents = Math.Min(_projection.BatchSize, _batchEvents + (_batchEvents / 16) + 1);
             return batch.Handled;
         }
         catch (Exception failure)
             when (batch.Events.Count > 0 && !_stop.IsCancellationRequested && !JobLoop.IsInterruption(failure))
         {
             var tried = Math.Min(batch.Events.Count, batch.Handled + 1);
-            _batchEvents = tried > 1 ? tried / 2 : throw FailureAt(batch.Events[0], failure);
+            if (tried == 1)
+            {
+                Fail(batch.Events[0], failure);
+            }
+
+            _batchEvents = Math.Max(1, tried / 2);
             return 0;
         }
     }
@@ -79,14 +93,14 @@ internal sealed class SliceWriter(
     /// <returns>How many events are done.</returns>
     private async Task<int> DeliverAsync(EventBatch batch)
     {
-        KvPersistenceException? failure = null;
+        Exception? failure = null;
         try
         {
-            await RunAsync(batch, one => projection.Effect!(one, _stop)).ConfigureAwait(false);
+            await RunAsync(batch, transaction: null).ConfigureAwait(false);
         }
         catch (Exception cause) when (!_stop.IsCancellationRequested)
         {
-            failure = FailureAt(batch.Events[batch.Handled], cause);
+            failure = cause;
         }
 
         if (failure is null || batch.Handled > 0)
@@ -94,31 +108,83 @@ internal sealed class SliceWriter(
             await CommitAsync(batch, _ => Task.CompletedTask).ConfigureAwait(false);
         }
 
-        return failure is null ? batch.Handled : throw failure;
-    }
-
-    private async Task HandleOneAsync(EventEnvelope envelope, KvTransaction transaction)
-    {
-        await projection.Handler!(envelope, transaction).ConfigureAwait(false);
-        transaction.CheckAwaited();
-    }
-
-    private async Task RunAsync(EventBatch batch, Func<EventEnvelope, Task> handle)
-    {
-        var began = Stopwatch.GetTimestamp();
-        for (batch.Handled = 0; batch.Handled < batch.Events.Count; batch.Handled++)
+        if (failure is not null)
         {
-            if (batch.Handled > 0 && Stopwatch.GetElapsedTime(began) > BatchTimeMax)
-            {
-                return;
-            }
+            Fail(batch.Events[batch.Handled], failure);
+        }
 
+        return batch.Handled;
+    }
+
+    /// <summary>The handler gets a task of its own, so that a stop does not wait for one that blocks its thread.
+    /// </summary>
+    /// <param name="transaction">Null for a handler with outside effects.</param>
+    private Task RunAsync(EventBatch batch, KvTransaction? transaction) => Task.Run(
+        async () =>
+        {
+            KvTransaction.Ambient = transaction;
+            var began = Stopwatch.GetTimestamp();
+            for (batch.Handled = 0;
+                batch.Handled < batch.Events.Count
+                    && (batch.Handled == 0 || Stopwatch.GetElapsedTime(began) <= BatchTimeMax);
+                batch.Handled++)
+            {
+                if (!skips.GetValueOrDefault(batch.Events[batch.Handled].Offset))
+                {
+                    await HandleOneAsync(batch.Events[batch.Handled], transaction).ConfigureAwait(false);
+                }
+            }
+        },
+        _stop).WaitAsync(_stop);
+
+    private async Task HandleOneAsync(IndexedEvent one, KvTransaction? transaction)
+    {
+        var earlier = slice.Stored.Row.BeforeRebuilds;
+        var isReplay = earlier.Count > 0 && !skips.ContainsKey(one.Offset)
+            && ProjectionChanges.Covers(earlier, one.PersistenceId, one.Offset);
+        transaction?.Event = new(one.PersistenceId, one.Numbered.SequenceNr, one.Numbered.Event.Timestamp, isReplay);
+        hangs.Begin(one);
+        try
+        {
             // An event adapter can make several envelopes of one event. They share its offset, and so its batch.
-            foreach (var envelope in envelopesOf(batch.Events[batch.Handled]))
+            foreach (var envelope in EnvelopesOf(one))
             {
                 _stop.ThrowIfCancellationRequested();
-                await handle(envelope).WaitAsync(_stop).ConfigureAwait(false);
+                if (isReplay)
+                {
+                    KvProjectionEvents.MarkAsReplay(envelope);
+                }
+
+                await (transaction is null
+                    ? _projection.Effect!(envelope, _stop)
+                    : _projection.Handler!(envelope, transaction))
+                    .ConfigureAwait(false);
+                transaction?.CheckAwaited();
             }
+        }
+        finally
+        {
+            hangs.End();
+        }
+    }
+
+    private EventEnvelope[] EnvelopesOf(IndexedEvent one)
+    {
+        try
+        {
+            return [.. slice.EnvelopesOf(one)];
+        }
+        catch (Exception cause) when (_projection.HandlesUnreadableEvents && cause is not OutOfMemoryException)
+        {
+            var (persistenceId, (sequenceNr, stored), offset) = one;
+            var unreadable = new KvUnreadableEvent
+            {
+                SerializerId = stored.Type.SerializerId,
+                Manifest = stored.Type.Manifest,
+                Payload = stored.Payload.Memory,
+                Cause = cause,
+            };
+            return [new(new Sequence(offset), persistenceId, sequenceNr, unreadable, stored.Timestamp, [.. stored.Tags])];
         }
     }
 
@@ -133,17 +199,26 @@ internal sealed class SliceWriter(
             // After a conflict the keys are read singly, because only such reads take turns with other writers.
             await transaction.ReadAheadAsync(isFirst ? _usualKeys : []).ConfigureAwait(false);
             isFirst = false;
-            var key = rows.Keys.Slice(slice);
-            var read = await Task.WhenAll(transaction.ReadAsync(rows.Keys.Control), transaction.ReadAsync(key))
+            var key = _keys.Slice(slice.Number);
+            var read = await Task.WhenAll(transaction.ReadAsync(_keys.Control), transaction.ReadAsync(key))
                 .ConfigureAwait(false);
-            if (read[0]?.Revision != stored.Revision || ProjectionRows.SliceIn(read[1]).Offset != Offset)
+            if (read[0]?.Revision != slice.Stored.Revision || ProjectionRows.SliceIn(read[1]).Offset != Offset)
             {
                 throw new JobTakenOverException();
             }
 
             await body(transaction).ConfigureAwait(false);
             CheckPrefix(transaction);
-            transaction.Write(key, new SliceRow { Offset = batch.Reached }.ToByteArray());
+            transaction.Write(key, new SliceRow { Offset = batch.Reached, Version = _projection.Version }.ToByteArray());
+            foreach (var one in skips.Count == 0 ? [] : batch.Events.Take(batch.Handled))
+            {
+                // An event that was once skipped has been handled after all.
+                if (skips.TryGetValue(one.Offset, out var isLeftOut) && !isLeftOut)
+                {
+                    transaction.Write(_keys.Skips[one.Offset], null);
+                }
+            }
+
             Key[] compared = [.. transaction.Comparisons().Select(comparison => comparison.Key)];
             (_usualKeys, _lastRead) = ([.. compared.Intersect(_lastRead)], compared);
         }
@@ -155,12 +230,12 @@ internal sealed class SliceWriter(
             .Select(key =>
                 PersistenceKeys.IsProtected(key.Span) ? CollectionKeys.NameInContent(key) : TextKeys.TextOf(key))
             .FirstOrDefault(name =>
-                name?.StartsWith(projection.ReadModelPrefix ?? "", StringComparison.Ordinal) == false);
+                name?.StartsWith(_projection.ReadModelPrefix ?? "", StringComparison.Ordinal) == false);
         if (outside is not null)
         {
             throw new InvalidOperationException(
                 $"The handler writes '{outside}', which does not begin with the ReadModelPrefix "
-                + $"'{projection.ReadModelPrefix}', so a rebuild would not delete it.");
+                + $"'{_projection.ReadModelPrefix}', so a rebuild would not delete it.");
         }
     }
 

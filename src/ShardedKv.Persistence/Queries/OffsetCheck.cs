@@ -29,16 +29,19 @@ internal static class OffsetCheck
             throw Refusal(offset, $"its highest offset is {state.LastOffset}");
         }
 
-        if (state.LastOffset >= IndexProgress.RevisionJumpMin
-            && await WasPassedOverAsync(store, keys, offset).ConfigureAwait(false))
+        var jump = state.Jumps.FirstOrDefault(one => one.From < offset && offset <= one.To);
+        if (jump is not null
+            ? offset < jump.To
+            : state.LastOffset >= IndexProgress.RevisionJumpMin
+                && await WasPassedOverAsync(store, keys, offset).ConfigureAwait(false))
         {
             throw Refusal(offset, "its offsets jumped over that number after a restore or a recovery");
         }
     }
 
+    /// <summary>Looks for a jump that an earlier release has made, and has not recorded.</summary>
     /// <remarks>Deleted events also leave gaps in the index, and their offsets stay valid. So a gap proves nothing in a
-    /// journal that has deleted events. A query from such a gap still gets every event that was indexed after the jump.
-    /// </remarks>
+    /// journal that has deleted events.</remarks>
     private static async Task<bool> WasPassedOverAsync(StoreCalls store, JournalKeys keys, long offset)
     {
         var scan = new Scan(keys.Index.AllEvents.Between(offset)) { Limit = 1 };

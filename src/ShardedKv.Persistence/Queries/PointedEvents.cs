@@ -1,13 +1,15 @@
-using ShardedKv.Core.Requests;
+using ShardedKv.Core.Keys;
 using ShardedKv.Persistence.Access;
 using ShardedKv.Persistence.Formats;
 
 namespace ShardedKv.Persistence.Queries;
 
 /// <summary>Reads the events that pointers of the index name.</summary>
-internal sealed class PointedEvents(StoreCalls store, JournalKeys keys)
+/// <param name="missing">A projection's reader gives this, and then also gets the deleted events that are kept. It is
+/// called with the first and the last offset of a pointer's events that are gone.</param>
+internal sealed class PointedEvents(StoreCalls store, JournalKeys keys, Action<long, long>? missing = null)
 {
-    /// <summary>Well below what <see cref="GetMany"/> allows, in keys and in bytes of values.</summary>
+    /// <summary>Well below what a read of many keys allows, in keys and in bytes of values.</summary>
     private const int RowsAtOnce = 1_000;
 
     private const int BytesAtOnce = 2 << 20;
@@ -31,19 +33,26 @@ internal sealed class PointedEvents(StoreCalls store, JournalKeys keys)
 
     private async Task<List<IndexedEvent>> ReadSomeAsync(List<RowPointer> pointers, string? tag)
     {
-        var entities = pointers.ConvertAll(pointer => keys.Of(pointer.PersistenceId));
-        var rowKeys = pointers.Select((pointer, place) => entities[place].Events[pointer.LastSequenceNr]).ToArray();
-        var rows = await store.GetManyAsync([.. rowKeys], needsSnapshot: false).ConfigureAwait(false);
-        var events = new List<IndexedEvent>(pointers.Count);
-        foreach (var (place, pointer) in pointers.Index())
+        var rows = pointers.ConvertAll(pointer => new PointedRow(pointer, keys.Of(pointer.PersistenceId)));
+        await FillAsync(rows, row => row.Entity.Events[row.Pointer.LastSequenceNr]).ConfigureAwait(false);
+        if (missing is not null)
         {
-            // After a restore, the index may name a row that was lost and has been written again with other events.
-            if (rows[place] is not { } found || EventRow.Parser.ParseFrom(found.Value.Span) is var row && row.Stamp != pointer.Stamp)
+            // A deletion moves a row in one step, so one that was not whole in the first read is found by the second.
+            await FillAsync(
+                rows.FindAll(row => row.Missing > 0),
+                row => row.Entity.Kept(row.Pointer.Stamp, row.Pointer.LastSequenceNr)).ConfigureAwait(false);
+        }
+
+        var events = new List<IndexedEvent>(pointers.Count);
+        foreach (var row in rows)
+        {
+            var pointer = row.Pointer;
+            if (row.Missing > 0)
             {
-                continue;
+                missing?.Invoke(pointer.LastOffset - pointer.Count + 1, pointer.LastOffset - row.Events.Length);
             }
 
-            foreach (var numbered in await EventRows.EventsOfAsync(store, entities[place].Partition, rowKeys[place], row).ConfigureAwait(false))
+            foreach (var numbered in row.Events)
             {
                 if (tag is null || numbered.Event.Tags.Contains(tag))
                 {
@@ -54,5 +63,30 @@ internal sealed class PointedEvents(StoreCalls store, JournalKeys keys)
         }
 
         return events;
+    }
+
+    private async Task FillAsync(List<PointedRow> rows, Func<PointedRow, Key> keyOf)
+    {
+        var rowKeys = rows.ConvertAll(keyOf.Invoke);
+        var found = await store.GetManyAsync([.. rowKeys], needsSnapshot: false).ConfigureAwait(false);
+        foreach (var (wanted, key, stored) in rows.Zip(rowKeys, found))
+        {
+            // After a restore, the index may name a row that was lost and has been written again with other events.
+            if (stored is not null && EventRow.Parser.ParseFrom(stored.Value.Span) is var row
+                && row.Stamp == wanted.Pointer.Stamp)
+            {
+                var events = await EventRows.EventsOfAsync(store, wanted.Entity.Partition, key, row)
+                    .ConfigureAwait(false);
+                wanted.Events = events.Length > wanted.Events.Length ? events : wanted.Events;
+            }
+        }
+    }
+
+    private sealed record PointedRow(RowPointer Pointer, EntityKeys Entity)
+    {
+        public NumberedEvent[] Events { get; set; } = [];
+
+        /// <summary>How many of its first events have not been found.</summary>
+        public int Missing => Pointer.Count - Events.Length;
     }
 }

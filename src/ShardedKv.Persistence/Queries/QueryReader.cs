@@ -16,6 +16,11 @@ internal sealed record IndexList(NumberedKeys Pages, string? Tag)
 
 internal readonly record struct IndexedEvent(string PersistenceId, NumberedEvent Numbered, long Offset);
 
+/// <summary>What a slice of a projection has to handle next.</summary>
+/// <param name="UpTo">The slice has no other events up to this offset.</param>
+/// <param name="Gap">The first and the last offset between which some of its events are gone; null if none is.</param>
+internal sealed record SlicePage(List<IndexedEvent> Events, long UpTo, (long First, long Last)? Gap);
+
 /// <summary>Runs one query. It reads a page only when the one before has been consumed.</summary>
 /// <param name="isLive">Whether it waits for more at the end.</param>
 internal sealed class QueryReader(StoreCalls store, JournalKeys keys, IndexInterest interest, bool isLive)
@@ -36,9 +41,14 @@ internal sealed class QueryReader(StoreCalls store, JournalKeys keys, IndexInter
     public async IAsyncEnumerable<List<IndexedEvent>> EventsOfAsync(EntityKeys entity, long from, long to)
     {
         var changed = new ChangeSignal(store, KeyRange.Only(entity.Head));
+        var highest = 0L;
         for (from = Math.Max(from, 1); from <= to;)
         {
-            var last = Math.Min(to, await store.GetNumberAsync(entity.Head).ConfigureAwait(false) ?? 0);
+            var head = await store.GetNumberAsync(entity.Head).ConfigureAwait(false) ?? 0;
+            highest = head >= highest ? head : throw new KvPersistenceException(
+                $"'{entity.Id}' had {highest} events and now has {head}, because it was erased or the journal was "
+                + "restored. This query would skip its new events, so begin another.");
+            var last = Math.Min(to, head);
             await foreach (var events in EventRows.ReadAsync(store, entity, from, last).ConfigureAwait(false))
             {
                 yield return events.ConvertAll(numbered => new IndexedEvent(entity.Id, numbered, numbered.SequenceNr));
@@ -79,30 +89,50 @@ internal sealed class QueryReader(StoreCalls store, JournalKeys keys, IndexInter
         }
     }
 
-    /// <summary>Yields the events of some persistence IDs, and the offset up to which there are no others. That offset
-    /// also passes the events of other IDs, which are not read.</summary>
-    public async IAsyncEnumerable<(List<IndexedEvent> Events, long UpTo)> SliceAfterAsync(
-        IndexList list, long after, Func<string, bool> isWanted)
+    /// <summary>Yields the events of some persistence IDs, also the deleted ones that are kept. The pages' offsets also
+    /// pass the events of other IDs, which are not read.</summary>
+    /// <param name="isWanted">Whether the event of an ID at an offset is wanted.</param>
+    public async IAsyncEnumerable<SlicePage> SliceAfterAsync(
+        IndexList list, long after, Func<string, long, bool> isWanted)
     {
+        (long First, long Last)? gap = null;
+        var reader = new PointedEvents(store, keys, Miss);
         await OffsetCheck.RunAsync(store, keys, interest, after).ConfigureAwait(false);
+        Miss(after, await RemovedAsync().ConfigureAwait(false));
+        yield return PageOf([], after);
         await foreach (var pointers in PointersAsync(list.Pages, after, long.MaxValue).ConfigureAwait(false))
         {
-            var wanted = pointers.FindAll(pointer => isWanted(pointer.PersistenceId));
+            // This is read after the pointers, so it covers every one that was removed before them.
+            var removed = RemovedAsync();
+            var wanted = pointers.FindAll(pointer => isWanted(pointer.PersistenceId, pointer.LastOffset));
             List<IndexedEvent> last = [];
-            await foreach (var events in _events.ReadAsync(wanted, list.Tag).ConfigureAwait(false))
+            await foreach (var events in reader.ReadAsync(wanted, list.Tag).ConfigureAwait(false))
             {
+                Miss(after, await removed.ConfigureAwait(false));
                 if (last.Count > 0)
                 {
-                    yield return (last, last[^1].Offset);
+                    yield return PageOf(last, last[^1].Offset);
                 }
 
-                last = events.FindAll(indexed => indexed.Offset > after);
+                last = events.FindAll(one => one.Offset > after && isWanted(one.PersistenceId, one.Offset));
             }
 
-            if (pointers.Count > 0)
-            {
-                yield return (last, pointers[^1].LastOffset);
-            }
+            Miss(after, await removed.ConfigureAwait(false));
+            yield return PageOf(last, pointers is [.., var newest] ? newest.LastOffset : after);
+        }
+
+        async Task<long> RemovedAsync() =>
+            await store.GetNumberAsync(keys.Index.Removed(list.Pages)).ConfigureAwait(false) ?? 0;
+
+        void Miss(long first, long last) => gap = last <= after
+            ? gap
+            : (Math.Min(Math.Max(first, after + 1), gap?.First ?? last), Math.Max(last, gap?.Last ?? 0));
+
+        SlicePage PageOf(List<IndexedEvent> events, long upTo)
+        {
+            var page = new SlicePage(events, upTo, gap);
+            (after, gap) = (upTo, null);
+            return page;
         }
     }
 

@@ -59,6 +59,9 @@ internal sealed class JournalTransaction(PartitionKeys partition, int writes = 1
 
     public void Delete(Key key) => _operations.Add(new Delete(key));
 
+    /// <param name="write">Null adds nothing.</param>
+    public void Also(KvRequest? write) => _operations.AddRange(write is null ? [] : [write]);
+
     public void Expect(Compare comparison) => _comparisons.Add(comparison);
 
     public Transaction Build()
