@@ -7,6 +7,7 @@ namespace ShardedKv.EndToEnd.Tests;
 public sealed class ShopUpgradeTests
 {
     private const int OrdersPerRelease = 10;
+    private const int Customers = 4;
 
     private static readonly string Older = Environment.GetEnvironmentVariable("SKV_OLDER_SHOP") ?? TestShops.Built;
 
@@ -15,8 +16,8 @@ public sealed class ShopUpgradeTests
     {
         using var folder = new TestFolder();
 
-        // Reminders that one release sets are mostly due when the other one runs.
-        using var shops = new TestShops(folder.Sub("disks"), "--TimeToPay=0:00:20");
+        // Reminders that one release sets are mostly due when the other one runs. The older shop reads no snapshots.
+        using var shops = new TestShops(folder.Sub("disks"), "--TimeToPay=0:00:20", "--SnapshotEvery=0");
         await shops.OpenAsync(Older);
         var (orders, paid) = (0, new HashSet<int>());
         await OrderDuringAsync(Task.CompletedTask);
@@ -57,6 +58,56 @@ public sealed class ShopUpgradeTests
         bool IsClosed(JsonNode billing) => paid.Contains(int.Parse((string)billing["orderId"]!))
             ? (bool)billing["isPaid"]! && billing["expiredAt"] is null
             : billing["expiredAt"] is not null;
+    }
+
+    [Fact]
+    public async Task A_release_corrects_the_projection_from_deleted_events_and_is_rolled_back()
+    {
+        using var folder = new TestFolder();
+        using var shops = new TestShops(folder.Sub("disks"), "--SnapshotEvery=2", "--SalesVersion=1");
+        await shops.OpenAsync(TestShops.Built);
+        var orders = 0;
+        await OrderDuringAsync(Task.CompletedTask);
+        await AreCountedApartAsync();
+        await shops.UntilAsync("events are deleted", async () => await shops.GetAsync(1, "orders/0/events") == "[]");
+
+        await OrderDuringAsync(ReleaseAsync(version: 2));
+        await shops.SalesAreAsync($$"""{"book":{{2 * orders}}}""");
+
+        await OrderDuringAsync(ReleaseAsync(version: 1));
+        await AreCountedApartAsync();
+        for (var order = 0; order < orders; order++)
+        {
+            Assert.Equal(2, JsonNode.Parse(await shops.GetAsync(2, $"orders/{order}"))!["items"]!.AsArray().Count);
+        }
+
+        Assert.DoesNotContain(shops.Lines, line => line.Contains("may be missing", StringComparison.Ordinal));
+
+        Task AreCountedApartAsync() => shops.SalesAreAsync($$"""{"Book":{{orders}},"book":{{orders}}}""");
+
+        async Task ReleaseAsync(int version)
+        {
+            shops.Settings = ["--SnapshotEvery=2", $"--SalesVersion={version}"];
+            await shops.ChangeToAsync(TestShops.Built);
+            await shops.UntilAsync(
+                "the rebuild is accepted", async () => await shops.SendAsync(HttpMethod.Post, 0, "sales/rebuild") == "");
+        }
+
+        async Task OrderDuringAsync(Task change)
+        {
+            for (var after = 0; after < OrdersPerRelease; after += change.IsCompleted ? 1 : 0)
+            {
+                await Task.WhenAll(Enumerable.Range(orders, Customers).Select(async order =>
+                {
+                    await shops.SendAsync(HttpMethod.Put, null, $"orders/{order}/1/Book");
+                    await shops.SendAsync(HttpMethod.Put, null, $"orders/{order}/2/book");
+                }));
+                orders += Customers;
+                await Task.Delay(TimeSpan.FromMilliseconds(100));
+            }
+
+            await change;
+        }
     }
 
     /// <returns>Whether the order was paid. Every second one is, unless the machine is so slow that it expires first.

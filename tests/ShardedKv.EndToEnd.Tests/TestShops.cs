@@ -5,7 +5,6 @@ namespace ShardedKv.EndToEnd.Tests;
 
 /// <summary>Three processes of the shop sample, whose embedded store has no HTTP API.</summary>
 /// <param name="disks">Each shop keeps its data in a folder below this one.</param>
-/// <param name="settings">Further arguments of every shop.</param>
 internal sealed class TestShops(string disks, params string[] settings) : IDisposable
 {
     public const int Count = 3;
@@ -20,6 +19,9 @@ internal sealed class TestShops(string disks, params string[] settings) : IDispo
     private readonly (int Http, int Remote) _ports = FreePorts.Blocks(Count);
 
     public Dictionary<string, string> Environment { get; } = [];
+
+    /// <summary>Further arguments of the shops that start from now on.</summary>
+    public string[] Settings { get; set; } = settings;
 
     public IEnumerable<string> Lines => _lines;
 
@@ -102,7 +104,7 @@ internal sealed class TestShops(string disks, params string[] settings) : IDispo
             $"--Store:DataDirectory={Path.Combine(disks, $"{host}")}",
             "--Store:Shards=4",
             "--Store:Settings:failover.timeout=30s",
-            .. settings,
+            .. Settings,
         ];
         var start = new ProcessStartInfo("dotnet", arguments) { RedirectStandardOutput = true };
         Environment.ToList().ForEach(pair => start.Environment[pair.Key] = pair.Value);

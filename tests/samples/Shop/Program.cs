@@ -16,6 +16,7 @@ if (settings["Store:Bootstrap:Service"] is null && args is [] or ["--ports", _])
     return;
 }
 
+var snapshotEvery = settings.GetValue("SnapshotEvery", 10);
 builder.Services.AddAkka("shop", akka => akka
     .ConfigureLoggers(logs => logs.AddLoggerFactory())
     .WithRemoting(settings.GetSection("Remote").Bind)
@@ -24,12 +25,13 @@ builder.Services.AddAkka("shop", akka => akka
     .WithShardedKvFailover()
     .WithShardedKv(settings.GetSection("Store"))
     .WithShardRegionNearStore<CartActor>("carts", (_, _, services) => id => services.Props<CartActor>(id), AddProduct.ToCart)
-    .WithShardedKvPersistence()
-    .WithProjection(SalesProjection.Definition)
+    .WithShardedKvPersistence(journal => journal.KeepsDeletedEvents = true)
+    .WithProjection(SalesProjection.Of(settings.GetValue("SalesVersion", 2)))
     .WithProjection(PlacedOrders.ProjectionIn)
     .WithCollection(PlacedOrders.All)
     .WithReminders<OrderActor>(PlacedOrders.Reminders)
-    .WithShardRegionNearStore<OrderActor>("orders", (_, _, _) => OrderActor.PropsOf, OrderActor.BesideItsEvents)
+    .WithShardRegionNearStore<OrderActor>(
+        "orders", (_, _, _) => id => OrderActor.PropsOf(id, snapshotEvery), OrderActor.BesideItsEvents)
     .AddHocon(settings.GetSection("Akka"), HoconAddMode.Prepend));
 builder.Services.AddShardedKvStore();
 builder.Services.AddHealthChecks();

@@ -12,11 +12,14 @@ public sealed class OrderActor : ReceivePersistentActor
     public const string SalesTag = "sales";
     public const string BillingTag = "billing";
 
+    private readonly int _snapshotEvery;
     private Order _order = new([], IsShipped: false);
 
-    public OrderActor(string id)
+    /// <param name="snapshotEvery">After so many events it saves a snapshot, and deletes them. 0 means never.</param>
+    public OrderActor(string id, int snapshotEvery)
     {
-        PersistenceId = PersistenceIdOf(id);
+        (PersistenceId, _snapshotEvery) = (PersistenceIdOf(id), snapshotEvery);
+        Recover<SnapshotOffer>(offer => _order = (Order)offer.Snapshot);
         Recover<ItemOrdered>(Apply);
         Recover<Billing>(Apply);
         Recover<OrderShipped>(Apply);
@@ -32,19 +35,28 @@ public sealed class OrderActor : ReceivePersistentActor
             _ => _order is { IsShipped: false, Items.Length: > 0, Billing: null or { IsPaid: true } },
             _ => Store(new OrderShipped()));
 
+        // The journal keeps the deleted events for the projections.
+        Command<SaveSnapshotSuccess>(saved =>
+        {
+            DeleteMessages(saved.Metadata.SequenceNr);
+            DeleteSnapshots(new SnapshotSelectionCriteria(saved.Metadata.SequenceNr - 1));
+        });
+        Command<DeleteMessagesSuccess>(_ => { });
+        Command<DeleteSnapshotsSuccess>(_ => { });
+
         // The other commands change nothing.
         Command<OrderCommand>(_ => Sender.Tell(_order));
     }
 
     public override string PersistenceId { get; }
 
-    public static Props PropsOf(string id) => Props.Create(() => new OrderActor(id));
+    public static string PersistenceIdOf(string id) => $"order-{id}";
+
+    public static Props PropsOf(string id, int snapshotEvery) => Props.Create(() => new OrderActor(id, snapshotEvery));
 
     /// <summary>Runs each order on the node that leads the shard with its events.</summary>
     public static KvEntityMessages BesideItsEvents(ActorSystem system) => KvEntityMessages.Create(
         id => ShardedKvPersistence.Get(system).KeyOf(PersistenceIdOf(id)), message => (message as OrderCommand)?.Id);
-
-    private static string PersistenceIdOf(string id) => $"order-{id}";
 
     private bool IsUnpaid(OrderCommand command) => _order.Billing?.IsOpen() == true;
 
@@ -52,6 +64,10 @@ public sealed class OrderActor : ReceivePersistentActor
     {
         Apply(happened);
         Sender.Tell(_order);
+        if (_snapshotEvery > 0 && LastSequenceNr % _snapshotEvery == 0)
+        {
+            SaveSnapshot(_order);
+        }
     });
 
     private void Apply(object happened) => _order = happened switch

@@ -1,7 +1,10 @@
 using Akka.Actor;
 using Akka.Hosting;
+using Akka.Streams;
+using Akka.Streams.Dsl;
 using ShardedKv;
 using ShardedKv.Core.Requests;
+using ShardedKv.Persistence;
 
 namespace Shop.Orders;
 
@@ -20,7 +23,9 @@ internal static class OrderRoutes
         orders.MapPost("/payment", PayAsync);
         orders.MapPost("/shipment", ShipAsync);
         orders.MapGet("", ShowAsync);
+        orders.MapGet("/events", EventsOf);
         app.MapGet("/sales", SalesAsync);
+        app.MapPost("/sales/rebuild", RebuildSalesAsync);
         app.MapGet("/customers/{customer}/orders", (string customer, IKvStore store) =>
             PlacedOrders.All.FindAsync(store, PlacedOrders.ByCustomer.Is(customer)).Select(found => found.Value));
     }
@@ -54,6 +59,25 @@ internal static class OrderRoutes
     private static async Task<Dictionary<string, int>> SalesAsync(IKvStore store, CancellationToken gone) =>
         await store.WithPrefix(SalesProjection.Counts).ScanAsync<int>("", gone)
             .ToDictionaryAsync(count => count.Key, count => count.Value, cancellationToken: gone);
+
+    /// <summary>Lists the kinds of an order's events since its last snapshot.</summary>
+    private static IAsyncEnumerable<string> EventsOf(string id, ActorSystem system) => ShardedKvPersistence.Get(system)
+        .ReadJournal.CurrentEventsByPersistenceId(OrderActor.PersistenceIdOf(id), 0, long.MaxValue)
+        .Select(envelope => envelope.Event.GetType().Name)
+        .RunAsAsyncEnumerable(system.Materializer());
+
+    private static async Task<IResult> RebuildSalesAsync(ActorSystem system)
+    {
+        try
+        {
+            await ShardedKvPersistence.Get(system).Projections.RebuildAsync(SalesProjection.Name);
+            return Results.Accepted();
+        }
+        catch (InvalidOperationException refused)
+        {
+            return DoneIf(false, refused.Message);
+        }
+    }
 
     // Akka.Cluster.Sharding can drop a message while an order moves to another host. Every command is safe to repeat.
     private static async Task<IResult> AskAsync(IRequiredActor<OrderActor> orders, OrderCommand command, Func<Order, IResult> answer)
