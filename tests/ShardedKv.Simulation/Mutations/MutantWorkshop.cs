@@ -6,12 +6,14 @@ namespace ShardedKv.Simulation.Mutations;
 /// built once, with <see cref="MutationSwitches"/>. A bug without a switch costs another build.</summary>
 internal sealed class MutantWorkshop : IDisposable
 {
-    private static readonly string[] Projects =
-        ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Http", "ShardedKv.Engine", "ShardedKv.Storage", Backups];
-
     private const string Backups = "ShardedKv.Backups";
+    private const string Persistence = "ShardedKv.Persistence";
+    private const string PersistenceTests = "ShardedKv.Persistence.Tests";
     private const string ActorTests = "ShardedKv.Actors.Tests";
     private const string CoreTests = "ShardedKv.Core.Tests";
+
+    private readonly List<string> _projects =
+        ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Http", "ShardedKv.Engine", "ShardedKv.Storage", Backups];
 
     private readonly string _root;
     private readonly string _scratch = Directory.CreateTempSubdirectory("shardedkv-mutants-").FullName;
@@ -26,7 +28,7 @@ internal sealed class MutantWorkshop : IDisposable
             Copy(file);
         }
 
-        foreach (var file in Projects.SelectMany(project => Sources(Path.Combine(_root, "src", project))))
+        foreach (var file in Directory.EnumerateDirectories(Path.Combine(_root, "src")).SelectMany(Sources))
         {
             Copy(file);
         }
@@ -39,13 +41,14 @@ internal sealed class MutantWorkshop : IDisposable
         }
 
         CopyFiles(AppContext.BaseDirectory, ProgramFolder);
-        var (built, output) = Build(Projects[^1], dependencies: true);
-        if (!built)
-        {
-            throw new InvalidOperationException($"The libraries do not build with the planted bugs:\n{output}");
-        }
+        BuildWithSwitches(Backups);
 
-        CopyFiles(OutputOf(Projects[^1]), SoundFolder);
+        // It needs the actors, which take long to build.
+        if (mutations.Any(mutation => mutation.File.Split('/')[1] == Persistence))
+        {
+            _projects.Add(Persistence);
+            BuildWithSwitches(Persistence);
+        }
     }
 
     public string ProgramFolder => Path.Combine(_scratch, "program");
@@ -58,7 +61,7 @@ internal sealed class MutantWorkshop : IDisposable
     /// <exception cref="InvalidOperationException">It does not build.</exception>
     public void Plant(Mutation mutation)
     {
-        foreach (var project in Projects)
+        foreach (var project in _projects)
         {
             Deploy(project);
         }
@@ -88,8 +91,8 @@ internal sealed class MutantWorkshop : IDisposable
         }
     }
 
-    /// <summary>The tests of backups, storage, Raft, the actors or the core, or else the engine's, over the bug that is
-    /// planted now. They are built when first asked for.</summary>
+    /// <summary>The tests of backups, persistence, storage, Raft, the actors or the core, or else the engine's, over the
+    /// bug that is planted now. They are built when first asked for.</summary>
     /// <returns>The path of their assembly.</returns>
     /// <exception cref="InvalidOperationException">They do not build.</exception>
     public string UnitTests(Mutation mutation)
@@ -97,8 +100,10 @@ internal sealed class MutantWorkshop : IDisposable
         var tests = mutation.File.Split('/') switch
         {
             [_, "ShardedKv.Storage", ..] when HasTests(ActorTests, mutation) => ActorTests,
-            [_, (Backups or "ShardedKv.Storage" or "ShardedKv.Raft") and var planted, ..] => $"{planted}.Tests",
+            [_, (Backups or Persistence or "ShardedKv.Storage" or "ShardedKv.Raft") and var planted, ..] =>
+                $"{planted}.Tests",
             _ when HasTests(CoreTests, mutation) => CoreTests,
+            _ when HasTests(PersistenceTests, mutation) => PersistenceTests,
             _ => "ShardedKv.Engine.Tests",
         };
         var folder = Path.Combine(_scratch, tests);
@@ -113,7 +118,7 @@ internal sealed class MutantWorkshop : IDisposable
             CopyFiles(Path.Combine(project, "bin", "Release", "net10.0"), folder);
         }
 
-        foreach (var project in Projects)
+        foreach (var project in _projects)
         {
             File.Copy(Path.Combine(ProgramFolder, $"{project}.dll"), Path.Combine(folder, $"{project}.dll"), overwrite: true);
         }
@@ -122,6 +127,17 @@ internal sealed class MutantWorkshop : IDisposable
     }
 
     public void Dispose() => Directory.Delete(_scratch, recursive: true);
+
+    private void BuildWithSwitches(string project)
+    {
+        var (built, output) = Build(project, dependencies: true);
+        if (!built)
+        {
+            throw new InvalidOperationException($"The libraries do not build with the planted bugs:\n{output}");
+        }
+
+        CopyFiles(OutputOf(project), SoundFolder);
+    }
 
     private bool HasTests(string project, Mutation mutation) => Sources(Path.Combine(_root, "tests", project))
         .Any(file => Path.GetFileNameWithoutExtension(file) == mutation.FoundBy);
@@ -137,7 +153,7 @@ internal sealed class MutantWorkshop : IDisposable
         Directory.CreateDirectory(to);
         foreach (var file in Directory.EnumerateFiles(from))
         {
-            File.Copy(file, Path.Combine(to, Path.GetFileName(file)));
+            File.Copy(file, Path.Combine(to, Path.GetFileName(file)), overwrite: true);
         }
     }
 
