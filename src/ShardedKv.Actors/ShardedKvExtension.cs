@@ -386,6 +386,9 @@ public sealed class ShardedKvExtension : IExtension
     private async Task HandOverAsync() =>
         await Task.WhenAny(_node.Ask<HandedOver>(HandOverLeaderships.Instance, AskSlack), Ended).ConfigureAwait(false);
 
+    internal void ReportJobs(IReadOnlyList<HealthFinding>? findings) =>
+        _condition.JobFindings = findings is [_, ..] ? findings : null;
+
     internal void RefreshCertificates() => _condition.Certificates.Refresh();
 
     /// <summary>Includes a certificate in the node's health, status and metrics.</summary>

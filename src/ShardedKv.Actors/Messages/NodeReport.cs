@@ -71,6 +71,9 @@ internal sealed record NodeReport(string Node, string HttpAddress, string Remoti
     /// <summary>As <see cref="NodeRow.OtherHistory"/>.</summary>
     public HealthFinding? OtherHistory { get; init; }
 
+    /// <summary>As <see cref="NodeRow.JobFindings"/>.</summary>
+    public IReadOnlyList<HealthFinding>? JobFindings { get; init; }
+
     /// <summary>As <see cref="NodeRow.SecurityWarning"/>.</summary>
     public string? SecurityWarning { get; init; }
 

@@ -35,6 +35,9 @@ internal sealed class NodeCondition
     /// <summary>Names the restore points that only an operator deletes; null if there are none.</summary>
     public string? BackupNote { get; set; }
 
+    /// <summary>What is wrong with the store's reminders and projections; null if nothing is known.</summary>
+    public IReadOnlyList<Status.HealthFinding>? JobFindings { get; set; }
+
     /// <summary>Says how to enter a restored cluster that has no users; null for any other cluster.</summary>
     public string? LoginWarning { get; set; }
 

@@ -54,6 +54,7 @@ internal static class StatusMerge
                 BackupNote = report?.BackupNote,
                 History = report?.History,
                 OtherHistory = report?.OtherHistory,
+                JobFindings = report?.JobFindings,
                 SecurityWarning = report?.SecurityWarning,
                 Version = report?.Vitals?.Version,
                 SupportedLevel = report is { FeatureLevel: > 0 } ? report.FeatureLevel : null,

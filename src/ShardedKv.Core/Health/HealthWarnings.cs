@@ -26,6 +26,8 @@ internal static class HealthWarnings
         .. status.Nodes.Where(node => node.SecurityWarning is not null).GroupBy(node => node.SecurityWarning).Select(
             exposed => Finding(
                 "node-exposed", Warning, $"{Names(exposed)}: {exposed.Key}", "See the manual's page on security.")),
+        .. status.Nodes.SelectMany(node => node.JobFindings ?? []).DistinctBy(job => job.Code).Select(
+            job => Finding(job.Code, job.Severity == Note ? Note : Warning, job.Text, job.Remedy)),
         .. status.Nodes.Select(node => node.BackupNote).OfType<string>().Take(1).Select(
             note => Finding("backups-kept", Note, note, "Delete them once you are sure that you do not need them.")),
         .. status.Nodes.Select(node => node.OtherHistory).OfType<HealthFinding>().Take(1).Select(

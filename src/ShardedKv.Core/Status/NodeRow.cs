@@ -86,6 +86,9 @@ public sealed record NodeRow(string Name, string? HttpAddress, string? RemotingA
     /// </summary>
     public string? SecurityWarning { get; init; }
 
+    /// <summary>What the node has found wrong with the store's reminders and projections. Null if nothing.</summary>
+    public IReadOnlyList<HealthFinding>? JobFindings { get; init; }
+
     /// <summary>True if the node has less free disk space than <c>sharded-kv.disk.free-bytes-min</c>.</summary>
     public bool IsDiskFull { get; init; }
 

@@ -134,6 +134,8 @@ internal static class StatusNotes
                 "The name of the node's history, which founding a cluster begins, and each recovery."),
             [nameof(NodeRow.OtherHistory)] = new(
                 "The node has met another history of the data, or has stopped for one."),
+            [nameof(NodeRow.JobFindings)] = new(
+                "What the node has found wrong with the store's reminders and projections."),
             [nameof(NodeRow.SecurityWarning)] = new(
                 "A warning that other machines can reach the node without TLS or without a login."),
             [nameof(NodeRow.Detour)] = new(
