@@ -27,6 +27,7 @@ public sealed class ShardedKvPersistence : IExtension
         _system = system;
         system.Settings.InjectTopLevelFallback(Defaults);
         Default = JournalAt(JournalSettings.DefaultPath);
+        JobWatch.Of(system);
     }
 
     /// <summary>The queries over the default journal.</summary>

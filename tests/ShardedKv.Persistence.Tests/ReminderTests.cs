@@ -4,22 +4,13 @@ using ShardedKv.TestKit;
 
 namespace ShardedKv.Persistence.Tests;
 
-public sealed class ReminderTests : DoubleSpec
+public sealed class ReminderTests : ReminderSpec
 {
-    private static readonly DateTimeOffset Noon = new(2030, 3, 30, 12, 0, 0, TimeSpan.Zero);
-    private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
-    private static readonly KvSchedule AtOnce = KvSchedule.After(TimeSpan.Zero);
-
-    private readonly SetClock _time = new(Noon);
-    private readonly ReminderInbox _inbox = new();
-
-    private KvReminderOptions Options => new() { Time = _time, AckTimeout = Hour };
-
     [Fact]
     public async Task Reminders_come_at_their_times_unless_they_were_replaced_or_cancelled_and_leave_nothing()
     {
-        var store = new KvTestRegion(_time);
-        var queue = _inbox.Start(Start(store: store));
+        var store = new KvTestRegion(Time);
+        var queue = Inbox.Start(Start(store: store));
         foreach (var name in new[] { "kept", "replaced", "cancelled" })
         {
             await queue.SetAsync(name, "old", KvSchedule.After(2 * Hour));
@@ -28,13 +19,13 @@ public sealed class ReminderTests : DoubleSpec
         await queue.SetAsync("replaced", "new", KvSchedule.At(Noon + Hour));
         Assert.Equal((true, false), (await queue.CancelAsync("cancelled"), await queue.CancelAsync("cancelled")));
         Assert.Equal(["old", "new"], await queue.ListAsync().Select(one => one.Message).ToListAsync());
-        _time.Advance(Hour - TimeSpan.FromTicks(1));
+        Time.Advance(Hour - TimeSpan.FromTicks(1));
         await ExpectNothingAsync(queue);
 
-        _time.Advance(TimeSpan.FromTicks(1));
-        Assert.Equal("new", (await _inbox.AnswerAsync()).Message);
-        _time.Advance(Hour);
-        Assert.Equal("kept", (await _inbox.AnswerAsync()).Name);
+        Time.Advance(TimeSpan.FromTicks(1));
+        Assert.Equal("new", (await Inbox.AnswerAsync()).Message);
+        Time.Advance(Hour);
+        Assert.Equal("kept", (await Inbox.AnswerAsync()).Name);
         await UntilAsync(async () => await ReservedRowsAsync(store) is []);
     }
 
@@ -61,22 +52,22 @@ public sealed class ReminderTests : DoubleSpec
     [Fact]
     public async Task Retries_back_off_and_end_among_the_failed_while_the_next_occurrence_waits()
     {
-        var queue = _inbox.Start(System, Options with { AttemptsMax = 3 });
+        var queue = Inbox.Start(System, Options with { AttemptsMax = 3 });
         await queue.SetAsync("a", "m", KvSchedule.Every(Hour, firstAfter: TimeSpan.Zero));
-        var id = (await _inbox.AnswerAsync(new Status.Failure(new FormatException()))).OccurrenceId;
+        var id = (await Inbox.AnswerAsync(new Status.Failure(new FormatException()))).OccurrenceId;
         foreach (var failures in new[] { 1, 2 })
         {
             await UntilAsync(async () => (await queue.FindAsync("a"))!.Failures == failures);
-            _time.Advance(TimeSpan.FromSeconds(failures - 0.25));
+            Time.Advance(TimeSpan.FromSeconds(failures - 0.25));
             await ExpectNothingAsync(queue);
-            _time.Advance(TimeSpan.FromSeconds(0.25));
-            Assert.Equal(id, (await _inbox.AnswerAsync(new FormatException("bad"))).OccurrenceId);
+            Time.Advance(TimeSpan.FromSeconds(0.25));
+            Assert.Equal(id, (await Inbox.AnswerAsync(new FormatException("bad"))).OccurrenceId);
         }
 
         await UntilAsync(async () => (await queue.FindAsync("a"))!.DueAt == Noon + Hour);
         Assert.Equal("FormatException: bad", (await queue.ListFailedAsync().SingleAsync()).Error);
         Assert.True(await queue.RetryAsync("a"));
-        Assert.Equal(id, (await _inbox.AnswerAsync()).OccurrenceId);
+        Assert.Equal(id, (await Inbox.AnswerAsync()).OccurrenceId);
         await UntilAsync(async () => (await queue.FindAsync("a"))!.DueAt == Noon + Hour);
         Assert.False(await queue.RetryAsync("a"));
     }
@@ -84,7 +75,7 @@ public sealed class ReminderTests : DoubleSpec
     [Fact]
     public async Task A_silent_receiver_fails_a_reminder_with_the_reason()
     {
-        var queue = _inbox.Start(System, new() { AttemptsMax = 1, AckTimeout = TimeSpan.FromMilliseconds(20) });
+        var queue = Inbox.Start(System, new() { AttemptsMax = 1, AckTimeout = TimeSpan.FromMilliseconds(20) });
         await Task.WhenAll(Enumerable.Range(0, 600).Select(name => queue.SetAsync($"{name}", "m", AtOnce)));
 
         await UntilAsync(async () => await queue.ListFailedAsync().CountAsync() == 600);
@@ -94,12 +85,12 @@ public sealed class ReminderTests : DoubleSpec
     [Fact]
     public async Task A_burst_does_not_time_out_while_the_receiver_works_through_it()
     {
-        var queue = _inbox.Start(System, new() { AttemptsMax = 1, AckTimeout = TimeSpan.FromSeconds(6) });
+        var queue = Inbox.Start(System, new() { AttemptsMax = 1, AckTimeout = TimeSpan.FromSeconds(6) });
         await Task.WhenAll(Enumerable.Range(0, 80).Select(name => queue.SetAsync($"{name}", "m", AtOnce)));
         for (var handled = 0; handled < 80; handled++)
         {
             await Task.Delay(100);
-            await _inbox.AnswerAsync();
+            await Inbox.AnswerAsync();
         }
 
         await UntilAsync(async () => !await queue.ListAsync().AnyAsync());
@@ -112,15 +103,15 @@ public sealed class ReminderTests : DoubleSpec
         var schedule = isCron ? KvSchedule.Cron("@hourly") : KvSchedule.Every(Hour);
         var queue = new KvReminders(System, "q", Options);
         await queue.SetAsync("a", "old", schedule);
-        _time.Advance(10.5 * Hour);
+        Time.Advance(10.5 * Hour);
         await queue.SetAsync("a", "new", schedule);
-        _inbox.Start(System, Options);
+        Inbox.Start(System, Options);
 
-        var missed = await _inbox.AnswerAsync();
+        var missed = await Inbox.AnswerAsync();
         Assert.Equal(("new", Noon + Hour), (missed.Message, missed.DueAt));
         await UntilAsync(async () => (await queue.FindAsync("a"))!.DueAt == Noon + (11 * Hour));
-        _time.Advance(Hour);
-        Assert.NotEqual(missed.OccurrenceId, (await _inbox.AnswerAsync()).OccurrenceId);
+        Time.Advance(Hour);
+        Assert.NotEqual(missed.OccurrenceId, (await Inbox.AnswerAsync()).OccurrenceId);
     }
 
     [SkippableFact]
@@ -136,10 +127,10 @@ public sealed class ReminderTests : DoubleSpec
     [Fact]
     public async Task An_acknowledgement_neither_deletes_a_replacement_nor_revives_a_cancelled_reminder()
     {
-        var queue = _inbox.Start(System, Options);
+        var queue = Inbox.Start(System, Options);
         await queue.SetAsync("replaced", "old", AtOnce);
         await queue.SetAsync("cancelled", "m", KvSchedule.Every(Hour, TimeSpan.Zero));
-        IActorRef[] senders = [(await _inbox.NextAsync()).Sender, (await _inbox.NextAsync()).Sender];
+        IActorRef[] senders = [(await Inbox.NextAsync()).Sender, (await Inbox.NextAsync()).Sender];
         await queue.SetAsync("replaced", "new", KvSchedule.After(Hour));
         await queue.CancelAsync("cancelled");
         Array.ForEach(senders, sender => sender.Tell("done"));
@@ -151,9 +142,9 @@ public sealed class ReminderTests : DoubleSpec
     [Fact]
     public async Task A_receiver_can_change_the_message_of_the_next_occurrence()
     {
-        var (queue, hourly) = (_inbox.Start(System, Options), KvSchedule.Every(Hour, TimeSpan.Zero));
+        var (queue, hourly) = (Inbox.Start(System, Options), KvSchedule.Every(Hour, TimeSpan.Zero));
         await queue.SetAsync("a", "first", hourly);
-        var (_, sender) = await _inbox.NextAsync();
+        var (_, sender) = await Inbox.NextAsync();
         await queue.SetAsync("a", "second", hourly);
         sender.Tell("done");
         await ExpectNothingAsync(queue);
@@ -164,17 +155,17 @@ public sealed class ReminderTests : DoubleSpec
     [Fact]
     public async Task Another_member_repeats_what_was_not_acknowledged_and_keeps_to_the_limit()
     {
-        var queue = _inbox.Start(System, Options with { ConcurrencyMax = 1 });
+        var queue = Inbox.Start(System, Options with { ConcurrencyMax = 1 });
         await Task.WhenAll(
             Enumerable.Range(0, 200).Select(name => queue.SetAsync($"{name}", new byte[60_000], AtOnce)));
-        var (first, _) = await _inbox.NextAsync();
+        var (first, _) = await Inbox.NextAsync();
         await System.Terminate();
-        Assert.Equal(0, _inbox.Count);
+        Assert.Equal(0, Inbox.Count);
 
         Store.LoseNextAnswer(request => request is Transaction);
         Store.AnswerNext(new Compacted());
-        _inbox.Start(Start(), Options);
-        var all = await Task.WhenAll(Enumerable.Range(0, 200).Select(_ => _inbox.AnswerAsync()));
+        Inbox.Start(Start(), Options);
+        var all = await Task.WhenAll(Enumerable.Range(0, 200).Select(_ => Inbox.AnswerAsync()));
         Assert.Single(all, due => due.OccurrenceId == first.OccurrenceId);
         await UntilAsync(async () => await ReservedRowsAsync(Store) is []);
     }
@@ -199,14 +190,5 @@ public sealed class ReminderTests : DoubleSpec
         await Assert.AllAsync(calls, async one => Assert.Contains(
             one.Reason, (await Assert.ThrowsAnyAsync<ArgumentException>(one.Call)).Message, StringComparison.Ordinal));
         Assert.Empty(await ReservedRowsAsync(Store));
-    }
-
-    /// <summary>Sends a probe through the queue. Whatever was due before it would come first.</summary>
-    private async Task ExpectNothingAsync(KvReminders queue)
-    {
-        await queue.SetAsync("~probe", "m", AtOnce);
-        Assert.Equal("~probe", (await _inbox.AnswerAsync()).Name);
-        await UntilAsync(async () => await queue.FindAsync("~probe") is null);
-        Assert.Equal(0, _inbox.Count);
     }
 }

@@ -25,7 +25,7 @@ internal static class ReminderChangeVerbs
     public static Command Cancel() => Create(
         new("cancel-reminder", "Delete a waiting or failed reminder. Exit code 1 if there is none."),
         new("--name") { Description = "The reminder's name.", Required = true },
-        change => change.CancelAsync());
+        change => change.CancelAsync(searches: true));
 
     private static Command Create(Command command, Option<string?> name, Func<ReminderChange, Task<bool>> change)
     {
@@ -45,7 +45,8 @@ internal static class ReminderChangeVerbs
                 var failed = new Scan(KeyRange.Prefix(keys.Failed(""))) { Content = ScanContent.Keys };
                 var names = arguments.GetValue(name) is { } given
                     ? AsyncEnumerable.Repeat(given, 1)
-                    : KvStore.Of(client).RowsAsync(failed, cancellation).Select(row => keys.NameOfRow(row.Key));
+                    : KvStore.Of(client).RowsAsync(failed, cancellation)
+                        .Select(row => ReminderKeys.OwnerOf(keys.NameOfRow(row.Key))).Distinct();
                 var count = 0;
                 await foreach (var some in names.Chunk(ChangesAtOnce).ConfigureAwait(false))
                 {

@@ -95,6 +95,7 @@ public sealed class NodeHost
             var https = settings.Http.Tls is { } tls ? new HttpsHandshakes(tls, system.Log) : null;
             var extension = ShardedKvExtension.Get(system);
             extension.ReportExpiryOf(https?.Files);
+            Persistence.Access.JobWatch.Of(system);
             foreach (var warning in HttpsCheck.Warnings(https, extension.Settings.HttpAddress))
             {
                 system.Log.Warning("{0}", warning);

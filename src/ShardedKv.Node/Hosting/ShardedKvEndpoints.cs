@@ -156,6 +156,7 @@ public static class ShardedKvEndpoints
         }
 
         var node = ShardedKvExtension.Get(system);
+        Persistence.Access.JobWatch.Of(system);
         var budget = new NodeBudget(node.Settings.Memory, node.Meter, node.Requests);
         return Create(services, new ExtensionDoor(node), node.Settings, budget, ring, policies);
     }

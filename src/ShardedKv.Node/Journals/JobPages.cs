@@ -41,7 +41,7 @@ internal static class JobPages
     private static async Task<ReminderQueueDocument> QueueAsync(StoreCalls store, string queue, int count)
     {
         var rows = new ReminderRows(store, new ReminderKeys(queue));
-        var (overdue, failed) = await rows.MeasureAsync(DateTime.UtcNow.Ticks).ConfigureAwait(false);
+        var (_, overdue, failed, _) = await rows.MeasureAsync(DateTime.UtcNow.Ticks).ConfigureAwait(false);
         return new ReminderQueueDocument
         {
             Queue = queue,

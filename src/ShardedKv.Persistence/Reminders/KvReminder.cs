@@ -26,18 +26,29 @@ public sealed record KvReminder
     /// <summary>Why the last of them has failed, or null if none has.</summary>
     public string? Error { get; init; }
 
-    internal static KvReminder Of(string name, ReminderRow row) => new()
+    /// <summary>
+    /// Of a failed occurrence, how many earlier failed ones it has replaced because the reminder had no room for more.
+    /// </summary>
+    public long UnlistedFailures { get; init; }
+
+    internal static string IdOf(ReminderRow row) =>
+        $"{row.Id:x16}{(row.Alias?.Due == row.Due ? row.Alias.Time : row.Due):x16}";
+
+    internal static KvReminder Of(string rowName, ReminderRow row) => new()
     {
-        Name = name,
-        OccurrenceId = $"{row.Id:x16}{row.Due:x16}",
+        Name = ReminderKeys.OwnerOf(rowName),
+        OccurrenceId = IdOf(row),
         DueAt = new DateTimeOffset(row.Due, TimeSpan.Zero),
-        Repeats = row.Repeats switch
+        Repeats = (row.Repeats ?? row.Series) switch
         {
             null => null,
             { Interval: > 0 and var ticks } => $"every {TimeSpan.FromTicks(ticks)}",
             var cron => $"{cron.Cron} ({cron.Zone})",
         },
         Failures = row.Failures,
-        Error = row.Failures > 0 ? row.Error : null,
+        Error = row.Failures == 0 ? null
+            : row.Unlisted == 0 ? row.Error
+            : $"{row.Error} (Earlier failed occurrences that are not listed: {row.Unlisted}.)",
+        UnlistedFailures = row.Failures == 0 ? 0 : row.Unlisted,
     };
 }

@@ -21,8 +21,11 @@ public sealed record KvReminderOptions
     /// <summary>After so many failures, an occurrence moves to the failed reminders. The default is 20.</summary>
     public int AttemptsMax { get; init => field = Checked(value, 1, int.MaxValue); } = 20;
 
-    /// <summary>How many messages may await their replies at once, up to 4,096. The default is 256.</summary>
-    public int ConcurrencyMax { get; init => field = Checked(value, 1, 4_096); } = 256;
+    /// <summary>
+    /// How many messages may await their replies at once, up to 4,096. A limit that you set is strict. The default is
+    /// 256, and does not count messages that have been unanswered for unusually long, so that they delay no others.
+    /// </summary>
+    public int ConcurrencyMax { get => StrictConcurrency ?? 256; init => StrictConcurrency = Checked(value, 1, 4_096); }
 
     /// <summary>
     /// Returns what is sent for an occurrence, such as its message with the <see cref="KvReminder.OccurrenceId"/>. Null
@@ -35,6 +38,9 @@ public sealed record KvReminderOptions
 
     /// <summary>A clock that a test advances. Null means the store's time.</summary>
     public TimeProvider? Time { get; init; }
+
+    /// <summary>Null unless the program has set a limit, on which its receiver may then rely.</summary>
+    internal int? StrictConcurrency { get; private init; }
 
     internal TimeSpan PauseAfter(int failures) => TimeSpan.FromTicks((long)Math.Min(
         FirstRetryAfter.Ticks * Math.Pow(2, failures - 1), Math.Max(FirstRetryAfter.Ticks, RetryAfterMax.Ticks)));

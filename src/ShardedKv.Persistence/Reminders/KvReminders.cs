@@ -1,13 +1,18 @@
+using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
+using System.Security.Cryptography;
+using System.Text;
 using Akka.Actor;
 using Akka.Event;
 using Google.Protobuf;
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Typed;
 using ShardedKv.Persistence.Access;
 using ShardedKv.Persistence.Formats;
 using ShardedKv.Persistence.Reminders;
+using static System.FormattableString;
 
 namespace ShardedKv.Persistence;
 
@@ -21,10 +26,13 @@ public sealed class KvReminders
     /// <summary>The longest serialized message: 64 KiB, so that it fits into a frame of Akka.Remote.</summary>
     public const int MessageBytesMax = 64 << 10;
 
+    private const int CancellationsAtOnce = 64;
+
     private static readonly TimeSpan StoreWaitMax = TimeSpan.FromSeconds(10);
 
     private readonly ActorSystem _system;
     private readonly Payloads _payloads;
+    private readonly JobWatch _watch;
 
     /// <param name="system">Its serializers convert the messages.</param>
     /// <param name="queue">Up to 100 ASCII letters, digits, dots, hyphens and underscores.</param>
@@ -34,6 +42,7 @@ public sealed class KvReminders
         ArgumentNullException.ThrowIfNull(system);
         (_system, _payloads) = (system, new Payloads((ExtendedActorSystem)system, defaultSerializer: null));
         (Queue, Options, Keys) = (TextKeys.CheckedName(queue, "a queue"), options ?? new(), new ReminderKeys(queue));
+        _watch = JobWatch.Of(system, Options.Store, Options.Time);
     }
 
     /// <summary>The queue's name.</summary>
@@ -62,7 +71,8 @@ public sealed class KvReminders
     public void Start(ICanTell receiver)
     {
         ArgumentNullException.ThrowIfNull(receiver);
-        var runner = new ReminderRunner(this, receiver, _system, Logging.GetLogger(_system, typeof(KvReminders)));
+        var runner = new ReminderRunner(this, receiver, Logging.GetLogger(_system, typeof(KvReminders)));
+        _watch.Include(Queue);
 
         // Deliveries end before the receivers do, so that a shutdown fails none.
         new BackgroundWork(_system, CoordinatedShutdown.PhaseServiceRequestsDone, $"reminders.{Queue}")
@@ -74,12 +84,15 @@ public sealed class KvReminders
     /// time, so a program can set it at every start.
     /// </summary>
     /// <param name="name">Up to 1,024 bytes.</param>
-    /// <exception cref="ArgumentException">The name is invalid, or the message is too long or cannot be serialized.
-    /// </exception>
+    /// <exception cref="ArgumentException">The name is invalid, or the message is too long or does not come back
+    /// equal from its serializer.</exception>
     public Task SetAsync(string name, object message, KvSchedule schedule, CancellationToken cancellation = default) =>
         TransactAsync(Setting(name, message, schedule, cancellation), cancellation);
 
-    /// <summary>Sets a reminder when the transaction commits.</summary>
+    /// <summary>
+    /// Sets a reminder when the transaction commits. In a projection's handler, the same event always gives it the same
+    /// ID. A replayed event sets no reminder, and only corrects one that it has set before and that still waits.
+    /// </summary>
     /// <inheritdoc cref="SetAsync(string, object, KvSchedule, CancellationToken)"/>
     public Task SetInAsync(KvTransaction transaction, string name, object message, KvSchedule schedule) =>
         transaction.Expect(Setting(name, message, schedule, CancellationToken.None)(transaction));
@@ -90,12 +103,70 @@ public sealed class KvReminders
     public Task<bool> CancelAsync(string name, CancellationToken cancellation = default) =>
         TransactAsync(transaction => CancelInAsync(transaction, name), cancellation);
 
-    /// <summary>Deletes a reminder when the transaction commits.</summary>
+    /// <summary>Deletes a reminder when the transaction commits. It does nothing for an event that a projection
+    /// replays.</summary>
     /// <inheritdoc cref="CancelAsync"/>
-    public Task<bool> CancelInAsync(KvTransaction transaction, string name) =>
-        transaction.Expect(new ReminderChange(transaction, Keys, Checked(name)).CancelAsync());
+    public Task<bool> CancelInAsync(KvTransaction transaction, string name)
+    {
+        var change = new ReminderChange(transaction, Keys, Checked(name));
+        return transaction.Event is { IsReplay: true }
+            ? Task.FromResult(false)
+            : transaction.Expect(change.CancelAsync());
+    }
 
-    /// <summary>Delivers a failed occurrence again, with its ID and a new round of attempts.</summary>
+    /// <summary>
+    /// Deletes the waiting and failed reminders whose names begin with a prefix. It deletes them one by one, so call it
+    /// again after a failure.
+    /// </summary>
+    /// <param name="prefix">An empty prefix matches all reminders of the queue.</param>
+    /// <returns>The number of reminders that it has deleted.</returns>
+    public async Task<long> CancelByPrefixAsync(string prefix, CancellationToken cancellation = default)
+    {
+        ArgumentNullException.ThrowIfNull(prefix);
+        var store = await StoreAsync(cancellation).ConfigureAwait(false);
+        var names = new[] { Keys.Waiting(prefix), Keys.Failed(prefix) }.ToAsyncEnumerable()
+            .SelectMany(start =>
+                store.RowsAsync(new Scan(KeyRange.Prefix(start)) { Content = ScanContent.Keys }, cancellation))
+            .Select(row => Keys.NameOfRow(row.Key));
+        var count = 0L;
+        var parallel =
+            new ParallelOptions { MaxDegreeOfParallelism = CancellationsAtOnce, CancellationToken = cancellation };
+        await Parallel.ForEachAsync(names, parallel, async (name, end) =>
+        {
+            var isDeleted = await store.TransactAsync(one => new ReminderChange(one, Keys, name).CancelAsync(), end)
+                .ConfigureAwait(false);
+            Interlocked.Add(ref count, isDeleted && ReminderKeys.OwnerOf(name) == name ? 1 : 0);
+        }).ConfigureAwait(false);
+        return count;
+    }
+
+    /// <summary>
+    /// Stops the queue's deliveries on all members until <see cref="ResumeAsync"/>. Reminders can still be set, and a
+    /// message that is on its way still arrives.
+    /// </summary>
+    /// <exception cref="KvPersistenceException">The cluster's feature level does not allow it yet.</exception>
+    public async Task PauseAsync(CancellationToken cancellation = default)
+    {
+        // A node that knows the time also knows its cluster's level.
+        await NowAsync(cancellation).ConfigureAwait(false);
+        if (!await HasLevelAsync(cancellation).ConfigureAwait(false))
+        {
+            throw new KvPersistenceException(
+                $"The queue '{Queue}' cannot be paused at the cluster's feature level: {FeatureLevels.Remedy}");
+        }
+
+        await WritePauseAsync([], cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Ends a pause. The reminders that have fallen due meanwhile are delivered now.</summary>
+    public Task ResumeAsync(CancellationToken cancellation = default) => WritePauseAsync(null, cancellation);
+
+    /// <summary>Returns whether the queue waits for <see cref="ResumeAsync"/>.</summary>
+    public async Task<bool> IsPausedAsync(CancellationToken cancellation = default) => await TransactAsync(
+        async transaction => await transaction.GetAsync(Keys.Paused).ConfigureAwait(false) is not null, cancellation)
+        .ConfigureAwait(false);
+
+    /// <summary>Delivers a reminder's failed occurrences again, with their IDs and a new round of attempts.</summary>
     /// <returns>False if it is not among the failed reminders.</returns>
     public Task<bool> RetryAsync(string name, CancellationToken cancellation = default) =>
         TransactAsync(transaction => new ReminderChange(transaction, Keys, Checked(name)).RetryAsync(), cancellation);
@@ -109,7 +180,7 @@ public sealed class KvReminders
     public IAsyncEnumerable<KvReminder> ListAsync(string prefix = "", CancellationToken cancellation = default) =>
         RowsAsync(KeyRange.Prefix(Keys.Waiting(prefix)), cancellation);
 
-    /// <summary>Lists the occurrences whose attempts have all failed. It has the last one of each reminder.</summary>
+    /// <summary>Lists the occurrences whose attempts have all failed, in the order of their names.</summary>
     public IAsyncEnumerable<KvReminder> ListFailedAsync(string prefix = "", CancellationToken cancellation = default) =>
         RowsAsync(KeyRange.Prefix(Keys.Failed(prefix)), cancellation);
 
@@ -153,15 +224,47 @@ public sealed class KvReminders
         var (type, bytes) = Serialize(Checked(name), message ?? throw new ArgumentNullException(nameof(message)));
         return async transaction =>
         {
+            // A handler's transaction goes on to the next event, so the event is read before the first await.
+            var (cause, change) = (transaction.Event, new ReminderChange(transaction, Keys, name));
             var now = await NowAsync(cancellation).ConfigureAwait(false);
             var row = new ReminderRow { Type = type, Payload = ByteString.CopyFrom(bytes), Repeats = schedule.Repeats };
             (row.Id, row.Due) = (Random.Shared.NextInt64(), schedule.FirstAfter(now));
 
             // A place in the past would make the reader of the queue pass over all deleted places again.
             row.AttemptAt = Math.Max(row.Due, now.Earliest.UtcTicks);
-            return await new ReminderChange(transaction, Keys, name).SetAsync(row).ConfigureAwait(false);
+            if (cause is null)
+            {
+                return await change.SetAsync(row).ConfigureAwait(false);
+            }
+
+            // The times of a cron expression do not depend on when it is set, so they stay in its IDs.
+            var hasAlias = schedule.Repeats is not { Interval: 0 }
+                && await HasLevelAsync(cancellation).ConfigureAwait(false);
+            row.Id = row.SetBy = HashOf(name, cause);
+            row.Alias = hasAlias ? new() { Due = row.Due, Time = cause.Timestamp } : null;
+            var changing = cause.IsReplay ? change.CorrectAsync(row, hasAlias && schedule.IsAt) : change.SetAsync(row);
+            return await changing.ConfigureAwait(false);
         };
     }
+
+    /// <summary>It is part of the stored format, and never 0.</summary>
+    private long HashOf(string name, HandledEvent cause)
+    {
+        var text = Invariant($"{Queue}/{cause.SequenceNr}/{cause.Timestamp}/{name.Length}/{name}{cause.PersistenceId}");
+        return BinaryPrimitives.ReadInt64BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(text))) | 1;
+    }
+
+    private async Task<bool> HasLevelAsync(CancellationToken cancellation) => await JobsLevel
+        .IsReachedAsync(await StoreAsync(cancellation).ConfigureAwait(false), cancellation).ConfigureAwait(false);
+
+    private Task<bool> WritePauseAsync(byte[]? value, CancellationToken cancellation) => TransactAsync(
+        transaction =>
+        {
+            transaction.Write(Keys.Paused, value);
+            transaction.Write(Keys.PauseSignal, value);
+            return Task.FromResult(true);
+        },
+        cancellation);
 
     private (PayloadType Type, byte[] Bytes) Serialize(string name, object message)
     {
@@ -175,9 +278,16 @@ public sealed class KvReminders
             var read = bytes.Length <= MessageBytesMax
                 ? _payloads.Deserialize(type, bytes)
                 : throw new NotSupportedException($"It has {bytes.Length} bytes, and the limit is {MessageBytesMax}.");
-            return message is not ValueType || read.GetType() == message.GetType()
-                ? (type, bytes)
-                : throw new NotSupportedException($"It would arrive as {read.GetType().Name}. Wrap it in a record.");
+            if (message is ValueType && read.GetType() != message.GetType())
+            {
+                throw new NotSupportedException($"It would arrive as {read.GetType().Name}. Wrap it in a record.");
+            }
+
+            return MessageComparison.FirstDifference(message, read) is { } path
+                ? throw new NotSupportedException(
+                    $"It does not come back equal from its serializer, because {path} differs. Give each member an "
+                    + "exact type and a setter or a constructor parameter, or bind another serializer.")
+                : (type, bytes);
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {

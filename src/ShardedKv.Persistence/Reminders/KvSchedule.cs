@@ -25,6 +25,8 @@ public sealed class KvSchedule
 
     internal Repetition? Repeats { get; }
 
+    internal bool IsAt => _first is not null;
+
     /// <summary>Once, so long after the reminder is set.</summary>
     /// <param name="delay">From zero to 100 years.</param>
     public static KvSchedule After(TimeSpan delay)

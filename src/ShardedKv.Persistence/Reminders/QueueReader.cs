@@ -1,23 +1,21 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Threading.Channels;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Persistence.Access;
+using ShardedKv.Persistence.Formats;
 
 namespace ShardedKv.Persistence.Reminders;
 
 /// <summary>Delivers the reminders of a queue as they fall due, and stores the outcomes.</summary>
 /// <remarks>
-/// It keeps only its position and the reminders that are on their way, so waiting ones cost nothing. A watch moves the
-/// position back when an earlier reminder is set. An outcome is stored only if the reminder is still as it was read. So
-/// a second reader can repeat a delivery, but can neither lose a reminder nor revive one.
+/// It keeps only its positions and the reminders that are on their way, so waiting ones cost nothing. A watch moves the
+/// positions back when an earlier reminder is set. An outcome is stored only if the reminder is still as it was read.
+/// So a second reader can repeat a delivery, but can neither lose a reminder nor revive one.
 /// </remarks>
-internal sealed class QueueReader(
-    KvReminders queue, ReminderRows rows, Func<PlacedReminder, CancellationToken, Task<string?>> deliver)
+internal sealed class QueueReader
 {
-    /// <summary>After so many failures in a row another member gets its turn, because the fault may be here.</summary>
-    private const int FailuresInARowMax = 5;
-
     /// <summary>Each outcome takes up to five of a transaction's operations, and twice the bytes of its row.</summary>
     private const int OutcomesAtOnce = 200;
 
@@ -28,12 +26,6 @@ internal sealed class QueueReader(
 
     private const int TakenBytesMax = 32 << 20;
 
-    private const int PlacesAtOnce = 3 * ReminderRows.RowsAtOnce;
-
-    /// <summary>A listing ends here, or each one could pass over the deleted places of all cancelled reminders.
-    /// </summary>
-    private const long LookAhead = 30 * TimeSpan.TicksPerSecond;
-
     /// <summary>Reminders that fall due within this time share their reads.</summary>
     private const long SleepMin = 10 * TimeSpan.TicksPerMillisecond;
 
@@ -42,61 +34,75 @@ internal sealed class QueueReader(
 
     private static readonly TimeSpan StopWaitMax = TimeSpan.FromSeconds(1);
 
-    private readonly CancellationToken _abort = rows.Store.Cancellation;
+    private readonly KvReminders _queue;
+    private readonly ReminderRows _rows;
+    private readonly ReminderSender _sender;
+    private readonly DeliveryTurns _turns;
+    private readonly QueueLane _first;
+    private readonly QueueLane _retries;
+
+    /// <summary>While stalled messages hold up <see cref="_first"/>, this lane takes what has just fallen due.
+    /// </summary>
+    private readonly QueueLane _recent;
+
     private readonly Channel<bool> _wakeUps = Channel.CreateBounded<bool>(1);
 
     /// <summary>It has at most one outcome for each place in <see cref="_taken"/>.</summary>
-    private readonly ConcurrentQueue<(PlacedReminder Due, string? Error)> _outcomes = new();
+    private readonly ConcurrentQueue<Outcome> _outcomes = new();
 
     /// <summary>The places whose outcomes are not stored yet, with the sizes of their rows.</summary>
     private readonly Dictionary<Key, int> _taken = [];
 
-    /// <summary>All earlier places have been taken.</summary>
-    private Key _position = rows.Keys.Places[0];
-
     private int _takenBytes;
-    private int _unanswered;
-    private int _failuresInARow;
+    private int _unansweredRetries;
+    private bool _isPaused;
 
-    private int Room => _takenBytes > TakenBytesMax ? 0 : Math.Min(
-        queue.Options.ConcurrencyMax - Volatile.Read(ref _unanswered),
-        queue.Options.ConcurrencyMax + UnstoredMax - _taken.Count);
+    private QueueReader(KvReminders queue, ReminderRows rows, ReminderSender sender, DeliveryTurns turns)
+    {
+        (_queue, _rows, _sender, _turns, _retries) = (queue, rows, sender, turns, new(rows, isForRetries: true));
+        (_first, _recent) = (new(rows, isForRetries: false, _retries), new(rows, isForRetries: false));
+    }
+
+    private CancellationToken Abort => _rows.Store.Cancellation;
 
     /// <summary>Completes when another member should have its turn.</summary>
     /// <param name="stop">After this it waits a moment for the last replies, so that they are not repeated.</param>
     public static async Task RunAsync(
-        KvReminders queue,
-        IKvStore store,
-        Func<PlacedReminder, CancellationToken, Task<string?>> deliver,
-        CancellationToken stop)
+        KvReminders queue, IKvStore store, ReminderSender sender, DeliveryTurns turns, CancellationToken stop)
     {
+        var began = Stopwatch.GetTimestamp();
         using var abort = new CancellationTokenSource();
-        using var stopping = stop.Register(() => abort.CancelAfter(StopWaitMax));
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        using var stopping = end.Token.Register(() => abort.CancelAfter(StopWaitMax));
         try
         {
             var rows = new ReminderRows(new StoreCalls(store, TimeSpan.MaxValue, abort.Token), queue.Keys);
-            await new QueueReader(queue, rows, deliver).LoopAsync(stop).ConfigureAwait(false);
+            await new QueueReader(queue, rows, sender, turns).LoopAsync(began, end).ConfigureAwait(false);
         }
         finally
         {
+            turns.End(Stopwatch.GetElapsedTime(began));
             await abort.CancelAsync().ConfigureAwait(false);
         }
     }
 
-    private async Task LoopAsync(CancellationToken stop)
+    private async Task LoopAsync(long began, CancellationTokenSource end)
     {
         using var timer = new Timer(_ => Wake());
-        using var stopping = stop.Register(Wake);
+        using var stopping = end.Token.Register(Wake);
+        var writer = new OutcomeWriter(_rows, _queue.Options);
         var watching = Task.FromResult(await WatchAsync(null).ConfigureAwait(false));
         var storing = Task.FromResult<Key[][]>([]);
-        while (_taken.Count > 0 || !(stop.IsCancellationRequested || _failuresInARow >= FailuresInARowMax))
+        while (_taken.Count > 0 || !end.IsCancellationRequested)
         {
-            var time = await queue.NowAsync(_abort).ConfigureAwait(false);
+            var time = await _queue.NowAsync(Abort).ConfigureAwait(false);
             var now = time.Earliest.UtcTicks;
             if (watching.IsCompleted)
             {
-                var (first, next) = await watching.ConfigureAwait(false);
-                _position = first < _position ? first.Value : _position;
+                var (first, mayBeResumed, next) = await watching.ConfigureAwait(false);
+                _first.MoveBackTo(first);
+                _recent.MoveBackTo(first);
+                _isPaused &= !mayBeResumed;
                 watching = Waking(WatchAsync(next));
             }
 
@@ -104,61 +110,111 @@ internal sealed class QueueReader(
                 && (stored.Length > 0 || !_outcomes.IsEmpty))
             {
                 _takenBytes -= stored.SelectMany(places => places).Sum(Forget);
-                storing = Waking(Task.WhenAll(Batches().Select(outcomes => StoreAsync(outcomes, now))));
+                storing = Waking(Task.WhenAll(Batches().Select(outcomes => writer.StoreAsync(outcomes, now))));
                 continue;
             }
 
-            var wait = rows.Keys.TimeOfPlace(_position) - now;
-            var isEnding = stop.IsCancellationRequested
-                || _failuresInARow >= FailuresInARowMax + queue.Options.ConcurrencyMax;
-            if (wait <= 0 && Room > 0 && !isEnding)
+            var (lane, room) = end.IsCancellationRequested || _isPaused ? default : Choose(now);
+            if (_turns.IsOver(Stopwatch.GetElapsedTime(began), isIdle: lane is null && _taken.Count == 0))
             {
-                await TakeAsync(now).ConfigureAwait(false);
+                await end.CancelAsync().ConfigureAwait(false);
+            }
+            else if (lane is not null)
+            {
+                await TakeAsync(lane, room, now).ConfigureAwait(false);
                 continue;
             }
 
-            var sleep = time.IsSimulated ? SleepMin : wait > 0 ? Math.Clamp(wait, SleepMin, SleepMax) : SleepMax;
-            timer.Change(TimeSpan.FromTicks(sleep), Timeout.InfiniteTimeSpan);
-            await _wakeUps.Reader.ReadAsync(_abort).ConfigureAwait(false);
+            timer.Change(TimeSpan.FromTicks(time.IsSimulated ? SleepMin : SleepAt(now)), Timeout.InfiniteTimeSpan);
+            await _wakeUps.Reader.ReadAsync(Abort).ConfigureAwait(false);
         }
     }
 
-    /// <returns>The first place that may be new, if any, and where the watch goes on.</returns>
-    private async Task<(Key? First, SessionToken Next)> WatchAsync(SessionToken? from)
+    /// <summary>First attempts go before retries, which get at most half of the room.</summary>
+    /// <returns>No lane if nothing can be sent now.</returns>
+    private (QueueLane? Lane, int Room) Choose(long now)
     {
-        var watch = new Watch(rows.Keys.Places.All);
+        var ((active, stalled), most) = (_sender.Replies.Count(), _queue.Options.ConcurrencyMax);
+        var counted = _queue.Options.StrictConcurrency is null ? active : active + stalled;
+        var room = Math.Min(most - counted, most + UnstoredMax + stalled - _taken.Count);
+        if (room <= 0 || _takenBytes > TakenBytesMax)
+        {
+            return default;
+        }
+
+        var recently = now - (3 * _sender.Replies.StallMin.Ticks / 2);
+        if (stalled > 0 && _first.Time < recently && _recent.Time <= now)
+        {
+            _recent.Position = _recent.Time < recently ? _rows.Keys.Places[recently] : _recent.Position;
+            return (_recent, room);
+        }
+
+        var retryRoom = Math.Min(room, ((most + 1) / 2) - Volatile.Read(ref _unansweredRetries));
+        return _first.Time <= now ? (_first, room)
+            : _retries.Time <= now && retryRoom > 0 ? (_retries, retryRoom)
+            : default;
+    }
+
+    /// <summary>Nothing wakes the reader when a message stalls or its turn is over, so it looks for those.</summary>
+    private long SleepAt(long now)
+    {
+        var sleep = _isPaused ? SleepMax : Math.Min(WaitOf(_first), WaitOf(_retries));
+        return Math.Clamp(sleep, SleepMin, _turns.IsTroubled ? TimeSpan.TicksPerSecond : SleepMax);
+
+        long WaitOf(QueueLane lane) => lane.Time > now ? lane.Time - now : _sender.Replies.StallMin.Ticks / 10;
+    }
+
+    /// <returns>The first place that may be new, if any, whether a pause may have ended, and where the watch goes on.
+    /// </returns>
+    private async Task<(Key? First, bool MayBeResumed, SessionToken Next)> WatchAsync(SessionToken? from)
+    {
+        var (places, signal) = (_rows.Keys.Places, _rows.Keys.PauseSignal);
+        var watch = new Watch(new KeyRange(places.Prefix, KeyRange.Only(signal).To));
         if (from is not null
-            && await rows.Store.AskAsync(watch with { From = from }).ConfigureAwait(false) is Watched news)
+            && await _rows.Store.AskAsync(watch with { From = from }).ConfigureAwait(false) is Watched news)
         {
-            return (news.Changes.Where(one => one.Kind == ChangeKind.Put).Min(one => (Key?)one.Key), news.Next);
+            var added = news.Changes.Where(one => one.Kind == ChangeKind.Put && one.Key != signal);
+            return (added.Min(one => (Key?)one.Key), news.Changes.Any(one => one.Key == signal), news.Next);
         }
 
-        return (rows.Keys.Places[0], (await rows.Store.ExpectAsync<Watched>(watch).ConfigureAwait(false)).Next);
+        return (places[0], true, (await _rows.Store.ExpectAsync<Watched>(watch).ConfigureAwait(false)).Next);
     }
 
-    private async Task TakeAsync(long now)
+    private async Task TakeAsync(QueueLane lane, int room, long now)
     {
-        var end = rows.Keys.Places[now + LookAhead];
-        var scan = new Scan(new KeyRange(_position, end)) { Limit = Math.Min(Room, PlacesAtOnce) };
-        var page = await rows.Store.ExpectAsync<Scanned>(scan).ConfigureAwait(false);
-        var places = page.Rows.Select(row => row.Key).TakeWhile(place => rows.Keys.TimeOfPlace(place) <= now).ToList();
-        _position = places.Count < page.Rows.Length ? page.Rows[places.Count].Key
-            : page.Next is { } last ? KeyRange.Only(last).To!.Value
-            : end;
-        var reads =
-            places.Where(place => !_taken.ContainsKey(place)).Chunk(ReminderRows.RowsAtOnce).Select(rows.AtAsync);
-        foreach (var due in (await Task.WhenAll(reads).ConfigureAwait(false)).SelectMany(read => read))
+        var places = await lane.NextAsync(room, now, _taken.ContainsKey).ConfigureAwait(false);
+        var reads = await Task.WhenAll(places.Chunk(ReminderRows.RowsAtOnce).Select(_rows.AtAsync))
+            .ConfigureAwait(false);
+        _isPaused = Array.Exists(reads, read => read.IsPaused);
+        if (_isPaused)
         {
+            lane.MoveBackTo(places[0]);
+            return;
+        }
+
+        _retries.RestIfPast(_first.Position);
+        foreach (var due in reads.SelectMany(read => read.Reminders))
+        {
+            // A reminder that this member cannot deliver stays as it is, and so becomes overdue if no other member can.
+            var reminder = due.Row is null ? null : _sender.Open(due.Name, due.Row);
+            if (due.Row is not null && reminder is null)
+            {
+                _turns.NoteOwnFault();
+                continue;
+            }
+
             _takenBytes += _taken[due.Place] = due.Row?.CalculateSize() ?? 0;
-            _ = AttemptAsync(due);
+            _ = AttemptAsync(due, reminder);
         }
     }
 
-    private async Task AttemptAsync(PlacedReminder due)
+    private async Task AttemptAsync(PlacedReminder due, KvReminder? reminder)
     {
-        Interlocked.Increment(ref _unanswered);
-        _outcomes.Enqueue((due, due.Row is null ? null : await deliver(due, _abort).ConfigureAwait(false)));
-        Interlocked.Decrement(ref _unanswered);
+        var retries = ReminderKeys.IsRetry(due.Place) ? 1 : 0;
+        Interlocked.Add(ref _unansweredRetries, retries);
+        var error = reminder is null ? null : await _sender.SendAsync(reminder, Abort).ConfigureAwait(false);
+        _outcomes.Enqueue(new(due, error));
+        Interlocked.Add(ref _unansweredRetries, -retries);
         Wake();
     }
 
@@ -166,7 +222,7 @@ internal sealed class QueueReader(
     private int Forget(Key place) => _taken.Remove(place, out var bytes) ? bytes : 0;
 
     /// <summary>All outcomes that wait now, in one batch for each transaction.</summary>
-    private IEnumerable<Dictionary<Key, (PlacedReminder Due, string? Error)>> Batches()
+    private IEnumerable<Dictionary<Key, Outcome>> Batches()
     {
         for (var left = _outcomes.Count; left > 0;)
         {
@@ -176,49 +232,17 @@ internal sealed class QueueReader(
         }
     }
 
-    private Dictionary<Key, (PlacedReminder Due, string? Error)> NextOutcomes()
+    private Dictionary<Key, Outcome> NextOutcomes()
     {
-        var (outcomes, bytes) = (new Dictionary<Key, (PlacedReminder, string?)>(), 0);
+        var (outcomes, bytes) = (new Dictionary<Key, Outcome>(), 0);
         while (outcomes.Count < OutcomesAtOnce && bytes < RowBytesAtOnce && _outcomes.TryDequeue(out var next))
         {
             outcomes.Add(next.Due.Place, next);
             bytes += _taken[next.Due.Place] + (3 * (next.Due.Place.Span.Length + (next.Error?.Length ?? 0)));
-            _failuresInARow = next.Error is null ? 0 : _failuresInARow + 1;
+            _turns.NoteAttempt(hasFailed: next.Error is not null);
         }
 
         return outcomes;
-    }
-
-    /// <returns>The places that are done with.</returns>
-    private async Task<Key[]> StoreAsync(Dictionary<Key, (PlacedReminder Due, string? Error)> outcomes, long now)
-    {
-        var read = outcomes.Values.Select(outcome => outcome.Due).ToList();
-        while (read.Count > 0 && !await rows.Store.CommitAsync(
-            read.Where(due => due.Row is not null)
-                .Select(due => StoreCalls.Unchanged(rows.Keys.Waiting(due.Name), due.Revision)),
-            read.SelectMany(due => WritesOf(due, outcomes[due.Place].Error, now))).ConfigureAwait(false))
-        {
-            // Some were replaced or cancelled meanwhile, as a receiver often does before it replies.
-            read.Clear();
-            foreach (var places in outcomes.Keys.Chunk(ReminderRows.RowsAtOnce))
-            {
-                var again = await rows.AtAsync(places).ConfigureAwait(false);
-                read.AddRange(again.Where(due => due.Row is null || outcomes[due.Place].Due.Row is not null));
-            }
-        }
-
-        return [.. outcomes.Keys];
-    }
-
-    private IEnumerable<KvRequest> WritesOf(PlacedReminder due, string? error, long now)
-    {
-        // A restore over newer reminders leaves places that belong to none.
-        var state = new ReminderState(due.Row, Failed: null);
-        var writes = due.Row is null
-            ? [(due.Place, null)]
-            : state.WritesTo(state.AfterAttempt(error, now, queue.Options), rows.Keys, due.Name);
-        return writes.Select(KvRequest (write) =>
-            write.Value is { } value ? new Put(write.Key, value) : new Delete(write.Key));
     }
 
     private void Wake() => _wakeUps.Writer.TryWrite(true);

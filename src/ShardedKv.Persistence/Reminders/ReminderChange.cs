@@ -1,105 +1,101 @@
-using Google.Protobuf;
-using ShardedKv.Core.Keys;
+using ShardedKv.Core.Typed;
 using ShardedKv.Persistence.Formats;
 
 namespace ShardedKv.Persistence.Reminders;
 
-/// <summary>What is stored under a reminder's name, and the rules by which it changes.</summary>
-internal sealed record ReminderState(ReminderRow? Waiting, ReminderRow? Failed)
-{
-    public ReminderState Set(ReminderRow row) => row.Repeats is not null && row.Repeats.Equals(Waiting?.Repeats)
-        ? this with { Waiting = new(Waiting) { Type = row.Type, Payload = row.Payload } }
-        : new(row, null);
-
-    public ReminderState Retry() => Failed is null
-        ? this
-        : new(
-            new(Waiting ?? Failed) { Due = Failed.Due, AttemptAt = Failed.AttemptAt, Failures = 0, Error = "" }, null);
-
-    /// <param name="error">Null if the receiver has acknowledged the waiting occurrence.</param>
-    public ReminderState AfterAttempt(string? error, long now, KvReminderOptions options)
-    {
-        var failed =
-            error is null ? null : new ReminderRow(Waiting) { Failures = Waiting!.Failures + 1, Error = error };
-        if (failed?.Failures < options.AttemptsMax)
-        {
-            failed.AttemptAt = now + options.PauseAfter(failed.Failures).Ticks;
-            return this with { Waiting = failed };
-        }
-
-        try
-        {
-            var next = KvSchedule.NextAfter(Waiting!.Repeats, Waiting.Due, now) is { } due
-                ? new ReminderRow(Waiting) { Due = due, AttemptAt = due, Failures = 0, Error = "" }
-                : null;
-            return new(next, failed ?? Failed);
-        }
-        catch (Exception unknown) when (unknown is TimeZoneNotFoundException or InvalidTimeZoneException)
-        {
-            // Another member may know the zone.
-            return failed is null ? AfterAttempt(unknown.Message, now, options) : new(null, failed);
-        }
-    }
-
-    /// <returns>The keys that differ in the next state. A null value stands for a deletion.</returns>
-    public IEnumerable<(Key Key, byte[]? Value)> WritesTo(ReminderState next, ReminderKeys keys, string name)
-    {
-        if (!Equals(Failed, next.Failed))
-        {
-            yield return (keys.Failed(name), next.Failed?.ToByteArray());
-        }
-
-        if (Equals(Waiting, next.Waiting))
-        {
-            yield break;
-        }
-
-        // A new message alone keeps the place. Otherwise a receiver that changes it would get it again and again.
-        if (next.Waiting is { } changed && AttemptOf(changed) == AttemptOf(Waiting))
-        {
-            yield return (keys.Waiting(name), changed.ToByteArray());
-            yield break;
-        }
-
-        var row = next.Waiting is null ? null : new ReminderRow(next.Waiting) { Ticket = Random.Shared.NextInt64() };
-        yield return (keys.Waiting(name), row?.ToByteArray());
-        if (Waiting is not null)
-        {
-            yield return (keys.Place(name, Waiting), null);
-        }
-
-        if (row is not null)
-        {
-            yield return (keys.Place(name, row), []);
-        }
-    }
-
-    private static (long?, long?, long?, int?) AttemptOf(ReminderRow? row) =>
-        (row?.Id, row?.Due, row?.AttemptAt, row?.Failures);
-}
-
 /// <summary>Changes one reminder in a transaction. Each method returns whether it changes anything.</summary>
 internal sealed class ReminderChange(KvTransaction transaction, ReminderKeys keys, string name)
 {
-    public Task<bool> SetAsync(ReminderRow row) => ChangeAsync(state => state.Set(row));
+    private KvStore Store => KvStore.LinearizableOf(transaction.Store).WithoutPrefix();
 
-    public Task<bool> CancelAsync() => ChangeAsync(_ => new(null, null));
-
-    public Task<bool> RetryAsync() => ChangeAsync(state => state.Retry());
-
-    private async Task<bool> ChangeAsync(Func<ReminderState, ReminderState> change)
+    public async Task<bool> SetAsync(ReminderRow row)
     {
-        var (waiting, failed) = (keys.Waiting(name), keys.Failed(name));
-        await Task.WhenAll(transaction.GetAsync(waiting), transaction.GetAsync(failed)).ConfigureAwait(false);
+        var state = await ReadAsync(name).ConfigureAwait(false);
+        var extras = await ExtrasAsync(state.Waiting is { HasExtras: true } && !state.KeepsSeries(row))
+            .ConfigureAwait(false);
+        return ChangeAll(extras, _ => ReminderState.None) | Change(name, present => present.Set(row));
+    }
+
+    /// <inheritdoc cref="ReminderState.Correct"/>
+    public async Task<bool> CorrectAsync(ReminderRow row, bool movesTime)
+    {
+        await ReadAsync(name).ConfigureAwait(false);
+        return Change(name, state => state.Correct(row, movesTime));
+    }
+
+    /// <param name="searches">Whether it also looks for the extra rows that an earlier release has left when it
+    /// cancelled or replaced the reminder.</param>
+    public async Task<bool> CancelAsync(bool searches = false)
+    {
+        var state = await ReadAsync(name).ConfigureAwait(false);
+        var extras = await ExtrasAsync(searches || state.Waiting is { HasExtras: true }).ConfigureAwait(false);
+        return ChangeAll([name, .. extras], _ => ReminderState.None);
+    }
+
+    /// <summary>Lets all failed occurrences wait again. It must be the transaction's only change of the reminder.
+    /// </summary>
+    public async Task<bool> RetryAsync()
+    {
+        var state = await ReadAsync(name).ConfigureAwait(false);
+        var extras = await ExtrasAsync(mayExist: true).ConfigureAwait(false);
+        if (state is { Waiting: { } series, Failed: { } failed } && extras.Length < OutcomeWriter.ExtrasMax
+            && await JobsLevel.IsReachedAsync(Store, CancellationToken.None).ConfigureAwait(false))
+        {
+            var extra = ReminderKeys.ExtraOf(name, KvReminder.IdOf(failed));
+            await ReadAsync(extra).ConfigureAwait(false);
+            Change(name, _ => new(new(series) { HasExtras = true }, null));
+            Change(extra, present => present with { Failed = ReminderState.AsExtra(failed) });
+            extras = [.. extras, extra];
+        }
+
+        return ChangeAll([name, .. extras], present => present.Retry(state.Waiting));
+    }
+
+    public async Task<bool> AcknowledgeAsync(string occurrenceId, long now)
+    {
+        string[] names = [name, ReminderKeys.ExtraOf(name, occurrenceId)];
+        await Task.WhenAll(names.Select(ReadAsync)).ConfigureAwait(false);
+        return ChangeAll(names, state => state.Acknowledge(occurrenceId, now));
+    }
+
+    /// <returns>The names of the reminder's extra rows, which the transaction has then read.</returns>
+    private async Task<string[]> ExtrasAsync(bool mayExist)
+    {
+        if (!mayExist)
+        {
+            return [];
+        }
+
+        var names = await ReminderRows.ExtrasAsync(keys, name, scan => Store.RowsAsync(scan, CancellationToken.None))
+            .ConfigureAwait(false);
+        await Task.WhenAll(names.Select(ReadAsync)).ConfigureAwait(false);
+        return names;
+    }
+
+    private async Task<ReminderState> ReadAsync(string rowName)
+    {
+        await Task.WhenAll(transaction.GetAsync(keys.Waiting(rowName)), transaction.GetAsync(keys.Failed(rowName)))
+            .ConfigureAwait(false);
+        return Recall(rowName);
+    }
+
+    private bool ChangeAll(string[] rowNames, Func<ReminderState, ReminderState> change) =>
+        Array.ConvertAll(rowNames, rowName => Change(rowName, change)).Contains(true);
+
+    private bool Change(string rowName, Func<ReminderState, ReminderState> change)
+    {
         lock (transaction.Gate)
         {
-            var state = new ReminderState(RowOf(waiting), RowOf(failed));
-            var writes = state.WritesTo(change(state), keys, name).ToList();
+            var state = Recall(rowName);
+            var writes = state.WritesTo(change(state), keys, rowName).ToList();
             writes.ForEach(write => transaction.Write(write.Key, write.Value));
             return writes.Count > 0;
         }
     }
 
-    private ReminderRow? RowOf(Key key) =>
-        transaction.Recall(key) is { } bytes ? ReminderRow.Parser.ParseFrom(bytes.Span) : null;
+    private ReminderState Recall(string rowName) => new(
+        RowIn(transaction.Recall(keys.Waiting(rowName))), RowIn(transaction.Recall(keys.Failed(rowName))));
+
+    private static ReminderRow? RowIn(ReadOnlyMemory<byte>? value) =>
+        value is { } bytes ? ReminderRow.Parser.ParseFrom(bytes.Span) : null;
 }

@@ -9,13 +9,16 @@ namespace ShardedKv.Persistence.Reminders;
 /// <param name="Row">Null if the reminder no longer has this place.</param>
 internal sealed record PlacedReminder(Key Place, string Name, ReminderRow? Row, Revision? Revision);
 
+/// <param name="Overdue">How long the first attempt has been due. It is zero while the queue is paused.</param>
+internal sealed record QueueFigures(string Queue, TimeSpan Overdue, long Failed, bool IsPaused);
+
 /// <summary>Reads a queue without an actor system, and so without deserializing its messages.</summary>
 internal sealed record ReminderRows(StoreCalls Store, ReminderKeys Keys)
 {
     /// <summary>So many of the longest rows fit into one reply.</summary>
     public const int RowsAtOnce = 100;
 
-    /// <summary>The queues that have a waiting or failed reminder.</summary>
+    /// <summary>The queues that have a waiting or failed reminder, or are paused.</summary>
     public static async IAsyncEnumerable<string> QueuesAsync(StoreCalls store, string prefix, string? after)
     {
         var scan = new Scan(ReminderKeys.OfQueues(prefix)) { Content = ScanContent.Keys };
@@ -26,11 +29,24 @@ internal sealed record ReminderRows(StoreCalls Store, ReminderKeys Keys)
         }
     }
 
-    public async Task<PlacedReminder[]> AtAsync(IReadOnlyList<Key> places)
+    /// <summary>The names under which occurrences of a reminder have rows of their own.</summary>
+    public static async Task<string[]> ExtrasAsync(
+        ReminderKeys keys, string name, Func<Scan, IAsyncEnumerable<ScannedRow>> list)
     {
-        var found = await Store.GetManyAsync([.. places.Select(place => Keys.Waiting(Keys.NameOfPlace(place)))])
-            .ConfigureAwait(false);
-        return [.. places.Zip(found, Placed)];
+        // The failed rows are listed twice, so that an occurrence that moves meanwhile is found in either direction.
+        var prefix = ReminderKeys.ExtraOf(name, "");
+        Key[] starts = [keys.Failed(prefix), keys.Waiting(prefix), keys.Failed(prefix)];
+        return await starts.ToAsyncEnumerable()
+            .SelectMany(start => list(new Scan(KeyRange.Prefix(start)) { Content = ScanContent.Keys }))
+            .Select(row => keys.NameOfRow(row.Key)).Distinct().ToArrayAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>Reads the reminders at some places, and in the same request whether the queue is paused.</summary>
+    public async Task<(PlacedReminder[] Reminders, bool IsPaused)> AtAsync(IReadOnlyList<Key> places)
+    {
+        var waiting = places.Select(place => Keys.Waiting(Keys.NameOfPlace(place)));
+        var found = await Store.GetManyAsync([.. waiting, Keys.Paused]).ConfigureAwait(false);
+        return ([.. places.Zip(found, Placed)], found[^1] is not null);
     }
 
     /// <summary>The failed reminders by name, or the waiting ones in the order of their next attempts.</summary>
@@ -42,7 +58,7 @@ internal sealed record ReminderRows(StoreCalls Store, ReminderKeys Keys)
             var page = areFailed
                 ? rows.Select(row => (Keys.NameOfRow(row.Key), ReminderRow.Parser.ParseFrom(row.Value.Span)))
                 : (await AtAsync([.. rows.Select(row => row.Key)]).ConfigureAwait(false))
-                    .Where(placed => placed.Row is not null).Select(placed => (placed.Name, placed.Row!));
+                    .Reminders.Where(placed => placed.Row is not null).Select(placed => (placed.Name, placed.Row!));
             foreach (var (name, row) in page)
             {
                 yield return KvReminder.Of(name, row);
@@ -50,14 +66,16 @@ internal sealed record ReminderRows(StoreCalls Store, ReminderKeys Keys)
         }
     }
 
-    /// <summary>How long the first attempt in the queue has been due, and the number of failed reminders.</summary>
-    public async Task<(TimeSpan Overdue, long Failed)> MeasureAsync(long now)
+    public async Task<QueueFigures> MeasureAsync(long now)
     {
-        var first = await Store.FirstAsync(new Scan(Keys.Places.Between(0, now))).ConfigureAwait(false);
+        var isPaused = await Store.GetAsync(Keys.Paused).ConfigureAwait(false) is not null;
+        var first = isPaused ? null : await Store.FirstAsync(new(Keys.Places.Between(0, now))).ConfigureAwait(false);
         var count = new Scan(KeyRange.Prefix(Keys.Failed(""))) { Content = ScanContent.Count };
-        return (
+        return new(
+            ReminderKeys.QueueOf(Keys.Lock),
             TimeSpan.FromTicks(first is { } row ? now - Keys.TimeOfPlace(row.Key) : 0),
-            (await Store.ExpectAsync<Scanned>(count).ConfigureAwait(false)).Count);
+            (await Store.ExpectAsync<Scanned>(count).ConfigureAwait(false)).Count,
+            isPaused);
     }
 
     private PlacedReminder Placed(Key place, Found? found)

@@ -1,0 +1,96 @@
+using System.Text;
+using ShardedKv.Actors.Status;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Persistence.Formats;
+using ShardedKv.Persistence.Reminders;
+using static ShardedKv.Core.Health.HealthWords;
+
+namespace ShardedKv.Persistence.Access;
+
+/// <summary>The state of all queues and projections of a store, whoever runs them. Reading it writes nothing.</summary>
+internal sealed record JobSurvey(
+    IReadOnlyList<QueueFigures> Queues, IReadOnlyList<(string Journal, KvProjectionStatus Status)> Projections)
+{
+    /// <summary>A finding names so many queues or projections, and counts the others.</summary>
+    private const int NamesMax = 5;
+
+    /// <summary>The alert SkvRemindersOverdue has the same limit.</summary>
+    private static readonly TimeSpan OverdueMax = TimeSpan.FromMinutes(1);
+
+    private static readonly Key Start = Key.Of((byte[])[.. ReservedKeys.Prefix, PersistenceKeys.Stored]);
+
+    public static async Task<JobSurvey> ReadAsync(StoreCalls store, long now)
+    {
+        List<QueueFigures> queues = [];
+        List<(string, KvProjectionStatus)> projections = [];
+        await foreach (var space in SpacesAsync(store).ConfigureAwait(false))
+        {
+            if (space == ReminderKeys.Space)
+            {
+                await foreach (var queue in ReminderRows.QueuesAsync(store, "", null).ConfigureAwait(false))
+                {
+                    queues.Add(await new ReminderRows(store, new(queue)).MeasureAsync(now).ConfigureAwait(false));
+                }
+            }
+            else if (JournalSettings.IsName(space)
+                && await JournalBrowser.OpenAsync(store, space).ConfigureAwait(false) is { } journal)
+            {
+                var found = await journal.ProjectionsAsync(null).ToListAsync().ConfigureAwait(false);
+                projections.AddRange(found.Select(status => (space, status)));
+            }
+        }
+
+        return new(queues, projections);
+    }
+
+    /// <summary>They hold neither errors nor names of reminders, because users without rights on keys can see them.
+    /// </summary>
+    public IReadOnlyList<HealthFinding> Findings() =>
+    [
+        .. About(
+            "projection-failing", Warning, "an error stops these projections",
+            NamesOf(status => status.Error is not null), "'skv projections' shows the errors."),
+        .. About(
+            "projection-incomplete", Warning, "the read models of these projections may be incomplete",
+            NamesOf(status => status.Warning is not null), "KvProjectionStatus.Warning says why."),
+        .. About(
+            "reminders-failed", Warning, "reminders have used up their attempts in these queues",
+            Queues.Where(one => one.Failed > 0).Select(one => $"{one.Queue} ({one.Failed})"),
+            "'skv reminders' shows the errors. Remove the cause, and run 'skv retry-reminders'."),
+        .. About(
+            "reminders-overdue", Warning, "reminders are overdue in these queues",
+            Queues.Where(one => one.Overdue > OverdueMax)
+                .Select(one => $"{one.Queue} ({Time((long)one.Overdue.TotalMilliseconds)})"),
+            "Check that a member delivers each queue, and see that member's log."),
+        .. About(
+            "reminders-paused", Note, "these queues of reminders are paused",
+            Queues.Where(one => one.IsPaused).Select(one => one.Queue), "Call KvReminders.ResumeAsync to go on."),
+    ];
+
+    private static HealthFinding[] About(
+        string code, string severity, string text, IEnumerable<string> names, string remedy)
+    {
+        var all = names.ToList();
+        var others = all.Count > NamesMax ? $" and {all.Count - NamesMax} more" : "";
+        var listed = string.Join(", ", all.Take(NamesMax));
+        return all is [] ? [] : [Finding(code, severity, $"{text}: {listed}{others}", remedy)];
+    }
+
+    /// <summary>The names of the journals, and what stands in their place for reminders and collections.</summary>
+    /// <remarks>Its reads are eventual, so they wake no group of a store that has none of these.</remarks>
+    private static async IAsyncEnumerable<string> SpacesAsync(StoreCalls store)
+    {
+        var scan = new Scan(KeyRange.Prefix(Start)) { Content = ScanContent.Keys, Tier = ReadTier.Eventual };
+        while (await store.FirstAsync(scan).ConfigureAwait(false) is { Key: var key })
+        {
+            var name = Encoding.UTF8.GetString(key.Span[Start.Span.Length..]).Split('{')[0];
+            var end = Key.Of((byte[])[.. Start.Span, .. Encoding.UTF8.GetBytes(name), (byte)'{', byte.MaxValue]);
+            scan = scan with { After = end > key ? end : key };
+            yield return name;
+        }
+    }
+
+    private IEnumerable<string> NamesOf(Func<KvProjectionStatus, bool> isListed) =>
+        Projections.Where(one => isListed(one.Status)).Select(one => $"{one.Journal}/{one.Status.Name}");
+}
