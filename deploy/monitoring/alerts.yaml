@@ -280,7 +280,8 @@ groups:
         annotations:
           summary: "The reminders of {{ $labels.queue }} are {{ $value | humanizeDuration }} late."
           description: >-
-            Their receiver is too slow or does not reply. Look at 'skv reminders' and at the applications' logs.
+            Their receiver is too slow, or no member delivers them. Look at 'skv reminders' and at the applications'
+            logs.
 
       - alert: SkvRemindersFailed
         expr: max by (queue) (shardedkv_reminders_failed) > 0
