@@ -106,6 +106,7 @@ public sealed class ReminderOccurrenceTests : ReminderSpec
             () => queue.SetAsync("a", new Basket { Lines = [new Line().Priced(5)] }, AtOnce));
 
         Assert.Contains("Basket.Lines[].Price differs", refusal.Message, StringComparison.Ordinal);
+        await Assert.ThrowsAsync<ArgumentException>(() => queue.SetAsync("a", new Opaque(5), AtOnce));
         Assert.Empty(await ReservedRowsAsync(Store));
     }
 
@@ -151,6 +152,16 @@ public sealed class ReminderOccurrenceTests : ReminderSpec
     }
 
     public sealed record Order(int Id);
+
+    /// <summary>Its only value is private, but counts for its equality.</summary>
+    public sealed record Opaque
+    {
+        private readonly int _value;
+
+        public Opaque(int secret) => _value = secret;
+
+        public override string ToString() => $"{_value}";
+    }
 
     public sealed record Times(
         DateTime Local, DateTimeOffset At, TimeSpan Span, decimal Sum, Guid Id, Uri Link, IList<int> All, double Part);

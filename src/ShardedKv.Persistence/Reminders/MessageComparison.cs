@@ -29,7 +29,8 @@ internal sealed class MessageComparison
             return null;
         }
 
-        if (sent is null or string or Enum or Type || copy is null or string || sent.GetType().IsPrimitive)
+        if (sent is null or string or Enum or Type or decimal or Guid or DateTime or DateTimeOffset or TimeSpan
+            || copy is null or string || sent.GetType().IsPrimitive)
         {
             return "";
         }
@@ -45,7 +46,7 @@ internal sealed class MessageComparison
             _ when sent.GetType() != copy.GetType() => "",
             (Exception one, Exception other) => Difference(one.Message, other.Message),
             (ReadOnlyMemory<byte> one, ReadOnlyMemory<byte> other) => one.Span.SequenceEqual(other.Span) ? null : "",
-            _ => Members.GetOrAdd(sent.GetType(), MembersOf)
+            _ => Members.GetOrAdd(sent.GetType(), MembersOf, sent)
                 .Select(one => Difference(one.Of(sent), one.Of(copy)) is { } path ? $".{one.Name}{path}" : null)
                 .FirstOrDefault(path => path is not null),
         };
@@ -89,9 +90,9 @@ internal sealed class MessageComparison
 
     /// <summary>The state that a receiver can see. Other private fields count only in a type with value equality,
     /// because elsewhere they are often caches.</summary>
-    private static Member[] MembersOf(Type type)
+    private static Member[] MembersOf(Type type, object example)
     {
-        var hasEquality = type.GetMethod(nameof(Equals), [typeof(object)])?.DeclaringType != typeof(object);
+        var hasEquality = new Func<object?, bool>(example.Equals).Method.DeclaringType != typeof(object);
         List<Member> members = [];
         for (var owner = type; owner is not null; owner = owner.BaseType)
         {
