@@ -43,7 +43,7 @@ public abstract class DoubleSpec : IAsyncLifetime
         return store.ScanAsync(new Scan(KeyRange.Prefix(reserved))).ToListAsync();
     }
 
-    protected static async Task UntilAsync(Func<Task<bool>> holds)
+    protected internal static async Task UntilAsync(Func<Task<bool>> holds)
     {
         using var patience = new CancellationTokenSource(Patience);
         while (!await holds())

@@ -144,8 +144,10 @@ public sealed class KeptEventTests : ProjectionSpec
         Assert.DoesNotContain(
             await ReservedRowsAsync(Store),
             row => row.Key.Span.IndexOf("secret"u8) >= 0 || row.Value.Span.IndexOf("secret"u8) >= 0);
+        Assert.NotNull((await Projections.GetStatusAsync("log")).Warning);
+        await Projections.DismissWarningAsync("log");
         await Projections.ResumeAsync("log");
-        Assert.Equal((true, null), ((await CaughtUpAsync()).Warning is not null, await LogOfAsync("secret")));
+        Assert.Equal((null, null), ((await CaughtUpAsync()).Warning, await LogOfAsync("secret")));
     }
 
     [Fact]

@@ -79,8 +79,8 @@ public sealed class ProjectionChangeTests : ProjectionSpec
         Projections.Start(Mail());
         await WriteAsync("p", 1, 2);
         await CaughtUpAsync();
-        await Projections.PauseAsync("log");
         await Projections.RebuildAsync("log");
+        await CaughtUpAsync();
         await WriteAsync("p", 3, 3);
 
         await CaughtUpAsync();

@@ -34,6 +34,11 @@ public sealed class StoredJobsTests : NodeSpec
         {
             await new StoredShop(System).CheckAsync();
         }
+
+        if (file is not (FirstFile or "779c931.tar.gz"))
+        {
+            await new StoredChanges(System).CheckAsync();
+        }
     }
 
     [Fact]
@@ -51,11 +56,13 @@ public sealed class StoredJobsTests : NodeSpec
         await ProjectAsync(1);
         await Reopen();
         await new StoredShop(System).WriteUnhandledEventsAsync();
+        await new StoredChanges(System).WriteAsync();
         await System.Terminate();
         await StoredFolder.PackIfAskedAsync("SKV_JOBS_FIXTURE", Folder);
         await Reopen();
         await CheckAsync();
         await new StoredShop(System).CheckAsync();
+        await new StoredChanges(System).CheckAsync();
     }
 
     private async Task CheckAsync()

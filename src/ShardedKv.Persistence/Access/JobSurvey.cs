@@ -53,7 +53,7 @@ internal sealed record JobSurvey(
             NamesOf(status => status.Error is not null), "'skv projections' shows the errors."),
         .. About(
             "projection-incomplete", Warning, "the read models of these projections may be incomplete",
-            NamesOf(status => status.Warning is not null), "KvProjectionStatus.Warning says why."),
+            NamesOf(status => status.Warning is not null), "'skv projections' says why."),
         .. About(
             "reminders-failed", Warning, "reminders have used up their attempts in these queues",
             Queues.Where(one => one.Failed > 0).Select(one => $"{one.Queue} ({one.Failed})"),

@@ -159,8 +159,8 @@ public sealed class KvProjections
     }
 
     /// <summary>Clears a projection's <see cref="KvProjectionStatus.Warning"/>. A new cause brings it back.</summary>
-    public Task DismissWarningAsync(string name, CancellationToken cancellation = default) =>
-        ChangeAsync(name, (rows, stored) => new ProjectionNotes(rows, stored).DismissAsync(), cancellation);
+    public Task DismissWarningAsync(string name, CancellationToken cancellation = default) => ChangeAsync(
+        name, (rows, stored) => new ProjectionNotes(rows, stored).DismissAsync(_journal.Keys), cancellation);
 
     /// <summary>
     /// Has a projection delete the keys under its <see cref="KvProjection.ReadModelPrefix"/>, and handle all events

@@ -66,8 +66,20 @@ internal sealed record ProjectionNotes(ProjectionRows Rows, StoredProjection Sto
     }
 
     /// <returns>False if a warning has changed meanwhile.</returns>
-    public async Task<bool> DismissAsync()
+    public async Task<bool> DismissAsync(JournalKeys journal)
     {
+        if (await Rows.GapAheadAsync(Stored, journal).ConfigureAwait(false) is var (first, last))
+        {
+            try
+            {
+                await WarnAsync(NoteKind.Gap, slice: 0, first, last).ConfigureAwait(false);
+            }
+            catch (JobTakenOverException)
+            {
+                return false;
+            }
+        }
+
         var warnings = (await ListAsync().ConfigureAwait(false)).Warnings.ToList();
         return await Rows.Store.CommitAsync(
             warnings.Select(one => new Compare(one.Key, new IfValue(one.Note.ToByteArray())))
@@ -103,6 +115,15 @@ internal sealed record NoteList(List<(Key Key, ProjectionNote Note)> All)
             + $"feature level {FeatureLevels.Jobs} on."
         : $"An older version has handled events up to offset {last} after this version had taken over. Rebuild the "
             + "projection if their results differ.";
+
+    /// <summary>Adds a gap to this list only, unless a stored note reaches as far.</summary>
+    public void AddGap(ProjectionKeys keys, long first, long last)
+    {
+        if (!All.Exists(one => ProjectionKeys.KindOf(one.Key) == NoteKind.Gap && one.Note.LastOffset >= last))
+        {
+            All.Add((keys.Note(NoteKind.Gap, 0), new ProjectionNote { FirstOffset = first, LastOffset = last }));
+        }
+    }
 
     /// <summary>The errors that hold up slices now.</summary>
     public IEnumerable<(string? Error, EventName? Event)> Stuck(SliceRow[] slices) => All

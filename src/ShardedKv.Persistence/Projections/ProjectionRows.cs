@@ -39,9 +39,15 @@ internal sealed record ProjectionRows(StoreCalls Store, ProjectionKeys Keys)
     /// <summary>It reads no event, and so needs no actor system.</summary>
     public async Task<KvProjectionStatus> StatusAsync(string name, StoredProjection stored, JournalKeys journal)
     {
+        var gap = await GapAheadAsync(stored, journal).ConfigureAwait(false);
         var slices = await SlicesAsync(stored).ConfigureAwait(false);
         var notes = await new ProjectionNotes(this, stored).ListAsync().ConfigureAwait(false);
         var offset = slices.Min(slice => slice.Offset);
+        if (gap is var (first, last))
+        {
+            notes.AddGap(Keys, first, last);
+        }
+
         var waiting = await FirstAfterAsync(offset, stored, journal).ConfigureAwait(false);
         var stuck = notes.Stuck(slices).FirstOrDefault();
         return new KvProjectionStatus
@@ -57,6 +63,18 @@ internal sealed record ProjectionRows(StoreCalls Store, ProjectionKeys Keys)
             FailedOffset = stored.Obstacle is null ? stuck.Event?.Offset : null,
             Warning = notes.Warning(),
         };
+    }
+
+    /// <summary>The offsets between which events have left the index before the projection got there. No slice may
+    /// have noted that yet, because nothing waits for events that are gone.</summary>
+    public async Task<(long First, long Last)?> GapAheadAsync(StoredProjection stored, JournalKeys journal)
+    {
+        var removed = await Store.GetNumberAsync(journal.Index.Removed(IndexList.Of(journal, stored.Tag).Pages))
+            .ConfigureAwait(false);
+        var slowest = removed is null
+            ? 0
+            : (await SlicesAsync(stored).ConfigureAwait(false)).Min(slice => slice.Offset);
+        return removed > slowest ? (slowest + 1, removed.Value) : null;
     }
 
     /// <summary>Whether the projection has handled all of its events up to an offset at the end of an index update.
