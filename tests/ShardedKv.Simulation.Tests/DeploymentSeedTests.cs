@@ -26,6 +26,10 @@ public sealed class DeploymentSeedTests
     public void The_level_rises_beside_a_replaced_node_of_the_old_release() =>
         Assert.Null(SeedRun.Run(900896914011, null, WorldKind.Deployments).Violation);
 
+    [Theory, InlineData(811809537182), InlineData(811809537271)]
+    public void A_drain_does_not_wait_for_a_new_replica_whose_node_has_died(ulong seed) =>
+        Assert.Null(SeedRun.Run(seed, null, WorldKind.Deployments).Violation);
+
     private static void Run(ulong first, long seeds)
     {
         using var text = new StringWriter(CultureInfo.InvariantCulture);

@@ -30,7 +30,7 @@ public static class MemberDirector
         return (MetaCommand?)Removal(state, settings, groups)
             ?? changes.Instead(loads.IsLost)
             ?? changes.Instead(replica => loads.IsDraining(replica.Node))
-            ?? changes.Roomier()
+            ?? changes.InsteadOfStuck()
             ?? new ReplicaDrops(state, settings, facts, loads).Next(groups)
             ?? (MetaCommand?)changes.Missing()
             ?? (settings.GroupsAuto && facts.SteadyFor >= settings.GrowsAfter ? changes.Evening() : null);

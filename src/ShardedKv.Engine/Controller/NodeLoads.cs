@@ -104,9 +104,10 @@ internal sealed class NodeLoads
 
     public static bool IsBalanced(MetaState state, GroupId group) => group != MetaState.MetaGroup && !state.Left.ContainsKey(group);
 
-    private bool IsAway(NodeName node)
-    {
-        var gone = facts.GoneFor.GetValueOrDefault(node);
-        return gone >= settings.AwayAfter || gone >= settings.ReplaceAfter || facts.Disks.GetValueOrDefault(node, DiskReport.Fine) is { HasRoom: false };
-    }
+    /// <summary>Nothing has been heard of the node for so long that it gets no new replica.</summary>
+    public bool IsSilent(NodeName node) => facts.GoneFor.GetValueOrDefault(node) is var gone
+        && (gone >= settings.AwayAfter || gone >= settings.ReplaceAfter);
+
+    private bool IsAway(NodeName node) =>
+        IsSilent(node) || facts.Disks.GetValueOrDefault(node, DiskReport.Fine) is { HasRoom: false };
 }

@@ -29,12 +29,14 @@ internal sealed class PlacementChanges(MetaState state, DirectorSettings setting
         return null;
     }
 
-    /// <summary>Instead of a replica whose copy does not fit on its node, if another node can take it.</summary>
-    public PlaceReplica? Roomier() => groups
+    /// <summary>Instead of a new replica that cannot get its copy, because its node has no room or is away, if another
+    /// node can take it. Otherwise a drain would wait until that node is replaced.</summary>
+    public PlaceReplica? InsteadOfStuck() => groups
         .Where(group => group.Fact is not null && loads.Usable.Any(node =>
             loads.TakesCopies(node.Name) && !Has(group.Placement, node)))
         .SelectMany(group => group.Placement.Staying
-            .Where(replica => group.IsComing(replica) && loads.RefusesCopies(replica.Node))
+            .Where(replica => group.IsComing(replica)
+                && (loads.RefusesCopies(replica.Node) || loads.IsSilent(replica.Node)))
             .Select(replica => Place(group.Placement, replica)))
         .FirstOrDefault(place => place is not null);
 

@@ -18,8 +18,13 @@ internal sealed class ReplicaDrops(MetaState state, DirectorSettings settings, C
     /// <summary>The successor's node has gone before the successor could vote, so the replica before it stays.</summary>
     private DropReplica? TakeBack(PlacedGroup group)
     {
+        // The meta group need not wait for a drained replica's successor, because it can shrink instead.
+        var canShrink = group.Placement.Group == MetaState.MetaGroup
+            && group.Placement.Replicas.Any(replica => replica.IsLeaving && loads.IsDraining(replica.Node))
+            && group.Placement.Staying.Count() > DrainRules.ReplicasNeeded(state, group.Placement);
         var coming = group.Placement.Staying.FirstOrDefault(replica => group.IsComing(replica)
-            && (loads.IsLost(replica) || (loads.IsDraining(replica.Node) && !IsUp(replica))));
+            && (loads.IsLost(replica) || (canShrink && loads.IsSilent(replica.Node))
+                || (loads.IsDraining(replica.Node) && !IsUp(replica))));
 
         // After a recovery, a read-only node may be handing a group over. It must not keep its vote.
         // The meta group also takes back a drained replica that is down, because only then can it shrink without it.
