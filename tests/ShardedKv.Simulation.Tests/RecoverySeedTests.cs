@@ -65,6 +65,10 @@ public sealed class RecoverySeedTests
     public void A_rebuilt_group_and_its_lost_original_can_have_leaders_of_the_same_term() =>
         Assert.Null(SeedRun.Run(146726009077, null, WorldKind.Recovery, readOnlyPercent: 0).Violation);
 
+    [Fact]
+    public void A_group_that_is_formed_during_a_recovery_leaves_no_replicas_behind() =>
+        Assert.Null(SeedRun.Run(431557655461, null, WorldKind.Recovery, readOnlyPercent: 0).Violation);
+
     [Theory]
     [InlineData(7338953358764872321, "a drained node did not listen to the recovery that had given it up")]
     [InlineData(795861002249, "a recovery waited for a survivor that the recovered cluster had drained")]
