@@ -75,9 +75,44 @@ public sealed class BadEventTests : ProjectionSpec
 
         await CaughtUpAsync();
         Assert.Equal("1,3,", await LogOfAsync("p"));
+        await Projections.RebuildAsync("log");
+        await CaughtUpAsync();
+        Assert.Equal("1,3,", await LogOfAsync("p"));
 
         static Task HandleAsync(EventEnvelope envelope, KvTransaction transaction) =>
             envelope.SequenceNr == 2 ? new TaskCompletionSource().Task : AppendAsync(envelope, transaction);
+    }
+
+    [Theory, InlineData(false, "1 first,2 again,"), InlineData(true, "1 again,2 again,")]
+    public async Task A_skipped_event_sets_no_reminder_that_a_later_one_has_cancelled(bool wasHandled, string expected)
+    {
+        var (fails, reminders) = (!wasHandled, new KvReminders(System, "q"));
+        await WriteAsync("p", 1, 2);
+        Projections.Start(Log(HandleAsync));
+        if (wasHandled)
+        {
+            await CaughtUpAsync();
+            Volatile.Write(ref fails, true);
+            await Projections.RebuildAsync("log");
+        }
+
+        await Projections.SkipAsync("log", (await FailureAsync()).FailedOffset!.Value);
+        await CaughtUpAsync();
+
+        Volatile.Write(ref fails, false);
+        await Projections.RebuildAsync("log");
+
+        await CaughtUpAsync();
+        Assert.Equal((expected, null), (await LogOfAsync("p"), await reminders.FindAsync("expire")));
+
+        async Task HandleAsync(EventEnvelope envelope, KvTransaction transaction)
+        {
+            var entry = $"{envelope.SequenceNr} {(envelope.IsReplay() ? "again" : "first")},";
+            transaction.Put("log/p", await transaction.GetAsync<string>("log/p") + entry);
+            await (envelope.SequenceNr == 2 ? reminders.CancelInAsync(transaction, "expire")
+                : Volatile.Read(ref fails) ? throw new FormatException()
+                : reminders.SetInAsync(transaction, "expire", "m", KvSchedule.After(TimeSpan.Zero)));
+        }
     }
 
     /// <summary>It can be serialized, but not deserialized, like an event whose class is gone.</summary>

@@ -1,10 +1,12 @@
 using Akka.Persistence.Journal;
 using Akka.Persistence.Query;
 using Akka.Streams.Dsl;
+using Google.Protobuf;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Typed;
 using ShardedKv.Persistence.Formats;
+using ShardedKv.Persistence.Projections;
 using ShardedKv.Testing.Journals;
 
 namespace ShardedKv.Persistence.Tests;
@@ -161,6 +163,29 @@ public sealed class KeptEventTests : ProjectionSpec
 
         await Projections.ResumeAsync("log");
         Assert.Equal((true, 0), ((await CaughtUpAsync()).Warning is not null, await KeptRowsAsync()));
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task Progress_that_the_last_release_has_made_is_a_gap_if_events_were_kept(bool wereKept)
+    {
+        var first = Start(ForRebuilds);
+        await StartPausedAsync();
+        await WriteAsync("p", 1, 2);
+        await (wereKept ? DeleteAsync("p", 2) : Task.CompletedTask);
+        await first.Terminate();
+        var slice = new ProjectionKeys("default", "log").Slice(0);
+        await Store.AskAsync(new Transaction([], [new Put(slice, new SliceRow { Offset = 2 }.ToByteArray())], []));
+        Start();
+        Assert.Equal(wereKept, (await Projections.GetStatusAsync("log")).Warning is not null);
+
+        Projections.Start(Log());
+        await UntilAsync(async () =>
+            await Store.AskAsync(new Get(slice)) is Found found && ProjectionRows.SliceIn(found).ReadsKeptEvents);
+        await WriteAsync("p", 3, 3);
+        await DeleteAsync("p", 3);
+        await Projections.ResumeAsync("log");
+
+        Assert.Equal(wereKept, (await CaughtUpAsync()).Warning is not null);
     }
 
     [Fact]

@@ -88,6 +88,24 @@ public sealed class ProjectionChangeTests : ProjectionSpec
         Assert.Equal(["1", "2", "1 again", "2 again", "3"], _mails.Distinct());
     }
 
+    [Fact]
+    public async Task Events_that_an_earlier_definition_left_out_are_no_replays()
+    {
+        await WriteAsync("p", 1, 1);
+        await WriteAsync("p", 2, 2, tag: "other");
+        await WriteAsync("p", 3, 3);
+        Projections.Start(Mail() with { StartsAfter = 1 });
+        await CaughtUpAsync();
+        await System.Terminate();
+        Start();
+        Projections.Start(Mail(tag: null));
+
+        await Projections.RebuildAsync("log");
+
+        await CaughtUpAsync();
+        Assert.Equal(["3", "1", "2", "3 again"], _mails.Distinct());
+    }
+
     [Theory, InlineData(true, 1), InlineData(true, 1_000), InlineData(false, 1_000)]
     public async Task A_lookup_sees_the_earlier_events_of_its_batch(bool takesTransaction, int batchSize)
     {
@@ -149,7 +167,7 @@ public sealed class ProjectionChangeTests : ProjectionSpec
         TakesOverAfter = TimeSpan.FromMilliseconds(200),
     };
 
-    private KvProjection Mail() => KvProjection.AtLeastOnce("log", "t", (envelope, _) =>
+    private KvProjection Mail(string? tag = "t") => KvProjection.AtLeastOnce("log", tag, (envelope, _) =>
     {
         _mails.Enqueue($"{envelope.SequenceNr}{(envelope.IsReplay() ? " again" : "")}");
         return Task.CompletedTask;

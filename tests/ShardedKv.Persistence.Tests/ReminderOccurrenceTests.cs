@@ -123,6 +123,7 @@ public sealed class ReminderOccurrenceTests : ReminderSpec
             new Basket { Other = new HashSet<Order> { new(2), new(1) } },
             new Basket { Other = System.DeadLetters },
             new Times(DateTime.Now, DateTimeOffset.Now, Hour, 1.50m, Guid.NewGuid(), new("urn:a"), [1], double.NaN),
+            new Cached("a"),
             new byte[] { 1, 2 },
             7,
         ];
@@ -153,8 +154,15 @@ public sealed class ReminderOccurrenceTests : ReminderSpec
 
     public sealed record Order(int Id);
 
-    /// <summary>Its only value is private, but counts for its equality.</summary>
-    public sealed record Opaque
+    public sealed record Cached(string Text)
+    {
+        private string? _cache;
+
+        public string Upper => _cache ??= Text.ToUpperInvariant();
+    }
+
+    /// <summary>Its only value is private.</summary>
+    public sealed class Opaque
     {
         private readonly int _value;
 

@@ -12,6 +12,16 @@ internal static class ProjectionChanges
     public static bool Covers(IEnumerable<SliceOffsets> earlier, string persistenceId, long offset) =>
         earlier.Any(one => offset <= one.Offsets[ProjectionKeys.SliceOf(persistenceId, one.Offsets.Count)]);
 
+    /// <summary>Whether the handler had got an event before a rebuild, unless it was skipped. The projection may have
+    /// had another start or another tag then.</summary>
+    /// <param name="tags">Null if they do not matter.</param>
+    public static bool HadGot(ProjectionRow row, string id, long offset, ICollection<string>? tags) => Covers(
+        from one in row.BeforeRebuilds
+        where offset > one.StartOffset && (one.Tag.Length == 0 || tags?.Contains(one.Tag) != false)
+        select one,
+        id,
+        offset);
+
     /// <summary>All slices are at the row's start.</summary>
     public static ProjectionState Beginning(ProjectionRow row) => At(row, row.StartOffset);
 
@@ -59,17 +69,26 @@ internal static class ProjectionChanges
 
     private static ProjectionState At(ProjectionRow row, long offset, int? version = null) => new(
         row,
-        [.. Enumerable.Repeat(new SliceRow { Offset = offset, Version = version ?? row.Version }, row.Slices)]);
+        [
+            .. Enumerable.Repeat(
+                new SliceRow { Offset = offset, Version = version ?? row.Version, ReadsKeptEvents = true }, row.Slices),
+        ]);
 
-    private static SliceOffsets OffsetsOf(ProjectionState state) =>
-        new() { Offsets = { state.Slices.Select(slice => slice.Offset) } };
+    private static SliceOffsets OffsetsOf(ProjectionState state) => new()
+    {
+        Offsets = { state.Slices.Select(slice => slice.Offset) },
+        StartOffset = state.Row.StartOffset,
+        Tag = state.Row.Tag,
+    };
 
-    /// <summary>Merges those with the same number of slices, so that there are never more than such numbers.</summary>
+    /// <summary>Merges those of the same definition, so that repeated rebuilds do not make the row grow.</summary>
     private static IEnumerable<SliceOffsets> Furthest(SliceOffsets[] all) =>
         from one in all
-        group one by one.Offsets.Count into alike
+        group one by (one.Offsets.Count, one.StartOffset, one.Tag) into alike
         select new SliceOffsets
         {
-            Offsets = { Enumerable.Range(0, alike.Key).Select(slice => alike.Max(each => each.Offsets[slice])) },
+            Offsets = { Enumerable.Range(0, alike.Key.Count).Select(slice => alike.Max(each => each.Offsets[slice])) },
+            StartOffset = alike.Key.StartOffset,
+            Tag = alike.Key.Tag,
         };
 }

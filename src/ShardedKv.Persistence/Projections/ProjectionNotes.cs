@@ -65,10 +65,31 @@ internal sealed record ProjectionNotes(ProjectionRows Rows, StoredProjection Sto
         return false;
     }
 
+    /// <summary>Takes a slice over from release 779c931f, if that has written its row last. It passes over kept events,
+    /// so the slice has a gap if the journal has kept any.</summary>
+    public async Task AdoptAsync(int slice, JournalKeys journal)
+    {
+        var key = Rows.Keys.Slice(slice);
+        var found = await Rows.Store.GetAsync(key).ConfigureAwait(false);
+        if (found is null || ProjectionRows.SliceIn(found) is not { ReadsKeptEvents: false } row)
+        {
+            return;
+        }
+
+        if (await Rows.GapOfLastReleaseAsync(Stored, [row], journal).ConfigureAwait(false) is var (first, last))
+        {
+            await WarnAsync(NoteKind.Gap, slice, first, last).ConfigureAwait(false);
+        }
+
+        await Rows.Store.CommitAsync(
+            [Rows.Unchanged(Stored), StoreCalls.Unchanged(key, found.Revision)],
+            [new Put(key, new SliceRow(row) { ReadsKeptEvents = true }.ToByteArray())]).ConfigureAwait(false);
+    }
+
     /// <returns>False if a warning has changed meanwhile.</returns>
     public async Task<bool> DismissAsync(JournalKeys journal)
     {
-        if (await Rows.GapAheadAsync(Stored, journal).ConfigureAwait(false) is var (first, last))
+        if (await Rows.UnnotedGapAsync(Stored, journal).ConfigureAwait(false) is var (first, last))
         {
             try
             {
@@ -112,7 +133,7 @@ internal sealed record NoteList(List<(Key Key, ProjectionNote Note)> All)
     public static string TextOf(NoteKind kind, long first, long last) => kind == NoteKind.Gap
         ? $"Events from offset {first} to {last} may be missing in the read model, because they were deleted or erased "
             + "before the projection got to them. The settings keep-deleted-events and kept-size-max keep more, from "
-            + $"feature level {FeatureLevels.Jobs} on."
+            + $"feature level {FeatureLevels.Jobs} on, but members of release 779c931f read no kept events."
         : $"An older version has handled events up to offset {last} after this version had taken over. Rebuild the "
             + "projection if their results differ.";
 

@@ -4,6 +4,7 @@ using Google.Protobuf;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Persistence.Access;
+using ShardedKv.Persistence.Deletions;
 using ShardedKv.Persistence.Formats;
 using ShardedKv.Persistence.Queries;
 
@@ -39,7 +40,7 @@ internal sealed record ProjectionRows(StoreCalls Store, ProjectionKeys Keys)
     /// <summary>It reads no event, and so needs no actor system.</summary>
     public async Task<KvProjectionStatus> StatusAsync(string name, StoredProjection stored, JournalKeys journal)
     {
-        var gap = await GapAheadAsync(stored, journal).ConfigureAwait(false);
+        var gap = await UnnotedGapAsync(stored, journal).ConfigureAwait(false);
         var slices = await SlicesAsync(stored).ConfigureAwait(false);
         var notes = await new ProjectionNotes(this, stored).ListAsync().ConfigureAwait(false);
         var offset = slices.Min(slice => slice.Offset);
@@ -65,16 +66,28 @@ internal sealed record ProjectionRows(StoreCalls Store, ProjectionKeys Keys)
         };
     }
 
-    /// <summary>The offsets between which events have left the index before the projection got there. No slice may
-    /// have noted that yet, because nothing waits for events that are gone.</summary>
-    public async Task<(long First, long Last)?> GapAheadAsync(StoredProjection stored, JournalKeys journal)
+    /// <summary>The offsets of a gap that no slice may have noted yet: events have left the index before the projection
+    /// got there, or only the last release runs it.</summary>
+    public async Task<(long First, long Last)?> UnnotedGapAsync(StoredProjection stored, JournalKeys journal)
     {
         var removed = await Store.GetNumberAsync(journal.Index.Removed(IndexList.Of(journal, stored.Tag).Pages))
             .ConfigureAwait(false);
-        var slowest = removed is null
-            ? 0
-            : (await SlicesAsync(stored).ConfigureAwait(false)).Min(slice => slice.Offset);
-        return removed > slowest ? (slowest + 1, removed.Value) : null;
+        var slices = await SlicesAsync(stored).ConfigureAwait(false);
+        var behind = await GapOfLastReleaseAsync(stored, slices, journal).ConfigureAwait(false);
+        var slowest = slices.Min(slice => slice.Offset);
+        return removed > slowest ? (behind?.First ?? slowest + 1, Math.Max(removed.Value, behind?.Last ?? 0)) : behind;
+    }
+
+    /// <summary>The offsets at which release 779c931f may have passed over kept events in these slices.</summary>
+    public async Task<(long First, long Last)?> GapOfLastReleaseAsync(
+        StoredProjection stored, SliceRow[] slices, JournalKeys journal)
+    {
+        var last = slices.Max(slice => slice.ReadsKeptEvents ? 0 : slice.Offset);
+        return last > stored.Row.StartOffset
+            && await new KeptEvents(Store, journal).SizesAsync().ConfigureAwait(false) is var sizes
+            && Array.Exists(sizes, size => size != default)
+            ? (stored.Row.StartOffset + 1, last)
+            : null;
     }
 
     /// <summary>Whether the projection has handled all of its events up to an offset at the end of an index update.

@@ -58,6 +58,10 @@ internal sealed class ProjectionRunner(
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
         var rows = RowsOf(open, end.Token);
         var stored = await started.ReadAsync(rows).ConfigureAwait(false) ?? throw new JobTakenOverException();
+
+        // This happens even during a pause, so that a row from before an upgrade is not later taken for a gap.
+        await Task.WhenAll(Enumerable.Range(0, stored.Row.Slices)
+            .Select(slice => new ProjectionNotes(rows, stored).AdoptAsync(slice, journal.Keys))).ConfigureAwait(false);
         var refusal = _own.ObstacleIn(stored.Row);
         if ((refusal ?? stored.Obstacle) is { } obstacle)
         {

@@ -4,6 +4,12 @@ using ShardedKv.Persistence.Formats;
 
 namespace ShardedKv.Persistence.Projections;
 
+/// <summary>What a slice knows of a skipped event.</summary>
+/// <param name="IsLeftOut">False if it was skipped before a rebuild. It is then tried again, and left out if it fails.
+/// </param>
+/// <param name="WasHandled">It was skipped in a rebuild, and had been handled before that.</param>
+internal readonly record struct SkippedEvent(bool IsLeftOut, bool WasHandled);
+
 /// <summary>The events that a projection was told to skip. The order to skip one is also its record.</summary>
 internal sealed class SkippedEvents(ProjectionRows rows)
 {
@@ -19,8 +25,9 @@ internal sealed class SkippedEvents(ProjectionRows rows)
     public async Task<bool> AddAsync(StoredProjection stored, long offset)
     {
         var key = rows.Keys.Skips[offset];
-        if (await rows.Store.GetAsync(key).ConfigureAwait(false) is { } found
-            && SkipRow.Parser.ParseFrom(found.Value.Span).Rebuilds == stored.Row.Rebuilds)
+        var found = await rows.Store.GetAsync(key).ConfigureAwait(false);
+        var earlier = found is null ? null : SkipRow.Parser.ParseFrom(found.Value.Span);
+        if (earlier?.Rebuilds == stored.Row.Rebuilds)
         {
             return true;
         }
@@ -40,6 +47,8 @@ internal sealed class SkippedEvents(ProjectionRows rows)
             Error = error ?? "",
             SkippedAt = DateTime.UtcNow.Ticks,
             Rebuilds = stored.Row.Rebuilds,
+            WasHandled = earlier?.WasHandled
+                ?? (failed is not null && ProjectionChanges.HadGot(stored.Row, failed.PersistenceId, offset, null)),
         };
         return refusal is null
             ? await rows.ReplaceAsync(stored, stored.Row, new Put(key, skip.ToByteArray())).ConfigureAwait(false)

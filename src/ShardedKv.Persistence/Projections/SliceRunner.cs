@@ -35,9 +35,12 @@ internal sealed class SliceRunner(HeldSlice slice, JournalKeys journal, ILogging
     public async Task RunAsync(IndexInterest interest, Action progress)
     {
         var stored = slice.Stored;
+        await slice.Notes.AdoptAsync(slice.Number, journal).ConfigureAwait(false);
         var start = await _rows.ReadSliceAsync(slice.Number).ConfigureAwait(false);
         var skips = await new SkippedEvents(_rows).ListAsync(start.Offset)
-            .ToDictionaryAsync(skip => skip.Event.Offset, skip => skip.Rebuilds == stored.Row.Rebuilds)
+            .ToDictionaryAsync(
+                skip => skip.Event.Offset,
+                skip => new SkippedEvent(skip.Rebuilds == stored.Row.Rebuilds, skip.WasHandled))
             .ConfigureAwait(false);
         var watch = new HangWatch(slice, log);
         await using var watching = watch.ConfigureAwait(false);

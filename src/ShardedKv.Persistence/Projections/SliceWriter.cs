@@ -11,9 +11,8 @@ using ShardedKv.Persistence.Queries;
 namespace ShardedKv.Persistence.Projections;
 
 /// <summary>Gives the events of one slice to the handler, and commits their offset.</summary>
-/// <param name="skips">The offsets of skipped events. True: it is left out. False: it was skipped before a rebuild, so
-/// it is tried again, and left out if it fails.</param>
-internal sealed class SliceWriter(HeldSlice slice, Dictionary<long, bool> skips, HangWatch hangs)
+/// <param name="skips">By their offsets.</param>
+internal sealed class SliceWriter(HeldSlice slice, Dictionary<long, SkippedEvent> skips, HangWatch hangs)
 {
     /// <summary>A batch ends after this, so that a slow handler's progress is stored and little is repeated.</summary>
     private static readonly TimeSpan BatchTimeMax = TimeSpan.FromMilliseconds(250);
@@ -44,18 +43,23 @@ internal sealed class SliceWriter(HeldSlice slice, Dictionary<long, bool> skips,
     {
         for (var done = 0; Offset < upTo;)
         {
-            var part = events.GetRange(done, Math.Min(_batchEvents, events.Count - done));
+            // An event that is tried again has a batch of its own, so that it fails or hangs only once.
+            var count = Math.Min(_batchEvents, events.Count - done);
+            var retried = skips.Count == 0 ? -1 : events.FindIndex(done, count, IsTriedAgain);
+            var part = events.GetRange(done, retried < 0 ? count : Math.Max(1, retried - done));
             var batch = new EventBatch(part, done + part.Count == events.Count ? upTo : part[^1].Offset);
             done += await (_projection.Handler is null ? DeliverAsync(batch) : ApplyAsync(batch)).ConfigureAwait(false);
         }
     }
 
+    private bool IsTriedAgain(IndexedEvent one) => skips.TryGetValue(one.Offset, out var skip) && !skip.IsLeftOut;
+
     /// <summary>Throws, unless the event was skipped before a rebuild. Then it is skipped again.</summary>
     private void Fail(IndexedEvent failed, Exception cause)
     {
-        if (skips.TryGetValue(failed.Offset, out var isLeftOut) && !isLeftOut)
+        if (IsTriedAgain(failed))
         {
-            skips[failed.Offset] = true;
+            skips[failed.Offset] = skips[failed.Offset] with { IsLeftOut = true };
             return;
         }
 
@@ -129,20 +133,26 @@ internal sealed class SliceWriter(HeldSlice slice, Dictionary<long, bool> skips,
                     && (batch.Handled == 0 || Stopwatch.GetElapsedTime(began) <= BatchTimeMax);
                 batch.Handled++)
             {
-                if (!skips.GetValueOrDefault(batch.Events[batch.Handled].Offset))
+                if (!skips.GetValueOrDefault(batch.Events[batch.Handled].Offset).IsLeftOut)
                 {
                     await HandleOneAsync(batch.Events[batch.Handled], transaction).ConfigureAwait(false);
                 }
             }
         },
-        _stop).WaitAsync(_stop);
+        _stop).WaitAsync(
+            batch.Events is [var only] && IsTriedAgain(only) ? _projection.HangsAfter : Timeout.InfiniteTimeSpan,
+            _stop);
 
     private async Task HandleOneAsync(IndexedEvent one, KvTransaction? transaction)
     {
-        var earlier = slice.Stored.Row.BeforeRebuilds;
-        var isReplay = earlier.Count > 0 && !skips.ContainsKey(one.Offset)
-            && ProjectionChanges.Covers(earlier, one.PersistenceId, one.Offset);
-        transaction?.Event = new(one.PersistenceId, one.Numbered.SequenceNr, one.Numbered.Event.Timestamp, isReplay);
+        // Reminders stay as they are even for an old event that is handled for the first time, because the events after
+        // it have already had their effects on them.
+        var (row, (id, (sequenceNr, stored), offset)) = (slice.Stored.Row, one);
+        var isOld = row.BeforeRebuilds.Count > 0 && ProjectionChanges.Covers(row.BeforeRebuilds, id, offset);
+        transaction?.Event = new(id, sequenceNr, stored.Timestamp, isOld);
+        var isReplay = isOld && (skips.TryGetValue(offset, out var skip)
+            ? skip.WasHandled
+            : ProjectionChanges.HadGot(row, id, offset, stored.Tags));
         hangs.Begin(one);
         try
         {
@@ -209,14 +219,12 @@ internal sealed class SliceWriter(HeldSlice slice, Dictionary<long, bool> skips,
 
             await body(transaction).ConfigureAwait(false);
             CheckPrefix(transaction);
-            transaction.Write(key, new SliceRow { Offset = batch.Reached, Version = _projection.Version }.ToByteArray());
-            foreach (var one in skips.Count == 0 ? [] : batch.Events.Take(batch.Handled))
+            var row = new SliceRow { Offset = batch.Reached, Version = _projection.Version, ReadsKeptEvents = true };
+            transaction.Write(key, row.ToByteArray());
+            if (batch is { Handled: 1, Events: [var only] } && IsTriedAgain(only))
             {
                 // An event that was once skipped has been handled after all.
-                if (skips.TryGetValue(one.Offset, out var isLeftOut) && !isLeftOut)
-                {
-                    transaction.Write(_keys.Skips[one.Offset], null);
-                }
+                transaction.Write(_keys.Skips[only.Offset], null);
             }
 
             Key[] compared = [.. transaction.Comparisons().Select(comparison => comparison.Key)];

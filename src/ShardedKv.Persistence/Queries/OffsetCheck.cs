@@ -59,5 +59,6 @@ internal static class OffsetCheck
 
     private static KvPersistenceException Refusal(long offset, string evidence) => new(
         $"This journal has never given out the offset {offset}: {evidence}. The offset comes from another journal, or "
-        + "from before this one was restored or copied. Rebuild the projection from Offset.NoOffset().");
+        + "from before this one was restored or copied. Begin a query again from Offset.NoOffset(). Rebuild a "
+        + "projection, after you have corrected its StartsAfter if it has one.");
 }

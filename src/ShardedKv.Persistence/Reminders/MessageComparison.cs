@@ -24,7 +24,8 @@ internal sealed class MessageComparison
 
     private string? Difference(object? sent, object? copy)
     {
-        if (Equals(sent, copy) || (sent, copy) is (IActorRef, IActorRef) or (Delegate, _))
+        if (Equals(sent, copy) || (sent, copy) is (IActorRef, IActorRef) or (Delegate, _)
+            || sent?.GetType().Name == "Lazy`1")
         {
             return null;
         }
@@ -46,7 +47,7 @@ internal sealed class MessageComparison
             _ when sent.GetType() != copy.GetType() => "",
             (Exception one, Exception other) => Difference(one.Message, other.Message),
             (ReadOnlyMemory<byte> one, ReadOnlyMemory<byte> other) => one.Span.SequenceEqual(other.Span) ? null : "",
-            _ => Members.GetOrAdd(sent.GetType(), MembersOf, sent)
+            _ => Members.GetOrAdd(sent.GetType(), MembersOf)
                 .Select(one => Difference(one.Of(sent), one.Of(copy)) is { } path ? $".{one.Name}{path}" : null)
                 .FirstOrDefault(path => path is not null),
         };
@@ -88,11 +89,10 @@ internal sealed class MessageComparison
     private static bool IsUnordered(Type contract) =>
         contract.Name is "ISet`1" or "IReadOnlySet`1" or "IReadOnlyDictionary`2" or "IProducerConsumerCollection`1";
 
-    /// <summary>The state that a receiver can see. Other private fields count only in a type with value equality,
-    /// because elsewhere they are often caches.</summary>
-    private static Member[] MembersOf(Type type, object example)
+    /// <summary>The state that a receiver can see. A private field that can change does not count, because it is often
+    /// a cache.</summary>
+    private static Member[] MembersOf(Type type)
     {
-        var hasEquality = new Func<object?, bool>(example.Equals).Method.DeclaringType != typeof(object);
         List<Member> members = [];
         for (var owner = type; owner is not null; owner = owner.BaseType)
         {
@@ -102,10 +102,11 @@ internal sealed class MessageComparison
                 var property = Array.Find(owner.GetProperties(Declared), one =>
                     one.Name.Equals(name, StringComparison.OrdinalIgnoreCase)
                     && one.GetMethod is { IsPublic: true } getter && getter.GetParameters().Length == 0);
-                var counts = property is not null || field.IsPublic || hasEquality;
+                var counts = property is not null || field.IsPublic || field.IsInitOnly
+                    || field.Name.EndsWith(">k__BackingField", StringComparison.Ordinal);
                 if (counts && !IsIgnored(field) && !IsIgnored(property))
                 {
-                    // A getter fills a cache, but that of a library's type such as Lazy may also throw.
+                    // A getter fills a cache, but that of a library's type may also throw.
                     var usesGetter = property is not null && owner.Assembly != typeof(object).Assembly;
                     members.Add(new(property?.Name ?? name, usesGetter ? property!.GetValue : field.GetValue));
                 }
