@@ -104,8 +104,11 @@ internal sealed class NodeLoads
 
     public static bool IsBalanced(MetaState state, GroupId group) => group != MetaState.MetaGroup && !state.Left.ContainsKey(group);
 
+    /// <summary>A new replica on this node is no longer waited for. With replace-after off, it always is.</summary>
+    public bool MissesItsCopy(NodeName node) => settings.ReplaceAfter is not null && IsSilent(node);
+
     /// <summary>Nothing has been heard of the node for so long that it gets no new replica.</summary>
-    public bool IsSilent(NodeName node) => facts.GoneFor.GetValueOrDefault(node) is var gone
+    private bool IsSilent(NodeName node) => facts.GoneFor.GetValueOrDefault(node) is var gone
         && (gone >= settings.AwayAfter || gone >= settings.ReplaceAfter);
 
     private bool IsAway(NodeName node) =>

@@ -36,7 +36,7 @@ internal sealed class PlacementChanges(MetaState state, DirectorSettings setting
             loads.TakesCopies(node.Name) && !Has(group.Placement, node)))
         .SelectMany(group => group.Placement.Staying
             .Where(replica => group.IsComing(replica)
-                && (loads.RefusesCopies(replica.Node) || loads.IsSilent(replica.Node)))
+                && (loads.RefusesCopies(replica.Node) || loads.MissesItsCopy(replica.Node)))
             .Select(replica => Place(group.Placement, replica)))
         .FirstOrDefault(place => place is not null);
 

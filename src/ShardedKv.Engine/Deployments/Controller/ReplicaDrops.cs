@@ -23,7 +23,7 @@ internal sealed class ReplicaDrops(MetaState state, DirectorSettings settings, C
             && group.Placement.Replicas.Any(replica => replica.IsLeaving && loads.IsDraining(replica.Node))
             && group.Placement.Staying.Count() > DrainRules.ReplicasNeeded(state, group.Placement);
         var coming = group.Placement.Staying.FirstOrDefault(replica => group.IsComing(replica)
-            && (loads.IsLost(replica) || (canShrink && loads.IsSilent(replica.Node))
+            && (loads.IsLost(replica) || (canShrink && loads.MissesItsCopy(replica.Node))
                 || (loads.IsDraining(replica.Node) && !IsUp(replica))));
 
         // After a recovery, a read-only node may be handing a group over. It must not keep its vote.
