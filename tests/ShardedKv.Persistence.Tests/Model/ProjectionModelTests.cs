@@ -13,6 +13,7 @@ namespace ShardedKv.Persistence.Tests.Model;
 /// compares what they have made with a recount of the events.</summary>
 /// <remarks>The store's clock is virtual, so locks expire, rollbacks end and reminders fall due when the test says so.
 /// The seed fixes the steps, but not how threads interleave. SKV_SEED and SKV_SEEDS choose other seeds.</remarks>
+[Trait("Category", "Long")]
 public sealed class ProjectionModelTests : DoubleSpec
 {
     private const int Steps = 120;
