@@ -78,4 +78,8 @@ public sealed class ClusterSeedTests(ITestOutputHelper output)
         Assert.True(totals.Operations > seeds * 2 && totals.HandOffs > seeds, $"too few shards move: {text}");
         Assert.True(totals.Replaced > seeds && totals.Drained > 0, $"too few nodes leave: {text}");
     }
+
+    [Fact]
+    public void One_entry_can_end_a_drain_and_take_the_node_in_again_with_a_new_directory() =>
+        Assert.Null(SeedRun.Run(447832355300, null, WorldKind.Cluster, readOnlyPercent: 0).Violation);
 }

@@ -70,9 +70,14 @@ internal sealed class OperationCheck
         }
     }
 
+    /// <summary>One log entry can end a node's drain and then take the node in again with a new data directory.
+    /// </summary>
+    private static bool HasLeft(NodeRecord node, MetaState state) => !state.Nodes.TryGetValue(node.Name, out var now)
+        || (now.Incarnation != node.Incarnation && state.Drained.Contains(new(node.Name, node.Incarnation)));
+
     private void FollowNodes(MetaState state)
     {
-        foreach (var node in _nodes.Where(node => !state.Nodes.ContainsKey(node.Name)))
+        foreach (var node in _nodes.Where(node => HasLeft(node, state)))
         {
             _departed[node.Name] = new DrainedNode(node.Name, node.Incarnation);
             _keptOut.Remove(node.Name);
