@@ -34,7 +34,7 @@ internal sealed class CollectionWriter<T>(KvCollection<T> collection, KvTransact
 
     public async Task PutAsync(Key id, ReadOnlyMemory<byte> payload, T value)
     {
-        var defining = DefineAsync();
+        var defining = DefineSeparatelyAsync();
         await Task.WhenAll(defining, ReadAsync(id)).ConfigureAwait(false);
         var entries = (
             from stored in (await defining.ConfigureAwait(false)).Indexes
@@ -58,6 +58,26 @@ internal sealed class CollectionWriter<T>(KvCollection<T> collection, KvTransact
         {
             return Replace(id, null);
         }
+    }
+
+    /// <summary>Stores this program's new indexes in a transaction of their own. This attempt has read the old
+    /// definition, so it goes on only to be repeated.</summary>
+    private async Task<StoredCollection> DefineSeparatelyAsync()
+    {
+        var stored = await DefinitionAsync().ConfigureAwait(false);
+        var definition = collection.Extend(stored);
+        if (definition != stored)
+        {
+            var (store, cancellation) = (transaction.Store, transaction.Cancellation);
+            await DefinitionTurns.DefineOrWaitAsync(
+                store,
+                _keys,
+                () => store.TransactAsync(own => new CollectionWriter<T>(collection, own).DefineAsync(), cancellation),
+                cancellation).ConfigureAwait(false);
+            transaction.MustBeRepeated = true;
+        }
+
+        return definition;
     }
 
     private void CheckFree(KvIndex<T> index, Key entry, Key id)

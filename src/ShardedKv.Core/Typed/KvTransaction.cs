@@ -61,6 +61,9 @@ public sealed class KvTransaction
     /// <summary>The event that a projection's handler is working on; null in any other transaction.</summary>
     internal HandledEvent? Event { get; set; }
 
+    /// <summary>Whether this attempt is known to rest on outdated reads. It then ends as after a conflict.</summary>
+    internal bool MustBeRepeated { get; set; }
+
     /// <summary>Hold it to recall and write several keys in one step.</summary>
     internal Lock Gate => _lock;
 

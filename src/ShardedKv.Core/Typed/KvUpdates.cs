@@ -133,7 +133,7 @@ public static class KvUpdates
             catch (Exception failure) when (failure is not (KvUnavailableException or OperationCanceledException))
             {
                 // The body may have failed only because it saw its keys at different instants.
-                if (await transaction.AbortAsync().ConfigureAwait(false))
+                if (await transaction.AbortAsync().ConfigureAwait(false) && !transaction.MustBeRepeated)
                 {
                     throw;
                 }
@@ -142,7 +142,7 @@ public static class KvUpdates
             }
 
             readTogether = transaction.KeysToReadAhead();
-            if (!transaction.HasTurn(call))
+            if (!transaction.HasTurn(call) || transaction.MustBeRepeated)
             {
                 return (false, result);
             }
