@@ -5,20 +5,19 @@ using ShardedKv.Core.Typed;
 
 namespace ShardedKv.Core.Collections;
 
-/// <summary>Reads a collection.</summary>
+/// <summary>Reads the rows of a collection. <see cref="IndexLookup{T}"/> runs queries on them.</summary>
 /// <param name="transaction">Its writes count as if they were committed. Null outside of transactions.</param>
 internal sealed class CollectionReader<T>(KvCollection<T> collection, IKvStore store, KvTransaction? transaction = null)
 {
-    private const int RowsAtOnce = 100;
-
     private readonly KvStore _whole = KvStore.Of(store).WithoutPrefix();
 
     public CollectionKeys Keys { get; } = collection.KeysIn(KvStore.Of(store));
 
+    /// <summary>The rows of all values, in the order of their IDs.</summary>
+    public Scan AllValues => new(KeyRange.Prefix(Keys.Value([])));
+
     public async Task<StoredCollection?> DefinitionAsync(CancellationToken cancellation) => StoredCollection.Decode(
-        transaction?.WritesIn(KeyRange.Only(Keys.Definition(0))) is [var written]
-            ? written.Value
-            : (await _whole.ReadAsync(Keys.Definition(0), cancellation).ConfigureAwait(false))?.Value);
+        (await _whole.ReadAsync(Keys.Definition(0), cancellation).ConfigureAwait(false))?.Value);
 
     public async Task<T?> GetAsync(Key id, CancellationToken cancellation) =>
         Keys.Value(id.Span) is var key
@@ -28,77 +27,64 @@ internal sealed class CollectionReader<T>(KvCollection<T> collection, IKvStore s
 
     public T ValueOf(Key id, StoredValue stored) => _whole.Options.Serializer.Decode<T>(id, stored.Payload);
 
-    public IAsyncEnumerable<(Key Id, StoredValue Stored, Revision Revision)> RowsAsync(CancellationToken cancellation)
+    public KvEntry<T> EntryOf(ValueOfId row) =>
+        new(TextKeys.TextOf(row.Id), ValueOf(row.Id, row.Stored), row.Revision, null);
+
+    /// <param name="scan"><see cref="AllValues"/>, or a part of it.</param>
+    public IAsyncEnumerable<ValueOfId> ValuesAsync(Scan scan, CancellationToken cancellation)
     {
-        var start = Keys.Value([]);
-        return from row in MergedAsync(new Scan(KeyRange.Prefix(start)), cancellation)
+        var start = new KeyPrefix(Keys.Value([]));
+        return from row in RowsAsync(scan, cancellation)
                let found = Seen(row.Key, new Found(row.Value, row.Revision))
                where found is not null
-               select (new KeyPrefix(start).Remove(row.Key), StoredValue.Decode(found.Value)!, found.Revision);
+               select new ValueOfId(start.Remove(row.Key), StoredValue.Decode(found.Value)!, found.Revision);
     }
 
-    public IAsyncEnumerable<KvEntry<T>> ListAsync(CancellationToken cancellation) => RowsAsync(cancellation)
-        .Select(row => new KvEntry<T>(TextKeys.TextOf(row.Id), ValueOf(row.Id, row.Stored), row.Revision, null));
+    public IAsyncEnumerable<KvEntry<T>> ListAsync(CancellationToken cancellation) =>
+        ValuesAsync(AllValues, cancellation).Select(EntryOf);
 
-    public async IAsyncEnumerable<KvEntry<T>> FindAsync(
-        KvQuery<T> query, [EnumeratorCancellation] CancellationToken cancellation)
+    /// <param name="after">The ID with which the previous page has ended, if there was one.</param>
+    public async Task<KvPage<T>> ListPageAsync(int size, byte[]? after, CancellationToken cancellation)
     {
-        var name = query.Index.Name;
-        if (await DefinitionAsync(cancellation).ConfigureAwait(false) is not { } definition)
-        {
-            yield break;
-        }
-
-        var stored = definition.Find(name) is { IsComplete: true } complete ? complete : throw Incomplete(name);
-        var index = collection.Own(stored);
-        var scan = new Scan(query.RangeIn(Keys, stored)) { Descending = query.IsDescending, Limit = RowsAtOnce };
-        await foreach (var (entry, id, found) in PointedAsync(scan, cancellation).ConfigureAwait(false))
-        {
-            // The value may have changed since its entry was listed.
-            if (StoredValue.Decode(found?.Value) is { } row && row.Entries.Contains(entry))
-            {
-                var value = ValueOf(id, row);
-                yield return index.EntryOf(stored, id, value) == entry
-                    ? new KvEntry<T>(TextKeys.TextOf(id), value, found!.Revision, null)
-                    : throw new KvIndexException(
-                        name,
-                        $"The index '{name}' of '{collection.Name}' computes another field for "
-                        + $"'{TextKeys.Excerpt(id)}' than it has stored. Add a changed index under a new name.");
-            }
-        }
-
-        // If the index was dropped meanwhile, the result may lack values.
-        if ((await DefinitionAsync(cancellation).ConfigureAwait(false))?.Find(name) != stored)
-        {
-            throw Incomplete(name);
-        }
+        var scan = AllValues with { Limit = Math.Min(size + 1, Scan.LimitMax) };
+        scan = after is null ? scan : scan with { Range = scan.Range with { From = Keys.Value([.. after, 0]) } };
+        var rows = await ValuesAsync(scan, cancellation).Take(size + 1).ToListAsync(cancellation).ConfigureAwait(false);
+        var next = rows.Count > size ? PageCursor.Of("", rows[^2].Id.Span) : null;
+        return new([.. rows.Take(size).Select(EntryOf)], next);
     }
 
-    private async IAsyncEnumerable<(Key Entry, Key Id, Found? Value)> PointedAsync(
-        Scan scan, [EnumeratorCancellation] CancellationToken cancellation)
+    public Task<long> CountValuesAsync(CancellationToken cancellation) => CountAsync(AllValues.Range, cancellation);
+
+    /// <summary>The store counts the rows, unless the transaction has written one of them.</summary>
+    public async Task<long> CountAsync(KeyRange range, CancellationToken cancellation) =>
+        transaction?.WritesIn(range) is [_, ..]
+            ? await RowsAsync(new Scan(range) { Content = ScanContent.Keys }, cancellation)
+                .LongCountAsync(cancellation).ConfigureAwait(false)
+            : ((Scanned)await _whole.SendAsync(new Scan(range) { Content = ScanContent.Count }, cancellation)
+                .ConfigureAwait(false)).Count;
+
+    /// <summary>Reads keys with one request, and yields what the store has for each.</summary>
+    public async IAsyncEnumerable<Found?> GetManyAsync(
+        IEnumerable<Key> keys, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var start = new KeyPrefix(Keys.Entry([]));
-        await foreach (var rows in MergedAsync(scan, cancellation).Chunk(RowsAtOnce).ConfigureAwait(false))
+        var get = new GetMany([.. keys]) { NeedsNoSnapshot = true };
+        var answer = await _whole.AskAsync(get, null, cancellation).ConfigureAwait(false);
+        var replies = (answer as ManyAnswered)?.Replies ?? Enumerable.Repeat(answer, get.Keys.Length);
+        foreach (var (key, reply) in get.Keys.Zip(replies))
         {
-            var get = new GetMany([.. rows.Select(row => Keys.Value(row.Value.Span))]) { NeedsNoSnapshot = true };
-            var answer = await _whole.AskAsync(get, null, cancellation).ConfigureAwait(false);
-            var replies = (answer as ManyAnswered)?.Replies ?? Enumerable.Repeat(answer, rows.Length);
-            foreach (var (row, key, reply) in rows.Zip(get.Keys, replies))
-            {
-                // A value that did not fit into the reply, or has failed otherwise, is read by itself.
-                var found = reply.IsResult
-                    ? reply as Found
-                    : await _whole.ReadAsync(key, cancellation).ConfigureAwait(false);
-                yield return (start.Remove(row.Key), Key.Of(row.Value), Seen(key, found));
-            }
+            // A value that did not fit into the reply, or has failed otherwise, is read by itself.
+            yield return reply.IsResult
+                ? reply as Found
+                : await _whole.ReadAsync(key, cancellation).ConfigureAwait(false);
         }
     }
 
-    private Found? Seen(Key key, Found? stored) => transaction is null ? stored : transaction.Overlay(key, stored);
+    /// <summary>What a key holds for the transaction, given what the store has.</summary>
+    public Found? Seen(Key key, Found? stored) => transaction is null ? stored : transaction.Overlay(key, stored);
 
     /// <summary>Lists the stored rows together with those that the transaction had written when the listing began. So
     /// a loop that changes what it finds does not find its own changes.</summary>
-    private async IAsyncEnumerable<ScannedRow> MergedAsync(
+    public async IAsyncEnumerable<ScannedRow> RowsAsync(
         Scan scan, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var written = transaction?.WritesIn(scan.Range) ?? [];
@@ -124,9 +110,7 @@ internal sealed class CollectionReader<T>(KvCollection<T> collection, IKvStore s
             yield return put;
         }
     }
-
-    private KvIndexException Incomplete(string index) => new(
-        index,
-        $"The index '{index}' of '{collection.Name}' is not complete. WithCollection builds it in the background, and "
-        + "BuildIndexesAsync builds it and waits. Neither adds an optional index.");
 }
+
+/// <summary>A row of a collection's values.</summary>
+internal readonly record struct ValueOfId(Key Id, StoredValue Stored, Revision Revision);

@@ -39,9 +39,8 @@ internal sealed class CollectionWriter<T>(KvCollection<T> collection, KvTransact
         var entries = (
             from stored in (await defining.ConfigureAwait(false)).Indexes
             let index = collection.Own(stored)
-            let entry = index.EntryOf(stored, id, value)
-            where entry is not null
-            select (Index: index, Entry: entry.Value, Key: _keys.Entry(entry.Value.Span))).ToList();
+            from entry in index.EntriesOf(stored, id, value)
+            select (Index: index, Entry: entry, Key: _keys.Entry(entry.Span))).ToList();
         var unique = entries.FindAll(one => one.Index.IsUnique);
         await Task.WhenAll(unique.Select(one => transaction.GetAsync(one.Key))).ConfigureAwait(false);
         lock (transaction.Gate)

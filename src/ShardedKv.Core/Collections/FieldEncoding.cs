@@ -54,6 +54,17 @@ internal static class FieldEncoding
         _ => OfInteger((BigInteger)Convert.ToDecimal(field, CultureInfo.InvariantCulture)),
     };
 
+    /// <summary>Such a time is encoded as its instant, whereas .NET compares what the clock shows.</summary>
+    public static bool HasLocalTime(object? field) => field is DateTime { Kind: DateTimeKind.Local }
+        || (field is ITuple tuple && Enumerable.Range(0, tuple.Length).Any(place => HasLocalTime(tuple[place])));
+
+    /// <summary>No stored field is longer than the limit, so the bytes beyond it change no comparison.</summary>
+    public static byte[] AsBound(byte[] field) => field[..Math.Min(field.Length, BytesMax)];
+
+    /// <summary>A bound behind all entries that begin with a field, or with the start of a text. Only an ID or more
+    /// text can follow there, and neither has the byte 0xFF.</summary>
+    public static byte[] Behind(byte[] bound) => [.. bound, 0xFF];
+
     public static byte[] OfIndexNumber(int number)
     {
         var bytes = new byte[sizeof(int)];

@@ -39,7 +39,7 @@ internal sealed class IndexUpkeep<T>(KvCollection<T> collection, IKvStore store)
             return;
         }
 
-        var lacking = _reader.RowsAsync(cancellation)
+        var lacking = _reader.ValuesAsync(_reader.AllValues, cancellation)
             .Where(row => building.Any(index => Lacks(row.Id, row.Stored, index))).Select(row => row.Id);
         await foreach (var ids in lacking.Chunk(ValuesAtOnce).ConfigureAwait(false))
         {
@@ -79,8 +79,8 @@ internal sealed class IndexUpkeep<T>(KvCollection<T> collection, IKvStore store)
     {
         try
         {
-            return collection.Own(index).EntryOf(index, id, _reader.ValueOf(id, stored)) is { } entry
-                && !stored.Entries.Contains(entry);
+            return collection.Own(index).EntriesOf(index, id, _reader.ValueOf(id, stored))
+                .Except(stored.Entries).Any();
         }
         catch (Exception failure) when (failure is not KvException)
         {

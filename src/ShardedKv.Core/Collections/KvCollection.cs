@@ -19,6 +19,7 @@ public sealed class KvCollection<T>
     private const int IndexesMax = 16;
     private const int NameBytesMax = 256;
     private const int IdBytesMax = 1_024;
+    private const int PageSizeMax = 10_000;
 
     private readonly Key _name;
 
@@ -98,21 +99,72 @@ public sealed class KvCollection<T>
     public IAsyncEnumerable<KvEntry<T>> ListAsync(KvTransaction transaction) =>
         ReaderIn(transaction).ListAsync(transaction.Cancellation);
 
+    /// <summary>Reads one page of all values, in the order of their IDs.</summary>
+    /// <param name="size">The number of values in a page, from 1 to 10,000.</param>
+    /// <param name="after">The previous page's <see cref="KvPage{T}.Next"/>. Null or empty reads the first.</param>
+    /// <exception cref="ArgumentException"><paramref name="after"/> is not such a cursor.</exception>
+    public Task<KvPage<T>> ListPageAsync(
+        IKvStore store, int size, string? after = null, CancellationToken cancellation = default) =>
+        ReaderOf(store).ListPageAsync(CheckedSize(size), PageCursor.PlaceIn("", after), cancellation);
+
+    /// <inheritdoc cref="ListPageAsync(IKvStore, int, string, CancellationToken)"/>
+    public Task<KvPage<T>> ListPageAsync(KvTransaction transaction, int size, string? after) =>
+        ReaderIn(transaction).ListPageAsync(CheckedSize(size), PageCursor.PlaceIn("", after), transaction.Cancellation);
+
     /// <summary>
     /// Lists the values that match a query, in the order of its index. Each matched when it was read. One whose field
-    /// changes during the listing can be missed, or appear at both places.
+    /// changes during the listing can be missed. None of the first million results appears a second time, and a loop
+    /// that changes what it finds comes to an end.
     /// </summary>
     /// <exception cref="KvIndexException">The index is not complete, or differs from the stored one.</exception>
     public IAsyncEnumerable<KvEntry<T>> FindAsync(
         IKvStore store, KvQuery<T> query, CancellationToken cancellation = default) =>
-        ReaderOf(store).FindAsync(Checked(query), cancellation);
+        LookupOf(ReaderOf(store), query).FindAsync(cancellation);
 
     /// <summary>Lists the values that match a query, as if the transaction's writes were committed.</summary>
     /// <remarks>The transaction is repeated if others change a found value that it goes on to get, put or delete. It is
     /// not repeated for other changes, such as a new value that matches. Its own writes have no revision yet.</remarks>
     /// <exception cref="KvIndexException">The index is not complete, or differs from the stored one.</exception>
     public IAsyncEnumerable<KvEntry<T>> FindAsync(KvTransaction transaction, KvQuery<T> query) =>
-        ReaderIn(transaction).FindAsync(Checked(query), transaction.Cancellation);
+        LookupOf(ReaderIn(transaction), query).FindAsync(transaction.Cancellation);
+
+    /// <summary>Reads one page of the values that match a query. It costs the same wherever it begins.</summary>
+    /// <remarks>A page begins behind the place of the previous one's last value, even if that has been changed or
+    /// deleted. A value whose field changes between two pages can be in both, or in neither.</remarks>
+    /// <inheritdoc cref="ListPageAsync(IKvStore, int, string, CancellationToken)" path="/param|/exception"/>
+    /// <exception cref="KvIndexException">The index is not complete, or differs from the stored one.</exception>
+    public Task<KvPage<T>> FindPageAsync(
+        IKvStore store, KvQuery<T> query, int size, string? after = null, CancellationToken cancellation = default) =>
+        LookupOf(ReaderOf(store), query)
+            .PageAsync(CheckedSize(size), PageCursor.PlaceIn(query.Index.Name, after), cancellation);
+
+    /// <inheritdoc cref="FindPageAsync(IKvStore, KvQuery{T}, int, string, CancellationToken)"/>
+    public Task<KvPage<T>> FindPageAsync(KvTransaction transaction, KvQuery<T> query, int size, string? after) =>
+        LookupOf(ReaderIn(transaction), query)
+            .PageAsync(CheckedSize(size), PageCursor.PlaceIn(query.Index.Name, after), transaction.Cancellation);
+
+#pragma warning disable RS0026 // A query cannot be mistaken for a cancellation token.
+    /// <summary>Counts all values. The shards are counted at different instants.</summary>
+    public Task<long> CountAsync(IKvStore store, CancellationToken cancellation = default) =>
+        ReaderOf(store).CountValuesAsync(cancellation);
+
+    /// <summary>Counts the values that match a query. One whose field changes meanwhile can be missed, or be counted
+    /// twice.</summary>
+    /// <exception cref="KvIndexException">The index is not complete, or differs from the stored one.</exception>
+    public Task<long> CountAsync(IKvStore store, KvQuery<T> query, CancellationToken cancellation = default) =>
+        LookupOf(ReaderOf(store), query).CountAsync(cancellation);
+#pragma warning restore RS0026
+
+    /// <summary>Counts all values, as if the transaction's writes were committed.</summary>
+    /// <remarks>The transaction is not repeated if others change the count.</remarks>
+    public Task<long> CountAsync(KvTransaction transaction) =>
+        ReaderIn(transaction).CountValuesAsync(transaction.Cancellation);
+
+    /// <summary>Counts the values that match a query, as if the transaction's writes were committed.</summary>
+    /// <inheritdoc cref="CountAsync(KvTransaction)" path="/remarks"/>
+    /// <exception cref="KvIndexException">The index is not complete, or differs from the stored one.</exception>
+    public Task<long> CountAsync(KvTransaction transaction, KvQuery<T> query) =>
+        LookupOf(ReaderIn(transaction), query).CountAsync(transaction.Cancellation);
 
     /// <summary>Returns the indexes that the store has. It has none before the first put.</summary>
     public async Task<IReadOnlyList<KvIndexStatus>> GetIndexesAsync(
@@ -129,6 +181,17 @@ public sealed class KvCollection<T>
     /// <exception cref="KvIndexException">A value does not fit an index, or this program lacks one.</exception>
     public Task BuildIndexesAsync(IKvStore store, CancellationToken cancellation = default) =>
         new IndexUpkeep<T>(this, store).BuildAsync(cancellation);
+
+    /// <summary>
+    /// Computes the fields of up to 200 stored values again, to notice an index whose function has changed, or that
+    /// gets times in local time. <c>WithCollection</c> does this at the start, and logs the warnings.
+    /// </summary>
+    /// <returns>Warnings that name the index and the remedy. There are none if nothing was noticed.</returns>
+    public async Task<IReadOnlyList<string>> CheckIndexesAsync(IKvStore store, CancellationToken cancellation = default)
+    {
+        var check = new IndexCheck<T>(this, store);
+        return [.. await check.SampleAsync(cancellation).ConfigureAwait(false), .. check.LocalTimes()];
+    }
 
     /// <summary>
     /// Removes an index and its entries from the store. A program that still defines it adds it again, unless it is
@@ -168,6 +231,14 @@ public sealed class KvCollection<T>
         return next;
     }
 
+    internal string ChangedFunction(string index, Key id) =>
+        $"The index '{index}' of '{Name}' computes another field for '{TextKeys.Excerpt(id)}' than it has stored. Add "
+        + "a changed index under a new name.";
+
+    private static int CheckedSize(int size) => size is >= 1 and <= PageSizeMax
+        ? size
+        : throw new ArgumentOutOfRangeException(nameof(size), size, $"A page must have 1 to {PageSizeMax} values.");
+
     private static Key IdOf(string id) => Checked(id, IdBytesMax, "An ID");
 
     private static Key Checked(string text, int bytesMax, string what) =>
@@ -175,11 +246,13 @@ public sealed class KvCollection<T>
             ? Key.Of(bytes)
             : throw new ArgumentException($"{what} must have 1 to {bytesMax} bytes, but this one has {bytes.Length}.");
 
-    private KvQuery<T> Checked(KvQuery<T> query)
+    private IndexLookup<T> LookupOf(CollectionReader<T> reader, KvQuery<T> query)
     {
         ArgumentNullException.ThrowIfNull(query);
-        return Indexes.Any(index => index.Name == query.Index.Name) ? query : throw new ArgumentException(
-            $"The collection '{Name}' was created without the index '{query.Index.Name}'.", nameof(query));
+        return Indexes.Any(index => index.Name == query.Index.Name)
+            ? new(this, reader, query)
+            : throw new ArgumentException(
+                $"The collection '{Name}' was created without the index '{query.Index.Name}'.", nameof(query));
     }
 
     private CollectionReader<T> ReaderOf(IKvStore store) => new(this, store, KvTransaction.Ambient);

@@ -7,10 +7,12 @@ namespace ShardedKv;
 /// <summary>An index of a <see cref="KvCollection{T}"/>. Create a <see cref="KvIndex{T, TField}"/>.</summary>
 public abstract class KvIndex<T>
 {
+    private const int EntriesMax = 256;
+
     private readonly string _fieldKind;
 
-    private protected KvIndex(string name, Type field) =>
-        (Name, _fieldKind) = (TextKeys.CheckedName(name, "an index"), FieldEncoding.KindOf(field));
+    private protected KvIndex(string name, Type field, bool hasSeveral) => (Name, _fieldKind, HasSeveral) =
+        (TextKeys.CheckedName(name, "an index"), FieldEncoding.KindOf(field), hasSeveral);
 
     /// <summary>The name under which the index is stored. Choose a new one when you change its function.</summary>
     public string Name { get; }
@@ -24,27 +26,51 @@ public abstract class KvIndex<T>
     /// </summary>
     public bool IsOptional { get; init; }
 
-    internal string Kind => IsUnique ? $"unique {_fieldKind}" : _fieldKind;
+    /// <summary>Whether one value can have several entries.</summary>
+    internal bool HasSeveral { get; }
+
+    /// <summary>Whether a field or a query of this process has had a <see cref="DateTime"/> in local time.</summary>
+    internal bool HasMetLocalTime { get; private set; }
+
+    internal string Kind => $"{(IsUnique ? "unique " : "")}{(HasSeveral ? "several " : "")}{_fieldKind}";
 
     /// <summary>All values whose field is not null, in its order.</summary>
-    public KvQuery<T> All() => new(this, null, null);
+    public KvQuery<T> All() => new(this, [], null);
 
-    /// <returns>Null if the value is not in this index.</returns>
-    internal Key? EntryOf(StoredIndex stored, Key id, T value) => FieldEncoding.Encode(FieldOf(value)) switch
+    /// <returns>None if the value is not in this index.</returns>
+    internal Key[] EntriesOf(StoredIndex stored, Key id, T value)
     {
-        null => null,
-        { Length: > FieldEncoding.BytesMax } field => throw new KvIndexException(
+        Key[] entries = [.. EncodedFieldsOf(value).Select(EntryOf).Distinct().Take(EntriesMax + 1)];
+        return entries.Length <= EntriesMax ? entries : throw new KvIndexException(
             Name,
-            $"The field of '{TextKeys.Excerpt(id)}' takes {field.Length} bytes in the index '{Name}', which allows "
-            + $"{FieldEncoding.BytesMax}."),
-        var field => Key.Of(
-            (byte[])[.. FieldEncoding.OfIndexNumber(stored.Number), .. field, .. IsUnique ? default : id.Span]),
-    };
+            $"The value '{TextKeys.Excerpt(id)}' has more than {EntriesMax} different fields, which is the most that "
+            + $"the index '{Name}' allows.");
 
-    internal bool Differ(T one, T other) =>
-        !FieldEncoding.Encode(FieldOf(one)).AsSpan().SequenceEqual(FieldEncoding.Encode(FieldOf(other)));
+        Key EntryOf(byte[] field) => field.Length <= FieldEncoding.BytesMax
+            ? Key.Of((byte[])[.. FieldEncoding.OfIndexNumber(stored.Number), .. field, .. IsUnique ? default : id.Span])
+            : throw new KvIndexException(
+                Name,
+                $"The field of '{TextKeys.Excerpt(id)}' takes {field.Length} bytes in the index '{Name}', which allows "
+                + $"{FieldEncoding.BytesMax}.");
+    }
 
-    private protected abstract object? FieldOf(T value);
+    /// <summary>The order of several fields does not count, because a set can change it when it is read.</summary>
+    internal bool Differ(T one, T other) => !EncodedFieldsOf(one).Select(Convert.ToHexString).ToHashSet()
+        .SetEquals(EncodedFieldsOf(other).Select(Convert.ToHexString));
+
+    private protected abstract IEnumerable<object?> FieldsOf(T value);
+
+    private protected byte[]? Encode(object? field)
+    {
+        if (FieldEncoding.HasLocalTime(field))
+        {
+            HasMetLocalTime = true;
+        }
+
+        return FieldEncoding.Encode(field);
+    }
+
+    private IEnumerable<byte[]> EncodedFieldsOf(T value) => FieldsOf(value).Select(Encode).OfType<byte[]>();
 }
 
 /// <summary>An index on one field of the values, or on a tuple of fields.</summary>
@@ -53,52 +79,70 @@ public abstract class KvIndex<T>
 /// A string, a number, an enum, a bool, a Guid, a date, a time, or a tuple of these. Strings are compared by their
 /// UTF-8 bytes.
 /// </typeparam>
-/// <param name="name">Up to 100 ASCII letters, digits, dots, hyphens and underscores.</param>
-/// <param name="field">It must depend only on the value. A value for which it returns null is left out.</param>
-public sealed class KvIndex<T, TField>(string name, Func<T, TField?> field) : KvIndex<T>(name, typeof(TField))
+public class KvIndex<T, TField> : KvIndex<T>
 {
-    private readonly Func<T, TField?> _field = field ?? throw new ArgumentNullException(nameof(field));
+    private readonly Func<T, IEnumerable<TField?>?> _fields;
+
+    /// <param name="name">Up to 100 ASCII letters, digits, dots, hyphens and underscores.</param>
+    /// <param name="field">It must depend only on the value. A value for which it returns null is left out.</param>
+    public KvIndex(string name, Func<T, TField?> field)
+        : this(name, value => [field(value)], hasSeveral: false) => ArgumentNullException.ThrowIfNull(field);
+
+    private protected KvIndex(string name, Func<T, IEnumerable<TField?>?> fields, bool hasSeveral)
+        : base(name, typeof(TField), hasSeveral) => _fields = fields;
 
     /// <summary>The values with this field, in the order of their IDs.</summary>
-    public KvQuery<T> Is(TField value) => Between(value, value);
+    public KvQuery<T> Is(TField value) =>
+        new(this, BoundOf(value), FieldEncoding.Behind(BoundOf(value))) { HasOneField = true };
 
     /// <summary>The values whose field lies between these two, or is one of them.</summary>
-    public KvQuery<T> Between(TField first, TField last) => new(this, BoundOf(first), BoundOf(last));
+    public KvQuery<T> Between(TField first, TField last) => AtLeast(first).And(AtMost(last));
 
     /// <summary>The values with this field or a greater one.</summary>
     public KvQuery<T> AtLeast(TField first) => new(this, BoundOf(first), null);
 
     /// <summary>The values with this field or a smaller one.</summary>
-    public KvQuery<T> AtMost(TField last) => new(this, null, BoundOf(last));
+    public KvQuery<T> AtMost(TField last) => new(this, [], FieldEncoding.Behind(BoundOf(last)));
 
-    private protected override object? FieldOf(T value) => _field(value);
+    /// <summary>The values with a greater field than this.</summary>
+    public KvQuery<T> GreaterThan(TField bound) => new(this, FieldEncoding.Behind(BoundOf(bound)), null);
 
-    /// <summary>No stored field is longer than the limit, so the bytes beyond it change no comparison.</summary>
-    private static byte[] BoundOf(TField value) => FieldEncoding.Encode(value) is { } bytes
-        ? bytes[..Math.Min(bytes.Length, FieldEncoding.BytesMax)]
-        : throw new ArgumentNullException(nameof(value), "An index leaves out the values whose field is null.");
+    /// <summary>The values with a smaller field than this.</summary>
+    public KvQuery<T> LessThan(TField bound) => new(this, [], BoundOf(bound));
+
+    private protected override IEnumerable<object?> FieldsOf(T value) =>
+        _fields(value)?.Select(field => (object?)field) ?? [];
+
+    private byte[] BoundOf(TField value) => FieldEncoding.AsBound(Encode(value)
+        ?? throw new ArgumentNullException(nameof(value), "An index leaves out the values whose field is null."));
 }
 
-/// <summary>A part of an index, for a collection's <c>FindAsync</c>.</summary>
-public sealed class KvQuery<T>
+/// <summary>An index that has a value under each of several fields, such as its tags.</summary>
+/// <remarks>A query finds a value once, at the first of its fields that matches.</remarks>
+/// <inheritdoc cref="KvIndex{T, TField}" path="/typeparam"/>
+public sealed class KvMultiIndex<T, TField> : KvIndex<T, TField>
 {
-    private readonly byte[]? _first;
-    private readonly byte[]? _last;
-
-    internal KvQuery(KvIndex<T> index, byte[]? first, byte[]? last) => (Index, _first, _last) = (index, first, last);
-
-    internal KvIndex<T> Index { get; }
-
-    internal bool IsDescending { get; private init; }
-
-    /// <summary>The same values, with the greatest field first.</summary>
-    public KvQuery<T> Descending() => new(Index, _first, _last) { IsDescending = true };
-
-    internal KeyRange RangeIn(CollectionKeys keys, StoredIndex stored)
+    /// <param name="name">Up to 100 ASCII letters, digits, dots, hyphens and underscores.</param>
+    /// <param name="fields">It must depend only on the value, and can return up to 256 different fields. Those that are
+    /// null are left out.</param>
+    public KvMultiIndex(string name, Func<T, IEnumerable<TField?>?> fields)
+        : base(name, fields ?? throw new ArgumentNullException(nameof(fields)), hasSeveral: true)
     {
-        var number = FieldEncoding.OfIndexNumber(stored.Number);
-        var last = KeyRange.Prefix(keys.Entry([.. number, .. _last ?? []]));
-        return last with { From = keys.Entry([.. number, .. _first ?? []]) };
+    }
+}
+
+/// <summary>The queries that only an index of strings has.</summary>
+public static class KvTextQueries
+{
+    /// <summary>The values whose field begins with this text. An empty one matches every field.</summary>
+    public static KvQuery<T> StartsWith<T>(this KvIndex<T, string> index, string prefix)
+    {
+        ArgumentNullException.ThrowIfNull(index);
+        ArgumentNullException.ThrowIfNull(prefix);
+
+        // The last byte marks the end of the text.
+        var bound = FieldEncoding.AsBound(FieldEncoding.Encode(prefix)![..^1]);
+        return new(index, bound, FieldEncoding.Behind(bound));
     }
 }
 

@@ -8,4 +8,10 @@ public static class Collections
     public static AkkaConfigurationBuilder akka => null!;
 
     public static IKvStore store => null!;
+
+    public static KvIndex<Invoice, int> byNumber => null!;
+
+    public static KvCollection<Invoice> invoices => null!;
+
+    public sealed record Invoice(string Customer, int Number);
 }

@@ -1,0 +1,74 @@
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Typed;
+
+namespace ShardedKv.Core.Collections;
+
+/// <summary>Finds reasons why this program's lookups could miss values that an index has.</summary>
+internal sealed class IndexCheck<T>(KvCollection<T> collection, IKvStore store)
+{
+    /// <summary>So many values are taken from each end, because IDs often grow with time.</summary>
+    private const int SampleSize = 100;
+
+    private readonly CollectionReader<T> _reader = new(collection, KvStore.LinearizableOf(store));
+
+    /// <summary>Computes the entries of some values again, and compares them with the stored ones.</summary>
+    /// <returns>At most one warning for each index.</returns>
+    public async Task<List<string>> SampleAsync(CancellationToken cancellation)
+    {
+        var warnings = new Dictionary<StoredIndex, string>();
+        var indexes = (
+            from stored in await CompleteIndexesAsync(cancellation).ConfigureAwait(false)
+            join own in collection.Indexes on (stored.Name, stored.Kind) equals (own.Name, own.Kind)
+            select (Stored: stored, Own: own)).ToList();
+        if (indexes.Count == 0)
+        {
+            return [];
+        }
+
+        var first = _reader.AllValues with { Limit = SampleSize };
+        var sample = _reader.ValuesAsync(first, cancellation).Take(SampleSize)
+            .Concat(_reader.ValuesAsync(first with { Descending = true }, cancellation).Take(SampleSize));
+        await foreach (var row in sample.ConfigureAwait(false))
+        {
+            foreach (var (stored, own) in indexes.Where(index => !warnings.ContainsKey(index.Stored)))
+            {
+                if (FaultOf(own, stored, row) is { } fault)
+                {
+                    warnings[stored] = fault;
+                }
+            }
+        }
+
+        // An index that was dropped meanwhile has lost entries for that reason.
+        var remaining = await CompleteIndexesAsync(cancellation).ConfigureAwait(false);
+        return [.. remaining.Select(warnings.GetValueOrDefault).OfType<string>()];
+    }
+
+    /// <summary>The warnings about what this process has put, found or asked for so far.</summary>
+    public IEnumerable<string> LocalTimes() =>
+        from index in collection.Indexes
+        where index.HasMetLocalTime
+        select $"The index '{index.Name}' of '{collection.Name}' has got a DateTime in local time. It compares that as "
+            + "an instant, so it differs from an equal DateTime of another Kind. Use UTC, DateOnly or DateTimeOffset "
+            + "in the field and in its queries.";
+
+    private async Task<IEnumerable<StoredIndex>> CompleteIndexesAsync(CancellationToken cancellation) =>
+        (await _reader.DefinitionAsync(cancellation).ConfigureAwait(false))?.Indexes.Where(one => one.IsComplete) ?? [];
+
+    private string? FaultOf(KvIndex<T> own, StoredIndex stored, ValueOfId row)
+    {
+        try
+        {
+            var number = FieldEncoding.OfIndexNumber(stored.Number);
+            return own.EntriesOf(stored, row.Id, _reader.ValueOf(row.Id, row.Stored)).ToHashSet()
+                .SetEquals(row.Stored.Entries.Where(entry => entry.Span.StartsWith(number)))
+                ? null
+                : collection.ChangedFunction(own.Name, row.Id);
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            return $"The index '{own.Name}' of '{collection.Name}' cannot compute the field of "
+                + $"'{TextKeys.Excerpt(row.Id)}': {failure.Message}";
+        }
+    }
+}

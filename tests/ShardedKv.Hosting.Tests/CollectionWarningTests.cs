@@ -1,0 +1,45 @@
+using System.Threading.Channels;
+using Akka.Actor;
+using Akka.Actor.Dsl;
+using Akka.Event;
+using Akka.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.Hosting.Tests;
+
+public sealed class CollectionWarningTests
+{
+    [Fact]
+    public async Task A_release_that_changes_the_function_of_an_index_logs_a_warning_at_its_start()
+    {
+        using var folder = new TestFolder();
+        var warnings = Channel.CreateUnbounded<string>();
+        var exact = new KvCollection<string>("users", new KvIndex<string, string>("mail", mail => mail));
+        await using (var host = await StartAsync(exact))
+        {
+            await exact.PutAsync(host.Services.GetRequiredService<IKvStore>(), "dave", "Dave@example.com");
+        }
+
+        await using var next =
+            await StartAsync(new("users", new KvIndex<string, string>("mail", mail => mail.ToLowerInvariant())));
+
+        using var patience = new CancellationTokenSource(TestHost.Patience);
+        Assert.Equal(
+            "The index 'mail' of 'users' computes another field for 'dave' than it has stored. Add a changed index "
+            + "under a new name.",
+            await warnings.Reader.ReadAllAsync(patience.Token)
+                .FirstAsync(line => line.Contains("'users'", StringComparison.Ordinal)));
+
+        Task<TestHost> StartAsync(KvCollection<string> users) => TestHost.StartAsync(
+            akka => akka
+                .AddHocon("akka.loglevel = WARNING", HoconAddMode.Prepend)
+                .WithActors((system, _) => system.EventStream.Subscribe(system.ActorOf(Listen), typeof(Warning)))
+                .WithShardedKv(options => options.DataDirectory = folder["n1"])
+                .WithCollection(users),
+            services => services.AddShardedKvStore());
+
+        void Listen(IActorDsl actor) =>
+            actor.Receive<Warning>((line, _) => warnings.Writer.TryWrite($"{line.Message}"));
+    }
+}

@@ -1,0 +1,261 @@
+using ShardedKv.Core.Collections;
+using ShardedKv.Core.Requests;
+using ShardedKv.TestKit;
+
+namespace ShardedKv.Persistence.Tests;
+
+public sealed class CollectionQueryTests
+{
+    private static readonly string[] Words = ["", "\0", "a", "a\0", "ab", "abc", "b", "{b}", "ä", "\uD7FF"];
+    private static readonly KvIndex<Post, string> ByTitle = new("title", post => post.Title);
+    private static readonly KvIndex<Post, long> ByScore = new("score", post => post.Score);
+    private static readonly KvMultiIndex<Post, string> ByTag = new("tags", post => post.Tags);
+    private static readonly KvCollection<Post> Posts = new("posts", ByTitle, ByScore, ByTag);
+
+    private readonly KvTestRegion _store = new();
+
+    [Theory, InlineData(1, false), InlineData(2, true)]
+    public async Task Lookups_pages_and_counts_equal_a_model(int seed, bool isInTransaction)
+    {
+        var (random, model) = (new Random(seed), new SortedDictionary<string, Post>(StringComparer.Ordinal));
+        for (var round = 0; round < 30; round++)
+        {
+            (string Id, Post? Post)[] changes = [.. Enumerable.Range(0, 6).Select(_ => RandomChange(random))];
+            await _store.TransactAsync(async transaction =>
+            {
+                foreach (var (id, post) in changes)
+                {
+                    await (post is null ? Posts.DeleteAsync(transaction, id) : Posts.PutAsync(transaction, id, post));
+                    _ = post is null ? model.Remove(id) : (model[id] = post) is not null;
+                }
+
+                await (isInTransaction && round > 0 ? CompareAsync(transaction) : Task.CompletedTask);
+            });
+            await (isInTransaction ? Task.CompletedTask : CompareAsync(null));
+        }
+
+        async Task CompareAsync(KvTransaction? within)
+        {
+            var size = random.Next(1, 8);
+            Assert.Equal(model.Count, await (within is null ? Posts.CountAsync(_store) : Posts.CountAsync(within)));
+            Assert.Equal(model.Keys, await PagesAsync(size, after =>
+                within is null ? Posts.ListPageAsync(_store, size, after) : Posts.ListPageAsync(within, size, after)));
+            foreach (var (query, expected) in Enumerable.Range(0, 6).Select(_ => RandomQuery(random, model)))
+            {
+                var found = within is null ? Posts.FindAsync(_store, query) : Posts.FindAsync(within, query);
+                Assert.Equal(expected, await found.Select(entry => entry.Key).ToListAsync());
+                Assert.Equal(
+                    expected.Count,
+                    await (within is null ? Posts.CountAsync(_store, query) : Posts.CountAsync(within, query)));
+                Assert.Equal(expected, await PagesAsync(size, after => within is null
+                    ? Posts.FindPageAsync(_store, query, size, after)
+                    : Posts.FindPageAsync(within, query, size, after)));
+            }
+        }
+    }
+
+    [Theory, InlineData(1, false), InlineData(150, false), InlineData(1_000_000, false), InlineData(150, true)]
+    public async Task A_loop_that_moves_each_value_ahead_changes_it_once_and_ends(long step, bool isDescending)
+    {
+        await FillAsync(250);
+        var (query, change) = isDescending ? (ByScore.All().Descending(), -step) : (ByScore.All(), step);
+
+        await foreach (var (id, post, _, _) in Posts.FindAsync(_store, query).Take(1_000))
+        {
+            await Posts.PutAsync(_store, id, post with { Score = post.Score + change });
+        }
+
+        Assert.Equal(
+            Enumerable.Range(0, 250).Select(score => score + change),
+            await Posts.ListAsync(_store).Select(entry => entry.Value.Score).Order().ToListAsync());
+    }
+
+    [Theory, InlineData(1), InlineData(-1)]
+    public async Task A_loop_ends_even_if_the_lookup_cannot_remember_its_results(int direction)
+    {
+        await FillAsync(250);
+        var query = direction > 0 ? ByScore.All() : ByScore.All().Descending();
+        var (lookup, changes) = (new IndexLookup<Post>(Posts, new(Posts, _store), query) { RememberedMax = 10 }, 0);
+
+        await foreach (var (id, post, _, _) in lookup.FindAsync(CancellationToken.None).Take(1_000))
+        {
+            await Posts.PutAsync(_store, id, post with { Score = direction * (1_000 + changes++) });
+        }
+
+        Assert.Equal(250, changes);
+    }
+
+    [Fact]
+    public async Task A_page_goes_on_behind_a_deleted_value_and_stays_within_its_query()
+    {
+        await FillAsync(10);
+        var first = await Posts.FindPageAsync(_store, ByScore.All(), 3);
+        await Posts.DeleteAsync(_store, first.Entries[^1].Key);
+
+        Assert.Equal("3", (await Posts.FindPageAsync(_store, ByScore.All(), 3, first.Next)).Entries[0].Key);
+        Assert.Equal("7", (await Posts.FindPageAsync(_store, ByScore.AtLeast(7), 3, first.Next)).Entries[0].Key);
+        Assert.Empty((await Posts.FindPageAsync(_store, ByScore.LessThan(2), 3, first.Next)).Entries);
+        Assert.Equal(first.Next, Uri.EscapeDataString(first.Next!));
+
+        // Applications keep cursors, so this text must go on working.
+        Assert.Equal("score.gAAAAAAAAAACMg", first.Next);
+    }
+
+    [Fact]
+    public async Task Mistaken_queries_are_refused_with_the_reason()
+    {
+        await FillAsync(3);
+        var ofIds = (await Posts.ListPageAsync(_store, 1)).Next;
+        string?[] cursors = [ofIds, "title.AA", "score.", "score.!", "AA", $"score.{new string('A', 9_000)}"];
+        foreach (var cursor in cursors)
+        {
+            var refusal = await Assert.ThrowsAsync<ArgumentException>(
+                () => Posts.FindPageAsync(_store, ByScore.All(), 1, cursor));
+            Assert.Contains("of the index 'score'", refusal.Message, StringComparison.Ordinal);
+        }
+
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => Posts.ListPageAsync(_store, 0));
+        Assert.Throws<ArgumentException>(() => ByScore.All().And(ByTitle.All()));
+        Assert.Throws<ArgumentException>(() => ByTag.Is("a").And(ByTag.Is("b")));
+        await Assert.ThrowsAsync<KvIndexException>(
+            () => Posts.PutAsync(_store, "x", new("", 0, [.. Enumerable.Range(0, 257).Select(tag => $"{tag}")])));
+    }
+
+    [Fact]
+    public async Task Several_unique_fields_are_built_later_and_each_is_enforced()
+    {
+        var byAlias = new KvMultiIndex<Post, string>("aliases", post => post.Tags) { IsUnique = true };
+        var later = new KvCollection<Post>("posts", ByTitle, ByScore, ByTag, byAlias);
+        for (var id = 0; id < 8; id++)
+        {
+            await Posts.PutAsync(_store, $"{id}", new("", 0, [.. Enumerable.Range(0, 200).Select(n => $"{id}-{n}")]));
+        }
+
+        await later.BuildIndexesAsync(_store);
+
+        var refusal = await Assert.ThrowsAsync<KvIndexException>(
+            () => later.PutAsync(_store, "x", new("", 0, ["free", "7-199"])));
+        Assert.Equal(("7", 8), (refusal.ConflictingId, await later.CountAsync(_store, byAlias.All())));
+        await later.PutAsync(_store, "7", new("", 0, ["7-0", "7-0"]));
+        await later.PutAsync(_store, "x", new("", 0, ["free", "7-199"]));
+    }
+
+    [Fact]
+    public async Task A_lookup_that_stops_early_notices_a_drop_of_its_index()
+    {
+        await FillAsync(3);
+        var store = new Watched(
+            _store, request => request is Scan ? Posts.DropIndexAsync(_store, "score") : Task.CompletedTask);
+
+        await Assert.ThrowsAsync<KvIndexException>(() => Posts.FindAsync(store, ByScore.All()).FirstAsync().AsTask());
+    }
+
+    [Fact]
+    public async Task The_first_puts_of_many_callers_write_the_definition_once()
+    {
+        var definitions = 0;
+        var store = new Watched(_store, request =>
+        {
+            Interlocked.Add(ref definitions, request is Transaction { Then.Length: >= 32 } ? 1 : 0);
+            return Task.Delay(5);
+        });
+
+        await Task.WhenAll(Enumerable.Range(0, 64).Select(id => id % 2 == 0
+            ? Posts.PutAsync(store, $"{id}", new("", id, []))
+            : store.TransactAsync(transaction => Posts.PutAsync(transaction, $"{id}", new("", id, [])))));
+
+        Assert.Equal((1, 64), (definitions, await Posts.CountAsync(_store, ByScore.All())));
+    }
+
+    [Fact]
+    public async Task A_check_names_a_changed_function_and_a_field_in_local_time()
+    {
+        await FillAsync(250);
+        await Posts.PutAsync(_store, "newest", new("Title", 0, ["a", "b"]));
+        var lower = new KvCollection<Post>(
+            "posts", new KvIndex<Post, string>("title", post => post.Title?.ToLowerInvariant()), ByScore, ByTag);
+        var byDay = new KvIndex<DateTime, (int, DateTime)>("day", day => (1, day));
+        var days = new KvCollection<DateTime>("days", byDay);
+        await days.PutAsync(_store, "utc", DateTime.UnixEpoch);
+
+        Assert.Empty(await Posts.CheckIndexesAsync(_store));
+        Assert.Empty(await days.CheckIndexesAsync(_store));
+        Assert.StartsWith(
+            "The index 'title' of 'posts' computes another field for 'newest'",
+            Assert.Single(await lower.CheckIndexesAsync(_store)),
+            StringComparison.Ordinal);
+        byDay.Is((1, DateTime.Today));
+        Assert.StartsWith(
+            "The index 'day' of 'days' has got a DateTime in local time",
+            Assert.Single(await days.CheckIndexesAsync(_store)),
+            StringComparison.Ordinal);
+    }
+
+    private static (string, Post?) RandomChange(Random random) => (
+        $"{random.Next(40)}",
+        random.Next(5) == 0 ? null : new Post(
+            random.Next(8) == 0 ? null : Words[random.Next(Words.Length)],
+            0,
+            random.Next(8) == 0 ? null : random.GetItems([.. Words, null], random.Next(5))));
+
+    private static (KvQuery<Post>, List<string>) RandomQuery(Random random, IDictionary<string, Post> model)
+    {
+        var (index, isDescending) = (random.Next(2) == 0 ? ByTitle : ByTag, random.Next(2) == 0);
+        var (query, matches) = RandomCondition(random, index, mayBeExact: true);
+        var (other, matchesOther) = RandomCondition(random, index, mayBeExact: index == ByTitle);
+        var entries = model
+            .SelectMany(one => (index == ByTitle ? [one.Value.Title] : one.Value.Tags ?? []).OfType<string>()
+                .Where(field => matches(field) && matchesOther(field)).Select(field => (Field: field, Id: one.Key)))
+            .OrderBy(entry => entry.Field, StringComparer.Ordinal).Select(entry => entry.Id);
+        return (
+            isDescending ? query.Descending().And(other) : query.And(other),
+            [.. (isDescending ? entries.Reverse() : entries).Distinct()]);
+    }
+
+    private static (KvQuery<Post>, Func<string, bool>) RandomCondition(
+        Random random, KvIndex<Post, string> index, bool mayBeExact)
+    {
+        var word = Words[random.Next(Words.Length)];
+        return random.Next(9) switch
+        {
+            0 when mayBeExact => (index.Is(word), field => field == word),
+            1 => (index.AtLeast(word), field => string.CompareOrdinal(field, word) >= 0),
+            2 => (index.AtMost(word), field => string.CompareOrdinal(field, word) <= 0),
+            3 => (index.GreaterThan(word), field => string.CompareOrdinal(field, word) > 0),
+            4 => (index.LessThan(word), field => string.CompareOrdinal(field, word) < 0),
+            5 => (index.StartsWith(word), field => field.StartsWith(word, StringComparison.Ordinal)),
+            _ => (index.All(), _ => true),
+        };
+    }
+
+    private static async Task<List<string>> PagesAsync(int size, Func<string?, Task<KvPage<Post>>> read)
+    {
+        var page = await read(null);
+        List<string> ids = [.. page.Entries.Select(entry => entry.Key)];
+        while (page.Next is not null)
+        {
+            Assert.Equal(size, page.Entries.Count);
+            page = await read(page.Next);
+            Assert.NotEmpty(page.Entries);
+            ids.AddRange(page.Entries.Select(entry => entry.Key));
+        }
+
+        return ids;
+    }
+
+    private Task FillAsync(int count) => _store.TransactAsync(transaction => Task.WhenAll(
+        Enumerable.Range(0, count).Select(id => Posts.PutAsync(transaction, $"{id}", new(null, id, null)))));
+
+    private sealed record Post(string? Title, long Score, string?[]? Tags);
+
+    /// <summary>Runs an action between each reply and its caller.</summary>
+    private sealed class Watched(IKvStore store, Func<KvRequest, Task> action) : IKvStore
+    {
+        public async Task<KvReply> AskAsync(KvRequest request, TimeSpan? deadline, CancellationToken cancellation)
+        {
+            var reply = await store.AskAsync(request, deadline, cancellation);
+            await action(request);
+            return reply;
+        }
+    }
+}
