@@ -43,19 +43,20 @@ internal sealed class PostgresStandbys(string primary, int count) : IDisposable
         await AskAsync(server, "select pg_reload_conf()");
         var address = new NpgsqlConnectionStringBuilder(primary);
         string[] arguments = ["-c", Script, "sh", $"{binaries}", address.Host!, address.Username!];
+
+        // They start one after the other, because the checkpoint of one base backup can end another.
         while (_shells.Count < count)
         {
             _shells.Add(Process.Start(new ProcessStartInfo("sh", arguments) { RedirectStandardInput = true })!);
-        }
-
-        for (var since = Stopwatch.StartNew(); (long)(await AskAsync(server, Confirming))! < count;)
-        {
-            if (since.Elapsed > StartMax || _shells.Exists(shell => shell.HasExited))
+            for (var since = Stopwatch.StartNew(); (long)(await AskAsync(server, Confirming))! < _shells.Count;)
             {
-                throw new InvalidOperationException("PostgreSQL's standbys do not follow their primary.");
-            }
+                if (since.Elapsed > StartMax || _shells.Exists(shell => shell.HasExited))
+                {
+                    throw new InvalidOperationException("PostgreSQL's standbys do not follow their primary.");
+                }
 
-            await Task.Delay(100);
+                await Task.Delay(100);
+            }
         }
     }
 
