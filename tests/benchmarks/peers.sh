@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Runs the store beside etcd, Kahuna, PostgreSQL and an earlier commit, and prints the figures for
+# Runs the store beside etcd, Kahuna, PostgreSQL, Marten and an earlier commit, and prints the figures for
 # src/docs/benchmarks.md beside their goals. tests/ShardedKv.EndToEnd.Benchmarks/README.md lists the parts.
 #
 #   tests/benchmarks/peers.sh [PART ...] [--clients 1,64] [--rounds 3] [--seconds 3] [--warm-up 18]
-#                             [--before COMMIT-OR-FOLDER] [--peers no] [--chart src/docs/peers.svg]
+#                             [--before COMMIT-OR-FOLDER] [--peers no] [--values 10000] [--chart src/docs/peers.svg]
 #
 # It needs Linux, etcd and PostgreSQL (Debian: etcd-server, postgresql), and root for the part round-trips. Data goes to
 # a new folder below the current one, which is removed at the end.
@@ -56,7 +56,9 @@ fi
 [[ -z $before ]] || arguments+=(--before "$before")
 
 if [[ $peers == yes ]]; then
-  build "$root/tests/ShardedKv.Kahuna.Benchmarks"
-  arguments+=(--kahuna "$root/tests/ShardedKv.Kahuna.Benchmarks/$output/ShardedKv.Kahuna.Benchmarks")
+  for peer in Kahuna Marten; do
+    build "$root/tests/ShardedKv.$peer.Benchmarks"
+    arguments+=("--${peer,}" "$root/tests/ShardedKv.$peer.Benchmarks/$output/ShardedKv.$peer.Benchmarks")
+  done
 fi
 exec "$built/ShardedKv.EndToEnd.Benchmarks" peers --peers "$peers" "${arguments[@]}"

@@ -1,8 +1,10 @@
+using System.Diagnostics;
 using System.Globalization;
 using Akka.Actor;
 using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Npgsql;
 using ShardedKv.Actors;
 using ShardedKv.Client;
 using ShardedKv.Core.Keys;
@@ -31,7 +33,9 @@ internal static class EmbeddedLoad
         ["one-node", var folder] => RunOneNodeAsync(folder),
         ["member", var node, var folder, var port] => RunMemberAsync(Number(node), folder, Number(port)),
         ["client", .. var addresses] => RunClientAsync(addresses),
-        ["postgresql", var standbys] => RunPostgresAsync(Number(standbys)),
+        ["postgresql", var standbys] => WithPostgresAsync(Number(standbys), RunSqlJournalAsync),
+        ["documents"] => WithPostgresAsync(standbys: 2, RunSqlDocumentsAsync),
+        ["marten", var program] => WithPostgresAsync(standbys: 2, server => RunMartenAsync(program, server)),
         _ => throw new ArgumentException($"There is no load '{string.Join(' ', arguments)}'.", nameof(arguments)),
     };
 
@@ -60,12 +64,30 @@ internal static class EmbeddedLoad
         await LoadOrders.ServeAsync(order => CallAsync(order, client.Store));
     }
 
-    private static async Task RunPostgresAsync(int standbys)
+    private static async Task WithPostgresAsync(int standbys, Func<string, Task> serve)
     {
         var server = await PostgresServer.Instance ?? throw new InvalidOperationException("PostgreSQL is not installed.");
         using var replication = new PostgresStandbys(server.ConnectionString("postgres"), standbys);
         await replication.StartAsync();
-        var settings = SqlPlugin.Hocon(server.ConnectionString("postgres")) + "\nakka.loglevel = WARNING";
+        await serve(server.ConnectionString("postgres"));
+    }
+
+    private static async Task RunSqlDocumentsAsync(string server)
+    {
+        await using var source = NpgsqlDataSource.Create($"{server};{PostgresLoad.Tuning}");
+        await LoadOrders.ServeAsync(order => DocumentLoad.RunAsync(order, values => new PostgresLoad(source, values)));
+    }
+
+    /// <summary>The program reads this process's orders, and its costs count as those of a child.</summary>
+    private static async Task RunMartenAsync(string program, string server)
+    {
+        using var marten = Process.Start(program, [$"{server};{PostgresLoad.Tuning}"]);
+        await marten.WaitForExitAsync();
+    }
+
+    private static async Task RunSqlJournalAsync(string server)
+    {
+        var settings = SqlPlugin.Hocon(server) + "\nakka.loglevel = WARNING";
         using var system = ActorSystem.Create("load", settings);
         var journal = SqlPlugin.WorkloadsIn(system);
         await LoadOrders.ServeAsync(order => PersistAsync(journal, order));
@@ -89,6 +111,7 @@ internal static class EmbeddedLoad
             ["ask", var operation] => RequestAsync(order, operation, request => region.Ask<KvReply>(request)),
             ["request", var operation] => RequestAsync(order, operation, request => store.AskAsync(request)),
             ["queue", var step, var prefix] => new QueueLoad(store, prefix).RunAsync(step, order),
+            ["documents", _, _] => DocumentLoad.RunAsync(order, values => new CollectionLoad(store, values)),
             _ => CallAsync(order, store),
         });
     }

@@ -27,6 +27,9 @@ internal sealed record Goal(double RatioMin, int? AllocatedMax = null)
         (Persist, 100 or 400, Postgres) => new(1.5),
         (Persist, 1, PostgresWithStandbys) => new(1),
         (Persist, 100 or 400, PostgresWithStandbys) => new(2),
+        (var workload, var callers, PostgresWithStandbys) when CollectionsPart.Callers.Contains(callers) =>
+            CollectionsPart.Workloads.Where(one => workload.StartsWith(one.Name, StringComparison.Ordinal))
+                .Select(one => new Goal(one.Goals[Array.IndexOf(CollectionsPart.Callers, callers)])).FirstOrDefault(),
         _ => null,
     };
 

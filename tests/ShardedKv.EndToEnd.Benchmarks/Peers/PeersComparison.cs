@@ -19,6 +19,7 @@ internal sealed class PeersComparison(PeersOptions options, TestFolder folder, T
         await TryAsync(() => embedded.RunQueueAsync("in one shard", "{queue}/"), "queue-one-shard");
         await TryAsync(() => embedded.RunQueueAsync("in all shards", "queue/"), "queue-spread");
         await TryAsync(() => RoundTripsPart.RunAsync(options, folder, rounds), "round-trips");
+        await TryAsync(() => CollectionsPart.RunAsync(options, folder, rounds), "collections");
         string[] lines = [.. PeersTable.Of(rounds.Rows), .. PeersTable.Of(rounds.Findings)];
         await output.WriteLineAsync(string.Join('\n', lines));
         if (options.Chart is { } chart)

@@ -6,16 +6,19 @@ internal sealed record PeersOptions(IReadOnlyList<string> Parts)
 {
     public const string Usage = """
         peers [PART ...] [--clients 1,64] [--rounds 3] [--seconds 3] [--warm-up 18] [--before FOLDER] [--peers no]
-              [--kahuna PROGRAM] [--chart FILE.svg]
-        Runs the store beside etcd, Kahuna and PostgreSQL, warm and in turn, and prints the results beside their goals.
+              [--values 10000,1000000] [--kahuna PROGRAM] [--marten PROGRAM] [--chart FILE.svg]
+        Runs the store beside etcd, Kahuna, PostgreSQL and Marten, warm and in turn, and prints results and goals.
           Parts:  http-put http-get listing transactions client-put client-get slow-sync typed-put typed-get ask-put
                   ask-get cluster persist-single persist-standbys transfers queue-one-shard queue-spread round-trips
                   Without a name it runs all of those. These run only if named: request-put request-get start idle
+                  collections-put collections-find collections-range collections-get collections-transfer
                   A first word such as http chooses all parts that begin with it. embedded chooses typed and ask, and
                   goals chooses the parts that have a goal.
           --clients  Replaces the numbers of callers, except in listing, transfers, queue and round-trips.
           --before   Also runs an earlier build: a copy of this program's folder with that build's libraries and skv.
           --peers    With no, it leaves the other stores out.
+          --values   The sizes of the collections, from 1000.
+          --marten   The program of ShardedKv.Marten.Benchmarks, which the peer of collections needs.
           --kahuna   The program of ShardedKv.Kahuna.Benchmarks, which the peer of typed, ask and request needs.
         tests/benchmarks/peers.sh builds what this needs, and calls it.
         """;
@@ -27,7 +30,11 @@ internal sealed record PeersOptions(IReadOnlyList<string> Parts)
         "queue-one-shard", "queue-spread", "round-trips",
     ];
 
-    private static readonly string[] AllParts = [.. DefaultParts, "request-put", "request-get", "start", "idle"];
+    private static readonly string[] AllParts =
+    [
+        .. DefaultParts, "request-put", "request-get", "start", "idle",
+        .. CollectionsPart.Workloads.Select(workload => $"collections-{workload.Step}"),
+    ];
 
     public int Rounds { get; private init; } = 3;
 
@@ -45,6 +52,11 @@ internal sealed record PeersOptions(IReadOnlyList<string> Parts)
 
     public string? Kahuna { get; private init; }
 
+    public string? Marten { get; private init; }
+
+    /// <summary>The numbers of values in the collections.</summary>
+    public int[] Values { get; private init; } = [10_000, 1_000_000];
+
     /// <summary>The SVG file to write, or null for none.</summary>
     public string? Chart { get; private init; }
 
@@ -61,7 +73,8 @@ internal sealed record PeersOptions(IReadOnlyList<string> Parts)
 
         options = options is { Parts.Count: 0 } ? options with { Parts = DefaultParts } : options;
         var lacksKahuna = options is { HasPeers: true, Kahuna: null } && options.HasAny("typed", "ask", "request");
-        return lacksKahuna ? null : options;
+        var lacksMarten = options is { HasPeers: true, Marten: null } && options.HasAny("collections");
+        return lacksKahuna || lacksMarten ? null : options;
     }
 
     /// <param name="names">Parts, or their first words.</param>
@@ -95,6 +108,9 @@ internal sealed record PeersOptions(IReadOnlyList<string> Parts)
         "--before" when Build.Earlier(value) is { } earlier => this with { Builds = [Build.Current, earlier] },
         "--peers" when value is "yes" or "no" => this with { HasPeers = value == "yes" },
         "--kahuna" when value.Length > 0 => this with { Kahuna = value },
+        "--marten" when value.Length > 0 => this with { Marten = value },
+        "--values" when value.Split(',').All(count => Number(count) >= 1_000) =>
+            this with { Values = [.. value.Split(',').Select(Number).Distinct().Order()] },
         "--chart" when value.Length > 0 => this with { Chart = value },
         _ => null,
     };
