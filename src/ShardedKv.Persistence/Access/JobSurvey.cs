@@ -78,14 +78,17 @@ internal sealed record JobSurvey(
     }
 
     /// <summary>The names of the journals, and what stands in their place for reminders and collections.</summary>
-    /// <remarks>Its reads are eventual, so they wake no group of a store that has none of these.</remarks>
+    /// <remarks>It reads one key of each. The reads are eventual, so they wake no group of a store that has none of
+    /// these.</remarks>
     private static async IAsyncEnumerable<string> SpacesAsync(StoreCalls store)
     {
         var scan = new Scan(KeyRange.Prefix(Start)) { Content = ScanContent.Keys, Tier = ReadTier.Eventual };
         while (await store.FirstAsync(scan).ConfigureAwait(false) is { Key: var key })
         {
-            var name = Encoding.UTF8.GetString(key.Span[Start.Span.Length..]).Split('{')[0];
-            var end = Key.Of((byte[])[.. Start.Span, .. Encoding.UTF8.GetBytes(name), (byte)'{', byte.MaxValue]);
+            // A journal's name ends at its hash tag. The others are a dot and a letter, and need no tag after them.
+            var rest = Encoding.UTF8.GetString(key.Span[Start.Span.Length..]);
+            var (name, tagStart) = rest is ['.', var letter, ..] ? ($".{letter}", "") : (rest.Split('{')[0], "{");
+            var end = Key.Of((byte[])[.. Start.Span, .. Encoding.UTF8.GetBytes(name + tagStart), byte.MaxValue]);
             scan = scan with { After = end > key ? end : key };
             yield return name;
         }
