@@ -192,7 +192,7 @@ internal sealed class Disaster(World world)
         var recovered = world.Meta;
         var down = world.Nodes.Where(node => !node.IsUp).ToList();
         var returned = down.Where(node => node is { IsGone: false, Directory.Bootstrap: not null })
-            .Select(node => (Node: node, Held: ((IReplicaRecords)node.Directory).Replicas)).ToList();
+            .Select(node => (Node: node, Held: HeldIn(node.Directory))).ToList();
         returned.ForEach(one => one.Node.Start());
         Pass(ReturnTime);
         foreach (var (node, held) in returned)
@@ -211,6 +211,10 @@ internal sealed class Disaster(World world)
         }
 
         down.ForEach(node => node.BeReplaced());
+
+        // A node may have crashed while it was removing a replica, and has then forgotten the state that told it to.
+        static List<HostedReplica> HeldIn(IReplicaRecords disk) =>
+            [.. disk.Replicas.Where(one => !disk.IsLeaving(one))];
 
         static bool IsKept(SimulatedNode node, HostedReplica replica) =>
             node.Directory.Find(replica.Group)?.Replica == replica.Replica
