@@ -43,13 +43,17 @@ internal sealed class CollectionReader<T>(KvCollection<T> collection, IKvStore s
     public IAsyncEnumerable<KvEntry<T>> ListAsync(CancellationToken cancellation) =>
         ValuesAsync(AllValues, cancellation).Select(EntryOf);
 
-    /// <param name="after">The ID with which the previous page has ended, if there was one.</param>
-    public async Task<KvPage<T>> ListPageAsync(int size, byte[]? after, CancellationToken cancellation)
+    public async Task<KvPage<T>> ListPageAsync(int size, string? after, CancellationToken cancellation)
     {
+        var cursor = new PageCursor(collection.Name, Index: null);
         var scan = AllValues with { Limit = Math.Min(size + 1, Scan.LimitMax) };
-        scan = after is null ? scan : scan with { Range = scan.Range with { From = Keys.Value([.. after, 0]) } };
+        if (cursor.PlaceIn(after) is { } last)
+        {
+            scan = scan with { Range = scan.Range with { From = Keys.Value([.. last, 0]) } };
+        }
+
         var rows = await ValuesAsync(scan, cancellation).Take(size + 1).ToListAsync(cancellation).ConfigureAwait(false);
-        var next = rows.Count > size ? PageCursor.Of("", rows[^2].Id.Span) : null;
+        var next = rows.Count > size ? cursor.TextOf(rows[^2].Id.Span) : null;
         return new([.. rows.Take(size).Select(EntryOf)], next);
     }
 

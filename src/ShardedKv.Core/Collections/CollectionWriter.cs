@@ -7,6 +7,10 @@ namespace ShardedKv.Core.Collections;
 /// <summary>Changes values and their index entries in one transaction.</summary>
 internal sealed class CollectionWriter<T>(KvCollection<T> collection, KvTransaction transaction)
 {
+    /// <summary>A put deletes the old entries, reads the new unique ones, and writes the new ones. With so many, all of
+    /// that still fits into one transaction, so a stored value can always be replaced or deleted.</summary>
+    private const int EntriesMax = 300;
+
     private readonly CollectionKeys _keys = collection.KeysIn(transaction.Store);
 
     /// <summary>Any copy will do, because they all change together. A transaction keeps to one.</summary>
@@ -41,6 +45,15 @@ internal sealed class CollectionWriter<T>(KvCollection<T> collection, KvTransact
             let index = collection.Own(stored)
             from entry in index.EntriesOf(stored, id, value)
             select (Index: index, Entry: entry, Key: _keys.Entry(entry.Span))).ToList();
+        if (entries.Count > EntriesMax)
+        {
+            var most = entries.CountBy(one => one.Index.Name).MaxBy(index => index.Value);
+            throw new KvIndexException(
+                most.Key,
+                $"The value '{TextKeys.Excerpt(id)}' of '{collection.Name}' needs {entries.Count} index entries, "
+                + $"{most.Value} of them in '{most.Key}', but a value can have {EntriesMax}.");
+        }
+
         var unique = entries.FindAll(one => one.Index.IsUnique);
         await Task.WhenAll(unique.Select(one => transaction.GetAsync(one.Key))).ConfigureAwait(false);
         lock (transaction.Gate)

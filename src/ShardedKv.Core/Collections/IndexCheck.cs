@@ -16,13 +16,23 @@ internal sealed class IndexCheck<T>(KvCollection<T> collection, IKvStore store)
     public async Task<List<string>> SampleAsync(CancellationToken cancellation)
     {
         var warnings = new Dictionary<StoredIndex, string>();
-        var indexes = (
-            from stored in await CompleteIndexesAsync(cancellation).ConfigureAwait(false)
-            join own in collection.Indexes on (stored.Name, stored.Kind) equals (own.Name, own.Kind)
-            select (Stored: stored, Own: own)).ToList();
+        List<(StoredIndex Stored, KvIndex<T> Own)> indexes = [];
+        foreach (var stored in await IndexesAsync(cancellation).ConfigureAwait(false))
+        {
+            try
+            {
+                indexes.Add((stored, collection.Own(stored)));
+            }
+            catch (KvIndexException different)
+            {
+                warnings[stored] = different.Message;
+            }
+        }
+
+        indexes.RemoveAll(index => !index.Stored.IsComplete);
         if (indexes.Count == 0)
         {
-            return [];
+            return [.. warnings.Values];
         }
 
         var first = _reader.AllValues with { Limit = SampleSize };
@@ -40,7 +50,7 @@ internal sealed class IndexCheck<T>(KvCollection<T> collection, IKvStore store)
         }
 
         // An index that was dropped meanwhile has lost entries for that reason.
-        var remaining = await CompleteIndexesAsync(cancellation).ConfigureAwait(false);
+        var remaining = await IndexesAsync(cancellation).ConfigureAwait(false);
         return [.. remaining.Select(warnings.GetValueOrDefault).OfType<string>()];
     }
 
@@ -52,8 +62,8 @@ internal sealed class IndexCheck<T>(KvCollection<T> collection, IKvStore store)
             + "an instant, so it differs from an equal DateTime of another Kind. Use UTC, DateOnly or DateTimeOffset "
             + "in the field and in its queries.";
 
-    private async Task<IEnumerable<StoredIndex>> CompleteIndexesAsync(CancellationToken cancellation) =>
-        (await _reader.DefinitionAsync(cancellation).ConfigureAwait(false))?.Indexes.Where(one => one.IsComplete) ?? [];
+    private async Task<IEnumerable<StoredIndex>> IndexesAsync(CancellationToken cancellation) =>
+        (await _reader.DefinitionAsync(cancellation).ConfigureAwait(false))?.Indexes ?? [];
 
     private string? FaultOf(KvIndex<T> own, StoredIndex stored, ValueOfId row)
     {

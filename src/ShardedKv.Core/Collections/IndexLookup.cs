@@ -21,6 +21,8 @@ internal sealed class IndexLookup<T>(KvCollection<T> collection, CollectionReade
     /// <summary>How many of its results a lookup remembers, at about 40 bytes each.</summary>
     public int RememberedMax { get; init; } = 1_000_000;
 
+    private Index First => query.IsDescending ? ^1 : 0;
+
     /// <summary>A caller that changes what it finds can move a value ahead in the index, and would find it there again,
     /// perhaps for ever. So the lookup remembers its results. When it cannot remember more, it no longer goes beyond
     /// the entry that is then the last.</summary>
@@ -32,7 +34,8 @@ internal sealed class IndexLookup<T>(KvCollection<T> collection, CollectionReade
         }
 
         var (returned, last) = (new HashSet<UInt128>(), default(Key?));
-        await foreach (var (key, row) in MatchesAsync(stored, null, RowsAtOnce, cancellation).ConfigureAwait(false))
+        var matches = MatchesAsync(stored, null, RowsAtOnce, cancellation);
+        await foreach (var (key, row, isFirst) in matches.ConfigureAwait(false))
         {
             if (query.IsDescending ? key < last : key > last)
             {
@@ -42,7 +45,7 @@ internal sealed class IndexLookup<T>(KvCollection<T> collection, CollectionReade
             if (!query.HasOneField)
             {
                 var fingerprint = BinaryPrimitives.ReadUInt128LittleEndian(SHA256.HashData(row.Id.Span));
-                if (last is null ? !returned.Add(fingerprint) : returned.Contains(fingerprint))
+                if (last is null ? !returned.Add(fingerprint) : !isFirst || returned.Contains(fingerprint))
                 {
                     continue;
                 }
@@ -57,22 +60,25 @@ internal sealed class IndexLookup<T>(KvCollection<T> collection, CollectionReade
         }
     }
 
-    /// <param name="after">The place in the index at which the previous page has ended, if there was one.</param>
-    public async Task<KvPage<T>> PageAsync(int size, byte[]? after, CancellationToken cancellation)
+    public async Task<KvPage<T>> PageAsync(int size, string? after, CancellationToken cancellation)
     {
+        var cursor = new PageCursor(collection.Name, _name);
+        var place = cursor.PlaceIn(after);
         if (await OpenAsync(cancellation).ConfigureAwait(false) is not { } stored)
         {
             return new([], null);
         }
 
-        // One more result tells whether there is a next page.
+        // Only a value's first entry counts, so that no later page has it again. One more result than the page has
+        // tells whether there is a next page.
         var index = new KeyPrefix(_keys.Entry(FieldEncoding.OfIndexNumber(stored.Number)));
-        var start = after is null ? default(Key?) : index.Add(Key.Of(after));
+        var start = place is null ? default(Key?) : index.Add(Key.Of(place));
         var matches = await MatchesAsync(stored, start, Math.Min(size + 1, RowsAtOnce), cancellation)
-            .DistinctBy(match => match.Row.Id).Take(size + 1).ToListAsync(cancellation).ConfigureAwait(false);
+            .Where(match => match.IsFirst).DistinctBy(match => match.Row.Id).Take(size + 1)
+            .ToListAsync(cancellation).ConfigureAwait(false);
         return new(
             [.. matches.Take(size).Select(match => Checked(stored, match.Key, match.Row))],
-            matches.Count > size ? PageCursor.Of(_name, index.Remove(matches[^2].Key).Span) : null);
+            matches.Count > size ? cursor.TextOf(index.Remove(matches[^2].Key).Span) : null);
     }
 
     public async Task<long> CountAsync(CancellationToken cancellation)
@@ -85,8 +91,8 @@ internal sealed class IndexLookup<T>(KvCollection<T> collection, CollectionReade
         // Only the values tell which of the entries belong together.
         if (collection.Own(stored).HasSeveral && !query.HasOneField)
         {
-            return await MatchesAsync(stored, null, RowsAtOnce, cancellation).LongCountAsync(cancellation)
-                .ConfigureAwait(false);
+            return await MatchesAsync(stored, null, RowsAtOnce, cancellation)
+                .LongCountAsync(match => match.IsFirst, cancellation).ConfigureAwait(false);
         }
 
         var count = await reader.CountAsync(query.RangeIn(_keys, stored), cancellation).ConfigureAwait(false);
@@ -109,8 +115,7 @@ internal sealed class IndexLookup<T>(KvCollection<T> collection, CollectionReade
         return stored;
     }
 
-    /// <summary>Each matching value, with the key of its first entry in the query's range and order.</summary>
-    private async IAsyncEnumerable<(Key Key, ValueOfId Row)> MatchesAsync(
+    private async IAsyncEnumerable<Match> MatchesAsync(
         StoredIndex stored, Key? after, int rowsAtOnce, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var range = query.RangeIn(_keys, stored);
@@ -128,9 +133,9 @@ internal sealed class IndexLookup<T>(KvCollection<T> collection, CollectionReade
                 {
                     CheckStillThere(stored, StoredCollection.Decode(found?.Value));
                 }
-                else if (Match(entries[place - 1], found, range) is { } row)
+                else if (MatchOf(entries[place - 1], found, range) is { } match)
                 {
-                    yield return (entries[place - 1].Key, row);
+                    yield return match;
                 }
             }
 
@@ -143,8 +148,8 @@ internal sealed class IndexLookup<T>(KvCollection<T> collection, CollectionReade
         }
     }
 
-    /// <returns>Null if the value has changed since its entry was listed, or has an earlier one in the range.</returns>
-    private ValueOfId? Match(ScannedRow entry, Found? stored, KeyRange range)
+    /// <returns>Null if the value has changed since its entry was listed.</returns>
+    private Match? MatchOf(ScannedRow entry, Found? stored, KeyRange range)
     {
         if (reader.Seen(_keys.Value(entry.Value.Span), stored) is not { } found)
         {
@@ -152,9 +157,9 @@ internal sealed class IndexLookup<T>(KvCollection<T> collection, CollectionReade
         }
 
         var value = StoredValue.Decode(found.Value)!;
-        var inRange = value.Entries.Select(own => _entries.Add(own)).Where(range.Contains).Cast<Key?>();
-        return (query.IsDescending ? inRange.Max() : inRange.Min()) == entry.Key
-            ? new ValueOfId(Key.Of(entry.Value), value, found.Revision)
+        Key[] inRange = [.. value.Entries.Select(own => _entries.Add(own)).Where(range.Contains).Order()];
+        return inRange.Contains(entry.Key)
+            ? new(entry.Key, new(Key.Of(entry.Value), value, found.Revision), entry.Key == inRange[First])
             : null;
     }
 
@@ -182,4 +187,8 @@ internal sealed class IndexLookup<T>(KvCollection<T> collection, CollectionReade
         _name,
         $"The index '{_name}' of '{collection.Name}' is not complete. WithCollection builds it in the background, and "
         + "BuildIndexesAsync builds it and waits. Neither adds an optional index.");
+
+    /// <summary>An entry with its value.</summary>
+    /// <param name="IsFirst">Whether the value has no earlier entry in the query's range and order.</param>
+    private readonly record struct Match(Key Key, ValueOfId Row, bool IsFirst);
 }

@@ -99,17 +99,18 @@ public sealed class KvCollection<T>
     public IAsyncEnumerable<KvEntry<T>> ListAsync(KvTransaction transaction) =>
         ReaderIn(transaction).ListAsync(transaction.Cancellation);
 
+#pragma warning disable RS0026 // The overloads differ in the types of their required parameters.
     /// <summary>Reads one page of all values, in the order of their IDs.</summary>
     /// <param name="size">The number of values in a page, from 1 to 10,000.</param>
     /// <param name="after">The previous page's <see cref="KvPage{T}.Next"/>. Null or empty reads the first.</param>
     /// <exception cref="ArgumentException"><paramref name="after"/> is not such a cursor.</exception>
     public Task<KvPage<T>> ListPageAsync(
         IKvStore store, int size, string? after = null, CancellationToken cancellation = default) =>
-        ReaderOf(store).ListPageAsync(CheckedSize(size), PageCursor.PlaceIn("", after), cancellation);
+        ReaderOf(store).ListPageAsync(CheckedSize(size), after, cancellation);
 
     /// <inheritdoc cref="ListPageAsync(IKvStore, int, string, CancellationToken)"/>
-    public Task<KvPage<T>> ListPageAsync(KvTransaction transaction, int size, string? after) =>
-        ReaderIn(transaction).ListPageAsync(CheckedSize(size), PageCursor.PlaceIn("", after), transaction.Cancellation);
+    public Task<KvPage<T>> ListPageAsync(KvTransaction transaction, int size, string? after = null) =>
+        ReaderIn(transaction).ListPageAsync(CheckedSize(size), after, transaction.Cancellation);
 
     /// <summary>
     /// Lists the values that match a query, in the order of its index. Each matched when it was read. One whose field
@@ -130,20 +131,18 @@ public sealed class KvCollection<T>
 
     /// <summary>Reads one page of the values that match a query. It costs the same wherever it begins.</summary>
     /// <remarks>A page begins behind the place of the previous one's last value, even if that has been changed or
-    /// deleted. A value whose field changes between two pages can be in both, or in neither.</remarks>
+    /// deleted. A value whose fields in the index change between two pages can be in both, or in neither.</remarks>
     /// <inheritdoc cref="ListPageAsync(IKvStore, int, string, CancellationToken)" path="/param|/exception"/>
     /// <exception cref="KvIndexException">The index is not complete, or differs from the stored one.</exception>
     public Task<KvPage<T>> FindPageAsync(
         IKvStore store, KvQuery<T> query, int size, string? after = null, CancellationToken cancellation = default) =>
-        LookupOf(ReaderOf(store), query)
-            .PageAsync(CheckedSize(size), PageCursor.PlaceIn(query.Index.Name, after), cancellation);
+        LookupOf(ReaderOf(store), query).PageAsync(CheckedSize(size), after, cancellation);
 
     /// <inheritdoc cref="FindPageAsync(IKvStore, KvQuery{T}, int, string, CancellationToken)"/>
-    public Task<KvPage<T>> FindPageAsync(KvTransaction transaction, KvQuery<T> query, int size, string? after) =>
-        LookupOf(ReaderIn(transaction), query)
-            .PageAsync(CheckedSize(size), PageCursor.PlaceIn(query.Index.Name, after), transaction.Cancellation);
+    public Task<KvPage<T>> FindPageAsync(
+        KvTransaction transaction, KvQuery<T> query, int size, string? after = null) =>
+        LookupOf(ReaderIn(transaction), query).PageAsync(CheckedSize(size), after, transaction.Cancellation);
 
-#pragma warning disable RS0026 // A query cannot be mistaken for a cancellation token.
     /// <summary>Counts all values. The shards are counted at different instants.</summary>
     public Task<long> CountAsync(IKvStore store, CancellationToken cancellation = default) =>
         ReaderOf(store).CountValuesAsync(cancellation);
@@ -184,7 +183,8 @@ public sealed class KvCollection<T>
 
     /// <summary>
     /// Computes the fields of up to 200 stored values again, to notice an index whose function has changed, or that
-    /// gets times in local time. <c>WithCollection</c> does this at the start, and logs the warnings.
+    /// gets times in local time. It also names stored indexes that this program lacks or defines differently.
+    /// <c>WithCollection</c> does this at the start, and logs the warnings.
     /// </summary>
     /// <returns>Warnings that name the index and the remedy. There are none if nothing was noticed.</returns>
     public async Task<IReadOnlyList<string>> CheckIndexesAsync(IKvStore store, CancellationToken cancellation = default)

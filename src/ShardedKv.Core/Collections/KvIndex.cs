@@ -7,8 +7,6 @@ namespace ShardedKv;
 /// <summary>An index of a <see cref="KvCollection{T}"/>. Create a <see cref="KvIndex{T, TField}"/>.</summary>
 public abstract class KvIndex<T>
 {
-    private const int EntriesMax = 256;
-
     private readonly string _fieldKind;
 
     private protected KvIndex(string name, Type field, bool hasSeveral) => (Name, _fieldKind, HasSeveral) =
@@ -38,21 +36,15 @@ public abstract class KvIndex<T>
     public KvQuery<T> All() => new(this, [], null);
 
     /// <returns>None if the value is not in this index.</returns>
-    internal Key[] EntriesOf(StoredIndex stored, Key id, T value)
-    {
-        Key[] entries = [.. EncodedFieldsOf(value).Select(EntryOf).Distinct().Take(EntriesMax + 1)];
-        return entries.Length <= EntriesMax ? entries : throw new KvIndexException(
-            Name,
-            $"The value '{TextKeys.Excerpt(id)}' has more than {EntriesMax} different fields, which is the most that "
-            + $"the index '{Name}' allows.");
-
-        Key EntryOf(byte[] field) => field.Length <= FieldEncoding.BytesMax
+    internal Key[] EntriesOf(StoredIndex stored, Key id, T value) =>
+    [
+        .. EncodedFieldsOf(value).Select(field => field.Length <= FieldEncoding.BytesMax
             ? Key.Of((byte[])[.. FieldEncoding.OfIndexNumber(stored.Number), .. field, .. IsUnique ? default : id.Span])
             : throw new KvIndexException(
                 Name,
                 $"The field of '{TextKeys.Excerpt(id)}' takes {field.Length} bytes in the index '{Name}', which allows "
-                + $"{FieldEncoding.BytesMax}.");
-    }
+                + $"{FieldEncoding.BytesMax}.")).Distinct(),
+    ];
 
     /// <summary>The order of several fields does not count, because a set can change it when it is read.</summary>
     internal bool Differ(T one, T other) => !EncodedFieldsOf(one).Select(Convert.ToHexString).ToHashSet()
@@ -123,8 +115,8 @@ public class KvIndex<T, TField> : KvIndex<T>
 public sealed class KvMultiIndex<T, TField> : KvIndex<T, TField>
 {
     /// <param name="name">Up to 100 ASCII letters, digits, dots, hyphens and underscores.</param>
-    /// <param name="fields">It must depend only on the value, and can return up to 256 different fields. Those that are
-    /// null are left out.</param>
+    /// <param name="fields">It must depend only on the value. Fields that are null are left out. A value can have 300
+    /// entries in all of its indexes together.</param>
     public KvMultiIndex(string name, Func<T, IEnumerable<TField?>?> fields)
         : base(name, fields ?? throw new ArgumentNullException(nameof(fields)), hasSeveral: true)
     {

@@ -20,13 +20,15 @@ public sealed class KvQuery<T>
     /// <summary>Whether only one field matches, so that each value has one place in the result and keeps it.</summary>
     internal bool HasOneField { get; init; }
 
+    private bool IsFieldOrPrefix => _to.AsSpan().SequenceEqual(FieldEncoding.Behind(_from));
+
     /// <summary>The same values, with the greatest field first.</summary>
     public KvQuery<T> Descending() => new(Index, _from, _to) { IsDescending = true, HasOneField = HasOneField };
 
     /// <summary>The values with a field that matches both queries, as in <c>AtLeast(1).And(LessThan(9))</c>.</summary>
     /// <param name="other">A query of the same index. If one of the two is descending, so is the result.</param>
-    /// <exception cref="ArgumentException">The other query has another index, or no field can match both queries of a
-    /// <see cref="KvMultiIndex{T, TField}"/> because they ask for different fields.</exception>
+    /// <exception cref="ArgumentException">The other query has another index. Or the two ask a
+    /// <see cref="KvMultiIndex{T, TField}"/> for different fields or prefixes, which no one field has.</exception>
     public KvQuery<T> And(KvQuery<T> other)
     {
         ArgumentNullException.ThrowIfNull(other);
@@ -38,8 +40,11 @@ public sealed class KvQuery<T>
                 nameof(other));
         }
 
+        var from = _from.AsSpan().SequenceCompareTo(other._from) >= 0 ? _from : other._from;
+        var to = _to is null || (other._to is { } end && end.AsSpan().SequenceCompareTo(_to) < 0) ? other._to : _to;
+
         // This looks like a query for the values that have both tags, but it would silently find nothing.
-        if (Index.HasSeveral && HasOneField && other.HasOneField && !_from.AsSpan().SequenceEqual(other._from))
+        if (Index.HasSeveral && IsFieldOrPrefix && other.IsFieldOrPrefix && from.AsSpan().SequenceCompareTo(to) >= 0)
         {
             throw new ArgumentException(
                 $"One field must match both queries of '{Index.Name}'. To find the values that have two fields, ask "
@@ -47,8 +52,6 @@ public sealed class KvQuery<T>
                 nameof(other));
         }
 
-        var from = _from.AsSpan().SequenceCompareTo(other._from) >= 0 ? _from : other._from;
-        var to = _to is null || (other._to is { } end && end.AsSpan().SequenceCompareTo(_to) < 0) ? other._to : _to;
         return new(Index, from, to)
         {
             IsDescending = IsDescending || other.IsDescending,

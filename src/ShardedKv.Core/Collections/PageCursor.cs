@@ -1,33 +1,36 @@
+using System.Buffers.Binary;
 using System.Buffers.Text;
+using System.Text;
+using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Core.Collections;
 
-/// <summary>The text that says where a page has ended: the index's name, a dot, and the place in that index. Pages in
-/// the order of IDs have an empty name. Applications keep such texts, so later versions must read them.</summary>
-internal static class PageCursor
+/// <summary>Writes and reads the text that says where a page has ended. Applications keep such texts, so later versions
+/// must read them.</summary>
+/// <remarks>It holds the place in the index, and a checksum that tells a text of another listing, or a damaged one.
+/// </remarks>
+/// <param name="Index">Null for pages in the order of IDs.</param>
+internal readonly record struct PageCursor(string Collection, string? Index)
 {
-    /// <summary>An encoded field and an ID.</summary>
-    private const int PlaceBytesMax = 2 * FieldEncoding.BytesMax;
+    /// <summary>An encoded field, an ID and the checksum.</summary>
+    private const int BytesMax = (2 * FieldEncoding.BytesMax) + sizeof(uint);
 
-    public static string Of(string index, ReadOnlySpan<byte> place) => $"{index}.{Base64Url.EncodeToString(place)}";
+    public string TextOf(ReadOnlySpan<byte> place)
+    {
+        var checksum = new byte[sizeof(uint)];
+        var hash = RoutingKey.Of([.. Encoding.UTF8.GetBytes($"{Index}/{Collection}/"), .. place]);
+        BinaryPrimitives.WriteUInt32BigEndian(checksum, hash.Value);
+        return Base64Url.EncodeToString([.. place, .. checksum]);
+    }
 
     /// <returns>Null for the first page.</returns>
-    /// <exception cref="ArgumentException">The text is not a cursor of this index.</exception>
-    public static byte[]? PlaceIn(string index, string? after)
-    {
-        if (string.IsNullOrEmpty(after))
-        {
-            return null;
-        }
-
-        var dot = after.LastIndexOf('.');
-        var place = after.AsSpan(dot + 1);
-        return dot >= 0 && after[..dot] == index && Base64Url.IsValid(place, out var bytes)
-            && bytes is > 0 and <= PlaceBytesMax
-            ? Base64Url.DecodeFromChars(place)
-            : throw new ArgumentException(
-                $"This is not the Next of a page {(index == "" ? "of a whole collection" : $"of the index '{index}'")}."
-                + " Pass that text unchanged, or null for the first page.",
-                nameof(after));
-    }
+    /// <exception cref="ArgumentException">The text is not a cursor of this listing.</exception>
+    public byte[]? PlaceIn(string? after) =>
+        string.IsNullOrEmpty(after) ? null
+        : Base64Url.IsValid(after, out var bytes) && bytes is > sizeof(uint) and <= BytesMax
+            && Base64Url.DecodeFromChars(after)[..^sizeof(uint)] is var place && TextOf(place) == after ? place
+        : throw new ArgumentException(
+            $"This is not the Next of a page of {(Index is null ? "" : $"the index '{Index}' of ")}'{Collection}'. "
+            + "Pass that text unchanged, or null for the first page.",
+            nameof(after));
 }
