@@ -66,6 +66,14 @@ public sealed class RecoverySeedTests
         Assert.Null(SeedRun.Run(146726009077, null, WorldKind.Recovery, readOnlyPercent: 0).Violation);
 
     [Fact]
+    public void A_late_order_of_the_slower_of_two_recoveries_halts_no_group() =>
+        Assert.Null(SeedRun.Run(624759653096, null, WorldKind.Recovery, readOnlyPercent: 0).Violation);
+
+    [Fact]
+    public void A_lost_node_finishes_the_removal_of_a_replica_that_it_had_begun() =>
+        Assert.Null(SeedRun.Run(624759653110, null, WorldKind.Recovery, readOnlyPercent: 0).Violation);
+
+    [Fact]
     public void A_group_that_is_formed_during_a_recovery_leaves_no_replicas_behind() =>
         Assert.Null(SeedRun.Run(431557655461, null, WorldKind.Recovery, readOnlyPercent: 0).Violation);
 

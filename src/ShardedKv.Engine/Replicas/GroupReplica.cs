@@ -272,7 +272,7 @@ internal sealed class GroupReplica<TOrigin>
     public void Propose(ReadOnlyMemory<byte> command) => requests.Propose(command);
 
     /// <summary>The outcome shows in the group's <see cref="RecoveryMark"/>.</summary>
-    public void Halt(HaltOrder order) => recovery.Halt(order);
+    public void Halt(HaltOrder order) => recovery.Halt(order, cluster);
 
     /// <inheritdoc cref="GroupRecovery.KnownCommit"/>
     public LogIndex KnownCommit => recovery.KnownCommit;

@@ -33,6 +33,10 @@ internal sealed record RecoveryRecord(
     /// <summary>Stands in a <see cref="Lineage"/> for a recovery whose number was not kept.</summary>
     public const long UnknownNumber = 0;
 
+    /// <summary>The low bits of a recovery's number are random, so that two runs at once have different numbers.
+    /// </summary>
+    private const int SaltBits = 16;
+
     /// <summary>A lost node stays registered with this incarnation, which no data directory has. So it is shown as
     /// missing, its replicas are not listened to, and a node with an empty directory can take its name.</summary>
     public static readonly IncarnationId NoDirectory = new(Guid.AllBitsSet);
@@ -53,6 +57,12 @@ internal sealed record RecoveryRecord(
         .. Earlier,
         Number,
     ];
+
+    /// <summary>The number for a run that begins when no survivor knows of a higher one than this.</summary>
+    public static long NumberAfter(long newest, ushort salt) => (((newest >> SaltBits) + 1) << SaltBits) + salt;
+
+    /// <summary>Whether the run with this number is another one, and began without knowing of this recovery.</summary>
+    public bool HasOvertaken(long run) => run != Number && run >> SaltBits <= Number >> SaltBits;
 
     /// <summary>Whether one state comes from a later recovery than another.</summary>
     public static bool IsLater(MetaState state, MetaState? than) =>

@@ -21,8 +21,6 @@ internal sealed record RecoveryOrders(NodeName Node, ImmutableArray<HaltOrder> H
 /// </remarks>
 internal sealed class RecoveryRun
 {
-    private const int SaltBits = 16;
-
     private readonly RecoveryPlan confirmed;
     private readonly long number;
     private RecoveryPlan done;
@@ -33,7 +31,7 @@ internal sealed class RecoveryRun
     public RecoveryRun(Survivors survivors, RecoveryPlan plan, RecoveryPlan confirmed, ushort salt)
     {
         (done, this.confirmed) = (plan, confirmed);
-        number = (((survivors.NewestRecovery >> SaltBits) + 1) << SaltBits) + salt;
+        number = RecoveryRecord.NumberAfter(survivors.NewestRecovery, salt);
     }
 
     /// <summary>Null until the run has ended.</summary>
@@ -59,6 +57,11 @@ internal sealed class RecoveryRun
         if (survivors.NewestRecovery > number)
         {
             return End(new RecoveryAnswer.Unfinished("another recovery has begun since this one"));
+        }
+
+        if (survivors.Meta.Recovery?.HasOvertaken(number) == true)
+        {
+            return End(new RecoveryAnswer.Unfinished("another recovery has run at the same time, and was faster"));
         }
 
         return survivors.Meta.Recovery?.Number == number ? Spread(survivors) : Halt(survivors);

@@ -38,10 +38,12 @@ internal sealed class GroupRecovery(GroupId group, ReplicaLife life, Action<Read
         KnownCommit = commit > KnownCommit ? commit : KnownCommit;
     }
 
-    public void Halt(HaltOrder order)
+    /// <summary>An order can arrive long after its run has lost to another one and ended. Nobody would resume the
+    /// group then, so such an order is ignored.</summary>
+    public void Halt(HaltOrder order, MetaState? cluster)
     {
         var status = life.Status;
-        if (order.Replica != status.Self)
+        if (order.Replica != status.Self || cluster?.Recovery?.HasOvertaken(order.Recovery) == true)
         {
             return;
         }
