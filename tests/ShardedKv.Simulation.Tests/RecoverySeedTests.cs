@@ -74,6 +74,10 @@ public sealed class RecoverySeedTests
         Assert.Null(SeedRun.Run(624759653110, null, WorldKind.Recovery, readOnlyPercent: 0).Violation);
 
     [Fact]
+    public void A_recovery_does_not_wait_for_a_survivor_whose_drain_ends_after_the_plan() =>
+        Assert.Null(SeedRun.Run(2031407266, null, WorldKind.Recovery, readOnlyPercent: 100).Violation);
+
+    [Fact]
     public void A_group_that_is_formed_during_a_recovery_leaves_no_replicas_behind() =>
         Assert.Null(SeedRun.Run(431557655461, null, WorldKind.Recovery, readOnlyPercent: 0).Violation);
 

@@ -49,6 +49,13 @@ internal sealed class RecoveryRun
         var silent = done.Survivors.Except(survivors?.Names ?? [])
             .Where(node => survivors?.Meta.Recovery?.Number != number || survivors.Meta.Nodes.ContainsKey(node))
             .ToList();
+
+        // If the old meta group still works, it can end a drain after the plan was made. That node never counts again.
+        if (silent.FindAll(node => survivors?.Meta.IsKeptOut(node) == true) is [var drained, ..])
+        {
+            return End(new RecoveryAnswer.Unfinished($"{drained} has been drained since the plan was made"));
+        }
+
         if (survivors is null || silent.Count > 0)
         {
             return Wait($"{string.Join(", ", silent)} to answer", []);
