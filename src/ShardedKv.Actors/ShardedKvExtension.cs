@@ -128,6 +128,8 @@ public sealed class ShardedKvExtension : IExtension
                 Level = () => condition.Access.State?.FeatureLevel,
             };
             _ = new ObjectCleaning(Store, condition, clock, Logging.GetLogger(system, typeof(ObjectCleaning))).RunAsync(Ended);
+            Collections = new CollectionCare(Store, condition, Logging.GetLogger(system, typeof(CollectionCare)));
+            _ = Collections.RunAsync(Ended);
             _backups = Task.WhenAll(
                 new StartRestore(this, condition, calls, Logging.GetLogger(system, typeof(StartRestore))).RunAsync(),
                 ScheduledBackups.Start(this, condition, calls, Logging.GetLogger(system, typeof(ScheduledBackups))));
@@ -385,6 +387,8 @@ public sealed class ShardedKvExtension : IExtension
     /// <summary>A node that has ended leads nothing.</summary>
     private async Task HandOverAsync() =>
         await Task.WhenAny(_node.Ask<HandedOver>(HandOverLeaderships.Instance, AskSlack), Ended).ConfigureAwait(false);
+
+    internal CollectionCare Collections { get; }
 
     internal void ReportJobs(IReadOnlyList<HealthFinding>? findings) =>
         _condition.JobFindings = findings is [_, ..] ? findings : null;

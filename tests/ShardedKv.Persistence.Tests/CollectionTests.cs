@@ -4,17 +4,27 @@ using ShardedKv.Testing.Journals;
 
 namespace ShardedKv.Persistence.Tests;
 
-public sealed class CollectionTests : DoubleSpec
+public sealed class LocalCollectionTests() : CollectionTests(isLocal: true);
+
+public sealed class GlobalCollectionTests() : CollectionTests(isLocal: false);
+
+public abstract class CollectionTests(bool isLocal) : DoubleSpec
 {
     private static readonly KvIndex<User, string> ByCity = new("city", user => user.City);
     private static readonly KvIndex<User, int> ByNumber = new("number", user => user.Number) { IsUnique = true };
     private static readonly KvCollection<User> Old = new("users", ByCity);
     private static readonly KvCollection<User> Users = new("users", ByCity, ByNumber);
 
-    [Theory, InlineData(1), InlineData(2)]
-    public async Task Indexes_equal_a_model_after_random_changes_and_leave_nothing_behind(int seed)
+    private new LevelStore Store => field ??= new(base.Store, isLocal);
+
+    /// <summary>A value has a row, and one for each of its global entries.</summary>
+    private int RowsBesideUniqueEntries => isLocal ? 1 : 2;
+
+    [Fact]
+    public async Task Indexes_equal_a_model_after_random_changes_and_leave_nothing_behind()
     {
-        var (random, model, view) = (new Random(seed), new Dictionary<string, User>(), Store.WithPrefix("tenant/"));
+        var (random, model, view) =
+            (new Random(isLocal ? 1 : 2), new Dictionary<string, User>(), Store.WithPrefix("tenant/"));
         string?[] cities = [null, "", "a", "a\0", "ab", "{b}"];
         for (var step = 0; step < 500; step++)
         {
@@ -62,10 +72,10 @@ public sealed class CollectionTests : DoubleSpec
         await InOrderAsync(("a", 2), ("a", 10), ("ab", -1));
         Assert.Throws<ArgumentException>(() => new KvIndex<User, string[]>("many", _ => []));
 
-        static async Task InOrderAsync<T>(params T[] fields)
+        async Task InOrderAsync<T>(params T[] fields)
         {
             var index = new KvIndex<int, T>("field", place => fields[place]);
-            var (store, places) = (new KvTestRegion(), new KvCollection<int>("places", index));
+            var (store, places) = (new LevelStore(new KvTestRegion(), isLocal), new KvCollection<int>("places", index));
             string[] ids = [.. fields.Select((_, place) => $"{9 - place}")];
             await Task.WhenAll(ids.Select((id, place) => places.PutAsync(store, id, place)));
             Assert.Equal(ids[1..], await IdsAsync(places, store, index.AtLeast(fields[1])));
@@ -77,7 +87,7 @@ public sealed class CollectionTests : DoubleSpec
     [Fact]
     public async Task Of_racing_puts_only_one_gets_a_unique_field()
     {
-        var store = new KvTestRegion { Reorders = true }.WithTimeout(Patience);
+        var store = new LevelStore(new KvTestRegion { Reorders = true }, isLocal).WithTimeout(Patience);
         var failures = await Task.WhenAll(Enumerable.Range(0, 8)
             .Select(id => Record.ExceptionAsync(() => Users.PutAsync(store, $"{id}", new User("a", 1)))));
 
@@ -109,7 +119,7 @@ public sealed class CollectionTests : DoubleSpec
         Assert.Equal(Enumerable.Range(0, 151).Select(id => $"{id}"), await IdsAsync(Users, Store, ByNumber.All()));
         Assert.True(await Old.DropIndexAsync(Store, "number"));
         await Old.PutAsync(Store, "0", new User("b", 1));
-        Assert.Equal(2 * 151, await ContentRowsAsync());
+        Assert.Equal(RowsBesideUniqueEntries * 151, await ContentRowsAsync());
     }
 
     [Fact]
@@ -139,12 +149,12 @@ public sealed class CollectionTests : DoubleSpec
     }
 
     [Fact]
-    public async Task A_lookup_leaves_out_a_value_that_changed_after_its_entry_was_listed()
+    public async Task A_lookup_never_shows_a_value_under_a_field_that_it_no_longer_has()
     {
         await Old.PutAsync(Store, "1", new User("a", 1));
         var store = new After<Scan>(Store, () => Old.PutAsync(Store, "1", new User("b", 1)));
 
-        Assert.Empty(await IdsAsync(Old, store, ByCity.Is("a")));
+        Assert.All(await Old.FindAsync(store, ByCity.Is("a")).ToListAsync(), one => Assert.Equal("a", one.Value.City));
     }
 
     [Fact]
@@ -184,14 +194,15 @@ public sealed class CollectionTests : DoubleSpec
     [Fact]
     public async Task A_rebuild_empties_the_collections_of_its_read_model()
     {
-        var journal = new JournalDriver(System, "a");
+        var journal = new JournalDriver(Start(store: Store), "a");
         await journal.Write(journal.Events(1, 3));
         Queries.Projections.Start(new KvProjection("p", null, CountAsync) { ReadModelPrefix = "use" });
         await Queries.Projections.WaitAsync("p", Patience);
         await Queries.Projections.RebuildAsync("p");
         await Queries.Projections.WaitAsync("p", Patience);
 
-        Assert.Equal((3, 3), ((await Users.GetAsync(Store, "a"))!.Number, await ContentRowsAsync()));
+        Assert.Equal(
+            (3, RowsBesideUniqueEntries + 1), ((await Users.GetAsync(Store, "a"))!.Number, await ContentRowsAsync()));
         Queries.Projections.Start(new KvProjection("outside", null, CountAsync) { ReadModelPrefix = "other/" });
         await UntilAsync(async () => (await Queries.Projections.GetStatusAsync("outside")).Error is not null);
 

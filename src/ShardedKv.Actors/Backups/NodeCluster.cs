@@ -6,6 +6,7 @@ using ShardedKv.Actors.Peers;
 using ShardedKv.Backups;
 using ShardedKv.Backups.Points;
 using ShardedKv.Backups.Writing;
+using ShardedKv.Core.Collections;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
@@ -193,6 +194,17 @@ internal sealed class NodeCluster(ShardedKvExtension node, NodeCalls calls, stri
             var other => throw FailureOf(other),
         },
         cancellation);
+
+    /// <remarks>During the restore at a cluster's start, the write waits until that restore has ended.</remarks>
+    public Task RequestMendingAsync(CancellationToken cancellation)
+    {
+        var request = RetryAsync(
+            "the check of the collections' indexes could not be requested",
+            async () => await node.Store.AskAsync(CollectionMending.Request, Patience, CancellationToken.None)
+                .ConfigureAwait(false) is var reply and not TransactionDone ? throw FailureOf(reply) : true,
+            IsOfStart ? CancellationToken.None : cancellation);
+        return IsOfStart ? Task.CompletedTask : request;
+    }
 
     public async Task<HeldLock> PauseCleaningAsync(CancellationToken cancellation)
     {

@@ -38,6 +38,8 @@ internal sealed class NodeCondition
     /// <summary>What is wrong with the store's reminders and projections; null if nothing is known.</summary>
     public IReadOnlyList<Status.HealthFinding>? JobFindings { get; set; }
 
+    public IReadOnlyList<Status.HealthFinding> CollectionFindings { get; set; } = [];
+
     /// <summary>Says how to enter a restored cluster that has no users; null for any other cluster.</summary>
     public string? LoginWarning { get; set; }
 

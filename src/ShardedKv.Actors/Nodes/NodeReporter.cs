@@ -35,7 +35,9 @@ internal sealed class NodeReporter(NodeSpec spec)
             CertificateWarning = spec.Condition.Certificates.Warning,
             BackupWarning = spec.Condition.BackupWarning,
             BackupNote = spec.Condition.BackupNote,
-            JobFindings = spec.Condition.JobFindings,
+            JobFindings = spec.Condition.CollectionFindings is [_, ..] collections
+                ? [.. spec.Condition.JobFindings ?? [], .. collections]
+                : spec.Condition.JobFindings,
             SecurityWarning = spec.Condition.Ports.Text,
             Load = spec.Meter.Requests.Load(),
             ClientLoad = spec.Clients.Load,

@@ -44,6 +44,12 @@ internal sealed class DirectReads(NodeGate gate, RequestInstruments instruments)
     /// <summary>Null while the cluster is not known, or is restoring.</summary>
     public RoutingView? Routes => _routes;
 
+    public DirectLookups Lookups => field ??= new(this, instruments);
+
+    /// <summary>Whether this node may read every shard now.</summary>
+    public bool MayUseAll(Configuration configuration) =>
+        gate.Refusal is null && (MayUse is not { } mayUse || configuration.Shards.All(one => mayUse(one.Shard)));
+
     /// <param name="routes">Must not change any more.</param>
     public void Follow(RoutingView routes) => _routes = routes.IsOpen ? routes : null;
 

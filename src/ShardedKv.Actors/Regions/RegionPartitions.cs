@@ -113,6 +113,7 @@ internal sealed class RegionPartitions
     public Task<KvReply> AskAsync(
         KvRequest request, TimeSpan deadline, RequestDoor door, TaskCreationOptions continuations,
         CancellationToken cancellation) => Direct.TryAsk(request, door)
+        ?? (request.AsScan is { IsShortLookup: true } lookup ? TryLookUp(lookup, deadline, door, cancellation) : null)
         ?? _inboxes[PlaceOf(request)].AskAsync(request, deadline, door, continuations, cancellation);
 
     /// <summary>Notes how many requests are in progress at one partition.</summary>
@@ -130,4 +131,14 @@ internal sealed class RegionPartitions
             actor.Tell(message, ActorRefs.NoSender);
         }
     }
+
+    private Task<KvReply>? TryLookUp(
+        Scan lookup, TimeSpan deadline, RequestDoor door, CancellationToken cancellation) =>
+        Direct.Lookups.TryAsk(
+            lookup,
+            deadline,
+            door,
+            left => _inboxes[0].AskAsync(
+                lookup, left, door, TaskCreationOptions.RunContinuationsAsynchronously, cancellation),
+            cancellation);
 }

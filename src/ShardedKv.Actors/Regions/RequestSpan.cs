@@ -14,12 +14,14 @@ internal static class RequestSpan
         Spans.AreWanted ? client with { Span = Spans.Begin(request.Type.Name, parent, KindOf(client.Door)) } : client;
 
     /// <summary>A read on the caller's thread takes microseconds, so its span is made when it has succeeded.</summary>
-    public static void OfDirectRead(Get request, RequestDoor door, string? parent, KvReply reply, ShardAssignment place)
+    public static void OfDirectRead(
+        KvRequest request, RequestDoor door, string? parent, KvReply reply, ShardAssignment? place)
     {
         if (Spans.Begin(request.Type.Name, parent, KindOf(door)) is { } span)
         {
-            span.SetTag("shardedkv.outcome", RequestWords.OutcomeOf(reply)).SetTag("shardedkv.shard", place.Shard.Value)
-                .SetTag("shardedkv.group", place.Group.ToString()).SetTag("shardedkv.attempts", 1).End();
+            span.SetTag("shardedkv.outcome", RequestWords.OutcomeOf(reply))
+                .SetTag("shardedkv.shard", place?.Shard.Value)
+                .SetTag("shardedkv.group", place?.Group.ToString()).SetTag("shardedkv.attempts", 1).End();
         }
     }
 

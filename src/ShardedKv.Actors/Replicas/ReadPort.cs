@@ -6,12 +6,13 @@ using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
+using ShardedKv.Storage;
 
 namespace ShardedKv.Actors.Replicas;
 
 /// <summary>Lets other threads read a replica's store under its <see cref="ReadPermit"/>. The replica sends it to the
 /// region when it starts.</summary>
-internal sealed class ReadPort(ReplicaSpec spec, GroupStore store)
+internal sealed class ReadPort(ReplicaSpec spec, GroupStore store, IActorRef replica)
     : IDeadLetterSuppression, INoSerializationVerificationNeeded
 {
     private volatile GroupStore? _store = store;
@@ -21,6 +22,10 @@ internal sealed class ReadPort(ReplicaSpec spec, GroupStore store)
     public GroupId Group => spec.Group;
 
     public ReplicaLocations Locations => spec.ReplicaLocations;
+
+    public bool IsOpen => _store is not null;
+
+    public Action<Action> OnDisk => spec.OnDisk;
 
     /// <summary>To be called before each of the replica's effects, and after the last.</summary>
     public void Publish(ReadPermit? permit)
@@ -33,6 +38,25 @@ internal sealed class ReadPort(ReplicaSpec spec, GroupStore store)
     }
 
     public void Close() => _store = null;
+
+    public void Ask(StateQuestion question) => replica.Tell(question, ActorRefs.NoSender);
+
+    /// <summary>Reads a part of a lookup, which may wait for the disk. The caller has made sure that the store is
+    /// current.</summary>
+    /// <returns>Null if the read has to go to a replica's actor.</returns>
+    public KvReply? TryLookUp(KvRequest part)
+    {
+        try
+        {
+            _wasUsed = true;
+            return _store?.Read(part);
+        }
+        catch (Exception failure) when (failure is StoreException or ObjectDisposedException)
+        {
+            // The ordinary read that follows meets the same failure, and reports it.
+            return null;
+        }
+    }
 
     /// <returns>Whether a read was answered since the last call.</returns>
     public bool TakeUse() => _wasUsed && Interlocked.Exchange(ref _wasUsed, false);

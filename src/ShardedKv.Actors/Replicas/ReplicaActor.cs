@@ -145,6 +145,9 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
             case ConfirmExport export:
                 _replica.Read(new ExportRead(export, _spec, _opened.Store, Sender));
                 break;
+            case StateQuestion question:
+                _replica.Read(question);
+                break;
             case ConfirmMeta confirm:
                 _replica.Read(new MetaRead(confirm, _opened.Store, Context.Parent));
                 break;
@@ -257,7 +260,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
         _events = ReplicaLog.Of((ExtendedActorSystem)Context.System, _spec.Settings.Journal, PersistenceId, Self);
         _replica.StoreDurable(store.Durable);
         _work = new ReplicaWork(_spec, _opened, Context, Timers, _log);
-        _port = new ReadPort(_spec, store);
+        _port = new ReadPort(_spec, store, Self);
         _spec.Region.Tell(_port);
         if (store.Meta is { } meta)
         {

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text;
 using ShardedKv.Core.Backups;
+using ShardedKv.Core.Collections;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 
@@ -19,6 +20,11 @@ internal sealed class BackedUpJournals
     /// <summary>Whether any row of a journal has been seen.</summary>
     public bool AreThere { get; private set; }
 
+    public bool HasCollections { get; private set; }
+
+    /// <summary>Whether a collection needs <see cref="Core.Groups.FeatureLevels.LocalIndexes"/>.</summary>
+    public bool HasLocalIndexes { get; private set; }
+
     /// <summary>From any thread.</summary>
     public void Saw(IEnumerable<BackupRow> rows)
     {
@@ -27,6 +33,11 @@ internal sealed class BackedUpJournals
             if (CollectionKeys.NameInDefinition(row.Key) is { } collection)
             {
                 _collections[collection] = Key.Of(row.Key.Span.ToArray());
+                HasCollections = true;
+            }
+            else if (VersionFence.IsKey(row.Key.Span) || row.HasLocalEntries)
+            {
+                (HasCollections, HasLocalIndexes) = (true, true);
             }
 
             // Collections and reminders have a dot in place of a journal's name.
@@ -61,7 +72,8 @@ internal sealed class BackedUpJournals
     {
         foreach (var (name, definition) in _collections)
         {
-            if (await cluster.GetAsync(definition, cancellation).ConfigureAwait(false) is not null)
+            var stored = await cluster.GetAsync(definition, cancellation).ConfigureAwait(false);
+            if (StoredCollection.Decode(stored?.Value) is { Layout: not CollectionLayout.Dropped })
             {
                 return name;
             }

@@ -72,7 +72,8 @@ internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
             throw new BackupException(
                 BackupFailure.Refused,
                 $"the cluster and the backup both have the collection '{collection}', and a mix of the two would have "
-                + "wrong indexes. Nothing was changed. Restore into a new cluster.");
+                + "wrong indexes. Nothing was changed. "
+                + "Restore into a new cluster, or run 'skv drop-collection' first.");
         }
 
         if (written.Count == 0 && await AreEmptyAsync(all.RemoveRange(plans), cancellation).ConfigureAwait(false))
@@ -94,6 +95,11 @@ internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
         var (sums, keys) = await LoadAsync(backup, plans, id, overwrite, recordsLast, size, cancellation)
             .ConfigureAwait(false);
         var result = await CompareAsync(backup.Stored, plans, sums, written, cancellation).ConfigureAwait(false);
+        if (backup.Survey.Journals.HasCollections && (Shards is not null || !backup.Stored.IsConsistent))
+        {
+            await cluster.RequestMendingAsync(cancellation).ConfigureAwait(false);
+        }
+
         return result with { Keys = keys, WasEmpty = written.Count == 0 };
     }
 
@@ -105,6 +111,14 @@ internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
                 BackupFailure.Refused,
                 $"the cluster is at feature level {target.FeatureLevel}, "
                 + $"and a restore needs level {FeatureLevels.Restores}. Upgrade all nodes first.");
+        }
+
+        if (backup.Survey.Journals.HasLocalIndexes && target.FeatureLevel < FeatureLevels.LocalIndexes)
+        {
+            throw new BackupException(
+                BackupFailure.Refused,
+                $"the cluster is at feature level {target.FeatureLevel}, and the backup's collections need level "
+                + $"{FeatureLevels.LocalIndexes}: {FeatureLevels.Remedy}. Nothing was changed.");
         }
 
         if (backup.Survey.KeyBytes > target.Limits.KeyBytesMax

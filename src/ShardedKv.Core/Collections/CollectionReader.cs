@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using System.Runtime.CompilerServices;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
@@ -5,48 +6,32 @@ using ShardedKv.Core.Typed;
 
 namespace ShardedKv.Core.Collections;
 
-/// <summary>Reads the rows of a collection. <see cref="IndexLookup{T}"/> runs queries on them.</summary>
+/// <summary>Reads a collection's values by their IDs. <see cref="IndexLookup{T}"/> finds them by an index.</summary>
 /// <param name="transaction">Its writes count as if they were committed. Null outside of transactions.</param>
 internal sealed class CollectionReader<T>(KvCollection<T> collection, IKvStore store, KvTransaction? transaction = null)
 {
-    private readonly KvStore _whole = KvStore.Of(store).WithoutPrefix();
+    public CollectionStore Store { get; } = collection.In(store);
 
-    public CollectionKeys Keys { get; } = collection.KeysIn(KvStore.Of(store));
+    public bool IsInTransaction => transaction is not null;
 
-    /// <summary>The rows of all values, in the order of their IDs.</summary>
-    public Scan AllValues => new(KeyRange.Prefix(Keys.Value([])));
-
-    public async Task<StoredCollection?> DefinitionAsync(CancellationToken cancellation) => StoredCollection.Decode(
-        (await _whole.ReadAsync(Keys.Definition(0), cancellation).ConfigureAwait(false))?.Value);
+    private CollectionKeys Keys => Store.Keys;
 
     public async Task<T?> GetAsync(Key id, CancellationToken cancellation) =>
         Keys.Value(id.Span) is var key
-        && Seen(key, await _whole.ReadAsync(key, cancellation).ConfigureAwait(false)) is { } found
-            ? ValueOf(id, StoredValue.Decode(found.Value)!)
+        && Seen(key, await Store.Whole.ReadAsync(key, cancellation).ConfigureAwait(false)) is { } found
+            ? ValueOf(id, found)
             : default;
 
-    public T ValueOf(Key id, StoredValue stored) => _whole.Options.Serializer.Decode<T>(id, stored.Payload);
-
-    public KvEntry<T> EntryOf(ValueOfId row) =>
-        new(TextKeys.TextOf(row.Id), ValueOf(row.Id, row.Stored), row.Revision, null);
-
-    /// <param name="scan"><see cref="AllValues"/>, or a part of it.</param>
-    public IAsyncEnumerable<ValueOfId> ValuesAsync(Scan scan, CancellationToken cancellation)
-    {
-        var start = new KeyPrefix(Keys.Value([]));
-        return from row in RowsAsync(scan, cancellation)
-               let found = Seen(row.Key, new Found(row.Value, row.Revision))
-               where found is not null
-               select new ValueOfId(start.Remove(row.Key), StoredValue.Decode(found.Value)!, found.Revision);
-    }
+    public KvEntry<T> EntryOf(Key id, Found found) =>
+        new(TextKeys.TextOf(id), ValueOf(id, found), found.Revision, null);
 
     public IAsyncEnumerable<KvEntry<T>> ListAsync(CancellationToken cancellation) =>
-        ValuesAsync(AllValues, cancellation).Select(EntryOf);
+        ValuesAsync(new Scan(Keys.Values), cancellation).Select(row => EntryOf(row.Id, row.Found));
 
     public async Task<KvPage<T>> ListPageAsync(int size, string? after, CancellationToken cancellation)
     {
         var cursor = new PageCursor(collection.Name, Index: null);
-        var scan = AllValues with { Limit = Math.Min(size + 1, Scan.LimitMax) };
+        var scan = new Scan(Keys.Values) { Limit = Math.Min(size + 1, Scan.LimitMax) };
         if (cursor.PlaceIn(after) is { } last)
         {
             scan = scan with { Range = scan.Range with { From = Keys.Value([.. last, 0]) } };
@@ -54,51 +39,51 @@ internal sealed class CollectionReader<T>(KvCollection<T> collection, IKvStore s
 
         var rows = await ValuesAsync(scan, cancellation).Take(size + 1).ToListAsync(cancellation).ConfigureAwait(false);
         var next = rows.Count > size ? cursor.TextOf(rows[^2].Id.Span) : null;
-        return new([.. rows.Take(size).Select(EntryOf)], next);
+        return new([.. rows.Take(size).Select(row => EntryOf(row.Id, row.Found))], next);
     }
 
-    public Task<long> CountValuesAsync(CancellationToken cancellation) => CountAsync(AllValues.Range, cancellation);
+    /// <summary>The store counts the values, unless the transaction has written one of them.</summary>
+    public async Task<long> CountValuesAsync(CancellationToken cancellation) => Written().Count > 0
+        ? await RowsAsync(new Scan(Keys.Values) { Content = ScanContent.Keys }, cancellation)
+            .LongCountAsync(cancellation).ConfigureAwait(false)
+        : ((Scanned)await Store.Whole.SendAsync(new Scan(Keys.Values) { Content = ScanContent.Count }, cancellation)
+            .ConfigureAwait(false)).Count;
 
-    /// <summary>The store counts the rows, unless the transaction has written one of them.</summary>
-    public async Task<long> CountAsync(KeyRange range, CancellationToken cancellation) =>
-        transaction?.WritesIn(range) is [_, ..]
-            ? await RowsAsync(new Scan(range) { Content = ScanContent.Keys }, cancellation)
-                .LongCountAsync(cancellation).ConfigureAwait(false)
-            : ((Scanned)await _whole.SendAsync(new Scan(range) { Content = ScanContent.Count }, cancellation)
-                .ConfigureAwait(false)).Count;
+    /// <summary>What a value holds for the transaction, given what the store has.</summary>
+    public Found? SeenOf(Key id, Found stored) => transaction is null ? stored : Seen(Keys.Value(id.Span), stored);
 
-    /// <summary>Reads keys with one request, and yields what the store has for each.</summary>
-    public async IAsyncEnumerable<Found?> GetManyAsync(
-        IEnumerable<Key> keys, [EnumeratorCancellation] CancellationToken cancellation)
+    /// <summary>The values that the transaction has written so far, by their IDs. Null stands for a deletion.</summary>
+    public IReadOnlyDictionary<Key, ReadOnlyMemory<byte>?> Written() => transaction is null
+        ? ReadOnlyDictionary<Key, ReadOnlyMemory<byte>?>.Empty
+        : transaction.WritesIn(Keys.Values)
+            .ToDictionary(write => new KeyPrefix(Keys.Value([])).Remove(write.Key), write => write.Value);
+
+    private T ValueOf(Key id, Found found) =>
+        Store.Whole.Options.Serializer.Decode<T>(id, StoredValue.PayloadOf(found.Value));
+
+    private Found? Seen(Key key, Found? stored) => transaction is null ? stored : transaction.Overlay(key, stored);
+
+    private IAsyncEnumerable<(Key Id, Found Found)> ValuesAsync(Scan scan, CancellationToken cancellation)
     {
-        var get = new GetMany([.. keys]) { NeedsNoSnapshot = true };
-        var answer = await _whole.AskAsync(get, null, cancellation).ConfigureAwait(false);
-        var replies = (answer as ManyAnswered)?.Replies ?? Enumerable.Repeat(answer, get.Keys.Length);
-        foreach (var (key, reply) in get.Keys.Zip(replies))
-        {
-            // A value that did not fit into the reply, or has failed otherwise, is read by itself.
-            yield return reply.IsResult
-                ? reply as Found
-                : await _whole.ReadAsync(key, cancellation).ConfigureAwait(false);
-        }
+        var start = new KeyPrefix(Keys.Value([]));
+        return from row in RowsAsync(scan, cancellation)
+               let found = Seen(row.Key, new Found(row.Value, row.Revision))
+               where found is not null
+               select (start.Remove(row.Key), found);
     }
-
-    /// <summary>What a key holds for the transaction, given what the store has.</summary>
-    public Found? Seen(Key key, Found? stored) => transaction is null ? stored : transaction.Overlay(key, stored);
 
     /// <summary>Lists the stored rows together with those that the transaction had written when the listing began. So
     /// a loop that changes what it finds does not find its own changes.</summary>
-    public async IAsyncEnumerable<ScannedRow> RowsAsync(
+    private async IAsyncEnumerable<ScannedRow> RowsAsync(
         Scan scan, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var written = transaction?.WritesIn(scan.Range) ?? [];
         var replaced = written.Select(write => write.Key).ToHashSet();
-        var puts = written.Where(write => write.Value is not null)
-            .Select(write => new ScannedRow(write.Key, default, write.Value!.Value));
-        var waiting = new Queue<ScannedRow>(scan.Descending ? puts.Reverse() : puts);
-        await foreach (var row in _whole.RowsAsync(scan, cancellation).ConfigureAwait(false))
+        var waiting = new Queue<ScannedRow>(written.Where(write => write.Value is not null)
+            .Select(write => new ScannedRow(write.Key, default, write.Value!.Value)));
+        await foreach (var row in Store.Whole.RowsAsync(scan, cancellation).ConfigureAwait(false))
         {
-            while (waiting.TryPeek(out var put) && (scan.Descending ? put.Key > row.Key : put.Key < row.Key))
+            while (waiting.TryPeek(out var put) && put.Key < row.Key)
             {
                 yield return waiting.Dequeue();
             }
@@ -115,6 +100,3 @@ internal sealed class CollectionReader<T>(KvCollection<T> collection, IKvStore s
         }
     }
 }
-
-/// <summary>A row of a collection's values.</summary>
-internal readonly record struct ValueOfId(Key Id, StoredValue Stored, Revision Revision);

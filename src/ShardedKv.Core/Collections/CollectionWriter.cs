@@ -4,18 +4,54 @@ using ShardedKv.Core.Typed;
 
 namespace ShardedKv.Core.Collections;
 
-/// <summary>Changes values and their index entries in one transaction.</summary>
-internal sealed class CollectionWriter<T>(KvCollection<T> collection, KvTransaction transaction)
+/// <summary>Changes values and their global index entries in one transaction.</summary>
+internal sealed class CollectionWriter(CollectionStore store, KvTransaction transaction)
 {
-    /// <summary>A put deletes the old entries, reads the new unique ones, and writes the new ones. With so many, all of
-    /// that still fits into one transaction, so a stored value can always be replaced or deleted.</summary>
-    private const int EntriesMax = 300;
+    private readonly CollectionKeys _keys = store.Keys;
 
-    private readonly CollectionKeys _keys = collection.KeysIn(transaction.Store);
-
-    /// <summary>Any copy will do, because they all change together. A transaction keeps to one.</summary>
-    public async Task<StoredCollection?> DefinitionAsync()
+    /// <summary>Builds a value, and checks its limits.</summary>
+    /// <exception cref="KvException">It has too many entries or bytes.</exception>
+    public static (StoredValue Value, byte[] Bytes) Checked(
+        CollectionStore store, StoredCollection definition, Key id, ReadOnlyMemory<byte> payload,
+        IReadOnlyList<IndexFields> known)
     {
+        if (known.Sum(one => one.Fields.Count) is > StoredValue.EntriesMax and var entries)
+        {
+            var (index, fields) = known.MaxBy(one => one.Fields.Count);
+            throw new KvIndexException(
+                index.Name,
+                $"The value '{TextKeys.Excerpt(id)}' of '{store.Name}' needs {entries} index entries, "
+                + $"{fields.Count} of them in '{index.Name}', but a value can have {StoredValue.EntriesMax}.");
+        }
+
+        // A replica would leave out an entry whose key is too long for a lookup.
+        var value = StoredValue.Of(definition, id, payload, known);
+        var key = store.Keys.Value(id.Span);
+        foreach (var entry in value.LocalEntries.Where(entry => !LookupRange.CanName(key.Span, entry)))
+        {
+            throw new KvValueException(
+                $"The name '{TextKeys.Excerpt(store.Keys.Name)}', the ID '{TextKeys.Excerpt(id)}' and a field of "
+                + $"{entry.Span.Length} bytes are together too long for a key. Use a shorter prefix.");
+        }
+
+        return value.Encode() is var bytes && bytes.Length <= StoreLimits.ValueBytesCeiling
+            ? (value, bytes)
+            : throw new KvValueException(
+                $"The value '{TextKeys.Excerpt(id)}' of '{store.Name}' has {bytes.Length} bytes with its index "
+                + $"entries, but a collection allows {StoreLimits.ValueBytesCeiling}.");
+    }
+
+    /// <summary>The definition by which this transaction may write.</summary>
+    /// <remarks>With global indexes no shard checks it, so the transaction compares a copy. Any copy will do, because
+    /// they all change together.</remarks>
+    /// <param name="known">What this process has read last.</param>
+    public async ValueTask<StoredCollection?> ConfirmAsync(StoredCollection? known)
+    {
+        if (known is not { Layout: CollectionLayout.Global })
+        {
+            return known;
+        }
+
         var copy = (int)((uint)RuntimeHelpers.GetHashCode(transaction) % CollectionKeys.DefinitionCopies);
         return StoredCollection.Decode(await transaction.GetAsync(_keys.Definition(copy)).ConfigureAwait(false));
     }
@@ -23,43 +59,35 @@ internal sealed class CollectionWriter<T>(KvCollection<T> collection, KvTransact
     public async Task<StoredValue?> ReadAsync(Key id) =>
         StoredValue.Decode(await transaction.GetAsync(_keys.Value(id.Span)).ConfigureAwait(false));
 
-    /// <summary>Stores this program's new indexes.</summary>
-    public async Task<StoredCollection> DefineAsync()
+    /// <summary>The transaction must have read the value.</summary>
+    /// <exception cref="KvIndexException">A unique field is taken.</exception>
+    public async Task PutAsync(
+        StoredCollection definition, Key id, ReadOnlyMemory<byte> payload, IReadOnlyList<IndexFields> known)
     {
-        var stored = await DefinitionAsync().ConfigureAwait(false);
-        var definition = collection.Extend(stored);
-        if (definition != stored)
+        var (value, bytes) = Checked(store, definition, id, payload, known);
+        var unique = (from one in known
+                      where one.Index.IsUnique
+                      from field in one.Fields
+                      select (one.Index, Entry: one.Index.GlobalEntryOf(field.Span, id.Span))).ToList();
+        while (true)
         {
-            definition.WriteTo(transaction, _keys);
-        }
+            // A field that the value keeps needs no check, and so no other shard.
+            List<Key> unread;
+            lock (transaction.Gate)
+            {
+                var before = Recall(id);
+                var taken = unique.FindAll(one => before?.Entries.Contains(one.Entry) != true);
+                unread = [.. taken.Select(one => _keys.Entry(one.Entry.Span)).Where(key => !transaction.Knows(key))];
+                if (unread.Count == 0)
+                {
+                    taken.ForEach(one => CheckFree(one.Index, one.Entry, id));
+                    Replace(id, before, value, bytes);
+                    transaction.Uses(store, definition.Version);
+                    return;
+                }
+            }
 
-        return definition;
-    }
-
-    public async Task PutAsync(Key id, ReadOnlyMemory<byte> payload, T value)
-    {
-        var defining = DefineSeparatelyAsync();
-        await Task.WhenAll(defining, ReadAsync(id)).ConfigureAwait(false);
-        var entries = (
-            from stored in (await defining.ConfigureAwait(false)).Indexes
-            let index = collection.Own(stored)
-            from entry in index.EntriesOf(stored, id, value)
-            select (Index: index, Entry: entry, Key: _keys.Entry(entry.Span))).ToList();
-        if (entries.Count > EntriesMax)
-        {
-            var most = entries.CountBy(one => one.Index.Name).MaxBy(index => index.Value);
-            throw new KvIndexException(
-                most.Key,
-                $"The value '{TextKeys.Excerpt(id)}' of '{collection.Name}' needs {entries.Count} index entries, "
-                + $"{most.Value} of them in '{most.Key}', but a value can have {EntriesMax}.");
-        }
-
-        var unique = entries.FindAll(one => one.Index.IsUnique);
-        await Task.WhenAll(unique.Select(one => transaction.GetAsync(one.Key))).ConfigureAwait(false);
-        lock (transaction.Gate)
-        {
-            unique.ForEach(one => CheckFree(one.Index, one.Key, id));
-            Replace(id, new StoredValue(payload, [.. entries.Select(one => one.Entry)]));
+            await Task.WhenAll(unread.Select(transaction.GetAsync)).ConfigureAwait(false);
         }
     }
 
@@ -68,62 +96,33 @@ internal sealed class CollectionWriter<T>(KvCollection<T> collection, KvTransact
         await ReadAsync(id).ConfigureAwait(false);
         lock (transaction.Gate)
         {
-            return Replace(id, null);
+            var before = Recall(id);
+            Replace(id, before, null, null);
+            return before is not null;
         }
     }
 
-    /// <summary>Stores this program's new indexes in a transaction of their own. This attempt has read the old
-    /// definition, so it goes on only to be repeated.</summary>
-    private async Task<StoredCollection> DefineSeparatelyAsync()
-    {
-        var stored = await DefinitionAsync().ConfigureAwait(false);
-        var definition = collection.Extend(stored);
-        if (definition != stored)
-        {
-            var (store, cancellation) = (transaction.Store, transaction.Cancellation);
-            await DefinitionTurns.DefineOrWaitAsync(
-                store,
-                _keys,
-                () => store.TransactAsync(own => new CollectionWriter<T>(collection, own).DefineAsync(), cancellation),
-                cancellation).ConfigureAwait(false);
-            transaction.MustBeRepeated = true;
-        }
+    private StoredValue? Recall(Key id) => StoredValue.Decode(transaction.Recall(_keys.Value(id.Span)));
 
-        return definition;
-    }
-
-    private void CheckFree(KvIndex<T> index, Key entry, Key id)
+    private void CheckFree(StoredIndex index, Key entry, Key id)
     {
-        if (transaction.Recall(entry) is { } bytes && Key.Of(bytes) is var owner && owner != id)
+        if (transaction.Recall(_keys.Entry(entry.Span)) is { } bytes && Key.Of(bytes) is var owner && owner != id)
         {
             throw new KvIndexException(
                 index.Name,
-                $"The index '{index.Name}' of '{collection.Name}' is unique, but '{TextKeys.Excerpt(id)}' has the same "
+                $"The index '{index.Name}' of '{store.Name}' is unique, but '{TextKeys.Excerpt(id)}' has the same "
                 + $"field as '{TextKeys.Excerpt(owner)}'.")
             { ConflictingId = TextKeys.TextOf(owner) };
         }
     }
 
-    /// <returns>Whether the ID had a value.</returns>
-    private bool Replace(Key id, StoredValue? next)
+    private void Replace(Key id, StoredValue? before, StoredValue? next, byte[]? bytes)
     {
-        var key = _keys.Value(id.Span);
-        var before = StoredValue.Decode(transaction.Recall(key));
-        var bytes = next?.Encode();
-        if (bytes?.Length > StoreLimits.ValueBytesCeiling)
-        {
-            throw new KvValueException(
-                $"The value '{TextKeys.Excerpt(id)}' of '{collection.Name}' has {bytes.Length} bytes with its index "
-                + $"entries, but a collection allows {StoreLimits.ValueBytesCeiling}.");
-        }
-
-        transaction.Write(key, bytes);
+        transaction.Write(_keys.Value(id.Span), bytes);
         var (old, wanted) = (before?.Entries ?? [], next?.Entries ?? []);
         foreach (var entry in old.Except(wanted).Concat(wanted.Except(old)))
         {
             transaction.Write(_keys.Entry(entry.Span), wanted.Contains(entry) ? id.Span.ToArray() : null);
         }
-
-        return before is not null;
     }
 }

@@ -4,7 +4,8 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Core.Collections;
 
-/// <summary>Lets one caller of this process store a collection's new definition, while the others wait.</summary>
+/// <summary>Lets one caller of this process store a collection's new definition or raise its fences, while the
+/// others wait.</summary>
 /// <remarks>The copies of a definition are in many shards, so transactions that all write them hold each other up for
 /// seconds. Taking turns only saves that time: the transactions keep the definition right without it.</remarks>
 internal static class DefinitionTurns
@@ -13,8 +14,8 @@ internal static class DefinitionTurns
     private static readonly ConcurrentDictionary<(IKvStore Store, Key Definition), Task> Running = [];
 
     /// <summary>Another caller may fail, or store another definition. So read it again afterwards.</summary>
-    public static async Task DefineOrWaitAsync(
-        KvStore store, CollectionKeys keys, Func<Task> define, CancellationToken cancellation)
+    public static async Task ChangeOrWaitAsync(
+        KvStore store, CollectionKeys keys, Func<Task> change, CancellationToken cancellation)
     {
         var name = (store.Whole, keys.Definition(0));
         var own = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -28,7 +29,7 @@ internal static class DefinitionTurns
 
         try
         {
-            await define().ConfigureAwait(false);
+            await change().ConfigureAwait(false);
         }
         finally
         {

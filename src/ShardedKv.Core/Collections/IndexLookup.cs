@@ -3,107 +3,119 @@ using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Typed;
 
 namespace ShardedKv.Core.Collections;
 
-/// <summary>Runs a query: it lists the entries of an index, and reads the values to which they point.</summary>
-/// <remarks>An index that is dropped loses its entries. So listed entries count only if the definition still has the
-/// index afterwards.</remarks>
+/// <summary>Runs a query. It merges the pages of an index with the values that the stored index does not show: those
+/// that it does not cover, and those that the caller's transaction has written.</summary>
 internal sealed class IndexLookup<T>(KvCollection<T> collection, CollectionReader<T> reader, KvQuery<T> query)
 {
-    private const int RowsAtOnce = 100;
+    /// <summary>Many callers take only a screenful of results, so the first page is short. The next ones grow.
+    /// </summary>
+    private const int FirstRows = 25;
+
+    private const int RowsMax = 500;
+
+    /// <summary>A lookup has its result without that work, so it does not wait long for it.</summary>
+    private static readonly TimeSpan CoveringTimeMax = TimeSpan.FromSeconds(1);
 
     private readonly string _name = query.Index.Name;
-    private readonly CollectionKeys _keys = reader.Keys;
-    private readonly KeyPrefix _entries = new(reader.Keys.Entry([]));
+    private readonly CollectionStore _store = reader.Store;
 
     /// <summary>How many of its results a lookup remembers, at about 40 bytes each.</summary>
     public int RememberedMax { get; init; } = 1_000_000;
-
-    private Index First => query.IsDescending ? ^1 : 0;
 
     /// <summary>A caller that changes what it finds can move a value ahead in the index, and would find it there again,
     /// perhaps for ever. So the lookup remembers its results. When it cannot remember more, it no longer goes beyond
     /// the entry that is then the last.</summary>
     public async IAsyncEnumerable<KvEntry<T>> FindAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
-        if (await OpenAsync(cancellation).ConfigureAwait(false) is not { } stored)
-        {
-            yield break;
-        }
-
         var (returned, last) = (new HashSet<UInt128>(), default(Key?));
-        var matches = MatchesAsync(stored, null, RowsAtOnce, cancellation);
-        await foreach (var (key, row, isFirst) in matches.ConfigureAwait(false))
+        var matches = MatchesAsync(null, query.IsDescending, FirstRows, cancellation);
+        await foreach (var match in matches.ConfigureAwait(false))
         {
-            if (query.IsDescending ? key < last : key > last)
+            if (query.IsDescending ? match.Place < last : match.Place > last)
             {
                 yield break;
             }
 
             if (!query.HasOneField)
             {
-                var fingerprint = BinaryPrimitives.ReadUInt128LittleEndian(SHA256.HashData(row.Id.Span));
-                if (last is null ? !returned.Add(fingerprint) : !isFirst || returned.Contains(fingerprint))
+                var fingerprint = FingerprintOf(match.Id.Span);
+                if (last is null ? !returned.Add(fingerprint) : !match.IsFirst || returned.Contains(fingerprint))
                 {
                     continue;
                 }
 
                 if (last is null && returned.Count == RememberedMax)
                 {
-                    last = await LastEntryAsync(stored, cancellation).ConfigureAwait(false) ?? key;
+                    last = await MatchesAsync(null, !query.IsDescending, 1, cancellation).Select(end => end.Place)
+                        .FirstOrDefaultAsync(match.Place, cancellation).ConfigureAwait(false);
                 }
             }
 
-            yield return Checked(stored, key, row);
+            yield return Checked(match);
         }
     }
 
     public async Task<KvPage<T>> PageAsync(int size, string? after, CancellationToken cancellation)
     {
         var cursor = new PageCursor(collection.Name, _name);
-        var place = cursor.PlaceIn(after);
-        if (await OpenAsync(cancellation).ConfigureAwait(false) is not { } stored)
-        {
-            return new([], null);
-        }
+        var start = cursor.PlaceIn(after) is { } place ? Key.Of(place) : default(Key?);
 
         // Only a value's first entry counts, so that no later page has it again. One more result than the page has
         // tells whether there is a next page.
-        var index = new KeyPrefix(_keys.Entry(FieldEncoding.OfIndexNumber(stored.Number)));
-        var start = place is null ? default(Key?) : index.Add(Key.Of(place));
-        var matches = await MatchesAsync(stored, start, Math.Min(size + 1, RowsAtOnce), cancellation)
-            .Where(match => match.IsFirst).DistinctBy(match => match.Row.Id).Take(size + 1)
+        var matches = await MatchesAsync(start, query.IsDescending, Math.Min(size + 1, RowsMax), cancellation)
+            .Where(match => match.IsFirst).DistinctBy(match => match.Id).Take(size + 1)
             .ToListAsync(cancellation).ConfigureAwait(false);
-        return new(
-            [.. matches.Take(size).Select(match => Checked(stored, match.Key, match.Row))],
-            matches.Count > size ? cursor.TextOf(index.Remove(matches[^2].Key).Span) : null);
+        var next = matches.Count > size ? cursor.TextOf(matches[^2].Place.Span) : null;
+        return new([.. matches.Take(size).Select(Checked)], next);
     }
 
+    /// <summary>The store counts the entries. If that is not enough, the values are read.</summary>
     public async Task<long> CountAsync(CancellationToken cancellation)
     {
-        if (await OpenAsync(cancellation).ConfigureAwait(false) is not { } stored)
-        {
-            return 0;
-        }
-
-        // Only the values tell which of the entries belong together.
-        if (collection.Own(stored).HasSeveral && !query.HasOneField)
-        {
-            return await MatchesAsync(stored, null, RowsAtOnce, cancellation)
+        var countsEntries = reader.Written().Count == 0 && (query.HasOneField || !query.Index.HasSeveral);
+        return (countsEntries && await OpenAsync(cancellation).ConfigureAwait(false) is { } pages
+                ? await pages.CountAsync(cancellation).ConfigureAwait(false)
+                : null)
+            ?? await MatchesAsync(null, query.IsDescending, RowsMax, cancellation)
                 .LongCountAsync(match => match.IsFirst, cancellation).ConfigureAwait(false);
-        }
-
-        var count = await reader.CountAsync(query.RangeIn(_keys, stored), cancellation).ConfigureAwait(false);
-        CheckStillThere(stored, await reader.DefinitionAsync(cancellation).ConfigureAwait(false));
-        return count;
     }
 
-    /// <returns>Null if nothing was ever put into the collection.</returns>
-    private async Task<StoredIndex?> OpenAsync(CancellationToken cancellation)
+    /// <summary>A short ID stands for itself, together with its length.</summary>
+    private static UInt128 FingerprintOf(ReadOnlySpan<byte> id)
     {
-        if (await reader.DefinitionAsync(cancellation).ConfigureAwait(false) is not { } definition)
+        Span<byte> bytes = stackalloc byte[SHA256.HashSizeInBytes];
+        if (id.Length < 16)
+        {
+            id.CopyTo(bytes);
+            bytes[15] = (byte)id.Length;
+        }
+        else
+        {
+            SHA256.HashData(id, bytes);
+        }
+
+        return BinaryPrimitives.ReadUInt128LittleEndian(bytes);
+    }
+
+    /// <returns>Null if the collection has neither a definition nor values.</returns>
+    private async ValueTask<IndexPages?> OpenAsync(CancellationToken cancellation)
+    {
+        var definition = _store.Remembered;
+        if (definition?.Find(_name) is not { IsComplete: true } known || known.Kind != query.Index.Kind)
+        {
+            definition = await _store.ReadDefinitionAsync(cancellation).ConfigureAwait(false);
+        }
+
+        if (definition is null && await _store.HasValuesAsync(cancellation).ConfigureAwait(false))
+        {
+            // Either the first put has come just now, or a recovery has lost the definition.
+            definition = await _store.ReadDefinitionAsync(cancellation).ConfigureAwait(false) ?? throw Incomplete();
+        }
+
+        if (definition is null or { IsDropped: true })
         {
             return null;
         }
@@ -111,76 +123,128 @@ internal sealed class IndexLookup<T>(KvCollection<T> collection, CollectionReade
         var stored = definition.Find(_name) is { IsComplete: true } complete ? complete : throw Incomplete();
 
         // This throws if the program defines the index differently.
-        collection.Own(stored);
-        return stored;
+        collection.Find(stored);
+        return new(_store, definition, stored, query.From, query.To);
     }
 
     private async IAsyncEnumerable<Match> MatchesAsync(
-        StoredIndex stored, Key? after, int rowsAtOnce, [EnumeratorCancellation] CancellationToken cancellation)
+        Key? after, bool descending, int rows, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var range = query.RangeIn(_keys, stored);
-        var rest = range.Intersect(after is not { } key ? KeyRange.All
-            : query.IsDescending ? new(null, key)
-            : new(KeyRange.Only(key).To, null));
-        var scan = new Scan(rest) { Descending = query.IsDescending, Limit = rowsAtOnce };
-        var hasCheckedEnd = false;
-        await foreach (var entries in reader.RowsAsync(scan, cancellation).Chunk(rowsAtOnce).ConfigureAwait(false))
+        // A loop that changes what it finds must not find its own changes, so later writes add no places.
+        var written = reader.Written();
+        while (await NextPageAsync(after, descending, rows, cancellation).ConfigureAwait(false) is var (pages, page))
         {
-            var keys = entries.Select(entry => _keys.Value(entry.Value.Span)).Prepend(_keys.Definition(0));
-            await foreach (var (place, found) in reader.GetManyAsync(keys, cancellation).Index().ConfigureAwait(false))
+            var entries = written.Count + page.Uncovered.Count == 0 ? page.Entries : Merged(pages, page);
+            await (page.Uncovered.Count > 0 ? CoverAsync(page, cancellation) : Task.CompletedTask)
+                .ConfigureAwait(false);
+            foreach (var entry in entries)
             {
-                if (place == 0)
-                {
-                    CheckStillThere(stored, StoredCollection.Decode(found?.Value));
-                }
-                else if (MatchOf(entries[place - 1], found, range) is { } match)
+                if (MatchOf(pages, entry, descending) is { } match)
                 {
                     yield return match;
                 }
             }
 
-            hasCheckedEnd = entries.Length < rowsAtOnce;
+            if (page.Next is null)
+            {
+                yield break;
+            }
+
+            (after, rows) = (page.Next, Math.Min(4 * rows, RowsMax));
         }
 
-        if (!hasCheckedEnd)
+        List<PlacedValue> Merged(IndexPages pages, IndexPage page)
         {
-            CheckStillThere(stored, await reader.DefinitionAsync(cancellation).ConfigureAwait(false));
+            var unlisted = page.Uncovered.Where(one => !written.ContainsKey(one.Id)).Concat(
+                from write in written
+                where write.Value is not null
+                select new PlacedValue(default, write.Key, new Found(write.Value!.Value, default)));
+            var placed = from value in unlisted
+                         from place in PlacesOf(pages, value.Id, StoredValue.Decode(value.Found.Value)!)
+                         where IsInPage(place)
+                         select value with { Place = place };
+            var all = page.Entries.Where(one => !written.ContainsKey(one.Id)).Concat(placed);
+            return [.. descending ? all.OrderByDescending(one => one.Place) : all.OrderBy(one => one.Place)];
+
+            bool IsInPage(Key place) =>
+                !(descending ? place >= after || place < page.Next : place <= after || place > page.Next);
         }
     }
 
-    /// <returns>Null if the value has changed since its entry was listed.</returns>
-    private Match? MatchOf(ScannedRow entry, Found? stored, KeyRange range)
+    /// <returns>Null if there is no collection.</returns>
+    private async ValueTask<(IndexPages Pages, IndexPage Page)?> NextPageAsync(
+        Key? after, bool descending, int rows, CancellationToken cancellation)
     {
-        if (reader.Seen(_keys.Value(entry.Value.Span), stored) is not { } found)
+        RetryLoop? attempts = null;
+        while (await OpenAsync(cancellation).ConfigureAwait(false) is { } pages)
+        {
+            if (await pages.ReadAsync(after, descending, rows, cancellation).ConfigureAwait(false) is { } page)
+            {
+                return (pages, page);
+            }
+
+            await (attempts is null ? Task.CompletedTask : _store.PauseAsync(attempts, cancellation))
+                .ConfigureAwait(false);
+            attempts ??= _store.Attempts();
+            if (await _store.ReadDefinitionAsync(cancellation).ConfigureAwait(false)
+                is { Layout: CollectionLayout.Local } now
+                && now.Revision == pages.Definition.Revision)
+            {
+                // The index lacks more values than a reply can bring along.
+                var number = pages.Index.Number;
+                var lacking =
+                    _store.Current.IdsByCoverageAsync(coverage => !Coverage.Has(coverage, number), cancellation);
+                await new IndexBuild<T>(collection, _store).CoverAsync(lacking, cancellation).ConfigureAwait(false);
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Adds uncovered values to the index, which saves later lookups their work. A transaction would have to
+    /// be repeated for it, and a reader at a weaker tier may be unable to write.</summary>
+    private async Task CoverAsync(IndexPage page, CancellationToken cancellation)
+    {
+        if (!reader.IsInTransaction && _store.Whole.Options is { Tier: null, Fence: null })
+        {
+            var build = new IndexBuild<T>(collection, new(_store.Whole.WithTimeout(CoveringTimeMax), _store.Keys));
+            await build.TryCoverAsync([.. page.Uncovered.Select(one => one.Id)], cancellation).ConfigureAwait(false);
+        }
+    }
+
+    /// <returns>Null if the value is no longer at that place.</returns>
+    private Match? MatchOf(IndexPages pages, PlacedValue entry, bool descending)
+    {
+        if (reader.SeenOf(entry.Id, entry.Found) is not { } found)
         {
             return null;
         }
 
-        var value = StoredValue.Decode(found.Value)!;
-        Key[] inRange = [.. value.Entries.Select(own => _entries.Add(own)).Where(range.Contains).Order()];
-        return inRange.Contains(entry.Key)
-            ? new(entry.Key, new(Key.Of(entry.Value), value, found.Revision), entry.Key == inRange[First])
+        var own = collection.Find(pages.Index)!;
+        if (entry.IsCertain && ReferenceEquals(found, entry.Found) && !own.HasSeveral)
+        {
+            return new(entry.Place, entry.Id, found, own, IsFirst: true);
+        }
+
+        var places = PlacesOf(pages, entry.Id, StoredValue.Decode(found.Value)!);
+        return places.Contains(entry.Place)
+            ? new(entry.Place, entry.Id, found, own, entry.Place == (descending ? places.Max() : places.Min()))
             : null;
     }
 
-    private ValueTask<Key?> LastEntryAsync(StoredIndex stored, CancellationToken cancellation) => reader
-        .RowsAsync(new Scan(query.RangeIn(_keys, stored)) { Descending = !query.IsDescending, Limit = 1 }, cancellation)
-        .Select(Key? (row) => row.Key).FirstOrDefaultAsync(cancellation);
+    /// <summary>The places of a value that match the query.</summary>
+    private List<Key> PlacesOf(IndexPages pages, Key id, StoredValue value) =>
+    [
+        .. (value.FieldsIn(pages.Definition, pages.Index, id) ?? collection.Compute(_store, pages.Index, id, value)!)
+            .Select(field => IndexPlace.Of(field.Span, id.Span)).Where(query.Contains),
+    ];
 
-    private KvEntry<T> Checked(StoredIndex stored, Key key, ValueOfId row)
+    private KvEntry<T> Checked(Match match)
     {
-        var result = reader.EntryOf(row);
-        return collection.Own(stored).EntriesOf(stored, row.Id, result.Value).Contains(_entries.Remove(key))
+        var result = reader.EntryOf(match.Id, match.Found);
+        return match.Index.Has(result.Value, IndexPlace.FieldOf(match.Place.Span))
             ? result
-            : throw new KvIndexException(_name, collection.ChangedFunction(_name, row.Id));
-    }
-
-    private void CheckStillThere(StoredIndex stored, StoredCollection? definition)
-    {
-        if (definition?.Find(_name) != stored)
-        {
-            throw Incomplete();
-        }
+            : throw new KvIndexException(_name, collection.ChangedFunction(_name, match.Id));
     }
 
     private KvIndexException Incomplete() => new(
@@ -190,5 +254,5 @@ internal sealed class IndexLookup<T>(KvCollection<T> collection, CollectionReade
 
     /// <summary>An entry with its value.</summary>
     /// <param name="IsFirst">Whether the value has no earlier entry in the query's range and order.</param>
-    private readonly record struct Match(Key Key, ValueOfId Row, bool IsFirst);
+    private readonly record struct Match(Key Place, Key Id, Found Found, KvIndex<T> Index, bool IsFirst);
 }

@@ -50,24 +50,17 @@ public sealed class KvCollection<T>
 
     /// <summary>Adds or replaces a value, which may take 1 MiB together with its index entries.</summary>
     /// <param name="id">Up to 1,024 bytes.</param>
-    /// <exception cref="KvIndexException">A unique field is taken, or this program lacks a stored index.</exception>
-    public Task PutAsync(IKvStore store, string id, T value, CancellationToken cancellation = default) =>
-        store.TransactAsync(transaction => PutAsync(transaction, id, value), cancellation);
+    /// <exception cref="KvIndexException">A unique field is taken, or this program lacks a unique index.</exception>
+    public async Task PutAsync(IKvStore store, string id, T value, CancellationToken cancellation = default) =>
+        await new CollectionPut<T>(this, In(store), IdOf(id), value).SendAsync(store, cancellation)
+            .ConfigureAwait(false);
 
     /// <inheritdoc cref="PutAsync(IKvStore, string, T, CancellationToken)"/>
     public Task PutAsync(KvTransaction transaction, string id, T value)
     {
-        var (writer, key, serializer) = (WriterIn(transaction), IdOf(id), transaction.Store.Options.Serializer);
-        var payload = serializer.Encode(key, value);
-
-        // The fields come from the stored form, because a lookup or a later build has nothing else.
-        var read = serializer.Decode<T>(key, payload);
-        return Indexes.FirstOrDefault(index => index.Differ(value, read)) is { Name: var lost }
-            ? throw new KvIndexException(
-                lost,
-                $"The field of the index '{lost}' changes when '{TextKeys.Excerpt(key)}' is serialized and read again. "
-                + "It must depend only on properties that the serializer both writes and sets.")
-            : transaction.Expect(writer.PutAsync(key, payload, read));
+        ArgumentNullException.ThrowIfNull(transaction);
+        var put = new CollectionPut<T>(this, In(transaction.Store), IdOf(id), value);
+        return transaction.Expect(put.WriteAsync(transaction));
     }
 
     /// <summary>Deletes a value with its index entries.</summary>
@@ -169,7 +162,7 @@ public sealed class KvCollection<T>
     public async Task<IReadOnlyList<KvIndexStatus>> GetIndexesAsync(
         IKvStore store, CancellationToken cancellation = default)
     {
-        var stored = await new CollectionReader<T>(this, store).DefinitionAsync(cancellation).ConfigureAwait(false);
+        var stored = await In(store).ReadDefinitionAsync(cancellation).ConfigureAwait(false);
         return [.. stored?.Indexes.Select(index => new KvIndexStatus(index.Name, index.IsComplete)) ?? []];
     }
 
@@ -179,11 +172,11 @@ public sealed class KvCollection<T>
     /// </summary>
     /// <exception cref="KvIndexException">A value does not fit an index, or this program lacks one.</exception>
     public Task BuildIndexesAsync(IKvStore store, CancellationToken cancellation = default) =>
-        new IndexUpkeep<T>(this, store).BuildAsync(cancellation);
+        new IndexBuild<T>(this, In(store)).RunAsync(cancellation);
 
     /// <summary>
     /// Computes the fields of up to 200 stored values again, to notice an index whose function has changed, or that
-    /// gets times in local time. It also names stored indexes that this program lacks or defines differently.
+    /// gets times in local time. It also names the stored indexes because of which this program cannot put.
     /// <c>WithCollection</c> does this at the start, and logs the warnings.
     /// </summary>
     /// <returns>Warnings that name the index and the remedy. There are none if nothing was noticed.</returns>
@@ -199,36 +192,103 @@ public sealed class KvCollection<T>
     /// </summary>
     /// <returns>False if the store had no such index.</returns>
     public Task<bool> DropIndexAsync(IKvStore store, string name, CancellationToken cancellation = default) =>
-        new IndexUpkeep<T>(this, store).DropAsync(TextKeys.CheckedName(name, "an index"), cancellation);
+        new CollectionChanges(In(store)).DropIndexAsync(TextKeys.CheckedName(name, "an index"), cancellation);
 
-    internal CollectionKeys KeysIn(KvStore view) => new(view.Options.Prefix?.Add(_name) ?? _name);
-
-    /// <returns>This program's definition of a stored index.</returns>
-    internal KvIndex<T> Own(StoredIndex stored) => Indexes.FirstOrDefault(own => own.Name == stored.Name) switch
-    {
-        null => throw new KvIndexException(
-            stored.Name,
-            $"The collection '{Name}' has the index '{stored.Name}', which this program does not define, so its puts "
-            + "are refused. Use a version that defines it, or call DropIndexAsync."),
-        var own when own.Kind != stored.Kind => throw new KvIndexException(
-            stored.Name,
-            $"The index '{stored.Name}' of '{Name}' is stored as '{stored.Kind}', but this program defines it as "
-            + $"'{own.Kind}'. Add the changed index under a new name, and drop the old one."),
-        var own => own,
-    };
-
-    /// <summary>The stored definition with this program's new indexes. Those of a new collection are complete.
+    /// <summary>
+    /// Deletes all values and indexes. Puts are refused until it ends, and a later one creates the collection anew.
+    /// Call it again after a failure.
     /// </summary>
-    internal StoredCollection Extend(StoredCollection? stored)
+    /// <returns>False if the store had no such collection.</returns>
+    /// <exception cref="KvRejectedException">The cluster's feature level is below 52.</exception>
+    public Task<bool> DropAsync(IKvStore store, CancellationToken cancellation = default) =>
+        new CollectionChanges(In(store)).DropAsync(cancellation);
+
+    /// <summary>
+    /// Gives a collection that was created below feature level 52 the faster layout of new ones. It serves meanwhile.
+    /// From its start, the puts and lookups of programs with older packages fail. Call it again after a failure.
+    /// </summary>
+    /// <returns>False if there was nothing to migrate.</returns>
+    /// <exception cref="KvRejectedException">The cluster's feature level is below 52.</exception>
+    public Task<bool> MigrateAsync(IKvStore store, CancellationToken cancellation = default) =>
+        new CollectionChanges(In(store)).MigrateAsync(cancellation);
+
+    internal CollectionStore In(IKvStore store) =>
+        new(store, new(KvStore.Of(store).Options.Prefix?.Add(_name) ?? _name));
+
+    /// <returns>This program's definition of a stored index; null if it has none.</returns>
+    /// <exception cref="KvIndexException">It defines the index differently.</exception>
+    internal KvIndex<T>? Find(StoredIndex stored) =>
+        Find(stored.Name) is var own && (own is null || own.Kind == stored.Kind)
+            ? own
+            : throw new KvIndexException(
+                stored.Name,
+                $"The index '{stored.Name}' of '{Name}' is stored as '{stored.Kind}', but this program defines it as "
+                + $"'{own.Kind}'. Add the changed index under a new name, and drop the old one.");
+
+    /// <summary>Checks that this program may put values although it may lack the index.</summary>
+    /// <exception cref="KvIndexException">It may not.</exception>
+    internal void CheckPuts(StoredCollection definition, StoredIndex stored)
     {
-        var next = stored ?? new StoredCollection(1, []);
-        foreach (var added in Indexes.Except(next.Indexes.Select(Own)).Where(index => !index.IsOptional))
+        if (Find(stored) is null && definition.IsGlobal(stored))
         {
-            var index = new StoredIndex(next.NextNumber, added.Name, added.Kind, IsComplete: stored is null);
-            next = new(next.NextNumber + 1, next.Indexes.Add(index));
+            throw new KvIndexException(
+                stored.Name,
+                $"The collection '{Name}' has the {(stored.IsUnique ? "unique " : "")}index '{stored.Name}', which "
+                + "this program does not define, so its puts are refused. Use a version that defines it, or drop the "
+                + "index with DropIndexAsync or 'skv drop-index'."
+                + (stored.IsUnique ? "" : " After 'skv migrate-collection', such puts are taken."));
+        }
+    }
+
+    /// <summary>Whether this program can put by a definition as it is.</summary>
+    internal bool Fits(StoredCollection definition)
+    {
+        foreach (var stored in definition.Indexes)
+        {
+            if (Find(stored.Name) is { } own ? own.Kind != stored.Kind : definition.IsGlobal(stored))
+            {
+                return false;
+            }
         }
 
-        return next;
+        return !definition.IsDropped && Indexes.All(own => own.IsOptional || definition.Find(own.Name) is not null);
+    }
+
+    /// <summary>The stored definition with this program's new indexes. It is the same object if there are none.
+    /// </summary>
+    /// <param name="isEmpty">The collection has no values, so new indexes are complete.</param>
+    /// <exception cref="KvException">This program may not put.</exception>
+    internal StoredCollection Extend(StoredCollection stored, bool isEmpty = false)
+    {
+        if (stored.Layout == CollectionLayout.Dropping)
+        {
+            throw new KvConflictException(
+                $"The collection '{Name}' is being dropped. If that was interrupted, drop it again to finish.");
+        }
+
+        foreach (var index in stored.Indexes)
+        {
+            CheckPuts(stored, index);
+        }
+
+        return Indexes.Where(own => !own.IsOptional && stored.Find(own.Name) is null)
+            .Aggregate(stored, (next, own) => next.With(own.Name, own.Kind, isComplete: isEmpty));
+    }
+
+    /// <returns>The fields of a stored value; null if this program lacks the index.</returns>
+    internal List<Key>? Compute(CollectionStore store, StoredIndex index, Key id, StoredValue value)
+    {
+        try
+        {
+            return Find(index)?.FieldsOf(id, store.Whole.Options.Serializer.Decode<T>(id, value.Payload));
+        }
+        catch (Exception failure) when (failure is not (KvIndexException or OutOfMemoryException))
+        {
+            throw new KvValueException(
+                $"The index '{index.Name}' of '{Name}' cannot compute the field of '{TextKeys.Excerpt(id)}': "
+                + failure.Message,
+                failure);
+        }
     }
 
     internal string ChangedFunction(string index, Key id) =>
@@ -246,10 +306,23 @@ public sealed class KvCollection<T>
             ? Key.Of(bytes)
             : throw new ArgumentException($"{what} must have 1 to {bytesMax} bytes, but this one has {bytes.Length}.");
 
+    private KvIndex<T>? Find(string name)
+    {
+        foreach (var own in Indexes)
+        {
+            if (own.Name == name)
+            {
+                return own;
+            }
+        }
+
+        return null;
+    }
+
     private IndexLookup<T> LookupOf(CollectionReader<T> reader, KvQuery<T> query)
     {
         ArgumentNullException.ThrowIfNull(query);
-        return Indexes.Any(index => index.Name == query.Index.Name)
+        return Find(query.Index.Name) is not null
             ? new(this, reader, query)
             : throw new ArgumentException(
                 $"The collection '{Name}' was created without the index '{query.Index.Name}'.", nameof(query));
@@ -260,6 +333,6 @@ public sealed class KvCollection<T>
     private CollectionReader<T> ReaderIn(KvTransaction transaction) =>
         new(this, (transaction ?? throw new ArgumentNullException(nameof(transaction))).Store, transaction);
 
-    private CollectionWriter<T> WriterIn(KvTransaction transaction) =>
-        new(this, transaction ?? throw new ArgumentNullException(nameof(transaction)));
+    private CollectionWriter WriterIn(KvTransaction transaction) =>
+        new(In((transaction ?? throw new ArgumentNullException(nameof(transaction))).Store), transaction);
 }

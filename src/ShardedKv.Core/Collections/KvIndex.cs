@@ -30,27 +30,44 @@ public abstract class KvIndex<T>
     /// <summary>Whether a field or a query of this process has had a <see cref="DateTime"/> in local time.</summary>
     internal bool HasMetLocalTime { get; private set; }
 
-    internal string Kind => $"{(IsUnique ? "unique " : "")}{(HasSeveral ? "several " : "")}{_fieldKind}";
+    internal string Kind =>
+        field ??= $"{(IsUnique ? StoredIndex.UniqueKind : "")}{(HasSeveral ? "several " : "")}{_fieldKind}";
 
     /// <summary>All values whose field is not null, in its order.</summary>
     public KvQuery<T> All() => new(this, [], null);
 
-    /// <returns>None if the value is not in this index.</returns>
-    internal Key[] EntriesOf(StoredIndex stored, Key id, T value) =>
-    [
-        .. EncodedFieldsOf(value).Select(field => field.Length <= FieldEncoding.BytesMax
-            ? Key.Of((byte[])[.. FieldEncoding.OfIndexNumber(stored.Number), .. field, .. IsUnique ? default : id.Span])
+    /// <returns>The different encoded fields; none if the value is not in this index.</returns>
+    internal List<Key> FieldsOf(Key id, T value)
+    {
+        var fields = EncodedFieldsOf(value).Select(field => field.Length <= FieldEncoding.BytesMax
+            ? Key.Of(field)
             : throw new KvIndexException(
                 Name,
                 $"The field of '{TextKeys.Excerpt(id)}' takes {field.Length} bytes in the index '{Name}', which allows "
-                + $"{FieldEncoding.BytesMax}.")).Distinct(),
-    ];
+                + $"{FieldEncoding.BytesMax}."));
+        return [.. HasSeveral ? fields.Distinct() : fields];
+    }
+
+    internal bool Has(T value, ReadOnlySpan<byte> field)
+    {
+        foreach (var own in EncodedFieldsOf(value))
+        {
+            if (field.SequenceEqual(own))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
 
     /// <summary>The order of several fields does not count, because a set can change it when it is read.</summary>
-    internal bool Differ(T one, T other) => !EncodedFieldsOf(one).Select(Convert.ToHexString).ToHashSet()
-        .SetEquals(EncodedFieldsOf(other).Select(Convert.ToHexString));
+    internal bool Differ(T one, T other) => HasSeveral
+        ? !EncodedFieldsOf(one).Select(Convert.ToHexString).ToHashSet()
+            .SetEquals(EncodedFieldsOf(other).Select(Convert.ToHexString))
+        : !EncodedFieldsOf(one).FirstOrDefault().AsSpan().SequenceEqual(EncodedFieldsOf(other).FirstOrDefault());
 
-    private protected abstract IEnumerable<object?> FieldsOf(T value);
+    private protected abstract List<byte[]> EncodedFieldsOf(T value);
 
     private protected byte[]? Encode(object? field)
     {
@@ -61,8 +78,6 @@ public abstract class KvIndex<T>
 
         return FieldEncoding.Encode(field);
     }
-
-    private IEnumerable<byte[]> EncodedFieldsOf(T value) => FieldsOf(value).Select(Encode).OfType<byte[]>();
 }
 
 /// <summary>An index on one field of the values, or on a tuple of fields.</summary>
@@ -102,8 +117,19 @@ public class KvIndex<T, TField> : KvIndex<T>
     /// <summary>The values with a smaller field than this.</summary>
     public KvQuery<T> LessThan(TField bound) => new(this, [], BoundOf(bound));
 
-    private protected override IEnumerable<object?> FieldsOf(T value) =>
-        _fields(value)?.Select(field => (object?)field) ?? [];
+    private protected override List<byte[]> EncodedFieldsOf(T value)
+    {
+        var encoded = new List<byte[]>(1);
+        foreach (var field in _fields(value) ?? [])
+        {
+            if (Encode(field) is { } bytes)
+            {
+                encoded.Add(bytes);
+            }
+        }
+
+        return encoded;
+    }
 
     private byte[] BoundOf(TField value) => FieldEncoding.AsBound(Encode(value)
         ?? throw new ArgumentNullException(nameof(value), "An index leaves out the values whose field is null."));

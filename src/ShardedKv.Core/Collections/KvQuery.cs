@@ -6,24 +6,25 @@ namespace ShardedKv;
 /// <summary>A part of an index, for a collection's <c>FindAsync</c>.</summary>
 public sealed class KvQuery<T>
 {
-    private readonly byte[] _from;
-    private readonly byte[]? _to;
-
-    /// <param name="from">The entries begin here, if their index's number is left out.</param>
-    /// <param name="to">They end before this. Null is the end of the index.</param>
-    internal KvQuery(KvIndex<T> index, byte[] from, byte[]? to) => (Index, _from, _to) = (index, from, to);
+    internal KvQuery(KvIndex<T> index, byte[] from, byte[]? to) => (Index, From, To) = (index, from, to);
 
     internal KvIndex<T> Index { get; }
+
+    /// <summary>The matching places begin here; see <see cref="IndexPlace"/>.</summary>
+    internal byte[] From { get; }
+
+    /// <summary>They end before this. Null is the end of the index.</summary>
+    internal byte[]? To { get; }
 
     internal bool IsDescending { get; private init; }
 
     /// <summary>Whether only one field matches, so that each value has one place in the result and keeps it.</summary>
     internal bool HasOneField { get; init; }
 
-    private bool IsFieldOrPrefix => _to.AsSpan().SequenceEqual(FieldEncoding.Behind(_from));
+    private bool IsFieldOrPrefix => To.AsSpan().SequenceEqual(FieldEncoding.Behind(From));
 
     /// <summary>The same values, with the greatest field first.</summary>
-    public KvQuery<T> Descending() => new(Index, _from, _to) { IsDescending = true, HasOneField = HasOneField };
+    public KvQuery<T> Descending() => new(Index, From, To) { IsDescending = true, HasOneField = HasOneField };
 
     /// <summary>The values with a field that matches both queries, as in <c>AtLeast(1).And(LessThan(9))</c>.</summary>
     /// <param name="other">A query of the same index. If one of the two is descending, so is the result.</param>
@@ -40,8 +41,8 @@ public sealed class KvQuery<T>
                 nameof(other));
         }
 
-        var from = _from.AsSpan().SequenceCompareTo(other._from) >= 0 ? _from : other._from;
-        var to = _to is null || (other._to is { } end && end.AsSpan().SequenceCompareTo(_to) < 0) ? other._to : _to;
+        var from = From.AsSpan().SequenceCompareTo(other.From) >= 0 ? From : other.From;
+        var to = To is null || (other.To is { } end && end.AsSpan().SequenceCompareTo(To) < 0) ? other.To : To;
 
         // This looks like a query for the values that have both tags, but it would silently find nothing.
         if (Index.HasSeveral && IsFieldOrPrefix && other.IsFieldOrPrefix && from.AsSpan().SequenceCompareTo(to) >= 0)
@@ -59,11 +60,6 @@ public sealed class KvQuery<T>
         };
     }
 
-    internal KeyRange RangeIn(CollectionKeys keys, StoredIndex stored)
-    {
-        var number = FieldEncoding.OfIndexNumber(stored.Number);
-        return new(
-            keys.Entry([.. number, .. _from]),
-            _to is null ? KeyRange.Prefix(keys.Entry(number)).To : keys.Entry([.. number, .. _to]));
-    }
+    internal bool Contains(Key place) =>
+        place.Span.SequenceCompareTo(From) >= 0 && (To is null || place.Span.SequenceCompareTo(To) < 0);
 }

@@ -7,14 +7,34 @@ namespace ShardedKv.Core.Keys;
 /// <param name="name">With the prefix of the view in front.</param>
 internal sealed class CollectionKeys(Key name)
 {
-    /// <summary>Every write compares the definition, and so locks its key. With only one copy, all writes to a
-    /// collection would take turns.</summary>
+    /// <summary>With global indexes, every write compares the definition, and so locks its key. With only one copy, all
+    /// writes to a collection would take turns.</summary>
     public const int DefinitionCopies = 32;
 
-    private const byte NameEnd = 0xFF;
+    /// <summary>UTF-8 has no such byte.</summary>
+    public const byte NameEnd = 0xFF;
 
-    private static readonly byte[] Contents = [.. ReservedKeys.Prefix, PersistenceKeys.Stored, .. ".c"u8];
-    private static readonly byte[] Definitions = [.. ReservedKeys.Prefix, PersistenceKeys.Stored, .. ".d"u8];
+    private const byte ValueKind = (byte)'a';
+    private const byte EntryKind = (byte)'i';
+    private const byte LookupKind = (byte)'x';
+
+    private static readonly byte[] Contents = Space(".c"u8);
+    private static readonly byte[] Definitions = Space(".d"u8);
+    private static readonly byte[] Notes = Space(".n"u8);
+
+    public static KeyRange AllDefinitions { get; } = KeyRange.Prefix(Key.Of(Definitions));
+
+    public static KeyRange AllNotes { get; } = KeyRange.Prefix(Key.Of(Notes));
+
+    public Key Name => name;
+
+    public KeyRange Values => KeyRange.Prefix(Value([]));
+
+    /// <summary>The values and the entries of global indexes.</summary>
+    public KeyRange AllContents => KeyRange.Prefix(Key.Of((byte[])[.. Contents, .. name.Span, NameEnd]));
+
+    /// <summary>What the keys of a kind begin with.</summary>
+    public static byte[] Space(ReadOnlySpan<byte> kind) => [.. ReservedKeys.Prefix, PersistenceKeys.Stored, .. kind];
 
     /// <summary>The values and index entries of all collections whose names begin with a prefix. Values come first, so
     /// a build cannot add entries behind a deletion of this range.</summary>
@@ -27,19 +47,46 @@ internal sealed class CollectionKeys(Key name)
     /// <returns>The name of the collection whose definition this is; null for other keys.</returns>
     public static string? NameInDefinition(Key key) => NameAfter(Definitions, key);
 
+    /// <returns>The name of the collection whose note this is; null for other keys.</returns>
+    public static string? NameInNote(Key key) => NameAfter(Notes, key);
+
+    /// <returns>False if this is not the key of a collection's value.</returns>
+    public static bool IsValue(ReadOnlySpan<byte> key, out ReadOnlySpan<byte> name, out ReadOnlySpan<byte> id) =>
+        IsContent(key, ValueKind, out name, out id) && !id.IsEmpty && !id.Contains(NameEnd);
+
+    /// <returns>False if this is not a key that <see cref="Lookup"/> has made.</returns>
+    public static bool IsLookup(ReadOnlySpan<byte> key, out ReadOnlySpan<byte> name, out ReadOnlySpan<byte> rest) =>
+        IsContent(key, LookupKind, out name, out rest);
+
     public Key Definition(int copy) => Key.Of((byte[])[.. Definitions, .. name.Span, NameEnd, (byte)copy]);
 
-    public Key Value(ReadOnlySpan<byte> id) => Content('a', id);
+    public Key Note(char kind) => Key.Of((byte[])[.. Notes, .. name.Span, NameEnd, (byte)kind]);
 
-    /// <summary>Holds the ID of a value.</summary>
+    public Key Value(ReadOnlySpan<byte> id) => Content(ValueKind, id);
+
+    /// <summary>An entry of a global index. It holds the ID of a value.</summary>
     /// <param name="entry">The index's number, the encoded field and, unless the index is unique, the ID.</param>
-    public Key Entry(ReadOnlySpan<byte> entry) => Content('i', entry);
+    public Key Entry(ReadOnlySpan<byte> entry) => Content(EntryKind, entry);
+
+    /// <summary>No such key is stored; see <see cref="Collections.LookupRange"/>.</summary>
+    public Key Lookup(ReadOnlySpan<byte> rest) => Content(LookupKind, rest);
+
+    private static bool IsContent(
+        ReadOnlySpan<byte> key, byte kind, out ReadOnlySpan<byte> name, out ReadOnlySpan<byte> rest)
+    {
+        var length = key.StartsWith(Contents) ? key[Contents.Length..].IndexOf(NameEnd) : 0;
+        var kindAt = Contents.Length + length + 1;
+        var isContent = length > 0 && kindAt < key.Length && key[kindAt] == kind;
+        name = isContent ? key.Slice(Contents.Length, length) : default;
+        rest = isContent ? key[(kindAt + 1)..] : default;
+        return isContent;
+    }
 
     private static string? NameAfter(byte[] start, Key key) =>
         key.Span.StartsWith(start) && key.Span[start.Length..].IndexOf(NameEnd) is > 0 and var length
             ? Encoding.UTF8.GetString(key.Span.Slice(start.Length, length))
             : null;
 
-    private Key Content(char kind, ReadOnlySpan<byte> rest) =>
-        Key.Of((byte[])[.. Contents, .. name.Span, NameEnd, (byte)kind, .. rest]);
+    private Key Content(byte kind, ReadOnlySpan<byte> rest) =>
+        Key.Of((byte[])[.. Contents, .. name.Span, NameEnd, kind, .. rest]);
 }

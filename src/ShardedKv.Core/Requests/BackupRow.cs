@@ -17,6 +17,9 @@ public readonly record struct BackupRow(Key Key, Revision Revision, ReadOnlyMemo
         WireWriter.SizeOfBytes(Key.Memory.Length) + WireWriter.SizeOfNumber(Revision.Value) + WireWriter.SizeOfBytes(Value.Length)
         + WireWriter.SizeOfNumber(ExpiryMilliseconds);
 
+    /// <summary>Whether replicas must derive index rows from it.</summary>
+    internal bool HasLocalEntries => Collections.StoredValue.WithLocalEntries(Key.Span, Value) is not null;
+
     /// <summary>0: never.</summary>
     internal long ExpiryMilliseconds => (long)(ExpiresIn?.TotalMilliseconds ?? 0);
 

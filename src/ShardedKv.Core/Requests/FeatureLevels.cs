@@ -182,6 +182,10 @@ public static class FeatureLevels
     /// erase those events nor obey the rest.</summary>
     internal const int Jobs = Histories;
 
+    /// <summary>A replica derives index rows from the values of collections and answers lookups from them. A shard
+    /// refuses a value that was indexed by an outdated definition.</summary>
+    internal const int LocalIndexes = 52;
+
     /// <summary>By default, the levels up to this one take effect as soon as all nodes know them, as earlier releases
     /// have promised. Every higher level first waits, so that a release can be rolled back.</summary>
     internal const int LastImmediate = ParallelCommits;
@@ -191,6 +195,6 @@ public static class FeatureLevels
         "upgrade all nodes; if `skv health` then shows a waiting feature level, `skv raise-level` ends the wait";
 
     /// <summary>The highest level that this program applies; new clusters begin at it.</summary>
-    public const int Known = Histories;
+    public const int Known = LocalIndexes;
 #pragma warning restore RS0016
 }

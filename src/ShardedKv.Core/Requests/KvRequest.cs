@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using System.Text;
+using ShardedKv.Core.Collections;
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Sessions;
@@ -240,6 +242,11 @@ public sealed record Put(Key Key, ReadOnlyMemory<byte> Value) : KvWrite(Key)
     public TimeSpan? ExpiresAfter { get; init; }
 
     internal override RequestType Type => RequestTypes.Put;
+
+    internal override int NeededLevel =>
+        VersionFence.IsKey(Key.Span) || StoredValue.WithLocalEntries(Key.Span, Value) is not null
+            ? FeatureLevels.LocalIndexes
+            : 0;
 
     internal override Operands Operands => new(Value, ExpiresAfter: ExpiresAfter);
 

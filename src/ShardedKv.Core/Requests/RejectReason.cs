@@ -100,4 +100,10 @@ public enum RejectReason
 
     /// <summary>The roles of the user who sent the HTTP request do not allow it.</summary>
     Forbidden = 20,
+
+    /// <summary>
+    /// A request of a <see cref="KvCollection{T}"/> rests on an outdated definition of its indexes. The collection's
+    /// methods read the definition again and repeat the request.
+    /// </summary>
+    CollectionChanged = 21,
 }

@@ -94,6 +94,9 @@ internal static class Rejections
         RejectReason.LockLine,
         $"the limit of {AcquireLock.WaitersMax} clients waiting for this lock is reached; try again later");
 
+    private static readonly Rejected Collection = new(
+        RejectReason.CollectionChanged, "the collection's indexes are not as the request expects; nothing was done");
+
     public static Rejected Of(RejectReason reason) => reason switch
     {
         RejectReason.Malformed => Malformed,
@@ -112,6 +115,7 @@ internal static class Rejections
         RejectReason.LockLost => Late,
         RejectReason.LockLine => Line,
         RejectReason.IsObject => Object,
+        RejectReason.CollectionChanged => Collection,
         _ => throw new Formats.CoreFormatException($"unknown rejection reason {reason}"),
     };
 

@@ -45,5 +45,7 @@ public sealed record Restore(
     internal override long OtherBytes =>
         PayloadSize.OfItems(Rows, static row => row.Key.Memory.Length + row.Value.Length);
 
-    internal override int NeededLevel => Rows.Any(row => row.ExpiresIn is not null) ? Groups.FeatureLevels.Expiry : 0;
+    internal override int NeededLevel => Rows.Any(row => row.HasLocalEntries) ? Groups.FeatureLevels.LocalIndexes
+        : Rows.Any(row => row.ExpiresIn is not null) ? Groups.FeatureLevels.Expiry
+        : 0;
 }

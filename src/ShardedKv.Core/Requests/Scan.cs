@@ -87,7 +87,15 @@ public sealed record Scan(KeyRange Range) : KvRequest(default(Key))
     /// <summary>With <see cref="ScanView.Sizes"/>, keys with shorter values are left out.</summary>
     internal long ValueBytesMin { get; init; }
 
-    internal override int NeededLevel => View == ScanView.Keys ? 0 : Groups.FeatureLevels.Operators;
+    internal override int NeededLevel => IsLookup ? Groups.FeatureLevels.LocalIndexes
+        : View == ScanView.Keys ? 0
+        : Groups.FeatureLevels.Operators;
+
+    /// <summary>Whether it reads a collection's index, as <see cref="Collections.LookupRange"/> describes.</summary>
+    internal bool IsLookup => Collections.LookupRange.IsOne(Range);
+
+    /// <summary>Such a lookup costs about as much as a few gets, so it does not wait among scans.</summary>
+    internal bool IsShortLookup => Limit <= 100 && Content != ScanContent.Count && IsLookup;
 
     internal override RequestType Type => RequestTypes.Scan;
 
@@ -105,6 +113,7 @@ public sealed record Scan(KeyRange Range) : KvRequest(default(Key))
 
     internal override long CollectedBytesMax => Content switch
     {
+        ScanContent.Values when IsLookup => Collections.LookupRange.BytesMaxOf(Limit),
         ScanContent.Values => HeldBytesMax,
         ScanContent.Keys => Math.Min(HeldBytesMax, 2L * Limit * Key.BytesMax),
         _ => 0,

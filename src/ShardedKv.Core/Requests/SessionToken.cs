@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using System.Collections.Immutable;
+using System.Runtime.InteropServices;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
@@ -124,16 +125,22 @@ public sealed class SessionToken : IEquatable<SessionToken>
     /// <summary>Makes a token of marks in any order. Of several marks for one shard, the newest counts.</summary>
     internal static SessionToken FromMarks(IEnumerable<ShardMark> seen, ClusterId? cluster)
     {
-        ImmutableArray<ShardMark> marks =
-        [
-            .. seen.Where(mark => mark.Revision.Value > 0)
-                .OrderBy(mark => mark.Shard.Value)
-                .ThenByDescending(mark => mark.Revision.Value)
-                .DistinctBy(mark => mark.Shard.Value)
-                .Take(MarksMax)
-                .Select(mark => mark with { Cluster = null }),
-        ];
-        return marks.IsEmpty ? Empty : new SessionToken(cluster, marks);
+        // Every reply of a scan or a lookup has such a token, so this sorts and thins out one array.
+        var all = seen.ToArray();
+        all.AsSpan().Sort(static (one, other) => one.Shard.Value != other.Shard.Value
+            ? one.Shard.Value.CompareTo(other.Shard.Value)
+            : other.Revision.Value.CompareTo(one.Revision.Value));
+        var count = 0;
+        foreach (var mark in all)
+        {
+            if (mark.Revision.Value > 0 && count < MarksMax && (count == 0 || all[count - 1].Shard != mark.Shard))
+            {
+                all[count++] = mark with { Cluster = null };
+            }
+        }
+
+        Array.Resize(ref all, count);
+        return count == 0 ? Empty : new SessionToken(cluster, ImmutableCollectionsMarshal.AsImmutableArray(all));
     }
 
     /// <summary>Returns a token that covers both tokens, with the higher revision for each shard.</summary>

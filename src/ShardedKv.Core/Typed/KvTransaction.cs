@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ShardedKv.Core.Collections;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Typed;
@@ -40,6 +41,9 @@ public sealed class KvTransaction
     /// <summary>The revisions at which lookups have found values. They count only if the value is also read.</summary>
     private Dictionary<Key, Revision>? _found;
     private List<Task>? _changes;
+
+    /// <summary>The collections into which it has put values, each with the version of its definition.</summary>
+    private Dictionary<Key, (CollectionStore Store, long Version)>? _collections;
     private bool _hasEnded;
 
     internal KvTransaction(KvStore store, UpdateReads reads, CancellationToken cancellation) =>
@@ -92,6 +96,19 @@ public sealed class KvTransaction
     /// <summary>Reads any key, and sees the transaction's own writes. A protected key gets no prefix.</summary>
     internal async Task<ReadOnlyMemory<byte>?> GetAsync(Key key) =>
         TryRecall(key, out var bytes) ? bytes : (await ReadAsync(key).ConfigureAwait(false))?.Value;
+
+    /// <summary>Whether the transaction has read or written a key.</summary>
+    internal bool Knows(Key key) => TryRecall(key, out _);
+
+    /// <summary>Notes a definition that the shards will check, and that has to be read again if one refuses it.
+    /// </summary>
+    internal void Uses(CollectionStore collection, long version)
+    {
+        lock (_lock)
+        {
+            (_collections ??= [])[collection.Keys.Name] = (collection, version);
+        }
+    }
 
     /// <summary>The present value of a key that the transaction has read.</summary>
     internal ReadOnlyMemory<byte>? Recall(Key key) =>
@@ -229,8 +246,17 @@ public sealed class KvTransaction
         {
             GivesWay = mayGiveWay && _store.Region is not null && _read.Keys.SequenceEqual(_written.Keys),
         };
-        return await store.SendAsync(request, _cancellation).ConfigureAwait(false)
-            is TransactionDone { Conflict: null };
+        try
+        {
+            return await store.SendAsync(request, _cancellation).ConfigureAwait(false)
+                is TransactionDone { Conflict: null };
+        }
+        catch (KvRejectedException refusal) when (refusal.Reason == RejectReason.CollectionChanged)
+        {
+            await Task.WhenAll(_collections!.Values.Select(one => one.Store.RefreshAsync(one.Version, _cancellation)))
+                .ConfigureAwait(false);
+            return false;
+        }
     }
 
     /// <summary>Drops the writes.</summary>

@@ -189,7 +189,9 @@ public static class ReplyCodec
             ReplyKind.Counted => ReadCounted(number, value),
             ReplyKind.BatchDone => new BatchDone(BatchCodec.Decode(value)),
             ReplyKind.Restored => new Restored(number),
-            ReplyKind.Rejected when number is (>= 1 and <= (long)RejectReason.ShardWritten) or (>= (long)RejectReason.RequestIdReused and <= (long)RejectReason.IsObject) => new Rejected((RejectReason)number, Text(text)),
+            ReplyKind.Rejected when number is (>= 1 and <= (long)RejectReason.ShardWritten)
+                or (>= (long)RejectReason.RequestIdReused and <= (long)RejectReason.IsObject)
+                or (long)RejectReason.CollectionChanged => new Rejected((RejectReason)number, Text(text)),
             ReplyKind.ReadOnly => new ReadOnly(Text(text)) { NodeRefusesWrites = number == 1 },
             ReplyKind.Scanned => new Scanned(ScanCodec.DecodeRows(value), number, ScanCodec.KeyOf(next)) { Seen = SeenOf(seen) },
             ReplyKind.ManyAnswered => new ManyAnswered(BatchCodec.Decode(value)) { Seen = SeenOf(seen) },

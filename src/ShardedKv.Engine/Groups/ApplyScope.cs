@@ -2,6 +2,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Store;
 using ShardedKv.Engine.Batches;
+using ShardedKv.Engine.Collections;
 
 namespace ShardedKv.Engine.Groups;
 
@@ -32,6 +33,16 @@ internal sealed class ApplyScope : IDisposable
         set;
     }
 
+    /// <summary>Null for writes that no store will get.</summary>
+    public KnownCoverages? Coverages
+    {
+        get => parent?.Coverages ?? field;
+        init;
+    }
+
+    /// <summary>The writes are those of a transaction that has committed, so nothing may refuse them.</summary>
+    public bool IsDecided { get; init; }
+
     /// <summary>How much of stored values the entry has copied into new rows and replies (<see cref="RewriteLimits"/>).
     /// </summary>
     public long CopiedBytes => parent?.CopiedBytes ?? copiedBytes;
@@ -53,6 +64,10 @@ internal sealed class ApplyScope : IDisposable
 
         return parent?.TryGet(key, out value) ?? Before.TryRead(key, out value);
     }
+
+    /// <summary>The same for a row that many entries read and few write.</summary>
+    public bool TryGetPopular(byte[] key, out ReadOnlyMemory<byte> value) =>
+        IsWritten(key) ? TryGet(key, out value) : Before.TryGetPopular(key, out value);
 
     /// <summary>The store has this row, unless the entry has changed it: whoever asks need not look.</summary>
     public void Know(byte[] key, ReadOnlyMemory<byte> value)

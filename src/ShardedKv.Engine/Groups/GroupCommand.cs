@@ -3,6 +3,7 @@ using ShardedKv.Core.Groups;
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Collections;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Engine.Sessions;
@@ -21,6 +22,7 @@ internal enum GroupCommandKind
     TrimChanges,
     Halt,
     Resume,
+    SweepIndexRows,
 }
 
 /// <summary>One command of a data group's log as it is read; a write without an object.</summary>
@@ -52,6 +54,8 @@ internal readonly struct GroupCommand
     public HaltGroup Halt => (HaltGroup)other!;
 
     public ResumeGroup Resume => (ResumeGroup)other!;
+
+    public long RowsToSweep => (long)other!;
 
     /// <summary>Encodes a request that is a command of its own, and needs no session.</summary>
     /// <returns>Null for all other requests.</returns>
@@ -115,6 +119,10 @@ internal readonly struct GroupCommand
                     case ResumeGroup.Field when level >= FeatureLevels.Recoveries:
                         other = ResumeGroup.Decode(reader.ReadBytes(type));
                         kind = GroupCommandKind.Resume;
+                        break;
+                    case IndexSweep.Field when level >= FeatureLevels.LocalIndexes:
+                        other = reader.ReadNumber(type);
+                        kind = GroupCommandKind.SweepIndexRows;
                         break;
                     default:
                         reader.Skip(type);

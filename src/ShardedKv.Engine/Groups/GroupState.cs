@@ -6,6 +6,7 @@ using ShardedKv.Core.Integrity;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Collections;
 using ShardedKv.Engine.HandOff;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
@@ -34,6 +35,7 @@ internal sealed class GroupState
         Hashes = StateHashes.Load(snapshot);
         ShardGenerations = ShardGenerations.Load(snapshot);
         Duties = CollectDuties.Load(snapshot);
+        IndexSweep = new IndexSweep(snapshot);
         Serving = FindServing();
         ownership = ViewOfOwnership(snapshot.Applied.Index);
         handOffs = ViewOfHandOffs();
@@ -68,6 +70,8 @@ internal sealed class GroupState
     public ShardGenerations ShardGenerations { get; }
 
     public CollectDuties Duties { get; }
+
+    public IndexSweep IndexSweep { get; }
 
     /// <summary>At the same places as <see cref="Ownership"/>'s shards.</summary>
     public ImmutableArray<ShardGeneration> Serving { get; private set; }
@@ -109,6 +113,11 @@ internal sealed class GroupState
             generation.Flush(LogTime, Limits, scope);
         }
 
+        if (ShardGenerations.TakeDeletion())
+        {
+            IndexSweep.Begin(scope);
+        }
+
         FindFirstTimes();
     }
 
@@ -126,7 +135,8 @@ internal sealed class GroupState
 
     private void FindFirstTimes()
     {
-        var (first, unfinished) = (long.MaxValue, long.MaxValue);
+        // Index rows that wait to be swept count as having expired just now, so the leader goes on looking.
+        var (first, unfinished) = (IndexSweep.IsUnderWay ? LogTime.UnixMilliseconds : long.MaxValue, long.MaxValue);
         foreach (var generation in Serving)
         {
             first = generation.Values.First is { } time ? Math.Min(first, time.UnixMilliseconds - generation.TimeOffset) : first;
@@ -143,7 +153,10 @@ internal sealed class GroupState
         since,
         Configuration.Number,
         Limits,
-        [.. Serving.Select(generation => OwnedShard.Of(generation.Shard, generation.Range, generation.Generation, generation.TimeOffset, generation.Newest, generation.Values, generation.Locks))]);
+        [
+            .. Serving.Select(one =>
+                OwnedShard.Of(one.IndexOwner, one.Range, one.TimeOffset, one.Newest, one.Values, one.Locks)),
+        ]);
 
     private HandOffView ViewOfHandOffs() => new(
         Group,

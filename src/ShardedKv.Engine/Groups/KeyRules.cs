@@ -2,6 +2,7 @@ using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Collections;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Sessions;
 using ShardedKv.Engine.Store;
@@ -21,6 +22,8 @@ internal static class KeyRules
         return request.Kind switch
         {
             RequestKind.Get => Get(stored, scope),
+            RequestKind.Put when FenceRules.Refuses(stored, request.Value, shard, scope) =>
+                StoredReply.Rejected(RejectReason.CollectionChanged),
             RequestKind.Put => Write(stored, default, request.Value.Span, expiry, shard, limits, scope),
             RequestKind.Overwrite =>
                 Write(stored, default, request.Value.Span, Previous(stored, scope).Expiry, shard, limits, scope),

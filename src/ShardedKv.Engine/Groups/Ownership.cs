@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Collections;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Raft;
 
@@ -20,18 +21,27 @@ namespace ShardedKv.Engine.Groups;
 internal sealed record OwnedShard(
     ShardId Shard, RoutingRange Range, byte[] RecordKey, byte[] ValuePrefix, ExpiryRows Expiring, ExpiryRows ExpiringLocks, byte[] ChangesPrefix, byte[] LockPrefix, byte[] NamedLockPrefix, long TimeOffset, NewestRevision Newest)
 {
-    public static OwnedShard Of(ShardId shard, RoutingRange range, ConfigNumber generation, long timeOffset, NewestRevision newest, ExpiryRows? expiring = null, ExpiryRows? expiringLocks = null) => new(
-        shard,
-        range,
-        StoreKeys.Shard(KeyspaceId.Default, shard, generation),
-        StoreKeys.ValuePrefix(KeyspaceId.Default, shard, generation),
-        expiring ?? ExpiryRows.Whole(StoreKeys.ExpiryPrefix(KeyspaceId.Default, shard, generation)),
-        expiringLocks ?? ExpiryRows.Whole(StoreKeys.NamedLockTimePrefix(KeyspaceId.Default, shard, generation)),
-        StoreKeys.ChangesPrefix(KeyspaceId.Default, shard, generation),
-        StoreKeys.TransactionPrefix(StoreKeys.LockKind, KeyspaceId.Default, shard, generation),
-        StoreKeys.NamedLockPrefix(KeyspaceId.Default, shard, generation),
-        timeOffset,
-        newest);
+    public IndexOwner IndexOwner { get; private init; }
+
+    public static OwnedShard Of(
+        IndexOwner copy, RoutingRange range, long timeOffset, NewestRevision newest, ExpiryRows? expiring = null,
+        ExpiryRows? expiringLocks = null)
+    {
+        var (shard, generation, _) = copy;
+        return new(
+            shard,
+            range,
+            StoreKeys.Shard(KeyspaceId.Default, shard, generation),
+            StoreKeys.ValuePrefix(KeyspaceId.Default, shard, generation),
+            expiring ?? ExpiryRows.Whole(StoreKeys.ExpiryPrefix(KeyspaceId.Default, shard, generation)),
+            expiringLocks ?? ExpiryRows.Whole(StoreKeys.NamedLockTimePrefix(KeyspaceId.Default, shard, generation)),
+            StoreKeys.ChangesPrefix(KeyspaceId.Default, shard, generation),
+            StoreKeys.TransactionPrefix(StoreKeys.LockKind, KeyspaceId.Default, shard, generation),
+            StoreKeys.NamedLockPrefix(KeyspaceId.Default, shard, generation),
+            timeOffset,
+            newest)
+        { IndexOwner = copy };
+    }
 }
 
 /// <summary>Which shards a group serves, as an immutable view for readers on any thread.</summary>
@@ -45,7 +55,11 @@ internal sealed record Ownership(LogIndex Since, ConfigNumber Number, StoreLimit
         var isRolledBack = GroupRecord.LoadRecovery(snapshot).IsRolledBack;
         var shards = ShardGenerations.Records(snapshot)
             .Where(stored => stored.Record.State == ShardState.Serving && !isRolledBack)
-            .Select(stored => OwnedShard.Of(stored.Shard, stored.Record.Range, stored.Record.Generation, stored.Record.TimeOffset, new NewestRevision()));
+            .Select(stored => OwnedShard.Of(
+                new(stored.Shard, stored.Record.Generation, stored.Record.Restarts),
+                stored.Record.Range,
+                stored.Record.TimeOffset,
+                new NewestRevision()));
         return new Ownership(
             snapshot.Applied.Index, applied.Configuration.Number, applied.Limits, [.. shards.OrderBy(shard => shard.Range.First)]);
     }

@@ -34,6 +34,9 @@ internal sealed class ReadRows(IStoreSnapshot store) : IStoreSnapshot, IReadsMan
         return isThere;
     }
 
+    public bool TryGetPopular(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value) =>
+        IListsRows.TryGetPopular(store, key, out value);
+
     /// <summary>What the store is known to have.</summary>
     /// <param name="value">Null if it has no such row.</param>
     public void Know(byte[] key, ReadOnlyMemory<byte>? value) => rows[key] = value;

@@ -64,7 +64,7 @@ internal static class RestoreRules
             if (!scope.TryGet(stored, out var there) || ValueRow.RevisionOf(there) <= mark.Base)
             {
                 LogTime? expiry = row.ExpiresIn is null ? null : time.After(row.ExpiryMilliseconds);
-                shard.Values.Put(stored, ValueRow.Write(row.Revision, row.Value.Span, default, expiry), scope);
+                shard.WriteRow(stored, ValueRow.Write(row.Revision, row.Value.Span, default, expiry), scope);
             }
         }
     }

@@ -4,6 +4,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Collections;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Engine.Locks;
 using ShardedKv.Engine.Sessions;
@@ -31,7 +32,8 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
 
     public byte[] ValuePrefix { get; } = StoreKeys.ValuePrefix(KeyspaceId.Default, shard, record.Generation);
 
-    /// <summary>Writes the values' rows. Clients' writes go through <see cref="Put"/> and <see cref="Delete"/>.</summary>
+    /// <summary>The values by the times at which they expire. Only <see cref="WriteRow"/> may write through it.
+    /// </summary>
     public ExpiryRows Values { get; } = new(StoreKeys.ExpiryPrefix(KeyspaceId.Default, shard, record.Generation));
 
     public byte[] LocksPrefix { get; } = StoreKeys.NamedLockPrefix(KeyspaceId.Default, shard, record.Generation);
@@ -46,6 +48,8 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
         StoreKeys.TransactionPrefix(StoreKeys.PreparedKind, KeyspaceId.Default, shard, record.Generation),
         StoreKeys.TransactionPrefix(StoreKeys.LockKind, KeyspaceId.Default, shard, record.Generation),
         StoreKeys.TransactionPrefix(StoreKeys.DecidedKind, KeyspaceId.Default, shard, record.Generation));
+
+    public IndexOwner IndexOwner { get; private set; } = new(shard, record.Generation, record.Restarts);
 
     public ShardState State { get; private set; } = record.State;
 
@@ -118,7 +122,7 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
     {
         var revision = TakeRevision();
         var row = ValueRow.Write(revision, head, tail, expiry);
-        Values.Put(stored, row, scope);
+        WriteRow(stored, row, scope);
         Changes.Add(revision, new ShardChange(ChangeKind.Put, StoreKeys.KeyOf(stored), ValueRow.ValueOf(row)));
         return revision;
     }
@@ -127,10 +131,28 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
     public Revision Delete(byte[] stored, ChangeKind why, ApplyScope scope)
     {
         var revision = TakeRevision();
-        Values.Delete(stored, scope);
+        WriteRow(stored, null, scope);
         Changes.Add(revision, new ShardChange(why, StoreKeys.KeyOf(stored), null));
         return revision;
     }
+
+    /// <summary>Writes a value's row and the rows that follow from it. It takes no revision.</summary>
+    /// <param name="row">As <see cref="ValueRow"/>; null deletes it.</param>
+    public void WriteRow(byte[] stored, byte[]? row, ApplyScope scope)
+    {
+        IndexRows.Change(stored, row, IndexOwner, scope);
+        if (row is null)
+        {
+            Values.Delete(stored, scope);
+        }
+        else
+        {
+            Values.Put(stored, row, scope);
+        }
+    }
+
+    /// <summary>The copied values are deleted, so the index rows that were derived from them count no longer.</summary>
+    public void DisownIndexRows() => IndexOwner = IndexOwner with { Restarts = IndexOwner.Restarts + 1 };
 
     /// <summary>A restore has begun or gone on: the shard's revision is never below its base.</summary>
     public void Take(RestoreMark mark)
@@ -228,6 +250,7 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
         FrozenAt = FrozenAt,
         TimeOffset = TimeOffset,
         Changes = Changes.Kept,
+        Restarts = IndexOwner.Restarts,
 
         // Of a copy nothing is known until it is installed, but to a replica that was started meanwhile.
         HasLocks = State != ShardState.Staging && Transactions.HasLocks,

@@ -12,6 +12,7 @@ internal sealed class ShardGenerations
 {
     private readonly SortedDictionary<(ShardId Shard, ConfigNumber Generation), ShardGeneration> generations = [];
     private readonly List<ShardGeneration> touched = [];
+    private bool hasDeletedRows;
 
     public static ShardGenerations Load(IStoreSnapshot snapshot)
     {
@@ -69,8 +70,9 @@ internal sealed class ShardGenerations
         DeleteRows(generation, batch);
     }
 
-    public static void DeleteRows(ShardGeneration generation, StoreBatch batch)
+    public void DeleteRows(ShardGeneration generation, StoreBatch batch)
     {
+        hasDeletedRows = true;
         generation.Values.Clear();
         generation.Locks.Clear();
         generation.Changes.Clear();
@@ -100,6 +102,14 @@ internal sealed class ShardGenerations
         ShardGeneration[] taken = [.. touched];
         touched.Clear();
         return taken;
+    }
+
+    /// <returns>Whether the rows of a generation were deleted since the last call.</returns>
+    public bool TakeDeletion()
+    {
+        var had = hasDeletedRows;
+        hasDeletedRows = false;
+        return had;
     }
 
     /// <summary>Sorted by range.</summary>

@@ -10,6 +10,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Collections;
 using ShardedKv.Engine.Cuts;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Engine.Groups;
@@ -33,6 +34,7 @@ public sealed class ShardGroupMachine : IGroupMachine
 
     private readonly IOrderedStore store;
     private readonly GroupState state;
+    private readonly KnownCoverages coverages = new();
     private IReadOnlyList<(Key Lock, LockHolder Holder)> passedLocks = [];
 
     /// <summary>Loads what is small; session tables follow at their shards' first commands.</summary>
@@ -79,7 +81,7 @@ public sealed class ShardGroupMachine : IGroupMachine
         Invariant.Holds(entry.Index == at.Next(), "entries are applied without a gap");
         var batch = new StoreBatch(entry.Position) { EntryBytes = entry.Payload.Length };
         StoredMembership.Record(entry, batch);
-        using var scope = new ApplyScope(store, batch);
+        using var scope = new ApplyScope(store, batch) { Coverages = coverages };
         var results = entry.Kind == EntryKind.Normal ? ApplyCommands(entry, scope) : [];
         state.Hashes.Fold(batch, scope.Before);
         store.Write(batch);
@@ -117,7 +119,7 @@ public sealed class ShardGroupMachine : IGroupMachine
     /// <summary>Like <see cref="Read(KvRequest, IStoreSnapshot, LogTime)"/>, but may answer <see cref="KeyLocked"/>.
     /// </summary>
     internal KvReply Serve(KvRequest request, IStoreSnapshot snapshot, LogTime now) =>
-        ShardRules.Read(request, new ShardReads(OwnershipAt(snapshot), snapshot, now));
+        ShardRules.Read(request, new ShardReads(OwnershipAt(snapshot), snapshot, now) { Coverages = coverages });
 
     /// <summary>Answers a get from the rows that are in memory. From any thread.</summary>
     /// <param name="reached">The index that the snapshot must have applied.</param>
@@ -150,11 +152,14 @@ public sealed class ShardGroupMachine : IGroupMachine
     }
 
     /// <summary>The encoded command that removes keys which have expired and are still stored, as many as one takes. From any thread.</summary>
+    /// <remarks>If there are none, it is the command that sweeps the index rows of shards that have left.</remarks>
     /// <param name="now">As in Read.</param>
     /// <param name="keysMax">At least one.</param>
     /// <returns>Null: there are none.</returns>
     public byte[]? FindExpired(IStoreSnapshot snapshot, LogTime now, int keysMax = RemoveExpired.KeysMax) =>
-        ExpiryRules.Find(OwnershipAt(snapshot).Shards, now, keysMax, snapshot) is { IsEmpty: false } keys ? new RemoveExpired(keys).Encode() : null;
+        ExpiryRules.Find(OwnershipAt(snapshot).Shards, now, keysMax, snapshot) is { IsEmpty: false } keys
+            ? new RemoveExpired(keys).Encode()
+            : IndexSweep.NextCommand(snapshot, keysMax);
 
     /// <summary>Transactions that nobody seems to go on with, for a region to finish. From any thread.</summary>
     /// <param name="now">As in Read.</param>
@@ -259,6 +264,8 @@ public sealed class ShardGroupMachine : IGroupMachine
             GroupCommandKind.TrimChanges => TrimChanges.Apply(state),
             GroupCommandKind.Halt => RecoveryRules.Apply(command.Halt, state, index, scope),
             GroupCommandKind.Resume => RecoveryRules.Apply(command.Resume, state, index, scope),
+            GroupCommandKind.SweepIndexRows =>
+                state.IndexSweep.Apply(command.RowsToSweep, state.ShardGenerations, scope),
             _ => throw new InvariantException("every type of group command is handled"),
         };
     }

@@ -1,8 +1,10 @@
+using ShardedKv.Core.Collections;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Collections;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Engine.Locks;
 using ShardedKv.Engine.Scans;
@@ -24,6 +26,9 @@ internal readonly struct ShardReads(Ownership view, IStoreSnapshot snapshot, Log
 {
     /// <summary>Goes into the marks of gets; null leaves that to the region.</summary>
     public ClusterId? Cluster { get; init; }
+
+    /// <summary>Only lookups need it.</summary>
+    public KnownCoverages? Coverages { get; init; }
 
     public static ShardRecord RecordOf(OwnedShard owned, IStoreSnapshot snapshot) =>
         snapshot.TryGet(owned.RecordKey, out var row)
@@ -83,7 +88,10 @@ internal readonly struct ShardReads(Ownership view, IStoreSnapshot snapshot, Log
     public KvReply Scan(ScanShard request)
     {
         var scan = request.Scan;
-        var logged = GroupRecord.LoadLogTime(snapshot);
+
+        // The values of collections never expire.
+        var isLookup = scan.IsLookup;
+        var logged = isLookup ? default : GroupRecord.LoadLogTime(snapshot);
         var shards = new ListedShard[1 + request.Others.Length];
         KvReply? refusal = null;
         for (var place = 0; place < shards.Length; place++)
@@ -94,16 +102,27 @@ internal readonly struct ShardReads(Ownership view, IStoreSnapshot snapshot, Log
             }
 
             var (revision, hasLocks) = StateOf(served);
-            shards[place] = new(served, revision, logged.After(served.TimeOffset), now.After(served.TimeOffset));
+            shards[place] = new(served, revision, logged.After(served.TimeOffset), now.After(served.TimeOffset))
+            {
+                HasLocks = hasLocks,
+            };
             if (IsTooStale(scan.Tier, served.Shard, revision))
             {
                 refusal = new TooStale(null);
             }
-            else if (refusal is null && hasLocks && scan.View != ScanView.Locks && MustWait(scan, served))
+            else if (refusal is null && hasLocks && !isLookup && scan.View != ScanView.Locks && MustWait(scan, served))
             {
                 // Transactions lock keys, but never named locks.
                 refusal = LockedKeys.Refusal(served, snapshot);
             }
+        }
+
+        if (refusal is null && isLookup)
+        {
+            return LookupRange.Of(scan) is { } lookup
+                ? new IndexRead(request, lookup, shards, snapshot)
+                    .Read(view.Limits.Hashing, IsCurrent(scan.Tier), Coverages!)
+                : Rejections.NoRead;
         }
 
         if (refusal is not null || scan.View == ScanView.Keys)

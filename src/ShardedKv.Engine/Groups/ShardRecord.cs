@@ -26,6 +26,7 @@ internal sealed record ShardRecord(
     private const int ChangesField = 14;
     private const int Fields = 14;
     private const int LocksField = 15;
+    private const int RestartsField = 16;
 
     /// <summary>The configuration that took the shard away; null while none has.</summary>
     public ConfigNumber? LostAt { get; init; }
@@ -50,6 +51,10 @@ internal sealed record ShardRecord(
 
     /// <summary>A transaction has locked some of its keys.</summary>
     public bool HasLocks { get; init; }
+
+    /// <summary>How often the copy has begun again while the group had index rows. It tells the rows of the present
+    /// attempt from those that wait to be swept.</summary>
+    public int Restarts { get; init; }
 
     public byte[] Encode()
     {
@@ -88,6 +93,13 @@ internal sealed record ShardRecord(
         }
 
         writer.Number(LocksField, HasLocks ? 1 : 0);
+        if (Restarts > 0)
+        {
+            // This tag takes two bytes.
+            writer.Varint(RestartsField << 3);
+            writer.Varint((ulong)Restarts);
+        }
+
         return bytes;
     }
 
@@ -97,7 +109,7 @@ internal sealed record ShardRecord(
         RestoreMark? restored = null;
         CopyCursor? copy = null;
         KeptChanges? changes = null;
-        var hasLocks = false;
+        var (hasLocks, restarts) = (false, 0);
         var reader = new WireReader(bytes);
         while (reader.TryReadTag(out var field, out var type))
         {
@@ -114,6 +126,9 @@ internal sealed record ShardRecord(
                     break;
                 case LocksField:
                     hasLocks = reader.ReadNumber(type) != 0;
+                    break;
+                case RestartsField:
+                    restarts = (int)reader.ReadNumber(type);
                     break;
                 case ChangesField:
                     changes = KeptChanges.Read(reader.ReadBytes(type));
@@ -148,6 +163,7 @@ internal sealed record ShardRecord(
             TimeOffset = numbers[13],
             Changes = changes,
             HasLocks = hasLocks,
+            Restarts = restarts,
         };
     }
 
@@ -159,5 +175,5 @@ internal sealed record ShardRecord(
         + WireWriter.SizeOfNumber(Range.First) + WireWriter.SizeOfNumber(Range.End) + WireWriter.SizeOfNumber(Revision.Value)
         + WireWriter.SizeOfNumber(LostAt?.Value ?? 0) + WireWriter.SizeOfNumber(To?.Value ?? 0) + WireWriter.SizeOfNumber(From?.Value ?? 0)
         + WireWriter.SizeOfNumber(FrozenAt.Value) + WireWriter.SizeOfNumber(TimeOffset)
-        + WireWriter.SizeOfNumber(HasLocks ? 1 : 0);
+        + WireWriter.SizeOfNumber(HasLocks ? 1 : 0) + (Restarts > 0 ? 1 + WireWriter.SizeOfNumber(Restarts) : 0);
 }

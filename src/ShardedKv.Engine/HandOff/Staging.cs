@@ -2,6 +2,7 @@ using ShardedKv.Core.Groups;
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Collections;
 using ShardedKv.Engine.Groups;
 
 namespace ShardedKv.Engine.HandOff;
@@ -63,7 +64,12 @@ internal static class Staging
             return HandOffRefusal.CursorMoved;
         }
 
-        ShardGenerations.DeleteRows(generation, scope.Batch);
+        state.ShardGenerations.DeleteRows(generation, scope.Batch);
+        if (IndexSweep.HasRows(scope))
+        {
+            generation.DisownIndexRows();
+        }
+
         generation.Staged(null);
         state.ShardGenerations.Touch(generation);
         state.HandOffsChanged();
@@ -111,7 +117,13 @@ internal static class Staging
         foreach (var row in stage.Rows)
         {
             var key = StoreKeys.Join(prefix, row.Key.Span);
-            var expiring = StoreKeys.IsValue(key) ? generation.Values : StoreKeys.IsNamedLock(key) ? generation.Locks : null;
+            if (StoreKeys.IsValue(key))
+            {
+                generation.WriteRow(key, row.Value?.ToArray(), scope);
+                continue;
+            }
+
+            var expiring = StoreKeys.IsNamedLock(key) ? generation.Locks : null;
             switch (row.Value)
             {
                 // Copied: a slice would keep the whole entry alive.

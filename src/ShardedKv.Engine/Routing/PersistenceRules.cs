@@ -1,3 +1,4 @@
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 
@@ -13,8 +14,9 @@ internal static class PersistenceRules
 
     public static Rejected? Refusal(KvRequest request)
     {
+        // A put that has a collection's version is checked by its shard, which also maintains the indexes.
         var isRefused = request.Type.IsOperation
-            ? ChangesProtectedKey(request)
+            ? ChangesProtectedKey(request) && request.NeededLevel != FeatureLevels.LocalIndexes
             : !request.Type.Has(RequestTraits.MayLockKeys) && request.Parts.Any(ChangesProtectedKey);
         return isRefused ? Protected : null;
     }

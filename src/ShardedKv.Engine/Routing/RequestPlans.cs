@@ -1,8 +1,10 @@
+using ShardedKv.Core.Collections;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Batches;
+using ShardedKv.Engine.Collections;
 using ShardedKv.Engine.Cuts;
 using ShardedKv.Engine.Locks;
 using ShardedKv.Engine.RangeDeletes;
@@ -55,6 +57,7 @@ internal static class RequestPlans
             TakeCut take => new CutCoordinator(take.Cut),
             Get { Holding: not null } get => new FencedReadCoordinator(get),
             AcquireLock { Waits: true } acquire => new LockWaitCoordinator(acquire),
+            Put put when VersionFence.NameToRaise(put.Key) is { } name => new FenceCoordinator(name, put.Value),
             KvWrite write when ObjectRules.UploadEndedBy(write) is { } head => new UploadCommit(write, head, level),
             _ => null,
         };

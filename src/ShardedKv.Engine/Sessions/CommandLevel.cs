@@ -36,8 +36,10 @@ internal static class CommandLevel
     private static int WithParts(KvRequest request, int level)
     {
         var partsCountWhole = PartsCountWhole(request.Type, request.Holding);
-        return request.Parts
-            .Aggregate(level, (max, part) => Math.Max(max, partsCountWhole ? Of(part) : part.Type.FeatureLevel));
+        return request.Parts.Aggregate(
+            level,
+            (max, part) =>
+                Math.Max(max, partsCountWhole ? Of(part) : Math.Max(part.Type.FeatureLevel, part.NeededLevel)));
     }
 
     public static int Of(Command command) => Math.Max(

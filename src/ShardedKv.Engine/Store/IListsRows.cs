@@ -20,6 +20,13 @@ internal interface IListsRows
     static bool MayBeCut(ReadOnlyMemory<byte> row, int valueBytesMax) =>
         row.Length >= valueBytesMax || row.Length == HeadBytes;
 
+    /// <summary>Reads a row of any snapshot that clients may well read again soon.</summary>
+    static bool TryGetPopular(IStoreSnapshot snapshot, ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> row) =>
+        snapshot is IListsRows lists ? lists.TryGetPopular(key, out row) : snapshot.TryGet(key, out row);
+
+    /// <inheritdoc cref="TryGetPopular(IStoreSnapshot, ReadOnlySpan{byte}, out ReadOnlyMemory{byte})"/>
+    bool TryGetPopular(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> row);
+
     /// <inheritdoc cref="List(IStoreSnapshot, StoreRange, bool, int, int)"/>
     IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> List(
         StoreRange range, bool descending, int valueBytesMax, int rowsExpected);

@@ -12,7 +12,7 @@ namespace ShardedKv.Core.Store;
 /// <summary>The layout of stored keys; all numbers are big-endian, so that byte order is number order.
 /// <list type="bullet">
 /// <item>0x00, kind: the group's own records, by kind; a shard's record and the hash of its data add keyspace (4), shard (4), generation (8); a
-/// duty to collect the same with the configuration's number.</item>
+/// duty to collect the same with the configuration's number. The index rows of collections are here too.</item>
 /// <item>0x01, keyspace (4), shard (4), generation (8), kind (1), rest: a shard's data. The generation is there so that deleting
 /// an old copy can never touch a newer one. The rest is a key's bytes; a session's opening time (8) and id (16); the time at which a key
 /// expires (8) and its bytes; the revision (8) of the last change that the row tells of; a transaction's id (16); or a lock's name, behind its time (8) where that is what the row is for.</item>
@@ -66,6 +66,12 @@ public static class StoreKeys
     internal static readonly byte[] MetaConfigurationsEnd = [GroupRecords, 0x12];
     internal static readonly byte[] MetaRequestsFirst = [GroupRecords, 0x12];
     internal static readonly byte[] MetaRequestsEnd = [GroupRecords, 0x13];
+
+    /// <summary>RocksDB begins a new file wherever the first nine bytes of the keys change, so the zeros keep small
+    /// collections in one file.</summary>
+    internal static readonly byte[] IndexRowsFirst = [GroupRecords, 0x08, 0, 0, 0, 0, 0, 0, 0];
+    internal static readonly byte[] IndexRowsEnd = [GroupRecords, 0x09];
+    internal static readonly byte[] IndexSweep = [GroupRecords, 0x09];
 
     /// <summary>Behind all sessions of a shard, as <see cref="SessionRow"/>.</summary>
     internal static readonly byte[] SessionsEnd = [ValueKind];

@@ -63,6 +63,10 @@ internal static class ProblemTypes
         "the operation does not support large values, and the placeholder that a listing shows for it cannot be "
         + "stored.");
 
+    public static readonly ProblemType CollectionChanged = For(
+        RejectReason.CollectionChanged, 409, "collection-changed", "The collection's indexes have changed",
+        "a request of a typed collection rests on an outdated definition. The .NET client repeats it by itself.");
+
     public static readonly ProblemType LockLine = For(
         RejectReason.LockLine, 409, "lock-line", "Too many clients are waiting for the lock",
         "1,000 clients are already waiting for the lock.");

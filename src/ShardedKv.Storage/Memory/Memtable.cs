@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Numerics;
 using System.Runtime.InteropServices;
 using ShardedKv.Core.Store;
@@ -144,8 +145,22 @@ internal sealed class Memtable
     public MemtableEntry? Seek(ReadOnlySpan<byte> first) => Predecessor(first).Next();
 
     /// <summary>The last entry before a key; null when there is none.</summary>
-    public MemtableEntry? SeekBelow(ReadOnlySpan<byte> end) =>
-        Predecessor(end) is var entry && entry.Address != head.Address ? entry : null;
+    /// <param name="path">For each level, where the search for a greater key has ended. The search goes up only as far
+    /// as it must, so a step back to the next entry takes a few comparisons. Null before the first search.</param>
+    public MemtableEntry? SeekBelow(ReadOnlySpan<byte> end, [NotNull] ref uint[]? path)
+    {
+        var level = path is null ? HeightMax : 0;
+        path ??= new uint[HeightMax];
+        while (level < HeightMax && path[level] != head.Address
+            && new MemtableEntry(arena, path[level]).Key.SequenceCompareTo(end) >= 0)
+        {
+            level++;
+        }
+
+        var start = level == HeightMax ? head : new MemtableEntry(arena, path[level]);
+        var entry = Descend(start, Math.Min(level, HeightMax - 1), end, path);
+        return entry.Address != head.Address ? entry : null;
+    }
 
     private MemtableEntry Predecessor(ReadOnlySpan<byte> key) => Descend(head, HeightMax - 1, key, default);
 

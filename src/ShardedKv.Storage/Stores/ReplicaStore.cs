@@ -200,7 +200,7 @@ internal sealed class ReplicaStore : IOrderedStore
             var state = queue.State;
             if (state.View.TryEnter(isLong))
             {
-                return new StoreSnapshot(state, state.Active.Applied, isLong, listingFlushes);
+                return new StoreSnapshot(state, state.Active.Applied, isLong, listingFlushes, rows);
             }
         }
     }

@@ -3,7 +3,6 @@ using ShardedKv.Storage.Memory;
 namespace ShardedKv.Storage.Stores;
 
 /// <summary><see cref="SnapshotMerge"/> from the last key to the first.</summary>
-/// <remarks>A skip list has no way back: each step of a memtable is a search from its top, some tenths of a microsecond.</remarks>
 internal sealed class SnapshotMergeDown
 {
     private const int PageRowsMax = 256;
@@ -13,6 +12,7 @@ internal sealed class SnapshotMergeDown
     private readonly ReadOnlyMemory<byte> first;
     private readonly int valueBytesMax;
     private readonly MemtableEntry?[] entries;
+    private readonly uint[]?[] paths;
 
     // As in SnapshotMerge.
     private readonly KeyRanges[] hidden;
@@ -32,7 +32,7 @@ internal sealed class SnapshotMergeDown
         (this.state, this.sequence, this.first, this.valueBytesMax) = (state, sequence, first, valueBytesMax);
         pageEnd = end;
         hidden = SnapshotMerge.HiddenRanges(state, sequence);
-        entries = new MemtableEntry?[state.Tables.Length];
+        (entries, paths) = (new MemtableEntry?[state.Tables.Length], new uint[]?[state.Tables.Length]);
         for (var i = 0; i < entries.Length; i++)
         {
             entries[i] = VisibleBelow(i, end.Span);
@@ -100,16 +100,16 @@ internal sealed class SnapshotMergeDown
 
     private MemtableEntry? VisibleBelow(int table, ReadOnlySpan<byte> end)
     {
-        var next = state.Tables[table].SeekBelow(end);
+        var next = state.Tables[table].SeekBelow(end, ref paths[table]);
         while (next is { } entry && entry.Key.SequenceCompareTo(first.Span) >= 0)
         {
             if (hidden[table].Containing(entry.Key) is { } range)
             {
-                next = state.Tables[table].SeekBelow(range.First);
+                next = state.Tables[table].SeekBelow(range.First, ref paths[table]);
             }
             else if (entry.At(sequence) is null)
             {
-                next = state.Tables[table].SeekBelow(entry.Key);
+                next = state.Tables[table].SeekBelow(entry.Key, ref paths[table]);
             }
             else
             {

@@ -1,12 +1,14 @@
 using ShardedKv.Core.Store;
 using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
+using ShardedKv.Storage.Memory;
 
 namespace ShardedKv.Storage.Stores;
 
 /// <summary>The memtables up to one batch, over one view of the file.</summary>
 /// <param name="isLong">As the state's view was entered.</param>
-internal sealed class StoreSnapshot(StoreState state, LogPosition applied, bool isLong, ListingFlushes flushes)
+internal sealed class StoreSnapshot(
+    StoreState state, LogPosition applied, bool isLong, ListingFlushes flushes, RowCache cache)
     : IStoreSnapshot, IReadsManyKeys, IListsRows
 {
     private readonly long sequence = applied.Index.Value;
@@ -27,6 +29,32 @@ internal sealed class StoreSnapshot(StoreState state, LogPosition applied, bool 
 
         var stored = state.View.Get(key);
         value = stored;
+        return stored is not null;
+    }
+
+    public bool TryGetPopular(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> row)
+    {
+        ObjectDisposedException.ThrowIf(disposed != 0, this);
+        var hash = KeyHash.Of(key);
+        if (state.FindInMemory(key, hash, sequence) is { } version)
+        {
+            var read = version.Read();
+            row = read.GetValueOrDefault();
+            return read.HasValue;
+        }
+
+        if (cache.TryGet(state.View.Number, key, hash, out row))
+        {
+            return true;
+        }
+
+        var stored = state.View.Get(key);
+        if (stored is not null)
+        {
+            cache.Offer(state.View.Number, key, hash, stored);
+        }
+
+        row = stored;
         return stored is not null;
     }
 

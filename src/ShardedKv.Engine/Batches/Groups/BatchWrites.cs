@@ -41,8 +41,6 @@ internal static class BatchWrites
 
     /// <summary>One after the other, up to the first that is refused.</summary>
     /// <param name="replies">Of those that were done.</param>
-    /// <param name="isDecided">They were tried when their transaction was prepared, so no limit on rewrites may refuse
-    /// them now.</param>
     /// <returns>The one that was refused; null: none was.</returns>
     public static (Key Key, StoredReply Why)? Do(
         List<RequestView> operations,
@@ -50,11 +48,10 @@ internal static class BatchWrites
         ShardGeneration shard,
         LogTime time,
         StoreLimits limits,
-        ApplyScope scope,
-        bool isDecided = false)
+        ApplyScope scope)
     {
         var room = Batch.ReadBytesMax;
-        var rewritesEnd = isDecided ? long.MaxValue : RewriteLimits.EndOfBatch(scope);
+        var rewritesEnd = scope.IsDecided ? long.MaxValue : RewriteLimits.EndOfBatch(scope);
         foreach (var operation in operations)
         {
             var reply = Apply(operation, room, rewritesEnd, shard, time, limits, scope);

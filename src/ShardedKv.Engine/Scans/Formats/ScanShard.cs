@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ShardedKv.Core.Collections;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
@@ -27,14 +28,17 @@ internal sealed record ScanShard(Scan Scan, RoutingRange Shard, int BytesMax) : 
 
     internal override KvRequest WithTier(ReadTier tier) => this with { Scan = Scan with { Tier = tier } };
 
-    internal override int NeededLevel => SpansShards ? FeatureLevels.FewerSteps : Scan.NeededLevel;
+    internal override int NeededLevel => Math.Max(SpansShards ? FeatureLevels.FewerSteps : 0, Scan.NeededLevel);
 
-    internal override bool IsLongRead => true;
+    internal override bool IsLongRead => !Scan.IsShortLookup;
 
     internal override IEnumerable<Touch> OwnFootprint => Scan.OwnFootprint;
 
-    public override Func<Key, bool> KeysToReserve(KeyHashing hashing) =>
-        key => Scan.Range.Contains(key) && Shard.Contains(RoutingKey.Of(key.Span, hashing));
+    public override Func<Key, bool> KeysToReserve(KeyHashing hashing)
+    {
+        var keys = LookupRange.Of(Scan)?.Keys.Values ?? Scan.Range;
+        return key => keys.Contains(key) && Shard.Contains(RoutingKey.Of(key.Span, hashing));
+    }
 
     internal override RoutingKey PlaceBy(KeyHashing hashing) => new((uint)Shard.First);
 }

@@ -10,6 +10,9 @@ namespace ShardedKv.Engine.Scans;
 /// <param name="Now">The shard's time by the replica's clock, from which a key's time left is counted.</param>
 internal sealed record ListedShard(OwnedShard Owned, Revision Revision, LogTime Time, LogTime Now)
 {
+    /// <summary>Whether transactions have locked some of its keys.</summary>
+    public bool HasLocks { get; init; }
+
     /// <summary>Whether the listing has passed over an expired key of this shard.</summary>
     public bool Hides { get; set; }
 }

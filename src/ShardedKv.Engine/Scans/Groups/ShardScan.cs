@@ -27,9 +27,12 @@ internal static class ShardScan
 
     /// <returns>A page whose <see cref="Scanned.Next"/> is set if a limit has ended it. Its mark is that of the first
     /// shard that has one, and a page of several shards has all marks in <see cref="Scanned.Seen"/>.</returns>
-    public static Scanned Read(ScanShard request, ListedShard[] shards, IStoreSnapshot snapshot)
+    public static Scanned Read(ScanShard request, ListedShard[] shards, IStoreSnapshot snapshot) =>
+        Marked(request, shards, Page(request, shards, snapshot));
+
+    /// <summary>Adds the revisions at which the shards were read.</summary>
+    public static Scanned Marked(ScanShard request, ListedShard[] shards, Scanned page)
     {
-        var page = Page(request, shards, snapshot);
         var seen = SessionToken.FromMarks(
             shards.Select(shard => new ShardMark(shard.Owned.Shard, Seen(request.Scan, shard.Revision, shard.Hides))),
             cluster: null);

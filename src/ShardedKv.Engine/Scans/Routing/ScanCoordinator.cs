@@ -1,4 +1,7 @@
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+using ShardedKv.Core.Collections;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
@@ -25,10 +28,19 @@ internal sealed class ScanCoordinator(Scan scan, int level) : Coordinator
     /// <summary>Even if there are many shards.</summary>
     private const int ShardBytesMin = 64 * 1024;
 
+    /// <summary>A scan concerns either one shard or all of them, so their parts depend only on the configuration.
+    /// </summary>
+    private static readonly ConditionalWeakTable<Configuration, ShardAssignment[][]> ShardsOfGroups = [];
+
     private readonly Comparison<Key> order = scan.Descending ? static (a, b) => b.CompareTo(a) : static (a, b) => a.CompareTo(b);
     private readonly List<ShardAssignment[]> asked = [];
     private readonly List<Scanned?> parts = [];
     private readonly List<ShardMark> marks = [];
+    private readonly LookupRange? lookup = LookupRange.Of(scan);
+
+    /// <summary>The values that a lookup's index does not cover. They come before the other rows of the answer.
+    /// </summary>
+    private readonly List<ScannedRow> uncovered = [];
     private int shardCount;
     private long count;
     private long held;
@@ -36,14 +48,17 @@ internal sealed class ScanCoordinator(Scan scan, int level) : Coordinator
     private KvReply? failed;
     private ClusterId? cluster;
 
+    public override bool IsScan { get; } = !scan.IsShortLookup;
+
     public override KvReply? Answer => failed ?? (missing > 0 ? null : Merged());
 
     public override IReadOnlyList<KvRequest> Begin(Configuration configuration, KeyHashing hashing)
     {
-        var shards = RangeShards.Of(scan.Range, configuration, hashing);
+        var shards = RangeShards.Of(lookup?.Keys.Values ?? scan.Range, configuration, hashing);
         shardCount = shards.Length;
-        var together = level >= FeatureLevels.FewerSteps && scan.View == ScanView.Keys
-            ? shards.GroupBy(shard => shard.Group).SelectMany(group => group.Chunk(ScanShard.ShardsMax))
+        var together = level >= FeatureLevels.FewerSteps && scan.View == ScanView.Keys && shards.Length > 1
+            ? ShardsOfGroups.GetValue(configuration, static all =>
+                [.. all.Shards.GroupBy(shard => shard.Group).SelectMany(group => group.Chunk(ScanShard.ShardsMax))])
             : shards.Chunk(1);
         return [.. together.Select(some => AddPart(some, scan.After))];
     }
@@ -64,7 +79,7 @@ internal sealed class ScanCoordinator(Scan scan, int level) : Coordinator
             return null;
         }
 
-        parts[part] = shown;
+        parts[part] = shown = WithoutUncovered(shown);
         marks.AddRange(shown.Seen.Marks);
         if (reply.Mark is { } mark)
         {
@@ -95,6 +110,17 @@ internal sealed class ScanCoordinator(Scan scan, int level) : Coordinator
         return null;
     }
 
+    private Scanned WithoutUncovered(Scanned shown)
+    {
+        if (lookup is null || shown.Rows is not [var first, ..] || lookup.IsEntry(first.Key))
+        {
+            return shown;
+        }
+
+        uncovered.AddRange(shown.Rows.Where(row => !lookup.IsEntry(row.Key)));
+        return shown with { Rows = shown.Rows.RemoveAll(row => !lookup.IsEntry(row.Key)) };
+    }
+
     private void AskEachShard(int part, Key? after)
     {
         missing--;
@@ -118,12 +144,16 @@ internal sealed class ScanCoordinator(Scan scan, int level) : Coordinator
         var share = (double)scan.Limit * shards.Length / shardCount;
 
         // Four times the deviation of a share: one part in some thousands has more.
-        var limit = Math.Min(scan.Limit, (int)Math.Ceiling(share + (4 * Math.Sqrt(share)) + 4));
-        var bytesMax = Math.Max(ShardBytesMin, Scan.BytesMax / shardCount * shards.Length);
+        // A lookup has a smaller margin, because each of its rows costs a read of the value.
+        var margin = (lookup is null ? 4 : 1) * (Math.Sqrt(share) + 1);
+        var limit = Math.Min(scan.Limit, (int)Math.Ceiling(share + margin));
+        var bytesMax = lookup is null
+            ? Math.Max(ShardBytesMin, Scan.BytesMax / shardCount * shards.Length)
+            : LookupRange.BytesMaxOf(scan.Limit) / shardCount * shards.Length;
         var tier = scan.Tier.ForShards(shards.Select(shard => shard.Shard));
         return new ScanShard(scan with { Limit = limit, Tier = tier, After = after }, shards[0].Range, bytesMax)
         {
-            Others = [.. shards.Skip(1).Select(shard => shard.Range)],
+            Others = ImmutableCollectionsMarshal.AsImmutableArray(Array.ConvertAll(shards[1..], shard => shard.Range)),
         };
     }
 
@@ -172,7 +202,7 @@ internal sealed class ScanCoordinator(Scan scan, int level) : Coordinator
             }
         }
 
-        var rows = ImmutableArray.CreateBuilder<ScannedRow>();
+        var rows = ImmutableArray.CreateBuilder<ScannedRow>(Math.Min(scan.Limit, parts.Sum(part => part!.Rows.Length)));
         var bytes = 0;
         while (HasRoom() && heads.TryPeek(out var place, out var least) && (known is not { } last || order(least, last) <= 0))
         {
@@ -192,6 +222,7 @@ internal sealed class ScanCoordinator(Scan scan, int level) : Coordinator
 
         // With room left, all that is known is shown. That may be nothing, where a shard has passed over hidden keys only: the next answer goes on behind them.
         var next = HasRoom() ? known : known is null && heads.Count == 0 ? null : rows[^1].Key;
+        rows.InsertRange(0, [.. uncovered]);
         var taken = rows.Count;
         return new Scanned(rows.DrainToImmutable(), taken, next) { Seen = seen };
 

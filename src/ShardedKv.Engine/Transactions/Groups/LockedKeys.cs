@@ -13,16 +13,17 @@ internal static class LockedKeys
         snapshot.TryGet(StoreKeys.Value(shard.LockPrefix, key.Span), out _);
 
     /// <returns>The shard's time at which the key was locked; null: it is not locked.</returns>
-    public static LogTime? Since(OwnedShard shard, Key key, IStoreSnapshot snapshot)
-    {
-        if (!snapshot.TryGet(StoreKeys.Value(shard.LockPrefix, key.Span), out var holder))
-        {
-            return null;
-        }
+    public static LogTime? Since(OwnedShard shard, Key key, IStoreSnapshot snapshot) =>
+        snapshot.TryGet(StoreKeys.Value(shard.LockPrefix, key.Span), out var holder)
+            ? PartOf(shard, holder, snapshot).Time
+            : null;
 
+    /// <param name="holder">The row of a locked key.</param>
+    public static PreparedPart PartOf(OwnedShard shard, ReadOnlyMemory<byte> holder, IStoreSnapshot snapshot)
+    {
         var prepared = StoreKeys.OfKind(shard.LockPrefix, StoreKeys.PreparedKind);
         return snapshot.TryGet(StoreKeys.Transaction(prepared, new Guid(holder.Span, bigEndian: true)), out var row)
-            ? TransactionRows.ReadPrepared(row).Time
+            ? TransactionRows.ReadPrepared(row)
             : throw new Raft.InvariantException("a locked key belongs to a prepared part");
     }
 

@@ -302,8 +302,8 @@ internal static class TransactionWrites
         bool isDecided = false)
     {
         var before = shard.Save();
-        var tried = new ApplyScope(scope);
-        if (BatchWrites.Do(operations, replies, shard, time, limits, tried, isDecided) is { } refused)
+        var tried = new ApplyScope(scope) { IsDecided = isDecided };
+        if (BatchWrites.Do(operations, replies, shard, time, limits, tried) is { } refused)
         {
             shard.Undo(before);
             replies.Clear();

@@ -33,7 +33,7 @@ internal sealed class ConditionalPutsCoordinator(Transaction transaction) : Coor
         foreach (var operation in transaction.Then)
         {
             var operands = operation.Operands;
-            var isPlainPut = operation.Type.Has(RequestTraits.SetsValue)
+            var isPlainPut = operation.Type.Has(RequestTraits.SetsValue) && operation.NeededLevel == 0
                 && operands is { Condition: null, ExpiresAfter: null };
             if (!isPlainPut || operands.Value.Length > limits.ValueBytesMax || !IsInShard(operation.Key))
             {

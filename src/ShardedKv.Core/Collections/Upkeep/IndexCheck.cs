@@ -1,5 +1,4 @@
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Typed;
 
 namespace ShardedKv.Core.Collections;
 
@@ -9,19 +8,25 @@ internal sealed class IndexCheck<T>(KvCollection<T> collection, IKvStore store)
     /// <summary>So many values are taken from each end, because IDs often grow with time.</summary>
     private const int SampleSize = 100;
 
-    private readonly CollectionReader<T> _reader = new(collection, KvStore.LinearizableOf(store));
+    private readonly CollectionStore _store = collection.In(store).Current;
 
     /// <summary>Computes the entries of some values again, and compares them with the stored ones.</summary>
     /// <returns>At most one warning for each index.</returns>
     public async Task<List<string>> SampleAsync(CancellationToken cancellation)
     {
         var warnings = new Dictionary<StoredIndex, string>();
-        List<(StoredIndex Stored, KvIndex<T> Own)> indexes = [];
-        foreach (var stored in await IndexesAsync(cancellation).ConfigureAwait(false))
+        List<StoredIndex> indexes = [];
+        if (await _store.ReadDefinitionAsync(cancellation).ConfigureAwait(false) is not { } definition)
+        {
+            return [];
+        }
+
+        foreach (var stored in definition.Indexes)
         {
             try
             {
-                indexes.Add((stored, collection.Own(stored)));
+                collection.CheckPuts(definition, stored);
+                indexes.AddRange(stored.IsComplete && collection.Find(stored) is not null ? [stored] : []);
             }
             catch (KvIndexException different)
             {
@@ -29,20 +34,19 @@ internal sealed class IndexCheck<T>(KvCollection<T> collection, IKvStore store)
             }
         }
 
-        indexes.RemoveAll(index => !index.Stored.IsComplete);
         if (indexes.Count == 0)
         {
             return [.. warnings.Values];
         }
 
-        var first = _reader.AllValues with { Limit = SampleSize };
-        var sample = _reader.ValuesAsync(first, cancellation).Take(SampleSize)
-            .Concat(_reader.ValuesAsync(first with { Descending = true }, cancellation).Take(SampleSize));
+        var first = new Scan(_store.Keys.Values) { Limit = SampleSize };
+        var sample = _store.ValuesAsync(first, cancellation).Take(SampleSize)
+            .Concat(_store.ValuesAsync(first with { Descending = true }, cancellation).Take(SampleSize));
         await foreach (var row in sample.ConfigureAwait(false))
         {
-            foreach (var (stored, own) in indexes.Where(index => !warnings.ContainsKey(index.Stored)))
+            foreach (var stored in indexes.Where(index => !warnings.ContainsKey(index)))
             {
-                if (FaultOf(own, stored, row) is { } fault)
+                if (FaultOf(definition, stored, row) is { } fault)
                 {
                     warnings[stored] = fault;
                 }
@@ -50,7 +54,7 @@ internal sealed class IndexCheck<T>(KvCollection<T> collection, IKvStore store)
         }
 
         // An index that was dropped meanwhile has lost entries for that reason.
-        var remaining = await IndexesAsync(cancellation).ConfigureAwait(false);
+        var remaining = (await _store.ReadDefinitionAsync(cancellation).ConfigureAwait(false))?.Indexes ?? [];
         return [.. remaining.Select(warnings.GetValueOrDefault).OfType<string>()];
     }
 
@@ -62,23 +66,18 @@ internal sealed class IndexCheck<T>(KvCollection<T> collection, IKvStore store)
             + "an instant, so it differs from an equal DateTime of another Kind. Use UTC, DateOnly or DateTimeOffset "
             + "in the field and in its queries.";
 
-    private async Task<IEnumerable<StoredIndex>> IndexesAsync(CancellationToken cancellation) =>
-        (await _reader.DefinitionAsync(cancellation).ConfigureAwait(false))?.Indexes ?? [];
-
-    private string? FaultOf(KvIndex<T> own, StoredIndex stored, ValueOfId row)
+    private string? FaultOf(StoredCollection definition, StoredIndex index, ValueOfId row)
     {
         try
         {
-            var number = FieldEncoding.OfIndexNumber(stored.Number);
-            return own.EntriesOf(stored, row.Id, _reader.ValueOf(row.Id, row.Stored)).ToHashSet()
-                .SetEquals(row.Stored.Entries.Where(entry => entry.Span.StartsWith(number)))
-                ? null
-                : collection.ChangedFunction(own.Name, row.Id);
+            return row.Stored.FieldsIn(definition, index, row.Id) is { } stored
+                && !collection.Compute(_store, index, row.Id, row.Stored)!.ToHashSet().SetEquals(stored)
+                    ? collection.ChangedFunction(index.Name, row.Id)
+                    : null;
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (KvException failure)
         {
-            return $"The index '{own.Name}' of '{collection.Name}' cannot compute the field of "
-                + $"'{TextKeys.Excerpt(row.Id)}': {failure.Message}";
+            return failure.Message;
         }
     }
 }

@@ -13,7 +13,7 @@ namespace ShardedKv.Core.Collections;
 internal readonly record struct PageCursor(string Collection, string? Index)
 {
     /// <summary>An encoded field, an ID and the checksum.</summary>
-    private const int BytesMax = (2 * FieldEncoding.BytesMax) + sizeof(uint);
+    private const int BytesMax = (2 * FieldEncoding.BytesMax) + IndexPlace.ExtraBytes + sizeof(uint);
 
     public string TextOf(ReadOnlySpan<byte> place)
     {
@@ -28,7 +28,8 @@ internal readonly record struct PageCursor(string Collection, string? Index)
     public byte[]? PlaceIn(string? after) =>
         string.IsNullOrEmpty(after) ? null
         : Base64Url.IsValid(after, out var bytes) && bytes is > sizeof(uint) and <= BytesMax
-            && Base64Url.DecodeFromChars(after)[..^sizeof(uint)] is var place && TextOf(place) == after ? place
+            && Base64Url.DecodeFromChars(after)[..^sizeof(uint)] is var place && TextOf(place) == after
+            && (Index is null || IndexPlace.IsValid(place)) ? place
         : throw new ArgumentException(
             $"This is not the Next of a page of {(Index is null ? "" : $"the index '{Index}' of ")}'{Collection}'. "
             + "Pass that text unchanged, or null for the first page.",

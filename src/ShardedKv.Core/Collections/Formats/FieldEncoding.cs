@@ -13,6 +13,7 @@ internal static class FieldEncoding
     public const int BytesMax = 1_024;
 
     private const int DecimalScaleMax = 28;
+    private const int DecimalBytes = 24;
 
     /// <summary>A name that types share if their encodings are the same.</summary>
     /// <exception cref="ArgumentException">The type cannot be indexed.</exception>
@@ -38,9 +39,7 @@ internal static class FieldEncoding
     public static byte[]? Encode(object? field) => field switch
     {
         null => null,
-
-        // UTF-8 has no byte 0xFF, so adding one frees the zero for the end.
-        string text => [.. TextKeys.Strict.GetBytes(text).Select(letter => (byte)(letter + 1)), 0],
+        string text => OfText(text),
         float number => OfReal(number),
         double number => OfReal(number),
         decimal number => OfDecimal(number),
@@ -51,7 +50,9 @@ internal static class FieldEncoding
         DateOnly date => OfInteger(date.DayNumber),
         Guid id => id.ToByteArray(bigEndian: true),
         ITuple tuple => OfTuple([.. Enumerable.Range(0, tuple.Length).Select(place => Encode(tuple[place]))]),
-        _ => OfInteger((BigInteger)Convert.ToDecimal(field, CultureInfo.InvariantCulture)),
+        int number => OfInteger(number),
+        long number => OfInteger(number),
+        _ => OfInteger((Int128)Convert.ToDecimal(field, CultureInfo.InvariantCulture)),
     };
 
     /// <summary>Such a time is encoded as its instant, whereas .NET compares what the clock shows.</summary>
@@ -75,8 +76,25 @@ internal static class FieldEncoding
     private static byte[]? OfTuple(byte[]?[] items) =>
         Array.Exists(items, item => item is null) ? null : [.. items.SelectMany(item => item!)];
 
-    private static byte[] OfInteger(BigInteger number, int bytes = 9) =>
-        (number + (BigInteger.One << ((8 * bytes) - 1))).ToByteArray(isUnsigned: true, isBigEndian: true);
+    /// <summary>UTF-8 has no byte 0xFF, so adding one frees the zero for the end.</summary>
+    private static byte[] OfText(string text)
+    {
+        var bytes = new byte[TextKeys.Strict.GetByteCount(text) + 1];
+        for (var i = TextKeys.Strict.GetBytes(text, bytes) - 1; i >= 0; i--)
+        {
+            bytes[i]++;
+        }
+
+        return bytes;
+    }
+
+    /// <summary>Nine bytes hold both signed and unsigned numbers.</summary>
+    private static byte[] OfInteger(Int128 number)
+    {
+        Span<byte> bytes = stackalloc byte[16];
+        BinaryPrimitives.WriteInt128BigEndian(bytes, number + (Int128.One << 71));
+        return bytes[^9..].ToArray();
+    }
 
     /// <summary>As in <see cref="double.CompareTo(double)"/>, NaN comes first, and both zeros are equal.</summary>
     private static byte[] OfReal(double number) => OfInteger(
@@ -86,6 +104,7 @@ internal static class FieldEncoding
     {
         var bits = decimal.GetBits(number);
         var digits = (BigInteger)new decimal(bits[0], bits[1], bits[2], number < 0, scale: 0);
-        return OfInteger(digits * BigInteger.Pow(10, DecimalScaleMax - number.Scale), bytes: 24);
+        var scaled = digits * BigInteger.Pow(10, DecimalScaleMax - number.Scale);
+        return (scaled + (BigInteger.One << ((8 * DecimalBytes) - 1))).ToByteArray(isUnsigned: true, isBigEndian: true);
     }
 }

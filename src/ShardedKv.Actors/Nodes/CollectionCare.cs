@@ -1,0 +1,128 @@
+using System.Diagnostics;
+using Akka.Event;
+using ShardedKv.Actors.Status;
+using ShardedKv.Core.Collections;
+using ShardedKv.Core.Health;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.Actors.Nodes;
+
+/// <summary>Shows the notes of collections in the node's health, and has one node at a time mend the collections after
+/// a recovery or a restore.</summary>
+/// <remarks>Its regular reads are eventual, so they wake no group.</remarks>
+internal sealed class CollectionCare(IKvStore store, NodeCondition condition, ILoggingAdapter log)
+{
+    private const int NamesMax = 5;
+    private const int NotesMax = 1_000;
+
+    /// <summary>To look again for a duplicate reads the whole collection. The pause is so many times as long.</summary>
+    private const int PauseFactor = 20;
+
+    private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(10);
+
+    private readonly Stopwatch _sinceMending = Stopwatch.StartNew();
+    private TimeSpan _pause;
+
+    /// <summary>The findings hold neither IDs nor errors, because users without rights on keys can see them.</summary>
+    public static List<HealthFinding> FindingsOf(IEnumerable<(string Collection, CollectionNote Note)> notes) =>
+    [
+        .. from kind in notes.GroupBy(one => one.Note.Kind)
+           let names = kind.Select(one => QuotedText.Excerpt(one.Collection)).ToList()
+           let listed = string.Join(", ", names.Take(NamesMax))
+               + (names.Count > NamesMax ? $" and {names.Count - NamesMax} more" : "")
+           select kind.Key switch
+           {
+               NoteKind.FailedBuild => HealthWords.Finding(
+                   "index-build-failing", HealthWords.Warning,
+                   $"an index of these collections cannot be built: {listed}",
+                   "'skv collections' shows the error. Correct the value, or run 'skv drop-index'."),
+               NoteKind.Duplicate => HealthWords.Finding(
+                   "index-duplicate", HealthWords.Warning,
+                   $"two values share a unique field in these collections: {listed}",
+                   "'skv collections' names the values. Change or delete one of them."),
+               _ => HealthWords.Finding(
+                   "index-unchecked", HealthWords.Warning,
+                   $"lookups in these collections may miss values: {listed}",
+                   "Run a program with WithCollection, or call BuildIndexesAsync."),
+           },
+    ];
+
+    /// <param name="ended">The node's end.</param>
+    public async Task RunAsync(Task ended)
+    {
+        while (await Task.WhenAny(ended, Task.Delay(LookInterval)).ConfigureAwait(false) != ended)
+        {
+            try
+            {
+                await LookAsync().ConfigureAwait(false);
+            }
+            catch (Exception failure)
+            {
+                condition.CollectionFindings = [];
+                log.Debug("Cannot look after the collections now: {0}", failure.Message);
+            }
+        }
+    }
+
+    internal async Task LookAsync()
+    {
+        var notes = await CollectionNotes.FirstAsync(store, NotesMax).ConfigureAwait(false);
+        condition.CollectionFindings = FindingsOf(notes);
+        var duplicates = notes.Where(one => one.Note.Kind == NoteKind.Duplicate && _sinceMending.Elapsed > _pause)
+            .Select(one => one.Collection).ToHashSet();
+        if ((duplicates.Count > 0 || await WorkAsync(ReadTier.Eventual).ConfigureAwait(false) is not null)
+            && await store.TryLockAsync(CollectionMending.Wanted).ConfigureAwait(false) is { } held)
+        {
+            await using (held.ConfigureAwait(false))
+            {
+                _sinceMending.Restart();
+                await MendAsync(duplicates, held.Lost).ConfigureAwait(false);
+                _pause = PauseFactor * _sinceMending.Elapsed;
+            }
+        }
+    }
+
+    private async Task MendAsync(HashSet<string> duplicates, CancellationToken cancellation)
+    {
+        var done = await WorkAsync(ReadTier.Linearizable).ConfigureAwait(false);
+        await foreach (var (collection, _) in CollectionChanges.AllAsync(store, cancellation).ConfigureAwait(false))
+        {
+            if ((done is not null || duplicates.Contains(collection.Name))
+                && await new CollectionMending(collection).RunAsync(isRepeated: done is null, cancellation)
+                    .ConfigureAwait(false) is > 0 and var mended)
+            {
+                log.Warning(
+                    "Mended {0} index entries of the collection {1}", mended, QuotedText.Excerpt(collection.Name));
+            }
+        }
+
+        if (done is not null)
+        {
+            await store.AskAsync(done, null, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    /// <returns>The write that ends the mending which is due; null if none is.</returns>
+    private async Task<Transaction?> WorkAsync(ReadTier tier)
+    {
+        if (await store.AskAsync(new Get(CollectionMending.Wanted) { Tier = tier }).ConfigureAwait(false)
+            is Found wanted)
+        {
+            var unchanged = new Compare(CollectionMending.Wanted, new IfRevision(wanted.Revision));
+            return new([unchanged], [new Delete(CollectionMending.Wanted)], []);
+        }
+
+        if (condition.Access.State is not { Recovery: { ShardsAtRisk.IsEmpty: false } recovery } meta)
+        {
+            return null;
+        }
+
+        var done = CollectionMending.DoneAfter(meta.Cluster.Value, recovery.Number);
+        var any = new Scan(CollectionKeys.AllDefinitions) { Content = ScanContent.Keys, Limit = 1, Tier = tier };
+        return await store.AskAsync(new Get(done) { Tier = tier }).ConfigureAwait(false) is NotFound
+            && await store.AskAsync(any).ConfigureAwait(false) is Scanned { Rows.IsEmpty: false }
+                ? new([], [new Put(done, default)], [])
+                : null;
+    }
+}

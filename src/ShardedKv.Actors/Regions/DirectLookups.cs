@@ -1,0 +1,240 @@
+using System.Diagnostics;
+using Akka.Actor;
+using Akka.Event;
+using ShardedKv.Actors.Metrics;
+using ShardedKv.Actors.Replicas;
+using ShardedKv.Actors.Traces;
+using ShardedKv.Core.Life;
+using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Replicas;
+using ShardedKv.Engine.Routing;
+using ShardedKv.Engine.Scans;
+
+namespace ShardedKv.Actors.Regions;
+
+/// <summary>Answers a collection's linearizable lookups from this node's own replicas, if it has one of every group.
+/// Thread-safe.</summary>
+/// <remarks>
+/// <para>To send a lookup to each leader, and the values back, costs more than to read them. Here, all lookups that
+/// arrive during one round share the next, in which each replica confirms with its leader that it is current. They are
+/// then read without a message.</para>
+/// <para>Everything unusual is left to the region: refusals, locked keys, moving shards and slow replicas. After a slow
+/// round, no lookup waits here until a round is fast again.</para>
+/// </remarks>
+internal sealed class DirectLookups(DirectReads direct, RequestInstruments instruments)
+{
+    /// <summary>With more groups, a cluster has more nodes than replicas, or its rounds are long.</summary>
+    private const int GroupsMax = 16;
+
+    private const int WaitingMax = 1_024;
+    private const int LookupsPerTask = 16;
+
+    private static readonly TimeSpan WaitMax = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>A replica that stops never answers.</summary>
+    private static readonly TimeSpan RoundIsLostAfter = TimeSpan.FromSeconds(1);
+
+    private readonly Lock _gate = new();
+    private List<Waiting> _gathered = [];
+    private Round? _running;
+    private int _waiting;
+    private volatile bool _isFast;
+
+    /// <param name="viaRegion">Sends the request with the time that is left.</param>
+    /// <returns>Null if the request has to go to the region.</returns>
+    public Task<KvReply>? TryAsk(
+        Scan lookup, TimeSpan deadline, RequestDoor door, Func<TimeSpan, Task<KvReply>> viaRegion,
+        CancellationToken cancellation)
+    {
+        if (lookup.Tier is not ReadTier.LinearizableTier || deadline < 2 * WaitMax
+            || direct.Routes is not { Meta.Placements.Count: <= GroupsMax } routes
+            || RequestRules.Refusal(lookup, routes.Meta) is not null)
+        {
+            return null;
+        }
+
+        var waiting = _isFast && _waiting < WaitingMax ? new Waiting(lookup) : null;
+        Join(waiting);
+        return waiting is null ? null : AwaitAsync(waiting, deadline, door, viaRegion, cancellation);
+    }
+
+    private async Task<KvReply> AwaitAsync(
+        Waiting waiting, TimeSpan deadline, RequestDoor door, Func<TimeSpan, Task<KvReply>> viaRegion,
+        CancellationToken cancellation)
+    {
+        var (arrivedAt, parent) = (Stopwatch.GetTimestamp(), Spans.Current);
+        try
+        {
+            if (await waiting.Task.WaitAsync(WaitMax, cancellation).ConfigureAwait(false) is { } reply)
+            {
+                instruments.Answered(waiting.Lookup, door, arrivedAt, reply, shard: null);
+                RequestSpan.OfDirectRead(waiting.Lookup, door, parent, reply, place: null);
+                return reply;
+            }
+        }
+        catch (TimeoutException)
+        {
+            _isFast = false;
+        }
+
+        var left = deadline - Stopwatch.GetElapsedTime(arrivedAt);
+        return await viaRegion(left > WaitMax ? left : WaitMax).ConfigureAwait(false);
+    }
+
+    /// <summary>A round that is running began before the lookup, so it cannot vouch for it.</summary>
+    /// <param name="waiting">Null only finds out how fast a round is.</param>
+    private void Join(Waiting? waiting)
+    {
+        Round? begun;
+        lock (_gate)
+        {
+            if (waiting is not null)
+            {
+                _gathered.Add(waiting);
+                Interlocked.Increment(ref _waiting);
+            }
+
+            if (_running is { } lost && lost.Age > RoundIsLostAfter)
+            {
+                GiveUp(lost.HasEnded ? [] : lost.Lookups);
+                _running = null;
+            }
+
+            begun = _running is null ? Begin() : null;
+        }
+
+        begun?.Ask();
+    }
+
+    /// <returns>Null if this node lacks a replica.</returns>
+    private Round? Begin()
+    {
+        var (lookups, routes) = (_gathered, direct.Routes);
+        _gathered = [];
+        var ports =
+            routes?.Configuration.Shards.Select(shard => shard.Group).Distinct().Select(direct.PortOf).ToArray();
+        if (ports is null || Array.Exists(ports, port => port is not { IsOpen: true }))
+        {
+            _isFast = false;
+            GiveUp(lookups);
+            return null;
+        }
+
+        return _running = new Round(this, routes!, ports!, lookups);
+    }
+
+    /// <summary>The next round waits until the last of these lookups is being read. An earlier one would cost as many
+    /// messages for fewer lookups, and they would then wait for the threads anyway.</summary>
+    private void End(Round round, bool isConfirmed)
+    {
+        lock (_gate)
+        {
+            if (!ReferenceEquals(_running, round) || round.HasEnded)
+            {
+                return;
+            }
+
+            (round.HasEnded, _isFast) = (true, isConfirmed && round.Age < WaitMax);
+        }
+
+        if (!isConfirmed || round.Lookups.Count == 0)
+        {
+            GiveUp(round.Lookups);
+            Follow(round);
+            return;
+        }
+
+        foreach (var some in round.Lookups.Chunk(LookupsPerTask))
+        {
+            round.Ports[0].OnDisk(() =>
+            {
+                Interlocked.Add(ref _waiting, -some.Length);
+                foreach (var one in some)
+                {
+                    if (one == round.Lookups[^1])
+                    {
+                        Follow(round);
+                    }
+
+                    one.SetResult(Read(one.Lookup, round));
+                }
+            });
+        }
+    }
+
+    private void Follow(Round ended)
+    {
+        Round? next = null;
+        lock (_gate)
+        {
+            if (ReferenceEquals(_running, ended))
+            {
+                _running = null;
+                next = _gathered.Count > 0 ? Begin() : null;
+            }
+        }
+
+        next?.Ask();
+    }
+
+    private void GiveUp(List<Waiting> lookups)
+    {
+        Interlocked.Add(ref _waiting, -lookups.Count);
+        lookups.ForEach(one => one.SetResult(null));
+    }
+
+    /// <returns>Null if the region has to do it.</returns>
+    private KvReply? Read(Scan lookup, Round round)
+    {
+        var (meta, configuration) = (round.Routes.Meta, round.Routes.Configuration);
+        if (!direct.MayUseAll(configuration))
+        {
+            return null;
+        }
+
+        var coordinator = new ScanCoordinator(lookup, meta.FeatureLevel);
+        foreach (var (number, part) in coordinator.Begin(configuration, meta.Limits.Hashing).Index())
+        {
+            var group = round.Routes.ShardOf(part).Group;
+            if (Array.Find(round.Ports, port => port.Group == group)?.TryLookUp(part) is not Scanned page)
+            {
+                return null;
+            }
+
+            coordinator.Take(number, round.Routes.WithCluster(page));
+        }
+
+        return coordinator.Answer;
+    }
+
+    private sealed class Waiting(Scan lookup)
+        : TaskCompletionSource<KvReply?>(TaskCreationOptions.RunContinuationsAsynchronously)
+    {
+        public Scan Lookup => lookup;
+    }
+
+    /// <summary>The same question goes to every replica.</summary>
+    private sealed record Round(DirectLookups Owner, RoutingView Routes, ReadPort[] Ports, List<Waiting> Lookups)
+        : StateQuestion(ReadMode.Forwarded), INoSerializationVerificationNeeded, IDeadLetterSuppression
+    {
+        private readonly long _beganAt = Stopwatch.GetTimestamp();
+        private int _confirmed;
+
+        public bool HasEnded { get; set; }
+
+        public TimeSpan Age => Stopwatch.GetElapsedTime(_beganAt);
+
+        public void Ask() => Array.ForEach(Ports, port => port.Ask(this));
+
+        public override void Answer()
+        {
+            if (Interlocked.Increment(ref _confirmed) == Ports.Length)
+            {
+                Owner.End(this, isConfirmed: true);
+            }
+        }
+
+        public override void Refuse(StateNotConfirmed refusal, MetaState? meta) => Owner.End(this, isConfirmed: false);
+    }
+}

@@ -1,0 +1,149 @@
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Typed;
+
+namespace ShardedKv.Core.Collections;
+
+/// <summary>Puts one value with the fields that this program computes, and adds its new indexes to the store.</summary>
+internal sealed class CollectionPut<T>
+{
+    private readonly KvCollection<T> _collection;
+    private readonly CollectionStore _store;
+    private readonly Key _id;
+    private readonly ReadOnlyMemory<byte> _payload;
+
+    /// <summary>The fields come from the stored form, because a lookup or a later build has nothing else.</summary>
+    private readonly T _read;
+
+    /// <exception cref="KvIndexException">The serializer loses a field.</exception>
+    public CollectionPut(KvCollection<T> collection, CollectionStore store, Key id, T value)
+    {
+        var serializer = store.Whole.Options.Serializer;
+        (_collection, _store, _id, _payload) = (collection, store.Current, id, serializer.Encode(id, value));
+        _read = serializer.Decode<T>(id, _payload);
+        foreach (var index in collection.Indexes)
+        {
+            if (index.Differ(value, _read))
+            {
+                throw new KvIndexException(
+                    index.Name,
+                    $"The field of the index '{index.Name}' changes when '{TextKeys.Excerpt(id)}' is serialized and "
+                    + "read again. It must depend only on properties that the serializer both writes and sets.");
+            }
+        }
+    }
+
+    /// <summary>Stores this program's new indexes, and creates the collection if there is none.</summary>
+    /// <returns>A definition by which this program can put.</returns>
+    /// <exception cref="KvIndexException">This program lacks an index without which nobody may put.</exception>
+    public static async Task<StoredCollection> DefineAsync(
+        KvCollection<T> collection, CollectionStore store, CancellationToken cancellation)
+    {
+        for (var (attempts, round) = (store.Attempts(), 0); ; round++)
+        {
+            var stored = await store.ReadDefinitionAsync(cancellation).ConfigureAwait(false);
+            if (stored is { Layout: not CollectionLayout.Dropped }
+                && ReferenceEquals(collection.Extend(stored), stored))
+            {
+                return stored;
+            }
+
+            await (round == 0 ? Task.CompletedTask : store.PauseAsync(attempts, cancellation)).ConfigureAwait(false);
+            await DefinitionTurns.ChangeOrWaitAsync(store.Whole, store.Keys, () => ChangeAsync(stored), cancellation)
+                .ConfigureAwait(false);
+        }
+
+        async Task ChangeAsync(StoredCollection? read)
+        {
+            var (layout, isEmpty) =
+                read is null ? await StartOfAsync(store, cancellation).ConfigureAwait(false) : default;
+            await store.ChangeAsync(
+                stored => stored switch
+                {
+                    null when read is not null => null,
+                    null => collection.Extend(new(1, []) { Layout = layout }, isEmpty),
+                    { Layout: CollectionLayout.Dropped } =>
+                        collection.Extend(stored with { Layout = CollectionLayout.Local }, isEmpty: true),
+                    _ => collection.Extend(stored),
+                },
+                cancellation).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Without a unique index, the put is a single request that reads nothing.</summary>
+    public async Task SendAsync(IKvStore view, CancellationToken cancellation)
+    {
+        if (_store.Remembered is { Layout: CollectionLayout.Local } known && _collection.Fits(known)
+            && !known.Indexes.Any(static index => index.IsUnique))
+        {
+            var (_, bytes) = CollectionWriter.Checked(_store, known, _id, _payload, FieldsBy(known));
+            var put = new Put(_store.Keys.Value(_id.Span), bytes);
+            if (await _store.TrySendAsync(put, cancellation).ConfigureAwait(false) is not null)
+            {
+                return;
+            }
+
+            await _store.RefreshAsync(known.Version, cancellation).ConfigureAwait(false);
+        }
+
+        await view.TransactAsync(WriteAsync, cancellation).ConfigureAwait(false);
+    }
+
+    public async Task WriteAsync(KvTransaction transaction)
+    {
+        var writer = new CollectionWriter(_store, transaction);
+        var defining = DefinitionAsync(writer, transaction);
+        await Task.WhenAll(defining, writer.ReadAsync(_id)).ConfigureAwait(false);
+        var definition = await defining.ConfigureAwait(false);
+        await writer.PutAsync(definition, _id, _payload, FieldsBy(definition)).ConfigureAwait(false);
+    }
+
+    /// <summary>Values without a definition are what a recovery or a partial restore has left. Their indexes have to be
+    /// built anew, and only a migration reaches values of both layouts.</summary>
+    private static async Task<(CollectionLayout Layout, bool IsEmpty)> StartOfAsync(
+        CollectionStore store, CancellationToken cancellation)
+    {
+        if (!await store.HasValuesAsync(cancellation).ConfigureAwait(false))
+        {
+            var isLocal = await ITellsLevel.HasAsync(store.Whole, FeatureLevels.LocalIndexes, cancellation)
+                .ConfigureAwait(false);
+            return (isLocal ? CollectionLayout.Local : CollectionLayout.Global, true);
+        }
+
+        var wasLocal = await store.Whole.RowsAsync(new Scan(VersionFence.AllOf(store.Keys.Name)), cancellation)
+            .AnyAsync(cancellation).ConfigureAwait(false);
+        return (wasLocal ? CollectionLayout.Migrating : CollectionLayout.Global, false);
+    }
+
+    private async Task<StoredCollection> DefinitionAsync(CollectionWriter writer, KvTransaction transaction)
+    {
+        var known = _store.Remembered is { } remembered && _collection.Fits(remembered)
+            ? remembered
+            : await DefineAsync(_collection, _store, transaction.Cancellation).ConfigureAwait(false);
+        if (await writer.ConfirmAsync(known).ConfigureAwait(false) is { } read && read.Layout == known.Layout
+            && _collection.Fits(read))
+        {
+            return read;
+        }
+
+        _store.Forget();
+        transaction.MustBeRepeated = true;
+        return known;
+    }
+
+    /// <summary>An index that this program lacks is left out, so the value does not cover it.</summary>
+    private List<IndexFields> FieldsBy(StoredCollection definition)
+    {
+        var known = new List<IndexFields>(definition.Indexes.Length);
+        foreach (var stored in definition.Indexes)
+        {
+            if (_collection.Find(stored) is { } own)
+            {
+                known.Add(new(stored, own.FieldsOf(_id, _read)));
+            }
+        }
+
+        return known;
+    }
+}

@@ -1,0 +1,246 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Typed;
+
+namespace ShardedKv.Core.Collections;
+
+/// <summary>One collection in one store, whatever the type of its values. It reads and changes the definition.
+/// </summary>
+/// <remarks>A process remembers the definition, because no request relies on it unchecked. Shards compare a put with
+/// their <see cref="VersionFence"/>, and a lookup names the revision that it expects.</remarks>
+internal sealed class CollectionStore(IKvStore store, CollectionKeys keys)
+{
+    /// <summary>A process that uses more collections of one store forgets all definitions, and reads them again.
+    /// </summary>
+    private const int RememberedMax = 10_000;
+
+    private static readonly ConditionalWeakTable<IKvStore, ConcurrentDictionary<Key, StoredCollection>> Known = [];
+
+    private readonly ConcurrentDictionary<Key, StoredCollection> _known =
+        Known.GetOrCreateValue(KvStore.Of(store).Whole);
+
+    /// <summary>The caller's view without its prefix.</summary>
+    public KvStore Whole { get; } = KvStore.Of(store).WithoutPrefix();
+
+    public CollectionKeys Keys => keys;
+
+    /// <summary>With the prefix of the view in front.</summary>
+    public string Name => TextKeys.TextOf(keys.Name);
+
+    /// <summary>The same collection with linearizable reads.</summary>
+    public CollectionStore Current => Whole.Options.Tier is null ? this : new(KvStore.LinearizableOf(Whole), keys);
+
+    /// <summary>The definition that this process has read last; null if it knows none.</summary>
+    public StoredCollection? Remembered => _known.GetValueOrDefault(keys.Name);
+
+    /// <summary>Definitions and fences belong to all users of the collection, and not to the holder of a lock.
+    /// </summary>
+    private KvStore Unfenced =>
+        Whole.Options.Fence is null ? Whole : new(Whole.Whole, Whole.Options with { Fence = null });
+
+    /// <returns>Null if the store has none.</returns>
+    public ValueTask<StoredCollection?> DefinitionAsync(CancellationToken cancellation) =>
+        Remembered is { IsDropped: false } known ? new(known) : new(ReadDefinitionAsync(cancellation));
+
+    /// <inheritdoc cref="DefinitionAsync"/>
+    public async Task<StoredCollection?> ReadDefinitionAsync(CancellationToken cancellation)
+    {
+        if (await Unfenced.ReadAsync(keys.Definition(0), cancellation).ConfigureAwait(false) is not { } found)
+        {
+            Forget();
+            return null;
+        }
+
+        if (_known.Count >= RememberedMax)
+        {
+            _known.Clear();
+        }
+
+        return _known[keys.Name] = StoredCollection.Decode(found.Value)! with { Revision = found.Revision };
+    }
+
+    public void Forget() => _known.TryRemove(keys.Name, out _);
+
+    /// <summary>Changes the definition. When it returns, no shard takes a value by an older one.</summary>
+    /// <param name="change">Returns its argument, or null, to leave the definition as it is.</param>
+    /// <returns>The definition before the change.</returns>
+    public async Task<StoredCollection?> ChangeAsync(
+        Func<StoredCollection?, StoredCollection?> change, CancellationToken cancellation)
+    {
+        var before = await WriteDefinitionAsync(change, cancellation).ConfigureAwait(false);
+        await RaiseFencesAsync(cancellation).ConfigureAwait(false);
+        return before;
+    }
+
+    /// <summary>To be called when a shard has refused a put. The cause can also be a fence that was not raised yet.
+    /// </summary>
+    /// <param name="version">That of the refused value.</param>
+    public async Task RefreshAsync(long version, CancellationToken cancellation)
+    {
+        if ((await Current.ReadDefinitionAsync(cancellation).ConfigureAwait(false))?.Version == version)
+        {
+            await DefinitionTurns.ChangeOrWaitAsync(Whole, keys, () => RaiseFencesAsync(cancellation), cancellation)
+                .ConfigureAwait(false);
+        }
+    }
+
+    /// <returns>The definition whose version all shards then have, or a later one; null if there is none.</returns>
+    public async Task<StoredCollection?> RaiseFencesAsync(CancellationToken cancellation)
+    {
+        for (var attempts = Attempts(); ; await PauseAsync(attempts, cancellation).ConfigureAwait(false))
+        {
+            var definition = await Current.ReadDefinitionAsync(cancellation).ConfigureAwait(false);
+            if (definition is null or { Layout: CollectionLayout.Global } || await TrySendAsync(
+                Unfenced, VersionFence.RaiseAll(keys.Name, definition.Version), cancellation).ConfigureAwait(false)
+                is not null)
+            {
+                return definition;
+            }
+
+            // Usually the definition has changed meanwhile. But a recovery or a restore can also leave it behind.
+            var highest = await Current.Whole.RowsAsync(new Scan(VersionFence.AllOf(keys.Name)), cancellation)
+                .AggregateAsync(0L, (max, row) => Math.Max(max, VersionFence.VersionIn(row.Value.Span)), cancellation)
+                .ConfigureAwait(false);
+            await WriteDefinitionAsync(
+                stored => stored?.Version < highest ? stored.WithVersionAbove(highest) : stored, cancellation)
+                .ConfigureAwait(false);
+        }
+    }
+
+    /// <returns>Null if the request was rejected with <see cref="RejectReason.CollectionChanged"/>.</returns>
+    public ValueTask<KvReply?> TrySendAsync(KvRequest request, CancellationToken cancellation) =>
+        TrySendAsync(Whole, request, cancellation);
+
+    /// <inheritdoc cref="TrySendAsync(KvRequest, CancellationToken)"/>
+    public async ValueTask<Scanned?> TryLookUpAsync(Scan lookup, CancellationToken cancellation)
+    {
+        var page = (Scanned?)await TrySendAsync(Whole, lookup, cancellation).ConfigureAwait(false);
+        if (page is { Seen.IsEmpty: true } && Whole.Options.Session is not null)
+        {
+            // A linearizable lookup does not tell the shards' revisions, but the view's session has to cover them.
+            var marks = new Scan(keys.Values) { Content = ScanContent.Keys, Limit = 1 };
+            await Whole.SendAsync(marks, cancellation).ConfigureAwait(false);
+        }
+
+        return page;
+    }
+
+    /// <summary>The attempts of a call that others can make start again. They end at the view's timeout.</summary>
+    public RetryLoop Attempts() => new(RetryPolicy.Default, Whole.Timeout);
+
+    /// <exception cref="KvConflictException">The time is over.</exception>
+    public Task PauseAsync(RetryLoop attempts, CancellationToken cancellation) => Task.Delay(
+        attempts.NextPause() ?? throw new KvConflictException(
+            $"Others kept changing the indexes of '{Name}', or kept putting values without them, until the timeout. "
+            + "Try again."),
+        cancellation);
+
+    /// <summary>Lists the IDs of the values whose <see cref="Coverage"/> is wanted, without visiting the others.
+    /// </summary>
+    public async IAsyncEnumerable<Key> IdsByCoverageAsync(
+        Func<ReadOnlySpan<byte>, bool> isWanted, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        const int idsAtOnce = 256;
+        var (from, limit, attempts) = (Array.Empty<byte>(), 1, Attempts());
+        while (await DefinitionAsync(cancellation).ConfigureAwait(false)
+            is { Layout: not CollectionLayout.Global } known)
+        {
+            var lookup = new LookupRange(keys, known.Revision, Coverage.Index);
+            var scan = new Scan(lookup.Between(from, null)) { Content = ScanContent.Keys, Limit = limit };
+            if (await TrySendAsync(scan, cancellation).ConfigureAwait(false) is not Scanned page)
+            {
+                Forget();
+                await PauseAsync(attempts, cancellation).ConfigureAwait(false);
+                continue;
+            }
+
+            foreach (var place in page.Rows.Select(row => lookup.PlaceOf(row.Key)))
+            {
+                if (isWanted(IndexPlace.FieldOf(place.Span)))
+                {
+                    yield return Key.Of(IndexPlace.IdOf(place.Span));
+                }
+            }
+
+            if (page.Next is not { } next)
+            {
+                yield break;
+            }
+
+            var last = lookup.PlaceOf(next).Span.ToArray();
+            var coverage = IndexPlace.FieldOf(last).ToArray();
+            (from, limit) =
+                (FieldEncoding.Behind(isWanted(coverage) ? last : coverage), isWanted(coverage) ? idsAtOnce : 1);
+            attempts = Attempts();
+        }
+    }
+
+    /// <param name="scan">A scan of <see cref="CollectionKeys.Values"/>.</param>
+    public IAsyncEnumerable<ValueOfId> ValuesAsync(Scan scan, CancellationToken cancellation)
+    {
+        var start = new KeyPrefix(keys.Value([]));
+        return Whole.RowsAsync(scan, cancellation)
+            .Select(row => new ValueOfId(start.Remove(row.Key), StoredValue.Decode(row.Value)!, row.Revision));
+    }
+
+    public ValueTask<bool> HasValuesAsync(CancellationToken cancellation) => Whole
+        .RowsAsync(new Scan(keys.Values) { Content = ScanContent.Keys, Limit = 1 }, cancellation)
+        .AnyAsync(cancellation);
+
+    /// <summary>Reads keys with one request, and yields what the store has for each.</summary>
+    public async IAsyncEnumerable<Found?> GetManyAsync(
+        IEnumerable<Key> wanted, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var get = new GetMany([.. wanted]) { NeedsNoSnapshot = true };
+        var answer = get.Keys.IsEmpty ? null : await Whole.AskAsync(get, null, cancellation).ConfigureAwait(false);
+        var replies = (answer as ManyAnswered)?.Replies ?? Enumerable.Repeat(answer!, get.Keys.Length);
+        foreach (var (key, reply) in get.Keys.Zip(replies))
+        {
+            // A value that did not fit into the reply, or has failed otherwise, is read by itself.
+            yield return reply.IsResult
+                ? reply as Found
+                : await Whole.ReadAsync(key, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    public void WriteDefinition(KvTransaction transaction, StoredCollection definition)
+    {
+        var bytes = definition.WithVersionAbove(0).Encode();
+        for (var copy = 0; copy < CollectionKeys.DefinitionCopies; copy++)
+        {
+            transaction.Write(keys.Definition(copy), bytes);
+        }
+    }
+
+    private static async ValueTask<KvReply?> TrySendAsync(
+        KvStore view, KvRequest request, CancellationToken cancellation)
+    {
+        try
+        {
+            return await view.SendAsync(request, cancellation).ConfigureAwait(false);
+        }
+        catch (KvRejectedException refusal) when (refusal.Reason == RejectReason.CollectionChanged)
+        {
+            return null;
+        }
+    }
+
+    private Task<StoredCollection?> WriteDefinitionAsync(
+        Func<StoredCollection?, StoredCollection?> change, CancellationToken cancellation) => Whole.TransactAsync(
+        async transaction =>
+        {
+            var stored = StoredCollection.Decode(await transaction.GetAsync(keys.Definition(0)).ConfigureAwait(false));
+            if (change(stored) is { } changed && !ReferenceEquals(changed, stored))
+            {
+                WriteDefinition(transaction, changed);
+            }
+
+            return stored;
+        },
+        cancellation);
+}
+
+/// <summary>A row of a collection's values.</summary>
+internal readonly record struct ValueOfId(Key Id, StoredValue Stored, Revision Revision);

@@ -1,0 +1,124 @@
+using System.Collections.Immutable;
+using System.Globalization;
+using System.Text;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
+
+namespace ShardedKv.Core.Collections;
+
+/// <summary>Where a collection keeps the entries of its indexes. The names are stored.</summary>
+internal enum CollectionLayout
+{
+    /// <summary>Every entry is a key of its own, in any shard. Programs of 779c931f know only this layout.</summary>
+    Global,
+
+    /// <summary>Puts write both kinds of entries, and lookups read the global ones.</summary>
+    Migrating,
+
+    /// <summary>The replicas that have a value derive its entries from it. A unique index also has global entries,
+    /// which only keep a second value from taking a field.</summary>
+    Local,
+
+    /// <summary>The values are being deleted.</summary>
+    Dropping,
+
+    /// <summary>The definition stays, so that its version goes on rising when a put creates the collection anew.
+    /// </summary>
+    Dropped,
+}
+
+/// <param name="Number">Begins its entries. It is never reused, so the entries of a dropped index do no harm.</param>
+/// <param name="Kind">The encoding of its field, and whether it is unique.</param>
+internal sealed record StoredIndex(int Number, string Name, string Kind, bool IsComplete)
+{
+    public const string UniqueKind = "unique ";
+
+    public bool IsUnique => Kind.StartsWith(UniqueKind, StringComparison.Ordinal);
+
+    public Key GlobalEntryOf(ReadOnlySpan<byte> field, ReadOnlySpan<byte> id) =>
+        Key.Of((byte[])[.. FieldEncoding.OfIndexNumber(Number), .. field, .. IsUnique ? default : id]);
+}
+
+/// <summary>The definition of a collection. It is stored as text: a line with the format and the next number, and a
+/// line for each index. Format 2 adds the layout and the version, and so keeps older programs out.</summary>
+internal sealed record StoredCollection(int NextNumber, ImmutableArray<StoredIndex> Indexes)
+{
+    /// <summary>Below this are the numbers that <see cref="CollectionLayout.Global"/> has counted out.</summary>
+    private const int HashedNumberMin = 1 << 24;
+
+    public CollectionLayout Layout { get; init; }
+
+    /// <summary>As in <see cref="VersionFence"/>; 0 with <see cref="CollectionLayout.Global"/>.</summary>
+    public long Version { get; private init; }
+
+    /// <summary>The revision of the first copy, if that is the one that was read.</summary>
+    public Revision Revision { get; init; }
+
+    public bool IsDropped => Layout is CollectionLayout.Dropping or CollectionLayout.Dropped;
+
+    /// <returns>Null if nothing is stored.</returns>
+    public static StoredCollection? Decode(ReadOnlyMemory<byte>? stored)
+    {
+        if (stored is not { } bytes)
+        {
+            return null;
+        }
+
+        string[][] lines = [.. Encoding.UTF8.GetString(bytes.Span).Split('\n').Select(line => line.Split('\t'))];
+        return lines[0] switch
+        {
+            ["1", var next] => Read(next),
+            ["2", var next, var name, var version] when Enum.TryParse<CollectionLayout>(name, out var layout) =>
+                Read(next) with { Layout = layout, Version = long.Parse(version, CultureInfo.InvariantCulture) },
+            _ => throw new KvValueException("The collection has a format that this version cannot read. Upgrade it."),
+        };
+
+        StoredCollection Read(string next) => new(NumberOf(next), [.. lines.Skip(1).Select(IndexOf)]);
+        static int NumberOf(string text) => int.Parse(text, CultureInfo.InvariantCulture);
+        static StoredIndex IndexOf(string[] line) => new(NumberOf(line[0]), line[1], line[2], bool.Parse(line[3]));
+    }
+
+    public StoredIndex? Find(string name) => Indexes.FirstOrDefault(index => index.Name == name);
+
+    /// <summary>Whether the index has entries that are keys of their own.</summary>
+    public bool IsGlobal(StoredIndex index) => index.IsUnique || Layout != CollectionLayout.Local;
+
+    /// <remarks>A recovery can take the definition back to an earlier state while values keep their entries. A counted
+    /// number would then be given to another index, so the number is a hash wherever the layout allows.</remarks>
+    public StoredCollection With(string name, string kind, bool isComplete)
+    {
+        var number = NextNumber;
+        for (var salt = 0; Layout != CollectionLayout.Global && (salt == 0 || Indexes.Any(IsTaken)); salt++)
+        {
+            var hash = Crc32C.Of(Encoding.UTF8.GetBytes($"{name}\t{kind}\t{Layout}\t{Version}\t{salt}"));
+            number = HashedNumberMin + (int)(hash % (int.MaxValue - HashedNumberMin));
+        }
+
+        return this with { NextNumber = NextNumber + 1, Indexes = Indexes.Add(new(number, name, kind, isComplete)) };
+
+        bool IsTaken(StoredIndex index) => index.Number == number;
+    }
+
+    /// <returns>The same object if it has none of these indexes, or they are complete already.</returns>
+    public StoredCollection WithComplete(IEnumerable<StoredIndex> built) => built
+        .Where(index => !index.IsComplete && Indexes.Contains(index))
+        .Aggregate(
+            this,
+            (next, index) => next with { Indexes = next.Indexes.Replace(index, index with { IsComplete = true }) });
+
+    /// <summary>The upper half of a version counts the changes. The lower half is a checksum, because a recovery can
+    /// make two definitions get the same count.</summary>
+    public StoredCollection WithVersionAbove(long version)
+    {
+        var count = (Math.Max(version, Version) >> 32) + 1;
+        return Layout == CollectionLayout.Global ? this : this with { Version = (count << 32) | Crc32C.Of(Encode()) };
+    }
+
+    public byte[] Encode()
+    {
+        var head = Layout == CollectionLayout.Global ? $"1\t{NextNumber}" : $"2\t{NextNumber}\t{Layout}\t{Version}";
+        var lines = Indexes.Select(index => $"\n{index.Number}\t{index.Name}\t{index.Kind}\t{index.IsComplete}");
+        return Encoding.UTF8.GetBytes(head + string.Concat(lines));
+    }
+}

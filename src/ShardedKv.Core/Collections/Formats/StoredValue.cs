@@ -1,0 +1,184 @@
+using System.Buffers.Binary;
+using System.Collections.Immutable;
+using ShardedKv.Core.Formats;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Wire;
+
+namespace ShardedKv.Core.Collections;
+
+/// <summary>The encoded fields that one value has in one index.</summary>
+internal readonly record struct IndexFields(StoredIndex Index, IReadOnlyList<Key> Fields);
+
+/// <summary>A value of a collection. It names its index entries, so they can be maintained without the program that
+/// computed them.</summary>
+/// <param name="Entries">Those of global indexes, as <see cref="CollectionKeys.Entry"/> takes them.</param>
+/// <param name="LocalEntries">Each is an index's number and a field. One of them is the <see cref="Coverage"/>.</param>
+/// <param name="Version">That of the definition by which it was written; 0 if it has no local entries.</param>
+internal sealed record StoredValue(
+    ReadOnlyMemory<byte> Payload, ImmutableArray<Key> Entries, ImmutableArray<Key> LocalEntries, long Version)
+{
+    /// <summary>A put deletes the old global entries, reads the new unique ones, and writes the new ones. With so many,
+    /// all of that still fits into one transaction, so a stored value can always be replaced or deleted.</summary>
+    public const int EntriesMax = 300;
+
+    private const int PayloadField = 1;
+    private const int EntryField = 2;
+    private const int LocalEntryField = 3;
+    private const int VersionField = 4;
+
+    /// <param name="known">The indexes whose fields are known. The value covers only these.</param>
+    public static StoredValue Of(
+        StoredCollection definition, Key id, ReadOnlyMemory<byte> payload, IReadOnlyList<IndexFields> known)
+    {
+        var (global, local) = (ImmutableArray.CreateBuilder<Key>(), ImmutableArray.CreateBuilder<Key>());
+        foreach (var (index, fields) in known)
+        {
+            foreach (var field in fields)
+            {
+                if (definition.IsGlobal(index))
+                {
+                    global.Add(index.GlobalEntryOf(field.Span, id.Span));
+                }
+
+                local.Add(LocalEntryOf(index.Number, field.Span));
+            }
+        }
+
+        if (definition.Layout == CollectionLayout.Global)
+        {
+            return new(payload, global.DrainToImmutable(), [], Version: 0);
+        }
+
+        local.Add(LocalEntryOf(Coverage.Index, Coverage.Of(known.Select(one => one.Index.Number))));
+        return new(payload, global.DrainToImmutable(), local.DrainToImmutable(), definition.Version);
+    }
+
+    /// <returns>Null if nothing is stored.</returns>
+    /// <exception cref="CoreFormatException">The bytes are no such value.</exception>
+    public static StoredValue? Decode(ReadOnlyMemory<byte>? stored)
+    {
+        if (stored is not { } bytes)
+        {
+            return null;
+        }
+
+        var (payload, version) = (default(ReadOnlyMemory<byte>), 0L);
+        ImmutableArray<Key>.Builder? global = null, local = null;
+        var reader = new WireReader(bytes);
+        while (reader.TryReadTag(out var field, out var type))
+        {
+            switch (field)
+            {
+                case PayloadField:
+                    payload = reader.ReadBytes(type);
+                    break;
+                case EntryField:
+                    (global ??= ImmutableArray.CreateBuilder<Key>(4)).Add(EntryOf(reader.ReadBytes(type)));
+                    break;
+                case LocalEntryField:
+                    (local ??= ImmutableArray.CreateBuilder<Key>(3)).Add(EntryOf(reader.ReadBytes(type)));
+                    break;
+                case VersionField:
+                    version = reader.ReadNumber(type);
+                    break;
+                default:
+                    reader.Skip(type);
+                    break;
+            }
+        }
+
+        return new(payload, global?.DrainToImmutable() ?? [], local?.DrainToImmutable() ?? [], version);
+
+        static Key EntryOf(ReadOnlyMemory<byte> bytes) => bytes.Length > sizeof(int) && Key.TryOf(bytes, out var key)
+            ? key
+            : throw new CoreFormatException($"an index entry has an invalid length of {bytes.Length} bytes");
+    }
+
+    /// <summary>Reads what a replica needs of any key and value. It never throws, because a replica must be able to
+    /// apply whatever is in its log.</summary>
+    /// <returns>Null unless this is a collection's value with local entries.</returns>
+    public static StoredValue? WithLocalEntries(ReadOnlySpan<byte> key, ReadOnlyMemory<byte> value)
+    {
+        try
+        {
+            return CollectionKeys.IsValue(key, out _, out _)
+                && Decode(value) is { Version: > 0, LocalEntries.Length: > 0 and <= EntriesMax + 1 } stored
+                    ? stored
+                    : null;
+        }
+        catch (CoreFormatException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>The serialized value alone.</summary>
+    public static ReadOnlyMemory<byte> PayloadOf(ReadOnlyMemory<byte> stored)
+    {
+        var reader = new WireReader(stored);
+        return reader.TrySeek(PayloadField, out var type) ? reader.ReadBytes(type) : default;
+    }
+
+    public static int NumberOf(Key entry) => BinaryPrimitives.ReadInt32BigEndian(entry.Span);
+
+    public bool Covers(int index)
+    {
+        foreach (var entry in LocalEntries)
+        {
+            if (NumberOf(entry) == Coverage.Index)
+            {
+                return Coverage.Has(entry.Span[sizeof(int)..], index);
+            }
+        }
+
+        return false;
+    }
+
+    /// <returns>Null if only the program's function can tell.</returns>
+    public List<Key>? FieldsIn(StoredCollection definition, StoredIndex index, Key id)
+    {
+        var isLocal = Covers(index.Number);
+        if (!isLocal && Version > 0)
+        {
+            return null;
+        }
+
+        List<Key> fields = [];
+        foreach (var entry in isLocal ? LocalEntries : Entries)
+        {
+            if (NumberOf(entry) == index.Number)
+            {
+                fields.Add(Key.Of(entry.Memory[sizeof(int)..^(isLocal || index.IsUnique ? 0 : id.Span.Length)]));
+            }
+        }
+
+        // Without a coverage, a value whose field is null looks like one that a build has not reached.
+        return isLocal || fields.Count > 0 || (index.IsComplete && definition.Layout != CollectionLayout.Local)
+            ? fields
+            : null;
+    }
+
+    public byte[] Encode()
+    {
+        var entryBytes = Entries.Concat(LocalEntries).Sum(entry => WireWriter.SizeOfBytes(entry.Span.Length));
+        var bytes = new byte[WireWriter.SizeOfMessage(Payload.Length) + entryBytes + WireWriter.SizeOfNumber(Version)];
+        var writer = new WireWriter(bytes);
+        writer.Message(PayloadField, Payload.Length);
+        writer.Raw(Payload.Span);
+        foreach (var entry in Entries)
+        {
+            writer.Bytes(EntryField, entry.Span);
+        }
+
+        foreach (var entry in LocalEntries)
+        {
+            writer.Bytes(LocalEntryField, entry.Span);
+        }
+
+        writer.Number(VersionField, Version);
+        return bytes;
+    }
+
+    private static Key LocalEntryOf(int index, ReadOnlySpan<byte> field) =>
+        Key.Of((byte[])[.. FieldEncoding.OfIndexNumber(index), .. field]);
+}

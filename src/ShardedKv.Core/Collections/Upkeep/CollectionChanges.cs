@@ -1,0 +1,155 @@
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Typed;
+
+namespace ShardedKv.Core.Collections;
+
+/// <summary>Drops indexes, and migrates and drops collections. None of this needs the application's classes.</summary>
+/// <remarks>Each begins with a change of the definition, which the fences then make binding. What follows can be
+/// repeated, so a call that failed is finished by the next one.</remarks>
+internal sealed class CollectionChanges(CollectionStore view)
+{
+    private const int DeletesAtOnce = 400;
+
+    private readonly CollectionStore _store = view.Current;
+    private readonly CollectionNotes _notes = new(view.Current);
+
+    /// <summary>All collections of a store, in the order of their names.</summary>
+    public static IAsyncEnumerable<(CollectionStore Store, StoredCollection Definition)> AllAsync(
+        IKvStore store, CancellationToken cancellation) =>
+        KvStore.Of(store).RowsAsync(new Scan(CollectionKeys.AllDefinitions), cancellation)
+            .DistinctBy(row => CollectionKeys.NameInDefinition(row.Key))
+            .Select(row => (
+                new CollectionStore(store, new(TextKeys.Of(CollectionKeys.NameInDefinition(row.Key)!))),
+                StoredCollection.Decode(row.Value)!))
+            .Where(one => one.Item2.Layout != CollectionLayout.Dropped);
+
+    /// <returns>False if the store had no such index.</returns>
+    public async Task<bool> DropIndexAsync(string name, CancellationToken cancellation)
+    {
+        var before = await _store.ChangeAsync(
+            stored => stored?.Find(name) is { } index ? stored with { Indexes = stored.Indexes.Remove(index) } : stored,
+            cancellation).ConfigureAwait(false);
+        await _notes.RemoveAsync(NoteKind.FailedBuild, note => note.Index == name, cancellation).ConfigureAwait(false);
+        await _notes.RemoveAsync(NoteKind.Duplicate, note => note.Index == name, cancellation).ConfigureAwait(false);
+        await RemoveUnusedEntriesAsync(cancellation).ConfigureAwait(false);
+        return before?.Find(name) is not null;
+    }
+
+    /// <returns>False if the collection has local indexes already, or does not exist.</returns>
+    public async Task<bool> MigrateAsync(CancellationToken cancellation)
+    {
+        var before = await ChangeLayoutAsync(
+            stored =>
+                stored.Layout == CollectionLayout.Global ? stored with { Layout = CollectionLayout.Migrating } : stored,
+            cancellation).ConfigureAwait(false);
+        var isOld = before?.Layout is CollectionLayout.Global or CollectionLayout.Migrating;
+        if (isOld)
+        {
+            await AddLocalEntriesAsync(cancellation).ConfigureAwait(false);
+            await _store.ChangeAsync(
+                stored => stored?.Layout == CollectionLayout.Migrating
+                    ? stored with { Layout = CollectionLayout.Local }
+                    : stored,
+                cancellation).ConfigureAwait(false);
+        }
+
+        await RemoveUnusedEntriesAsync(cancellation).ConfigureAwait(false);
+        return isOld;
+    }
+
+    /// <returns>False if the store had no such collection.</returns>
+    public async Task<bool> DropAsync(CancellationToken cancellation)
+    {
+        var before = await ChangeLayoutAsync(
+            stored => stored.IsDropped ? stored : stored with { Layout = CollectionLayout.Dropping, Indexes = [] },
+            cancellation).ConfigureAwait(false);
+        while (await _store.ReadDefinitionAsync(cancellation).ConfigureAwait(false)
+            is { Layout: CollectionLayout.Dropping } dropping)
+        {
+            foreach (var kind in Enum.GetValues<NoteKind>())
+            {
+                await _notes.RemoveAsync(kind, null, cancellation).ConfigureAwait(false);
+            }
+
+            if (await TryDeleteAsync(_store.Keys.AllContents, dropping, cancellation).ConfigureAwait(false))
+            {
+                await _store.ChangeAsync(
+                    stored => stored?.Version == dropping.Version
+                        ? stored with { Layout = CollectionLayout.Dropped }
+                        : stored,
+                    cancellation).ConfigureAwait(false);
+            }
+        }
+
+        return before is { Layout: not CollectionLayout.Dropped };
+    }
+
+    /// <summary>Rewrites the values that only name global entries.</summary>
+    public Task AddLocalEntriesAsync(CancellationToken cancellation) => ValueRewrites.KeepingFields(_store).RunAsync(
+        _store.ValuesAsync(new Scan(_store.Keys.Values), cancellation)
+            .Where(row => row.Stored.Version == 0).Select(row => row.Id),
+        cancellation);
+
+    /// <summary>Removes the entries of all indexes that were dropped or migrated, also by interrupted calls.</summary>
+    public async Task RemoveUnusedEntriesAsync(CancellationToken cancellation)
+    {
+        while (await _store.ReadDefinitionAsync(cancellation).ConfigureAwait(false) is { IsDropped: false } definition)
+        {
+            var kept = definition.Indexes.Where(definition.IsGlobal).Select(index => index.Number).Order().ToList();
+            var unused = kept.Select(number => number + 1).Prepend(0).Zip(kept.Append(int.MaxValue)).Select(
+                gap => new KeyRange(KeyOf(gap.First), KeyOf(gap.Second))).Where(range => !range.IsEmpty);
+            if (await unused.ToAsyncEnumerable()
+                .AllAsync((range, _) => TryDeleteAsync(range, definition, cancellation), cancellation)
+                .ConfigureAwait(false))
+            {
+                var stale =
+                    _store.IdsByCoverageAsync(coverage => HasOthers(coverage.ToArray(), definition), cancellation);
+                await ValueRewrites.KeepingFields(_store).RunAsync(stale, cancellation).ConfigureAwait(false);
+                return;
+            }
+        }
+
+        Key KeyOf(int number) => _store.Keys.Entry(FieldEncoding.OfIndexNumber(number));
+
+        static bool HasOthers(byte[] coverage, StoredCollection definition) =>
+            definition.Indexes.Count(index => Coverage.Has(coverage, index.Number)) < Coverage.CountOf(coverage);
+    }
+
+    /// <summary>Older programs cannot read the new layouts, so a cluster that may still be rolled back refuses them.
+    /// </summary>
+    private async Task<StoredCollection?> ChangeLayoutAsync(
+        Func<StoredCollection, StoredCollection> change, CancellationToken cancellation)
+    {
+        if (await _store.ReadDefinitionAsync(cancellation).ConfigureAwait(false) is { Layout: CollectionLayout.Global }
+            && !await ITellsLevel.HasAsync(_store.Whole, FeatureLevels.LocalIndexes, cancellation)
+                .ConfigureAwait(false))
+        {
+            throw KvFailures.Of(
+                $"The change of the collection '{_store.Name}'", Rejections.Of(RejectReason.FeatureLevel));
+        }
+
+        return await _store.ChangeAsync(stored => stored is null ? null : change(stored), cancellation)
+            .ConfigureAwait(false);
+    }
+
+    /// <returns>False if the definition has changed, so that the keys may be in use again.</returns>
+    private async ValueTask<bool> TryDeleteAsync(
+        KeyRange range, StoredCollection definition, CancellationToken cancellation)
+    {
+        var unchanged = new Compare(_store.Keys.Definition(0), new IfRevision(definition.Revision));
+        var rows = _store.Whole.RowsAsync(new Scan(range) { Content = ScanContent.Keys }, cancellation);
+        await foreach (var some in rows.Chunk(DeletesAtOnce).ConfigureAwait(false))
+        {
+            var deletion = new Transaction([unchanged], [.. some.Select(row => new Delete(row.Key))], []);
+            if (await _store.Whole.SendAsync(deletion, cancellation).ConfigureAwait(false)
+                is not TransactionDone { Conflict: null })
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+}

@@ -1,0 +1,69 @@
+using System.Text;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Typed;
+
+namespace ShardedKv.Core.Collections;
+
+/// <summary>What is wrong with a collection. The letters are stored.</summary>
+internal enum NoteKind
+{
+    /// <summary>A program could not add a value to an index.</summary>
+    FailedBuild = 'b',
+
+    /// <summary>A recovery or a restore has left two values with the same unique field.</summary>
+    Duplicate = 'd',
+
+    /// <summary>After a recovery or a restore, a program has to look for values that a global index lacks.</summary>
+    Unchecked = 'u',
+}
+
+/// <param name="Index">The name of the index that it concerns; empty if it concerns all.</param>
+internal sealed record CollectionNote(NoteKind Kind, string Index, string Text);
+
+/// <summary>Keeps the newest note of each kind for health and for <c>skv collections</c>. Older versions ignore them.
+/// </summary>
+internal sealed class CollectionNotes(CollectionStore store)
+{
+    private const int LettersMax = 2_000;
+
+    /// <summary>The notes of all collections, with the collections' names.</summary>
+    public static IAsyncEnumerable<(string Collection, CollectionNote Note)> AllAsync(
+        IKvStore store, ReadTier tier, CancellationToken cancellation) =>
+        KvStore.Of(store).RowsAsync(new Scan(CollectionKeys.AllNotes) { Tier = tier }, cancellation).Select(
+            row => (CollectionKeys.NameInNote(row.Key) ?? "", Decode((NoteKind)row.Key.Span[^1], row.Value)));
+
+    /// <summary>The same for health. It wakes no group.</summary>
+    public static ValueTask<List<(string Collection, CollectionNote Note)>> FirstAsync(IKvStore store, int count) =>
+        AllAsync(store, ReadTier.Eventual, CancellationToken.None).Take(count).ToListAsync();
+
+    public async Task<CollectionNote?> ReadAsync(NoteKind kind, CancellationToken cancellation) =>
+        await store.Whole.ReadAsync(store.Keys.Note((char)kind), cancellation).ConfigureAwait(false) is { } found
+            ? Decode(kind, found.Value)
+            : null;
+
+    public async Task WriteAsync(CollectionNote note, CancellationToken cancellation)
+    {
+        var text = $"{note.Index}\n{note.Text[..Math.Min(note.Text.Length, LettersMax)]}";
+        await SendAsync(new Put(store.Keys.Note((char)note.Kind), Encoding.UTF8.GetBytes(text)), cancellation)
+            .ConfigureAwait(false);
+    }
+
+    /// <param name="isSettled">Null removes any note of the kind.</param>
+    public async Task RemoveAsync(NoteKind kind, Func<CollectionNote, bool>? isSettled, CancellationToken cancellation)
+    {
+        if (await ReadAsync(kind, cancellation).ConfigureAwait(false) is { } note && isSettled?.Invoke(note) != false)
+        {
+            await SendAsync(new Delete(store.Keys.Note((char)kind)), cancellation).ConfigureAwait(false);
+        }
+    }
+
+    private static CollectionNote Decode(NoteKind kind, ReadOnlyMemory<byte> bytes)
+    {
+        var lines = Encoding.UTF8.GetString(bytes.Span).Split('\n', 2);
+        return new(kind, lines[0], lines[^1]);
+    }
+
+    private ValueTask<KvReply> SendAsync(KvWrite write, CancellationToken cancellation) =>
+        store.Whole.SendAsync(new Transaction([], [write], []), cancellation);
+}

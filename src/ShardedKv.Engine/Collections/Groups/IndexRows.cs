@@ -1,0 +1,108 @@
+using System.Buffers.Binary;
+using ShardedKv.Core.Collections;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Store;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Store;
+
+namespace ShardedKv.Engine.Collections;
+
+/// <summary>The copy of a shard whose value an index row was derived from.</summary>
+/// <param name="Restarts">As <see cref="ShardRecord.Restarts"/>.</param>
+internal readonly record struct IndexOwner(ShardId Shard, ConfigNumber Generation, int Restarts)
+{
+    public const int Bytes = sizeof(int) + sizeof(long) + sizeof(int);
+
+    public static IndexOwner OfRow(ReadOnlySpan<byte> key) => new(
+        new(BinaryPrimitives.ReadInt32BigEndian(key[^Bytes..])),
+        new(BinaryPrimitives.ReadInt64BigEndian(key[^(Bytes - sizeof(int))..])),
+        BinaryPrimitives.ReadInt32BigEndian(key[^sizeof(int)..]));
+
+    public void WriteToRow(Span<byte> key)
+    {
+        BinaryPrimitives.WriteInt32BigEndian(key[^Bytes..], Shard.Value);
+        BinaryPrimitives.WriteInt64BigEndian(key[^(Bytes - sizeof(int))..], Generation.Value);
+        BinaryPrimitives.WriteInt32BigEndian(key[^sizeof(int)..], Restarts);
+    }
+}
+
+/// <summary>Keeps one row for each local entry of each collection's value that a group stores.</summary>
+/// <remarks>
+/// <para>The rows follow from the values alone, and change in the same batch. Moves and backups leave them out, and
+/// their targets derive them again. Every write of a value's row has to call <see cref="Change"/>.</para>
+/// <para>A key is the collection's name, the index's number, the <see cref="IndexPlace"/> and the
+/// <see cref="IndexOwner"/>. So the entries of all shards are in one order, and a lookup needs one seek for each group.
+/// Inside each shard's own keys they would leave with the shard for free, but ten results would take 64 seeks. The
+/// price is that <see cref="IndexSweep"/> has to remove them.</para>
+/// </remarks>
+internal static class IndexRows
+{
+    private static readonly byte[] Row = [1];
+
+    /// <summary>What the keys of a collection's rows begin with.</summary>
+    public static byte[] StartOf(ReadOnlySpan<byte> name) =>
+        [.. StoreKeys.IndexRowsFirst, .. name, CollectionKeys.NameEnd];
+
+    /// <summary>To be called before a value's row is written.</summary>
+    /// <param name="stored">The key of the row.</param>
+    /// <param name="row">Null if it is deleted.</param>
+    public static void Change(byte[] stored, byte[]? row, IndexOwner owner, ApplyScope scope)
+    {
+        var key = StoreKeys.KeyOf(stored).Span;
+        if (!CollectionKeys.IsValue(key, out var name, out var id))
+        {
+            return;
+        }
+
+        var before = scope.TryGet(stored, out var old) ? EntriesOf(key, ValueRow.ValueOf(old)) : [];
+        var after = row is null ? [] : EntriesOf(key, ValueRow.ValueOf(row));
+        foreach (var entry in before)
+        {
+            if (!after.Contains(entry))
+            {
+                var gone = KeyOf(name, entry, id, owner);
+                scope.Know(gone, Row);
+                scope.Batch.Delete(gone);
+            }
+        }
+
+        foreach (var entry in after)
+        {
+            if (!before.Contains(entry))
+            {
+                scope.PutNew(KeyOf(name, entry, id, owner), Row);
+                if (StoredValue.NumberOf(entry) == Coverage.Index)
+                {
+                    scope.Coverages?.Adding(name, entry.Span[sizeof(int)..], scope.Batch.Applied.Index);
+                }
+            }
+        }
+    }
+
+    /// <summary>Leaves out entries that no lookup could name. Clients never write any.</summary>
+    public static List<Key> EntriesOf(ReadOnlySpan<byte> key, ReadOnlyMemory<byte> value)
+    {
+        List<Key> entries = [];
+        foreach (var entry in StoredValue.WithLocalEntries(key, value)?.LocalEntries ?? [])
+        {
+            if (LookupRange.CanName(key, entry))
+            {
+                entries.Add(entry);
+            }
+        }
+
+        return entries;
+    }
+
+    private static byte[] KeyOf(ReadOnlySpan<byte> name, Key entry, ReadOnlySpan<byte> id, IndexOwner owner)
+    {
+        var start = StoreKeys.IndexRowsFirst.Length + name.Length + 1;
+        var key = new byte[start + entry.Span.Length + id.Length + IndexPlace.ExtraBytes + IndexOwner.Bytes];
+        StoreKeys.IndexRowsFirst.CopyTo(key, 0);
+        name.CopyTo(key.AsSpan(StoreKeys.IndexRowsFirst.Length));
+        key[start - 1] = CollectionKeys.NameEnd;
+        IndexPlace.Write(entry.Span, id, key.AsSpan(start));
+        owner.WriteToRow(key);
+        return key;
+    }
+}

@@ -1,0 +1,113 @@
+using ShardedKv.Client;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.TestKit;
+using ShardedKv.Testing.Processes;
+
+namespace ShardedKv.Persistence.Tests;
+
+/// <summary>Collections on real nodes.</summary>
+[Trait("Category", "Long")]
+public sealed class CollectionClusterTests
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly KvIndex<Item, int> ByRound = new("round", item => item.Round);
+    private static readonly KvIndex<Item, int> ByNumber = new("number", item => item.Number) { IsUnique = true };
+    private static readonly KvCollection<Item> Items = new("items", ByRound);
+    private static readonly KvCollection<Item> Unique = new("items", ByRound, ByNumber);
+
+    /// <summary>Nodes answer such lookups from their own replicas, most of which are followers.</summary>
+    [Fact]
+    public async Task A_lookup_at_any_node_has_every_acknowledged_put_while_shards_move_and_a_node_is_cut_off()
+    {
+        await using var cluster = await KvTestCluster.StartAsync();
+        var (writer, acknowledged) = (cluster[0].Store.WithTimeout(Patience), 0);
+        await PutAllAsync(writer, round: 0);
+        using var stop = new CancellationTokenSource();
+        var readers = cluster.Nodes.SelectMany(node => Enumerable.Repeat(node, 3)).Select(ReadAsync).ToList();
+
+        for (var round = 1; round <= 40; round++)
+        {
+            await PutAllAsync(writer, round);
+            Volatile.Write(ref acknowledged, round);
+            await (round % 8 == 0 && round < 30 ? cluster.MoveAsync(Key.FromText($"{round}")) : Task.CompletedTask);
+            if (round == 30)
+            {
+                cluster.Partition([0, 1], [2]);
+            }
+        }
+
+        cluster.Heal();
+        await stop.CancelAsync();
+        Assert.All(await Task.WhenAll(readers), lookups => Assert.InRange(lookups, 10, int.MaxValue));
+
+        async Task<int> ReadAsync(KvTestNode node)
+        {
+            var lookups = 0;
+            for (; !stop.IsCancellationRequested; lookups++)
+            {
+                // One page has each group at one instant, so no value can move out of its sight.
+                var round = Volatile.Read(ref acknowledged);
+                var page = await Items.FindPageAsync(node.Store.WithTimeout(Patience), ByRound.AtLeast(round), 99);
+                Assert.Equal(20, page.Entries.Count);
+                await Task.Delay(2);
+            }
+
+            return lookups;
+        }
+    }
+
+    [Fact]
+    public async Task An_operator_sees_a_failed_build_restores_shards_and_drops_with_skv()
+    {
+        using var folder = new TestFolder();
+        await using var cluster =
+            await RunningCluster.StartAsync(folder.Sub("data"), FreePorts.Blocks(1), "--nodes", "1");
+        using var client = new KvClient(new KvClientOptions(cluster.Addresses));
+        await PutAllAsync(client, round: 0);
+        await Items.PutAsync(client, "twin", new(0, 3));
+        await Assert.ThrowsAsync<KvIndexException>(() => Unique.BuildIndexesAsync(client));
+
+        await UntilHealthAsync("an index of these collections cannot be built: items");
+        Assert.Matches("items +local +number +unique integer +building .*'twin'", await SkvAsync(0, "collections"));
+        await SkvAsync(0, "drop-index", "items", "number");
+        await SkvAsync(1, "drop-index", "items", "number");
+        await Items.DeleteAsync(client, "twin");
+        await Unique.BuildIndexesAsync(client);
+
+        // Half of the shards go back to a time at which other values had the numbers.
+        await SkvAsync(0, "backup", "--out", folder.Sub("backup"));
+        await client.TransactAsync(attempt => Task.WhenAll(Ids().Select(id => Unique.DeleteAsync(attempt, $"{id}"))));
+        await Task.WhenAll(Ids().Select(id => Unique.PutAsync(client, $"new-{id}", new(1, id))));
+        var shards = string.Join(',', Enumerable.Range(0, 32));
+        await SkvAsync(0, "restore", "--from", folder.Sub("backup"), "--overwrite", "--shards", shards);
+        await UntilHealthAsync("two values share a unique field in these collections: items");
+        Assert.Equal(await Unique.CountAsync(client), await Unique.FindAsync(client, ByNumber.All()).CountAsync());
+
+        Assert.Matches("would delete [0-9]+ values", await SkvAsync(3, "drop-collection", "items"));
+        await SkvAsync(0, "drop-collection", "items", "--yes");
+        await SkvAsync(1, "migrate-collection", "items");
+        await SkvAsync(0, "restore", "--from", folder.Sub("backup"), "--overwrite");
+        await Unique.PutAsync(client, "after", new(0, 99));
+        Assert.Equal(21, await Unique.CountAsync(client, ByRound.Is(0)));
+        await Assert.ThrowsAsync<KvIndexException>(() => Unique.PutAsync(client, "twin", new(0, 3)));
+
+        Task UntilHealthAsync(string text) => DoubleSpec.UntilAsync(
+            async () => (await SkvAsync(null, "health")).Contains(text, StringComparison.Ordinal));
+
+        async Task<string> SkvAsync(int? expected, params string[] arguments)
+        {
+            var (code, output, errors) =
+                await SkvProcess.RunAsync([.. arguments, "-a", cluster.Addresses[0].Authority]);
+            Assert.True(code == (expected ?? code), $"{code}: {output}{errors}");
+            return output + errors;
+        }
+    }
+
+    private static IEnumerable<int> Ids() => Enumerable.Range(0, 20);
+
+    private static Task PutAllAsync(IKvStore store, int round) =>
+        Task.WhenAll(Ids().Select(id => Items.PutAsync(store, $"{id}", new(round, id))));
+
+    private sealed record Item(int Round, int Number);
+}

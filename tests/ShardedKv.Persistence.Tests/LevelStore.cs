@@ -1,0 +1,23 @@
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Typed;
+
+namespace ShardedKv.Persistence.Tests;
+
+/// <summary>A store as one process sees it. The process remembers definitions of its own, and can be told a lower
+/// feature level, at which it creates collections with global indexes.</summary>
+internal sealed class LevelStore(IKvStore store, bool hasLocalIndexes = true) : IKvStore, ITellsLevel
+{
+    /// <summary>Runs between each reply and its caller.</summary>
+    public Func<KvRequest, Task> After { get; set; } = _ => Task.CompletedTask;
+
+    public async Task<KvReply> AskAsync(KvRequest request, TimeSpan? deadline, CancellationToken cancellation)
+    {
+        var reply = await store.AskAsync(request, deadline, cancellation);
+        await After(request);
+        return reply;
+    }
+
+    public Task<int?> GetLevelAsync(CancellationToken cancellation) =>
+        Task.FromResult<int?>(FeatureLevels.LocalIndexes - (hasLocalIndexes ? 0 : 1));
+}
