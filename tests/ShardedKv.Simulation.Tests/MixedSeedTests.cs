@@ -11,6 +11,8 @@ public sealed class MixedSeedTests(ITestOutputHelper output)
     /// <summary>A world answers about three times as many.</summary>
     private const long AnsweredPerSeedMin = 50;
 
+    private const long LookupsPerSeedMin = 8;
+
     [Fact]
     public void The_first_seeds_are_clean() => Run(1, seeds: 20);
 
@@ -22,6 +24,13 @@ public sealed class MixedSeedTests(ITestOutputHelper output)
     [Fact]
     public void Fresh_seeds_are_clean() =>
         Run(FreshSeeds.First, seeds: 100, ReadOnlyWorlds.UsualPercent);
+
+    [Fact]
+    public void The_first_seeds_with_a_collection_are_clean() => RunCollections(1, seeds: 8);
+
+    [Trait("Category", "Long")]
+    [Fact]
+    public void Fresh_seeds_with_a_collection_are_clean() => RunCollections(FreshSeeds.First, seeds: 300);
 
     /// <summary>As with <see cref="FoundSeeds"/>, a test of the engine tells each story itself.</summary>
     [Theory]
@@ -60,13 +69,20 @@ public sealed class MixedSeedTests(ITestOutputHelper output)
         return text.ToString();
     }
 
-    private void Run(ulong first, long seeds, int readOnlyPercent = 0)
+    private void Run(ulong first, long seeds, int readOnlyPercent = 0) =>
+        Assert.InRange(
+            Run(WorldKind.Mixed, first, seeds, readOnlyPercent).Answered, seeds * AnsweredPerSeedMin, long.MaxValue);
+
+    private void RunCollections(ulong first, long seeds) =>
+        Assert.InRange(Run(WorldKind.Collections, first, seeds, 0).Lookups, seeds * LookupsPerSeedMin, long.MaxValue);
+
+    private CampaignTotals Run(WorldKind worlds, ulong first, long seeds, int readOnlyPercent)
     {
         using var text = new StringWriter(CultureInfo.InvariantCulture);
         var options = new Options(
             first, seeds, null, Jobs: 1, Trace: false, KeepGoing: false, Path.GetTempPath(), Help: false)
         {
-            Worlds = WorldKind.Mixed,
+            Worlds = worlds,
             ReadOnlyPercent = readOnlyPercent,
         };
 
@@ -74,6 +90,6 @@ public sealed class MixedSeedTests(ITestOutputHelper output)
 
         output.WriteLine(text.ToString());
         Assert.True(totals.Failed == 0, text.ToString());
-        Assert.True(totals.Answered > seeds * AnsweredPerSeedMin, $"too little happened: {text}");
+        return totals;
     }
 }

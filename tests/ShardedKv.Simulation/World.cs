@@ -68,6 +68,7 @@ internal sealed class World
         Checks = new Checks.Checks(Time, Disks, shards, 1000 + scenario.DriftPerMille)
         {
             FollowsRequests = scenario.Mixed is null,
+            ChecksIndexRows = scenario.HasCollection,
             ReadOnly = new(Nodes.Except(VotingNodes).Select(node => node.Name).ToHashSet()),
         };
         Network = new SimulatedNetwork(Time, Source("network"), scenario.Nodes + scenario.Load.Regions, Deliver) { Profile = scenario.Network };

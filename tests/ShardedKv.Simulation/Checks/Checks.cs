@@ -61,6 +61,9 @@ internal sealed class Checks
     /// </summary>
     public bool FollowsRequests { get; init; } = true;
 
+    /// <summary>Whether the index rows of collections are compared with the values after every entry.</summary>
+    public bool ChecksIndexRows { get; init; }
+
     /// <summary>False once a majority is lost: the checks assume that nothing committed ever is.</summary>
     public bool AreOn => Meta.IsOn;
 
@@ -259,6 +262,11 @@ internal sealed class Checks
             if (FollowsRequests)
             {
                 _once.Applied(entry, results, _time.Now);
+            }
+
+            if (ChecksIndexRows && machine is ShardGroupMachine)
+            {
+                IndexRowCheck.Run(disk);
             }
 
             foreach (var _ in results.Where(result => result.Reply is HandOffRefused { Reason: HandOffRefusal.HashDiffers }))

@@ -5,6 +5,7 @@ using ShardedKv.MixedWorkload;
 using ShardedKv.MixedWorkload.Clients;
 using ShardedKv.MixedWorkload.Judging;
 using ShardedKv.Simulation.Checks;
+using ShardedKv.Simulation.Collections;
 using ShardedKv.Simulation.Scenarios;
 using ShardedKv.Simulation.Time;
 
@@ -22,7 +23,11 @@ internal sealed class MixedLoad(World world, MixedProfile profile)
     /// <summary>Whether the clients of all rounds have stopped.</summary>
     public bool IsClosing =>
         _rounds.Count == (profile.RaiseAt is null ? 1 : 2) && _rounds.TrueForAll(round => round.Round.IsClosing)
-        && _teller?.IsDone != false;
+        && _teller?.IsDone != false && !profile.IsForCollections;
+
+    public CollectionLoad? Collection { get; } = world.Scenario.HasCollection
+        ? new(world, profile.Pace + TimeSpan.FromMilliseconds(profile.IsForCollections ? 60 : 300))
+        : null;
 
     /// <summary>Requests that got a definite answer.</summary>
     public long Answered { get; private set; }
@@ -30,6 +35,7 @@ internal sealed class MixedLoad(World world, MixedProfile profile)
     public void Begin()
     {
         _teller?.Begin();
+        Collection?.Begin();
         if (profile.RaiseAt is not { } raiseAt)
         {
             Start(Options("a"));

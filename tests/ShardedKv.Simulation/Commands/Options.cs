@@ -29,6 +29,7 @@ internal sealed record Options(ulong Seed, long Seeds, double? Minutes, int Jobs
           --moves       worlds whose groups hand shards over to each other
           --members     the same, whose nodes are lost, drained and come back empty meanwhile
           --mixed       worlds whose clients send requests of every kind to the same few keys
+          --collections such worlds with more shards and moves, in which a collection gets most requests
           --cluster     the same clients, on nodes that run the real meta group and controller
           --recovery    such clusters, which lose a majority for good and are recovered
           --failover    such clusters, which decide which members of Akka.Cluster are dead
@@ -54,7 +55,8 @@ internal sealed record Options(ulong Seed, long Seeds, double? Minutes, int Jobs
             switch (name)
             {
                 case "--trace" or "--keep-going" or "--moves" or "--members" or "--mixed" or "--cluster"
-                    or "--recovery" or "--failover" or "--deployments" or "--overload" or "--links" or "--help":
+                    or "--recovery" or "--failover" or "--deployments" or "--overload" or "--links"
+                    or "--collections" or "--help":
                     given[name] = "";
                     break;
                 case "--seed" or "--seeds" or "--minutes" or "--jobs" or "--output" or "--read-only"

@@ -30,6 +30,7 @@ internal static class SeedRun
             WorldKind.Recovery => ReadOnlyWorlds.Add(RecoveryWorlds.Of(seed), readOnlyPercent),
             WorldKind.Cluster => ReadOnlyWorlds.Add(ClusterWorlds.Of(seed), readOnlyPercent),
             WorldKind.Mixed => ReadOnlyWorlds.Add(MixedWorlds.Of(seed), readOnlyPercent),
+            WorldKind.Collections => MixedWorlds.ForCollections(seed),
             WorldKind.Members => MemberWorlds.Of(seed),
             WorldKind.Moves => MoveWorlds.Of(seed),
             _ => ScenarioDraw.Of(seed),
@@ -71,6 +72,7 @@ internal static class SeedRun
         {
             DirectReads = world?.Checks.DirectReads ?? 0,
             ReadOnlyReads = world?.Checks.ReadOnly.Reads ?? 0,
+            Lookups = world?.Mixed?.Collection?.Lookups ?? 0,
             Cuts = world?.Checks.Cuts.Count ?? 0,
             Installs = world?.Checks.Installs ?? 0,
             Changes = world?.Checks.Changes ?? 0,
@@ -95,6 +97,9 @@ internal sealed record SeedResult(
 
     /// <summary>Reads that replicas on read-only nodes have answered.</summary>
     public long ReadOnlyReads { get; init; }
+
+    /// <summary>Lookups in a collection that were answered with a page or a count.</summary>
+    public long Lookups { get; init; }
 
     public long Cuts { get; init; }
 

@@ -20,6 +20,9 @@ internal sealed record MixedProfile(int Clients, int Requests, TimeSpan ThinkMax
     /// <summary>Whether a <see cref="Simulation.Clients.TellingClient"/> runs beside the workload.</summary>
     public bool HasTeller { get; init; }
 
+    /// <summary>The world is made for its collection, so it runs for its whole duration.</summary>
+    public bool IsForCollections { get; init; }
+
     /// <summary>Whether the idle cluster is watched at the end, which takes longer than the workload.</summary>
     public bool ChecksRest { get; init; }
 }

@@ -75,6 +75,32 @@ internal static class MixedWorlds
         };
     }
 
+    /// <summary>Each group has several shards, so that a lookup reads them together, and they move all the time.
+    /// </summary>
+    public static Scenario ForCollections(ulong seed)
+    {
+        var (world, random) = (Of(seed), Chance.Source(seed, "collections"));
+        var moves = new MoveProfile(
+            TimeSpan.FromMilliseconds(random.Pick([300, 800])), random.Pick([0, 50, 100]),
+            TimeSpan.FromMilliseconds(random.Pick([50, 500])), random.Pick([200, 600, HandOffBounds.ChunkBytesMax]));
+        return world with
+        {
+            Kind = $"collections, {world.Kind}",
+            Shards = random.Pick([3, 5, 8]),
+            Duration = TimeSpan.FromSeconds(world.Mixed!.RaiseAt is null ? 3 : 6),
+            Moves = world.Mixed.IsCalm ? null : moves,
+            Mixed = world.Mixed with
+            {
+                IsForCollections = true,
+                Clients = 1,
+                Requests = 5,
+                LargePercent = 0,
+                HasTeller = false,
+                ChecksRest = random.Chance(1),
+            },
+        };
+    }
+
     /// <summary>Shards are copied in the background in many pieces, so that clients change the rows meanwhile.
     /// </summary>
     private static Scenario SmallPieces(Scenario world) => world with

@@ -67,6 +67,11 @@ internal sealed record Scenario
     /// <summary>Null: the clients of <see cref="Load"/> run, and others that each use one feature.</summary>
     public MixedProfile? Mixed { get; init; }
 
+    /// <summary>Whether a collection is used beside the mixed workload. Seeds that were chosen for their course have
+    /// none.</summary>
+    public bool HasCollection =>
+        Mixed is { IsForCollections: true } || (Mixed is not null && VariesCommits && Seed % 4 == 1);
+
     /// <summary>Null: a stand-in replaces the meta group.</summary>
     public ClusterProfile? Cluster { get; init; }
 
@@ -124,6 +129,7 @@ internal sealed record Scenario
         { Deployments: not null } => WorldKind.Deployments,
         { LosesMajority: true } => WorldKind.Recovery,
         { Cluster: not null } => WorldKind.Cluster,
+        { Mixed.IsForCollections: true } => WorldKind.Collections,
         { Mixed: not null } => WorldKind.Mixed,
         { Members: not null } => WorldKind.Members,
         { Moves: not null } => WorldKind.Moves,

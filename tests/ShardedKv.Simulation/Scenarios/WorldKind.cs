@@ -14,6 +14,9 @@ internal enum WorldKind
     /// <summary>Whose clients send requests of every kind to the same few keys.</summary>
     Mixed,
 
+    /// <summary>Mixed worlds with more shards and moves, in which a collection gets most of the requests.</summary>
+    Collections,
+
     /// <summary>The same clients, on nodes that found a cluster and run its meta group and controller.</summary>
     Cluster,
 
