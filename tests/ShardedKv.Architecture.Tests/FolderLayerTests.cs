@@ -10,8 +10,8 @@ public sealed class FolderLayerTests
     {
         ["ShardedKv.Core"] =
         [
-            ["Failures"], ["Wire"], ["Keys"], ["Configurations"], ["Requests"], ["Objects"], ["Typed"], ["Collections"],
-            ["Recoveries"], ["Status"], ["Health"], ["Operations"], ["Security"],
+            ["Failures"], ["Wire"], ["Keys"], ["Configurations"], ["Requests"], ["Objects"], ["Typed"],
+            ["Collections", "Upkeep"], ["Recoveries"], ["Status"], ["Health"], ["Operations"], ["Security"],
         ],
         ["ShardedKv.Engine"] =
         [

@@ -11,8 +11,8 @@ internal sealed record NamedType(string Folder, string Source, INamedTypeSymbol 
     /// <summary>The folders that each hold one feature, under the same name in every project.</summary>
     public static readonly string[] Features =
     [
-        "AkkaAdapter", "Backups", "Balancing", "Batches", "Certificates", "Cuts", "Deployments", "Expiry", "Failover",
-        "Locks", "RangeDeletes", "Recoveries", "Scans", "Transactions", "Watches",
+        "AkkaAdapter", "Backups", "Balancing", "Batches", "Certificates", "Collections", "Cuts", "Deployments",
+        "Expiry", "Failover", "Locks", "RangeDeletes", "Recoveries", "Scans", "Transactions", "Watches",
     ];
 
     public static IEnumerable<NamedType> Of(string project) =>

@@ -25,7 +25,7 @@ internal sealed class CollectionWriter(CollectionStore store, KvTransaction tran
         }
 
         // A replica would leave out an entry whose key is too long for a lookup.
-        var value = StoredValue.Of(definition, id, payload, known);
+        var value = definition.ValueOf(id, payload, known);
         var key = store.Keys.Value(id.Span);
         foreach (var entry in value.LocalEntries.Where(entry => !LookupRange.CanName(key.Span, entry)))
         {
@@ -82,7 +82,7 @@ internal sealed class CollectionWriter(CollectionStore store, KvTransaction tran
                 {
                     taken.ForEach(one => CheckFree(one.Index, one.Entry, id));
                     Replace(id, before, value, bytes);
-                    transaction.Uses(store, definition.Version);
+                    transaction.Uses(store.Keys.Name, later => store.RefreshAsync(definition.Version, later));
                     return;
                 }
             }

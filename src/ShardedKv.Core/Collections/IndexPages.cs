@@ -122,5 +122,5 @@ internal sealed class IndexPages(
     private bool IsStillThere(StoredCollection? stored) =>
         stored is { Layout: CollectionLayout.Global or CollectionLayout.Migrating } && stored.Find(index.Name) == index;
 
-    private Key GlobalKeyOf(byte[] bound) => store.Keys.Entry([.. FieldEncoding.OfIndexNumber(index.Number), .. bound]);
+    private Key GlobalKeyOf(byte[] bound) => store.Keys.Entry([.. IndexPlace.StartOfIndex(index.Number), .. bound]);
 }

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Collections;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Typed;
@@ -42,8 +41,9 @@ public sealed class KvTransaction
     private Dictionary<Key, Revision>? _found;
     private List<Task>? _changes;
 
-    /// <summary>The collections into which it has put values, each with the version of its definition.</summary>
-    private Dictionary<Key, (CollectionStore Store, long Version)>? _collections;
+    /// <summary>The collections into which it has put values, each with the call that reads its definition again.
+    /// </summary>
+    private Dictionary<Key, Func<CancellationToken, Task>>? _collections;
     private bool _hasEnded;
 
     internal KvTransaction(KvStore store, UpdateReads reads, CancellationToken cancellation) =>
@@ -102,11 +102,11 @@ public sealed class KvTransaction
 
     /// <summary>Notes a definition that the shards will check, and that has to be read again if one refuses it.
     /// </summary>
-    internal void Uses(CollectionStore collection, long version)
+    internal void Uses(Key collection, Func<CancellationToken, Task> refresh)
     {
         lock (_lock)
         {
-            (_collections ??= [])[collection.Keys.Name] = (collection, version);
+            (_collections ??= [])[collection] = refresh;
         }
     }
 
@@ -253,8 +253,7 @@ public sealed class KvTransaction
         }
         catch (KvRejectedException refusal) when (refusal.Reason == RejectReason.CollectionChanged)
         {
-            await Task.WhenAll(_collections!.Values.Select(one => one.Store.RefreshAsync(one.Version, _cancellation)))
-                .ConfigureAwait(false);
+            await Task.WhenAll(_collections!.Values.Select(refresh => refresh(_cancellation))).ConfigureAwait(false);
             return false;
         }
     }

@@ -170,7 +170,7 @@ internal sealed class CollectionLoad(World world, TimeSpan thinkMax)
             : [.. _random.Shuffled(Fields).Take(_random.Pick([0, 1, 1, 1, 2, 3]))];
         _model.Sent(id, new(write, fields));
         var payload = Encoding.ASCII.GetBytes($"{write.Number}");
-        var value = StoredValue.Of(definition, id, payload, fields is null ? [] : [new(Index, fields)]);
+        var value = definition.ValueOf(id, payload, fields is null ? [] : [new(Index, fields)]);
         return new Put(Keys.Value(id.Span), value.Encode());
     }
 

@@ -111,7 +111,7 @@ internal sealed class CollectionChanges(CollectionStore view)
             }
         }
 
-        Key KeyOf(int number) => _store.Keys.Entry(FieldEncoding.OfIndexNumber(number));
+        Key KeyOf(int number) => _store.Keys.Entry(IndexPlace.StartOfIndex(number));
 
         static bool HasOthers(byte[] coverage, StoredCollection definition) =>
             definition.Indexes.Count(index => Coverage.Has(coverage, index.Number)) < Coverage.CountOf(coverage);

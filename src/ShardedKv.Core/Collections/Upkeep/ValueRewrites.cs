@@ -73,7 +73,7 @@ internal sealed class ValueRewrites(CollectionStore store, FieldSource source)
                where fields is not null
                select new IndexFields(index, fields),
         ];
-        var next = StoredValue.Of(definition, id, value.Payload, known);
+        var next = definition.ValueOf(id, value.Payload, known);
         if (value.Version > definition.Version || !next.LocalEntries.SequenceEqual(value.LocalEntries)
             || next.Entries.Except(value.Entries).Any())
         {

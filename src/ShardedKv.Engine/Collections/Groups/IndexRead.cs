@@ -70,7 +70,7 @@ internal sealed class IndexRead(ScanShard request, LookupRange lookup, ListedSha
         }
 
         List<byte[]> coverages = [];
-        byte[] first = [.. _start, .. FieldEncoding.OfIndexNumber(Coverage.Index)];
+        byte[] first = [.. _start, .. IndexPlace.StartOfIndex(Coverage.Index)];
         var (end, coverageAt) = (StoreKeys.EndOf(first), first.Length);
         while (Keys(first, end, descending: false, rowsExpected: 1).FirstOrDefault() is { IsEmpty: false } found)
         {
@@ -165,7 +165,8 @@ internal sealed class IndexRead(ScanShard request, LookupRange lookup, ListedSha
         {
             var key = StoreKeys.KeyOf(locked);
             var writes = LockedKeys.PartOf(shard, holder, snapshot).View.Operations
-                .Where(operation => operation.Kind != RequestKind.Get && operation.Key.Span.SequenceEqual(key.Span))
+                .Where(operation => operation.Type.Access != Access.Read)
+                .Where(operation => operation.Key.Span.SequenceEqual(key.Span))
                 .Select(operation => operation.Value).ToList();
             if (writes.Count > 0 && snapshot.TryGet(StoreKeys.Value(shard.ValuePrefix, key.Span), out var row))
             {

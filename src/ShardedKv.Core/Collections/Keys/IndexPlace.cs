@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Core.Collections;
@@ -26,6 +27,14 @@ internal static class IndexPlace
         {
             place[field.Length + 1 + i] = (byte)(id[i] + 1);
         }
+    }
+
+    /// <summary>What stands before the places of one index.</summary>
+    public static byte[] StartOfIndex(int number)
+    {
+        var bytes = new byte[sizeof(int)];
+        BinaryPrimitives.WriteInt32BigEndian(bytes, number);
+        return bytes;
     }
 
     public static bool IsValid(ReadOnlySpan<byte> place) => place is [.., not 0, 0] && place[..^1].Contains((byte)0);

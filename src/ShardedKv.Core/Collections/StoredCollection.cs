@@ -37,7 +37,7 @@ internal sealed record StoredIndex(int Number, string Name, string Kind, bool Is
     public bool IsUnique => Kind.StartsWith(UniqueKind, StringComparison.Ordinal);
 
     public Key GlobalEntryOf(ReadOnlySpan<byte> field, ReadOnlySpan<byte> id) =>
-        Key.Of((byte[])[.. FieldEncoding.OfIndexNumber(Number), .. field, .. IsUnique ? default : id]);
+        Key.Of((byte[])[.. IndexPlace.StartOfIndex(Number), .. field, .. IsUnique ? default : id]);
 }
 
 /// <summary>The definition of a collection. It is stored as text: a line with the format and the next number, and a

@@ -55,7 +55,7 @@ internal sealed record LookupRange(CollectionKeys Keys, Revision Definition, int
         new(KeyOf(from), to is null ? KeyRange.Prefix(KeyOf([])).To : KeyOf(to));
 
     public Key KeyOf(ReadOnlySpan<byte> place) =>
-        Key.Of((byte[])[.. Start.Span, .. FieldEncoding.OfIndexNumber(Index), .. place]);
+        Key.Of((byte[])[.. Start.Span, .. IndexPlace.StartOfIndex(Index), .. place]);
 
     /// <summary>Whether a row of the reply is an entry of the index, and not a value that it does not cover.</summary>
     public bool IsEntry(Key key) => BinaryPrimitives.ReadInt32BigEndian(key.Span[Start.Span.Length..]) == Index;

@@ -6,9 +6,6 @@ using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Core.Collections;
 
-/// <summary>The encoded fields that one value has in one index.</summary>
-internal readonly record struct IndexFields(StoredIndex Index, IReadOnlyList<Key> Fields);
-
 /// <summary>A value of a collection. It names its index entries, so they can be maintained without the program that
 /// computed them.</summary>
 /// <param name="Entries">Those of global indexes, as <see cref="CollectionKeys.Entry"/> takes them.</param>
@@ -25,33 +22,6 @@ internal sealed record StoredValue(
     private const int EntryField = 2;
     private const int LocalEntryField = 3;
     private const int VersionField = 4;
-
-    /// <param name="known">The indexes whose fields are known. The value covers only these.</param>
-    public static StoredValue Of(
-        StoredCollection definition, Key id, ReadOnlyMemory<byte> payload, IReadOnlyList<IndexFields> known)
-    {
-        var (global, local) = (ImmutableArray.CreateBuilder<Key>(), ImmutableArray.CreateBuilder<Key>());
-        foreach (var (index, fields) in known)
-        {
-            foreach (var field in fields)
-            {
-                if (definition.IsGlobal(index))
-                {
-                    global.Add(index.GlobalEntryOf(field.Span, id.Span));
-                }
-
-                local.Add(LocalEntryOf(index.Number, field.Span));
-            }
-        }
-
-        if (definition.Layout == CollectionLayout.Global)
-        {
-            return new(payload, global.DrainToImmutable(), [], Version: 0);
-        }
-
-        local.Add(LocalEntryOf(Coverage.Index, Coverage.Of(known.Select(one => one.Index.Number))));
-        return new(payload, global.DrainToImmutable(), local.DrainToImmutable(), definition.Version);
-    }
 
     /// <returns>Null if nothing is stored.</returns>
     /// <exception cref="CoreFormatException">The bytes are no such value.</exception>
@@ -134,30 +104,6 @@ internal sealed record StoredValue(
         return false;
     }
 
-    /// <returns>Null if only the program's function can tell.</returns>
-    public List<Key>? FieldsIn(StoredCollection definition, StoredIndex index, Key id)
-    {
-        var isLocal = Covers(index.Number);
-        if (!isLocal && Version > 0)
-        {
-            return null;
-        }
-
-        List<Key> fields = [];
-        foreach (var entry in isLocal ? LocalEntries : Entries)
-        {
-            if (NumberOf(entry) == index.Number)
-            {
-                fields.Add(Key.Of(entry.Memory[sizeof(int)..^(isLocal || index.IsUnique ? 0 : id.Span.Length)]));
-            }
-        }
-
-        // Without a coverage, a value whose field is null looks like one that a build has not reached.
-        return isLocal || fields.Count > 0 || (index.IsComplete && definition.Layout != CollectionLayout.Local)
-            ? fields
-            : null;
-    }
-
     public byte[] Encode()
     {
         var entryBytes = Entries.Concat(LocalEntries).Sum(entry => WireWriter.SizeOfBytes(entry.Span.Length));
@@ -178,7 +124,4 @@ internal sealed record StoredValue(
         writer.Number(VersionField, Version);
         return bytes;
     }
-
-    private static Key LocalEntryOf(int index, ReadOnlySpan<byte> field) =>
-        Key.Of((byte[])[.. FieldEncoding.OfIndexNumber(index), .. field]);
 }

@@ -14,7 +14,7 @@ internal static class Coverage
     /// <summary>It begins with its length, so that no list is a prefix of another.</summary>
     public static byte[] Of(IEnumerable<int> numbers)
     {
-        byte[] listed = [.. numbers.Order().SelectMany(FieldEncoding.OfIndexNumber)];
+        byte[] listed = [.. numbers.Order().SelectMany(IndexPlace.StartOfIndex)];
         return [(byte)(listed.Length / sizeof(int)), .. listed];
     }
 

@@ -66,13 +66,6 @@ internal static class FieldEncoding
     /// text can follow there, and neither has the byte 0xFF.</summary>
     public static byte[] Behind(byte[] bound) => [.. bound, 0xFF];
 
-    public static byte[] OfIndexNumber(int number)
-    {
-        var bytes = new byte[sizeof(int)];
-        BinaryPrimitives.WriteInt32BigEndian(bytes, number);
-        return bytes;
-    }
-
     private static byte[]? OfTuple(byte[]?[] items) =>
         Array.Exists(items, item => item is null) ? null : [.. items.SelectMany(item => item!)];
 
