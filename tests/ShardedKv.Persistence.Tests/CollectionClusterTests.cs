@@ -84,7 +84,7 @@ public sealed class CollectionClusterTests
         await UntilHealthAsync("two values share a unique field in these collections: items");
         Assert.Equal(await Unique.CountAsync(client), await Unique.FindAsync(client, ByNumber.All()).CountAsync());
 
-        Assert.Matches("would delete [0-9]+ values", await SkvAsync(3, "drop-collection", "items"));
+        Assert.Matches("would delete [0-9]+ values", await SkvAsync(2, "drop-collection", "items"));
         await SkvAsync(0, "drop-collection", "items", "--yes");
         await SkvAsync(1, "migrate-collection", "items");
         await SkvAsync(0, "restore", "--from", folder.Sub("backup"), "--overwrite");

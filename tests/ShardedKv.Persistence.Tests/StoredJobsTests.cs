@@ -1,5 +1,7 @@
 using Akka.Persistence;
 using ShardedKv.Actors;
+using ShardedKv.Core.Collections;
+using ShardedKv.Core.Keys;
 using ShardedKv.Testing.Journals;
 
 namespace ShardedKv.Persistence.Tests;
@@ -39,6 +41,24 @@ public sealed class StoredJobsTests : NodeSpec
         {
             await new StoredChanges(System).CheckAsync();
         }
+    }
+
+    [Fact]
+    public async Task A_collection_of_the_last_release_is_migrated_once_the_level_has_risen()
+    {
+        await StoredFolder.UnpackAsync(Path.Combine(Fixtures, "779c931.tar.gz"), Folder);
+        await Assert.ThrowsAsync<KvRejectedException>(() => Numbers.MigrateAsync(Store));
+        await Numbers.PutAsync(Store, "c", 3);
+
+        await ShardedKvExtension.Get(System).Operator.RaiseFeatureLevelAsync(Patience);
+        await Numbers.MigrateAsync(Store);
+        await Reopen();
+
+        var definition = await new CollectionStore(Store, new(Key.FromText("numbers"))).ReadDefinitionAsync(default);
+        Assert.Equal(CollectionLayout.Local, definition?.Layout);
+        Assert.Equal(["a", "c"], await Numbers.FindAsync(Store, Unique.All()).Select(one => one.Key).ToListAsync());
+        await Numbers.DeleteAsync(Store, "c");
+        await CheckAsync();
     }
 
     [Fact]
