@@ -34,7 +34,8 @@ internal static class Responses
         Headers = [ResponseHeaders.SessionToken],
     };
 
-    public static readonly Response ReadRefused = new([ProblemTypes.LockLost, ProblemTypes.OtherCluster])
+    public static readonly Response ReadRefused = new(
+        [ProblemTypes.LockLost, ProblemTypes.OtherCluster, ProblemTypes.CollectionChanged])
     {
         Headers = [ResponseHeaders.SessionToken],
     };
@@ -81,7 +82,7 @@ internal static class Responses
     public static readonly Response WriteRefused = new(
         [
             ProblemTypes.LockLost, ProblemTypes.NotANumber, ProblemTypes.NumberRange, ProblemTypes.IsObject,
-            ProblemTypes.UploadRefused,
+            ProblemTypes.UploadRefused, ProblemTypes.CollectionChanged,
         ])
     {
         Headers = [ResponseHeaders.SessionToken],
