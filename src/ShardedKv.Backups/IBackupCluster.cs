@@ -48,8 +48,8 @@ internal interface IBackupCluster : ITakesCuts
     /// <returns>Null if the key is absent.</returns>
     Task<Found?> GetAsync(Key key, CancellationToken cancellation);
 
-    /// <summary>Has the nodes check the indexes of all collections, because shards are of different instants.</summary>
-    Task RequestMendingAsync(CancellationToken cancellation);
+    /// <summary>Mends the indexes of all collections, because shards are of different instants.</summary>
+    Task MendCollectionsAsync(CancellationToken cancellation);
 
     /// <summary>Waits for a node that is deleting parts of large values, and keeps all nodes from doing so until the
     /// lock is disposed.</summary>

@@ -63,10 +63,10 @@ internal static class KeyRequests
         };
 
         // A bound that the scan has passed is left out: three of the longest keys would not fit into a request line.
-        // But only the lower bound shows that the store's own keys are wanted.
+        // But only the lower bound shows that the store's own keys are wanted, and a lookup needs both bounds.
         var isReserved = ReservedKeys.Contains(scan.Range.From.GetValueOrDefault().Span);
         var from = !scan.Descending && !isReserved && scan.After >= scan.Range.From ? null : scan.Range.From;
-        var to = scan.Descending && scan.After <= scan.Range.To ? null : scan.Range.To;
+        var to = scan.Descending && !scan.IsLookup && scan.After <= scan.Range.To ? null : scan.Range.To;
         return NodeRequest.To(
             KeyRoutes.List,
             default,

@@ -58,6 +58,47 @@ public sealed class CollectionClusterTests
     }
 
     [Fact]
+    public async Task Over_HTTP_lookups_pages_and_counts_equal_a_model()
+    {
+        using var folder = new TestFolder();
+        await using var cluster =
+            await RunningCluster.StartAsync(folder.Sub("data"), FreePorts.Blocks(1), "--nodes", "1");
+        using var client = new KvClient(new KvClientOptions(cluster.Addresses));
+
+        await new HttpQueries(client).Lookups_pages_and_counts_equal_a_model(seed: 3, isInTransaction: false);
+    }
+
+    [Fact]
+    public async Task Over_HTTP_a_migrated_collection_is_whole_as_soon_as_older_shards_are_restored()
+    {
+        using var folder = new TestFolder();
+        await using var cluster =
+            await RunningCluster.StartAsync(folder.Sub("data"), FreePorts.Blocks(1), "--nodes", "1");
+        using var client = new KvClient(new KvClientOptions(cluster.Addresses));
+        string[] ids = [.. Enumerable.Range(100, 100).Select(number => $"{number}{new string('x', 1_000)}")];
+        var older = new LevelStore(client, hasLocalIndexes: false);
+        await older.TransactAsync(
+            attempt => Task.WhenAll(ids.Select((id, number) => Unique.PutAsync(attempt, id, new(0, number)))));
+        await SkvAsync(cluster, 0, "backup", "--out", folder.Sub("global"));
+        await SkvAsync(cluster, 0, "migrate-collection", "items");
+        await SkvAsync(cluster, 0, "backup", "--out", folder.Sub("local"));
+        Assert.Contains("\"format\": 1", await ManifestAsync("global"), StringComparison.Ordinal);
+        Assert.Contains("\"format\": 2", await ManifestAsync("local"), StringComparison.Ordinal);
+
+        foreach (var first in (int[])[0, 32])
+        {
+            var shards = string.Join(',', Enumerable.Range(first, 32));
+            await SkvAsync(cluster, 0, "restore", "--from", folder.Sub("global"), "--overwrite", "--shards", shards);
+
+            var found = Unique.FindAsync(client, ByRound.All().Descending()).Select(entry => entry.Key);
+            Assert.Equal(ids.OrderDescending(StringComparer.Ordinal), await found.ToListAsync());
+            Assert.Matches("items +local +round", await SkvAsync(cluster, 0, "collections"));
+        }
+
+        Task<string> ManifestAsync(string name) => File.ReadAllTextAsync(Path.Combine(folder.Sub(name), "backup.json"));
+    }
+
+    [Fact]
     public async Task An_operator_sees_a_failed_build_restores_shards_and_drops_with_skv()
     {
         using var folder = new TestFolder();
@@ -69,45 +110,47 @@ public sealed class CollectionClusterTests
         await Assert.ThrowsAsync<KvIndexException>(() => Unique.BuildIndexesAsync(client));
 
         await UntilHealthAsync("an index of these collections cannot be built: items");
-        Assert.Matches("items +local +number +unique integer +building .*'twin'", await SkvAsync(0, "collections"));
-        await SkvAsync(0, "drop-index", "items", "number");
-        await SkvAsync(1, "drop-index", "items", "number");
+        Assert.Matches(
+            "items +local +number +unique integer +building .*'twin'", await SkvAsync(cluster, 0, "collections"));
+        await SkvAsync(cluster, 0, "drop-index", "items", "number");
+        await SkvAsync(cluster, 1, "drop-index", "items", "number");
         await Items.DeleteAsync(client, "twin");
         await Unique.BuildIndexesAsync(client);
 
         // Half of the shards go back to a time at which other values had the numbers.
-        await SkvAsync(0, "backup", "--out", folder.Sub("backup"));
+        await SkvAsync(cluster, 0, "backup", "--out", folder.Sub("backup"));
         await client.TransactAsync(attempt => Task.WhenAll(Ids().Select(id => Unique.DeleteAsync(attempt, $"{id}"))));
         await Task.WhenAll(Ids().Select(id => Unique.PutAsync(client, $"new-{id}", new(1, id))));
         var shards = string.Join(',', Enumerable.Range(0, 32));
-        await SkvAsync(0, "restore", "--from", folder.Sub("backup"), "--overwrite", "--shards", shards);
+        await SkvAsync(cluster, 0, "restore", "--from", folder.Sub("backup"), "--overwrite", "--shards", shards);
         await UntilHealthAsync("two values share a unique field in these collections: items");
         Assert.Equal(await Unique.CountAsync(client), await Unique.FindAsync(client, ByNumber.All()).CountAsync());
 
-        Assert.Matches("would delete [0-9]+ values", await SkvAsync(2, "drop-collection", "items"));
-        await SkvAsync(0, "drop-collection", "items", "--yes");
-        await SkvAsync(1, "migrate-collection", "items");
-        await SkvAsync(0, "restore", "--from", folder.Sub("backup"), "--overwrite");
+        Assert.Matches("would delete [0-9]+ values", await SkvAsync(cluster, 2, "drop-collection", "items"));
+        await SkvAsync(cluster, 0, "drop-collection", "items", "--yes");
+        await SkvAsync(cluster, 1, "migrate-collection", "items");
+        await SkvAsync(cluster, 0, "restore", "--from", folder.Sub("backup"), "--overwrite");
         await Unique.PutAsync(client, "after", new(0, 99));
         Assert.Equal(21, await Unique.CountAsync(client, ByRound.Is(0)));
         await Assert.ThrowsAsync<KvIndexException>(() => Unique.PutAsync(client, "twin", new(0, 3)));
 
         Task UntilHealthAsync(string text) => DoubleSpec.UntilAsync(
-            async () => (await SkvAsync(null, "health")).Contains(text, StringComparison.Ordinal));
+            async () => (await SkvAsync(cluster, null, "health")).Contains(text, StringComparison.Ordinal));
+    }
 
-        async Task<string> SkvAsync(int? expected, params string[] arguments)
-        {
-            var (code, output, errors) =
-                await SkvProcess.RunAsync([.. arguments, "-a", cluster.Addresses[0].Authority]);
-            Assert.True(code == (expected ?? code), $"{code}: {output}{errors}");
-            return output + errors;
-        }
+    private static async Task<string> SkvAsync(RunningCluster cluster, int? expected, params string[] arguments)
+    {
+        var (code, output, errors) = await SkvProcess.RunAsync([.. arguments, "-a", cluster.Addresses[0].Authority]);
+        Assert.True(code == (expected ?? code), $"{code}: {output}{errors}");
+        return output + errors;
     }
 
     private static IEnumerable<int> Ids() => Enumerable.Range(0, 20);
 
     private static Task PutAllAsync(IKvStore store, int round) =>
         Task.WhenAll(Ids().Select(id => Items.PutAsync(store, $"{id}", new(round, id))));
+
+    private sealed class HttpQueries(KvClient client) : CollectionQueryTests(isLocal: true, client);
 
     private sealed record Item(int Round, int Number);
 }

@@ -52,6 +52,33 @@ public sealed class CollectionLifeTests
     }
 
     [Fact]
+    public async Task A_value_that_an_index_cannot_take_fails_only_the_lookups_that_match_it()
+    {
+        var byNote = new KvIndex<User, string>("note", user => user.Note);
+        var noted = new KvCollection<User>("users", ByCity, byNote);
+        await noted.PutAsync(_store, "a", new("x", 1, "n"));
+        await First.PutAsync(_store, "long", new("x", 2, new string('z', 2_000)));
+
+        Assert.Equal(["a"], await IdsAsync(noted, byNote.LessThan("z")));
+        var failure = await Assert.ThrowsAsync<KvIndexException>(() => IdsAsync(noted, byNote.StartsWith("z")));
+        Assert.Contains("'long'", failure.Message, StringComparison.Ordinal);
+        await Assert.ThrowsAsync<KvValueException>(
+            () => First.PutAsync(_store, "large", new("x", 3, new string('z', 1_000_000))));
+    }
+
+    [Fact]
+    public async Task The_store_keeps_the_indexes_of_two_programs_at_most()
+    {
+        await ProgramOf("a").PutAsync(_store, "a", new("x", 1));
+        await ProgramOf("b").PutAsync(_store, "b", new("x", 1));
+
+        await Assert.ThrowsAsync<KvIndexException>(() => First.PutAsync(_store, "c", new("x", 1)));
+
+        static KvCollection<User> ProgramOf(string name) => new(
+            "users", [.. Enumerable.Range(0, 16).Select(one => new KvIndex<User, int>($"{name}{one}", _ => one))]);
+    }
+
+    [Fact]
     public async Task Programs_with_different_indexes_keep_each_others_entries()
     {
         var byName = new KvIndex<User, string>("note", user => user.Note);

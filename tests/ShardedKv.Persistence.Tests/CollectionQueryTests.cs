@@ -8,7 +8,7 @@ public sealed class LocalCollectionQueryTests() : CollectionQueryTests(isLocal: 
 
 public sealed class GlobalCollectionQueryTests() : CollectionQueryTests(isLocal: false);
 
-public abstract class CollectionQueryTests(bool isLocal)
+public abstract class CollectionQueryTests(bool isLocal, IKvStore? real = null)
 {
     private static readonly string[] Words = ["", "\0", "a", "a\0", "ab", "abc", "b", "{b}", "ä", "\uD7FF"];
     private static readonly KvIndex<Post, string> ByTitle = new("title", post => post.Title);
@@ -16,7 +16,7 @@ public abstract class CollectionQueryTests(bool isLocal)
     private static readonly KvMultiIndex<Post, string> ByTag = new("tags", post => post.Tags);
     private static readonly KvCollection<Post> Posts = new("posts", ByTitle, ByScore, ByTag);
 
-    private readonly LevelStore _store = new(new KvTestRegion(), isLocal);
+    private readonly LevelStore _store = new(real ?? new KvTestRegion(), isLocal);
 
     [Theory, InlineData(1, false), InlineData(2, true)]
     public async Task Lookups_pages_and_counts_equal_a_model(int seed, bool isInTransaction)

@@ -195,15 +195,21 @@ internal sealed class NodeCluster(ShardedKvExtension node, NodeCalls calls, stri
         },
         cancellation);
 
-    /// <remarks>During the restore at a cluster's start, the write waits until that restore has ended.</remarks>
-    public Task RequestMendingAsync(CancellationToken cancellation)
+    /// <remarks>Writes wait until the restore at a cluster's start has ended, so that one leaves the work to the nodes.
+    /// </remarks>
+    public async Task MendCollectionsAsync(CancellationToken cancellation)
     {
-        var request = RetryAsync(
-            "the check of the collections' indexes could not be requested",
-            async () => await node.Store.AskAsync(CollectionMending.Request, Patience, CancellationToken.None)
-                .ConfigureAwait(false) is var reply and not TransactionDone ? throw FailureOf(reply) : true,
-            IsOfStart ? CancellationToken.None : cancellation);
-        return IsOfStart ? Task.CompletedTask : request;
+        if (IsOfStart)
+        {
+            _ = RetryAsync(
+                "the check of the collections' indexes could not be requested",
+                async () => await node.Store.AskAsync(CollectionMending.Request, Patience, CancellationToken.None)
+                    .ConfigureAwait(false) is var reply and not TransactionDone ? throw FailureOf(reply) : true,
+                CancellationToken.None);
+            return;
+        }
+
+        await RestoredCollections.MendAsync(node.Store.WithTimeout(Patience), cancellation).ConfigureAwait(false);
     }
 
     public async Task<HeldLock> PauseCleaningAsync(CancellationToken cancellation)

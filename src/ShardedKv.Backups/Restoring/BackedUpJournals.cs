@@ -67,19 +67,21 @@ internal sealed class BackedUpJournals
         }
     }
 
-    /// <returns>The name of a typed collection that the cluster has too; null if there is none.</returns>
-    public async Task<string?> FindSharedCollectionAsync(IBackupCluster cluster, CancellationToken cancellation)
+    /// <returns>The typed collections that the cluster has too, with their layouts there.</returns>
+    public async Task<List<(string Name, CollectionLayout Layout)>> SharedCollectionsAsync(
+        IBackupCluster cluster, CancellationToken cancellation)
     {
+        List<(string, CollectionLayout)> shared = [];
         foreach (var (name, definition) in _collections)
         {
             var stored = await cluster.GetAsync(definition, cancellation).ConfigureAwait(false);
-            if (StoredCollection.Decode(stored?.Value) is { Layout: not CollectionLayout.Dropped })
+            if (StoredCollection.Decode(stored?.Value) is { Layout: not CollectionLayout.Dropped } there)
             {
-                return name;
+                shared.Add((name, there.Layout));
             }
         }
 
-        return null;
+        return shared;
     }
 
     /// <returns>The name of a journal that the cluster has too, with other events or another layout; null if there

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ShardedKv.Core.Collections;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Http;
@@ -24,7 +25,14 @@ internal sealed record RestorePlan(ShardDocument Target, ImmutableArray<int> Sou
     /// <summary>By which the target's keys lie in its shards.</summary>
     public KeyHashing Hashing { get; init; }
 
-    public bool Takes(Key key) => Target.Range.Contains(RoutingKey.Of(key.Span, Hashing));
+    /// <summary>The collections that keep their present definitions. An older one would make the lookups miss values
+    /// in the shards that are not restored.</summary>
+    public ImmutableHashSet<string> KeptCollections { get; init; } = [];
+
+    public bool Takes(Key key) => Target.Range.Contains(RoutingKey.Of(key.Span, Hashing))
+        && (KeptCollections.IsEmpty
+            || (CollectionKeys.NameInDefinition(key) ?? VersionFence.NameIn(key)) is not { } collection
+            || !KeptCollections.Contains(collection));
 
     public static ImmutableArray<RestorePlan> For(
         VerifiedBackup backup, ConfigurationDocument target, DateTimeOffset now)

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using ShardedKv.Core.Backups;
+using ShardedKv.Core.Collections;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
@@ -65,9 +66,10 @@ internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
         }
 
         // A restore of single shards repairs a loss, so it must not be refused.
-        if (written.Count > 0 && Shards is null
-            && await backup.Survey.Journals.FindSharedCollectionAsync(cluster, cancellation)
-                .ConfigureAwait(false) is { } collection)
+        var shared = written.Count == 0
+            ? []
+            : await backup.Survey.Journals.SharedCollectionsAsync(cluster, cancellation).ConfigureAwait(false);
+        if (Shards is null && shared is [var (collection, _), ..])
         {
             throw new BackupException(
                 BackupFailure.Refused,
@@ -91,13 +93,16 @@ internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
         await using var paused = mayBeCleaned
             ? await cluster.PauseCleaningAsync(cancellation).ConfigureAwait(false)
             : null;
+        var kept = shared.Where(one => one.Layout != CollectionLayout.Global).Select(one => one.Name)
+            .ToImmutableHashSet();
+        plans = [.. plans.Select(plan => plan with { KeptCollections = kept })];
         var size = new RestoreRequestSize(mayGrow: written.Count == 0 && Shards is null);
         var (sums, keys) = await LoadAsync(backup, plans, id, overwrite, recordsLast, size, cancellation)
             .ConfigureAwait(false);
         var result = await CompareAsync(backup.Stored, plans, sums, written, cancellation).ConfigureAwait(false);
         if (backup.Survey.Journals.HasCollections && (Shards is not null || !backup.Stored.IsConsistent))
         {
-            await cluster.RequestMendingAsync(cancellation).ConfigureAwait(false);
+            await cluster.MendCollectionsAsync(cancellation).ConfigureAwait(false);
         }
 
         return result with { Keys = keys, WasEmpty = written.Count == 0 };

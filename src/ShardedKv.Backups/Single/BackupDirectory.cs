@@ -162,7 +162,7 @@ internal sealed class BackupDirectory(string path)
             yield return reader.Rows;
         }
 
-        if (BackupFile.Of(reader, sha) with { Keys = file.Keys } != file)
+        if (BackupFile.Of(reader, sha) with { Keys = file.Keys, HasLocalEntries = file.HasLocalEntries } != file)
         {
             throw new BackupDamageException(name, 0, "it is intact, but it is not the file that the manifest describes");
         }

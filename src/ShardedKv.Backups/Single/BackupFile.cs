@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Security.Cryptography;
+using System.Text.Json.Serialization;
 
 namespace ShardedKv.Backups.Single;
 
@@ -11,6 +12,10 @@ internal sealed record BackupFile(int Shard, string File, long Bytes, long Rows,
     /// <summary>The rows without the parts of large values. Null if an earlier version wrote the backup; such a version
     /// ignores this field.</summary>
     public long? Keys { get; init; }
+
+    /// <summary>Whether the backup needs <see cref="BackupManifest.FormatWithLocalIndexes"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasLocalEntries { get; init; }
 
     /// <summary>A pattern that also matches the files of a backup that was interrupted.</summary>
     public const string AnyName = "shard-*.skvb*";
@@ -27,6 +32,7 @@ internal sealed record BackupFile(int Shard, string File, long Bytes, long Rows,
             sum.Hash.ToString("x16", CultureInfo.InvariantCulture), Convert.ToHexStringLower(sha.GetHashAndReset()))
         {
             Keys = export.Check.Keys,
+            HasLocalEntries = export.Check.HasLocalEntries,
         };
     }
 }

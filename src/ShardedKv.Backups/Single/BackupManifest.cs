@@ -16,6 +16,10 @@ internal sealed record BackupManifest(
     public const string FileName = "backup.json";
     public const int FormatNow = 1;
 
+    /// <summary>It differs only in its number, which makes older programs refuse the backup before they would call it
+    /// damaged; see <see cref="Core.Backups.BackupSum.With"/>.</summary>
+    public const int FormatWithLocalIndexes = 2;
+
     /// <summary>The longest manifest: of a cluster with as many shards as one can have.</summary>
     public const int BytesMax = 4 * 1024 * 1024;
 
@@ -48,7 +52,8 @@ internal sealed record BackupManifest(
     /// <summary>JSON whose last member is the SHA-256 of every byte before it.</summary>
     public byte[] Write()
     {
-        var body = JsonSerializer.Serialize(this, BackupManifestContext.Default.BackupManifest)[..^"\n}".Length];
+        var whole = Shards.Any(file => file.HasLocalEntries) ? this with { Format = FormatWithLocalIndexes } : this;
+        var body = JsonSerializer.Serialize(whole, BackupManifestContext.Default.BackupManifest)[..^"\n}".Length];
         return Encoding.UTF8.GetBytes(body + SealOf(Encoding.UTF8.GetBytes(body)));
     }
 
@@ -64,9 +69,10 @@ internal sealed record BackupManifest(
         try
         {
             var manifest = JsonSerializer.Deserialize(bytes, BackupManifestContext.Default.BackupManifest)!;
-            return manifest.Format == FormatNow
+            return manifest.Format is FormatNow or FormatWithLocalIndexes
                 ? manifest
-                : throw new BackupException(BackupFailure.Refused, $"{file} has format {manifest.Format}; this program reads format {FormatNow}.");
+                : throw new BackupException(
+                    BackupFailure.Refused, $"{file} has format {manifest.Format}, which needs a newer program.");
         }
         catch (JsonException failure)
         {

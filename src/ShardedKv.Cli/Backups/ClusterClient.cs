@@ -8,7 +8,6 @@ using ShardedKv.Backups.Points;
 using ShardedKv.Client;
 using ShardedKv.Client.Http;
 using ShardedKv.Core.Backups;
-using ShardedKv.Core.Collections;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
@@ -279,17 +278,8 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
                 + $"{answer.Problem?.ToString() ?? answer.Reply.ToString()}"),
         };
 
-    public async Task RequestMendingAsync(CancellationToken cancellation)
-    {
-        if (await _keys.AskAsync(CollectionMending.Request, null, cancellation).ConfigureAwait(false)
-            is { Reply: not TransactionDone } answer)
-        {
-            throw new BackupException(
-                answer.Reply is Rejected ? BackupFailure.Refused : BackupFailure.Unavailable,
-                "the keys are restored, but the check of the collections' indexes could not be requested. Run the same "
-                + $"command again. {answer.Problem?.ToString() ?? answer.Reply.ToString()}");
-        }
-    }
+    public Task MendCollectionsAsync(CancellationToken cancellation) =>
+        RestoredCollections.MendAsync(_keys, cancellation);
 
     public async Task<HeldLock> PauseCleaningAsync(CancellationToken cancellation)
     {

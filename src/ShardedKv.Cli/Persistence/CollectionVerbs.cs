@@ -87,8 +87,17 @@ internal static class CollectionVerbs
             index is null ? "" : index.IsComplete ? "complete" : "building",
             MessageText.Cell(
                 string.Join(
-                    ' ', notes.Where(note => note.Index == "" || note.Index == index?.Name).Select(note => note.Text))),
+                    ' ',
+                    notes.Where(note => note.Index == "" || note.Index == index?.Name).Select(note => note.Text)
+                        .Concat(AdviceFor(definition.Layout)))),
         ]);
+
+    private static string[] AdviceFor(CollectionLayout layout) => layout switch
+    {
+        CollectionLayout.Migrating => ["Unless it is still running, repeat 'skv migrate-collection'."],
+        CollectionLayout.Dropping => ["Unless it is still running, repeat 'skv drop-collection'."],
+        _ => [],
+    };
 
     private static Command Change(
         Command command, Func<CollectionStore, ParseResult, CancellationToken, Task<string>> change)

@@ -235,8 +235,9 @@ internal sealed class IndexLookup<T>(KvCollection<T> collection, CollectionReade
     /// <summary>The places of a value that match the query.</summary>
     private List<Key> PlacesOf(IndexPages pages, Key id, StoredValue value) =>
     [
-        .. (value.FieldsIn(pages.Definition, pages.Index, id) ?? collection.Compute(_store, pages.Index, id, value)!)
-            .Select(field => IndexPlace.Of(field.Span, id.Span)).Where(query.Contains),
+        .. (value.FieldsIn(pages.Definition, pages.Index, id)
+                ?? collection.Compute(_store, pages.Index, id, value, query)!)
+            .Select(field => IndexPlace.Of(field.Span, id.Span)).Where(place => query.Contains(place.Span)),
     ];
 
     private KvEntry<T> Checked(Match match)

@@ -17,6 +17,10 @@ namespace ShardedKv;
 public sealed class KvCollection<T>
 {
     private const int IndexesMax = 16;
+
+    /// <summary>During a rollout, the store has the indexes of two programs.</summary>
+    private const int StoredIndexesMax = 2 * IndexesMax;
+
     private const int NameBytesMax = 256;
     private const int IdBytesMax = 1_024;
     private const int PageSizeMax = 10_000;
@@ -271,16 +275,24 @@ public sealed class KvCollection<T>
             CheckPuts(stored, index);
         }
 
-        return Indexes.Where(own => !own.IsOptional && stored.Find(own.Name) is null)
-            .Aggregate(stored, (next, own) => next.With(own.Name, own.Kind, isComplete: isEmpty));
+        return Indexes.Where(own => !own.IsOptional && stored.Find(own.Name) is null).Aggregate(
+            stored,
+            (next, own) => next.Indexes.Length < StoredIndexesMax
+                ? next.With(own.Name, own.Kind, isComplete: isEmpty)
+                : throw new KvIndexException(
+                    own.Name,
+                    $"The index '{own.Name}' cannot be added, because '{Name}' has {StoredIndexesMax} in the store. "
+                    + "Drop those that are no longer used. 'skv collections' lists them."));
     }
 
+    /// <param name="only">Leaves out the fields that do not match, which may then be too long for the index.</param>
     /// <returns>The fields of a stored value; null if this program lacks the index.</returns>
-    internal List<Key>? Compute(CollectionStore store, StoredIndex index, Key id, StoredValue value)
+    internal List<Key>? Compute(
+        CollectionStore store, StoredIndex index, Key id, StoredValue value, KvQuery<T>? only = null)
     {
         try
         {
-            return Find(index)?.FieldsOf(id, store.Whole.Options.Serializer.Decode<T>(id, value.Payload));
+            return Find(index)?.FieldsOf(id, store.Whole.Options.Serializer.Decode<T>(id, value.Payload), only);
         }
         catch (Exception failure) when (failure is not (KvIndexException or OutOfMemoryException))
         {

@@ -36,10 +36,17 @@ public abstract class KvIndex<T>
     /// <summary>All values whose field is not null, in its order.</summary>
     public KvQuery<T> All() => new(this, [], null);
 
+    /// <param name="only">Leaves out the fields that do not match this query.</param>
     /// <returns>The different encoded fields; none if the value is not in this index.</returns>
-    internal List<Key> FieldsOf(Key id, T value)
+    internal List<Key> FieldsOf(Key id, T value, KvQuery<T>? only = null)
     {
-        var fields = EncodedFieldsOf(value).Select(field => field.Length <= FieldEncoding.BytesMax
+        var wanted = EncodedFieldsOf(value);
+        if (only is not null)
+        {
+            wanted.RemoveAll(field => !only.Contains(field));
+        }
+
+        var fields = wanted.Select(field => field.Length <= FieldEncoding.BytesMax
             ? Key.Of(field)
             : throw new KvIndexException(
                 Name,

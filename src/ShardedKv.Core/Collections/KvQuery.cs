@@ -60,6 +60,6 @@ public sealed class KvQuery<T>
         };
     }
 
-    internal bool Contains(Key place) =>
-        place.Span.SequenceCompareTo(From) >= 0 && (To is null || place.Span.SequenceCompareTo(To) < 0);
+    internal bool Contains(ReadOnlySpan<byte> fieldOrPlace) =>
+        fieldOrPlace.SequenceCompareTo(From) >= 0 && (To is null || fieldOrPlace.SequenceCompareTo(To) < 0);
 }

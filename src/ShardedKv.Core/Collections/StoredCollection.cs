@@ -71,7 +71,8 @@ internal sealed record StoredCollection(int NextNumber, ImmutableArray<StoredInd
             ["1", var next] => Read(next),
             ["2", var next, var name, var version] when Enum.TryParse<CollectionLayout>(name, out var layout) =>
                 Read(next) with { Layout = layout, Version = long.Parse(version, CultureInfo.InvariantCulture) },
-            _ => throw new KvValueException("The collection has a format that this version cannot read. Upgrade it."),
+            _ => throw new KvValueException(
+                "The collection has a format that this version cannot read. Upgrade this program's packages."),
         };
 
         StoredCollection Read(string next) => new(NumberOf(next), [.. lines.Skip(1).Select(IndexOf)]);

@@ -26,6 +26,9 @@ public sealed class ExportCheck
     /// <summary>The keys among the rows so far. A large value counts once.</summary>
     internal long Keys { get; private set; }
 
+    /// <summary>Whether one of the rows so far is a collection's value with local index entries.</summary>
+    internal bool HasLocalEntries { get; private set; }
+
     /// <param name="bytes">Of one block, whole. The rows are slices of it.</param>
     /// <returns>The rows of a block of rows; of another block none.</returns>
     /// <exception cref="CoreFormatException">The block is damaged, or does not belong where it stands.</exception>
@@ -71,6 +74,7 @@ public sealed class ExportCheck
             rows.Add(row);
             Sum = Sum.With(row);
             Keys += ObjectKeys.KeyCountOf(row.Key);
+            HasLocalEntries = HasLocalEntries || row.HasLocalEntries;
         }
 
         return rows.ToImmutable();

@@ -45,7 +45,7 @@ internal sealed class EmptyCluster(ConfigurationDocument configuration) : IBacku
 
     public Task<Found?> GetAsync(Key key, CancellationToken cancellation) => throw new NotSupportedException();
 
-    public Task RequestMendingAsync(CancellationToken cancellation) => throw new NotSupportedException();
+    public Task MendCollectionsAsync(CancellationToken cancellation) => throw new NotSupportedException();
 
     public Task<HeldLock> PauseCleaningAsync(CancellationToken cancellation) => throw new NotSupportedException();
 }

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Text;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;
@@ -33,18 +34,11 @@ internal static class VersionFence
     public static bool IsKey(ReadOnlySpan<byte> key) => key.StartsWith(Space);
 
     /// <returns>The collection's name if this is the key of <see cref="RaiseAll"/>; otherwise null.</returns>
-    public static Key? NameToRaise(Key key)
-    {
-        if (!IsKey(key.Span) || key.Span.Length <= Space.Length + 1
-            || key.Span[Space.Length..].IndexOf(CollectionKeys.NameEnd) != key.Span.Length - Space.Length - 1)
-        {
-            return null;
-        }
+    public static Key? NameToRaise(Key key) =>
+        BytesOfNameIn(key) is { } name && key.Span.Length == Space.Length + name.Length + 1 ? Key.Of(name) : null;
 
-        var name = key.Span[Space.Length..^1].ToArray();
-        name.AsSpan().Replace(HiddenTagStart, TagStart);
-        return Key.Of(name);
-    }
+    /// <returns>The name of the collection whose fence this is; null for other keys.</returns>
+    public static string? NameIn(Key key) => BytesOfNameIn(key) is { } name ? Encoding.UTF8.GetString(name) : null;
 
     /// <summary>The key ends with the lowest number that makes its hash fall into the shard's range.</summary>
     public static byte[] KeyIn(RoutingRange shard, ReadOnlySpan<byte> name)
@@ -67,6 +61,18 @@ internal static class VersionFence
     /// <returns>0 if the bytes are no version.</returns>
     public static long VersionIn(ReadOnlySpan<byte> value) =>
         value.Length == sizeof(long) ? BinaryPrimitives.ReadInt64BigEndian(value) : 0;
+
+    private static byte[]? BytesOfNameIn(Key key)
+    {
+        if (!IsKey(key.Span) || key.Span[Space.Length..].IndexOf(CollectionKeys.NameEnd) is not (> 0 and var length))
+        {
+            return null;
+        }
+
+        var name = key.Span.Slice(Space.Length, length).ToArray();
+        name.AsSpan().Replace(HiddenTagStart, TagStart);
+        return name;
+    }
 
     private static byte[] StartOf(ReadOnlySpan<byte> name, int room)
     {
