@@ -27,6 +27,15 @@ internal sealed class EmptyRanges(KeyRanges inherited)
         }
     }
 
+    /// <summary>To be called when a compaction has dropped the deletions, so that seeks no longer pay.</summary>
+    public void Clear()
+    {
+        lock (gate)
+        {
+            known = KeyRanges.None;
+        }
+    }
+
     /// <summary>What is still empty once a table is flushed. Of a range that gets new rows, the parts before the first
     /// and after the last of them remain.</summary>
     /// <param name="hasEntries">Whether the files hold anything in a range. Parts without deletions are forgotten.

@@ -5,8 +5,15 @@ namespace ShardedKv.Storage.RocksDb;
 
 /// <summary>Runs the compactions that <see cref="RocksDb.Waste"/> asks for, one at a time, beside the flusher. One
 /// caller. Closing the database ends a compaction that is under way.</summary>
-internal sealed class Reclaimer(RocksDatabase database, Waste waste)
+/// <param name="compactedAll">Called when a compaction of all rows has ended.</param>
+internal sealed class Reclaimer(RocksDatabase database, Waste waste, Action compactedAll)
 {
+    /// <summary>Scans step over so many deletions in about a fifth of a second.</summary>
+    public const long SkippedDeletionsMin = 1_000_000;
+
+    /// <summary>To step over a deletion takes longer than to compact so many bytes.</summary>
+    private const int BytesPerSkippedDeletion = 8;
+
     /// <summary>The most that one collection of blob files copies, and so the most room that it needs.</summary>
     private const long CopiedBlobBytesMax = 1L << 30;
 
@@ -17,13 +24,19 @@ internal sealed class Reclaimer(RocksDatabase database, Waste waste)
     private (Thread Thread, Waste Begun)? running;
     private long changedAt;
     private TimeSpan rest;
+    private long skippedDeletions;
 
     /// <summary>What no compaction has begun to free.</summary>
     public Waste Waste { get; set; } = waste;
 
     public Waste Unfinished => running is { } now ? Waste.Including(now.Begun) : Waste;
 
-    public bool HasWork(long liveBytes, bool savesSpace) => Waste.Due(Space(liveBytes), savesSpace) is not null;
+    public bool HasWork(long liveBytes, bool savesSpace) => Due(Space(liveBytes), savesSpace) is not null;
+
+    /// <summary>Counts the deletions that a scan has stepped over. From any thread.</summary>
+    /// <returns>Whether it is time to call <see cref="Step"/>.</returns>
+    public bool CountSkipped(long deletions) =>
+        Interlocked.Add(ref skippedDeletions, deletions) % SkippedDeletionsMin < deletions;
 
     /// <summary>Begins the next compaction if it is time for one.</summary>
     /// <returns>When to call it again; infinite if nothing is left to free.</returns>
@@ -43,7 +56,7 @@ internal sealed class Reclaimer(RocksDatabase database, Waste waste)
         }
 
         var space = Space(liveBytes);
-        if (Waste.Due(space, savesSpace) is not { } due)
+        if (Due(space, savesSpace) is not { } due)
         {
             return Timeout.InfiniteTimeSpan;
         }
@@ -63,6 +76,14 @@ internal sealed class Reclaimer(RocksDatabase database, Waste waste)
         Waste = Waste.Without(due, liveBytes);
         return Poll;
     }
+
+    /// <summary>The deletions of an index whose fields often change lie between its rows, where no seek passes them.
+    /// A compaction is due once they have cost the scans more time than it takes.</summary>
+    private Reclaim? Due(SpaceInUse space, bool savesSpace) => Waste.Due(space, savesSpace)
+        ?? (Volatile.Read(ref skippedDeletions) is >= SkippedDeletionsMin and var skipped
+            && skipped * BytesPerSkippedDeletion >= database.Sizes.FileBytes
+                ? Reclaim.Everything
+                : null);
 
     private SpaceInUse Space(long liveBytes)
     {
@@ -110,10 +131,17 @@ internal sealed class Reclaimer(RocksDatabase database, Waste waste)
             {
                 database.Compact(first, last, rewritesAll: true);
             }
+
+            if (due == Reclaim.Everything)
+            {
+                Volatile.Write(ref skippedDeletions, 0);
+                compactedAll();
+            }
         }
         catch (StoreException)
         {
             // The database was closed.
+            Volatile.Write(ref skippedDeletions, 0);
         }
     }
 }

@@ -56,6 +56,13 @@ internal sealed unsafe class RocksReader : IDisposable
         return row.Exists ? Value(call, key, row.Bytes, int.MaxValue) : null;
     }
 
+    public bool Has(ReadOnlySpan<byte> key)
+    {
+        using var call = database.EnterToRead();
+        using var row = Find(call, KeySpace.Rows, key);
+        return row.Exists;
+    }
+
     /// <inheritdoc cref="Stores.BaseView.TryGetCached"/>
     public bool TryGetCached(ReadOnlySpan<byte> key, int bytesMax, out byte[]? value)
     {

@@ -56,6 +56,12 @@ internal sealed class TableChanges
     /// <summary>The part of <see cref="LargeBytes"/> that <see cref="TakeLargeRun"/> has taken.</summary>
     public long LargeRunBytes { get; private set; }
 
+    /// <summary>Leaves out the rows that have come and gone since the last flush, as index rows and locks do. Their
+    /// deletions would hide nothing, and every scan would have to step over them.</summary>
+    /// <param name="before">The database without these changes.</param>
+    public void DropNeedlessDeletions(RocksReader before) =>
+        entries.RemoveAll(entry => entry.Newest is { Length: null, Older: not null } && !before.Has(entry.Key));
+
     /// <summary>Takes out long runs of new values of one shard, as a move or a restore brings them. In a file of its
     /// own such a run goes straight to the last level, and no compaction rewrites it.</summary>
     /// <param name="before">The database without these changes.</param>

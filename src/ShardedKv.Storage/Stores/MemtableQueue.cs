@@ -51,6 +51,8 @@ internal sealed class MemtableQueue
 
     public Action AskForFlush => Ask(() => flushAsked = true);
 
+    public Action AskToTidy => Ask(() => tidyAsked = true);
+
     private bool IsIdle =>
         state is { FrozenCount: 0, Active.IsEmpty: true } && !closing && !trimAsked && !tidyAsked && failure is null;
 

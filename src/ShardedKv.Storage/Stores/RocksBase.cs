@@ -27,6 +27,7 @@ internal sealed class RocksBase : IStoreBase
     private readonly Reclaimer reclaimer;
     private RocksState state;
     private EmptyRanges empty = new(KeyRanges.None);
+    private Action? askToTidy;
 
     // The table whose files are written and not ingested yet.
     private (Memtable Table, RocksState State, Func<Waste, Waste> Add)? written;
@@ -55,7 +56,7 @@ internal sealed class RocksBase : IStoreBase
             throw;
         }
 
-        reclaimer = new Reclaimer(database, state.Waste);
+        reclaimer = new Reclaimer(database, state.Waste, () => empty.Clear());
         database.CloseWhenIdle(() => state.Applied);
     }
 
@@ -65,7 +66,7 @@ internal sealed class RocksBase : IStoreBase
 
     public long WalBytes => 0;
 
-    public BaseView OpenView() => new RocksView(database, state, fail, empty, options.SkippedDeletions);
+    public BaseView OpenView() => new RocksView(database, state, fail, empty, Skipped);
 
     public void Write(Memtable table, MemtableQueue queue)
     {
@@ -101,6 +102,7 @@ internal sealed class RocksBase : IStoreBase
 
     public TimeSpan Tidy(MemtableQueue queue)
     {
+        askToTidy ??= queue.AskToTidy;
         var isOpen = database.TryEnter(RocksMode.Write, out var entered);
         if (!isOpen && !reclaimer.HasWork(state.Sizes.Bytes, queue.SavesSpace))
         {
@@ -152,6 +154,15 @@ internal sealed class RocksBase : IStoreBase
 
     public void Close(bool hasFailed) => database.Dispose();
 
+    private void Skipped(long deletions)
+    {
+        options.SkippedDeletions?.Invoke(deletions);
+        if (deletions > 0 && reclaimer.CountSkipped(deletions))
+        {
+            askToTidy?.Invoke();
+        }
+    }
+
     private long StoredBytes(StoreRange range) =>
         database.StoredBytes(RocksRows.Key(KeySpace.Rows, range.First), RocksRows.Key(KeySpace.Rows, range.End));
 
@@ -163,6 +174,7 @@ internal sealed class RocksBase : IStoreBase
             || StoredBytes(range) >= Math.Max(Waste.BytesMin, FileBytes / 4));
         FlushFiles.Delete(Path);
         using var before = new RocksReader(database);
+        changes.DropNeedlessDeletions(before);
         var runs = changes.TakeRuns(before).ConvertAll(run => (Space: KeySpace.Rows, Entries: run));
         if (changes.TakeLargeRun(before) is [_, ..] large)
         {

@@ -10,10 +10,10 @@ namespace ShardedKv.Storage.Stores;
 /// </summary>
 /// <param name="failed">Told of every failed read.</param>
 /// <param name="empty">What is known of the database in this state.</param>
-/// <param name="skipped">As <see cref="OrderedStoreOptions.SkippedDeletions"/>.</param>
+/// <param name="skipped">Told how many deletions each page has stepped over.</param>
 #pragma warning disable CA1001 // The last user ends it.
 internal sealed class RocksView(
-    RocksDatabase database, RocksState state, Action<StoreException> failed, EmptyRanges empty, Action<long>? skipped)
+    RocksDatabase database, RocksState state, Action<StoreException> failed, EmptyRanges empty, Action<long> skipped)
     : BaseView(StoreEngine.RocksDb, state.Applied, KeyRanges.None)
 #pragma warning restore CA1001
 {
@@ -132,7 +132,7 @@ internal sealed class RocksView(
         {
             using var watch = new DeletionWatch(empty, [.. descending ? end : first], descending, rowsMax);
             var hasMore = reader.ReadPage(first, end, descending, rowsMax, rows, valueBytesMax, watch);
-            skipped?.Invoke(watch.Skipped);
+            skipped(watch.Skipped);
             return hasMore;
         }
         catch (StoreException failure) when (failure.Failure != StoreFailure.SnapshotExpired)

@@ -45,6 +45,33 @@ public sealed class DeletedKeysTests : IDisposable
     }
 
     [Fact]
+    public async Task A_row_that_comes_and_goes_between_two_flushes_leaves_no_deletion()
+    {
+        await FlushAsync(puts: [0, 1, 9], deletes: []);
+        Write(puts: [1, 2, 3], deletes: []);
+        await FlushAsync(puts: [], deletes: [1, 2, 3]);
+
+        Assert.Equal(("0 9", 1), List(3));
+    }
+
+    [Fact]
+    public async Task Deletions_between_rows_are_compacted_once_they_have_cost_the_listings_much()
+    {
+        const int Rows = 2_000;
+        await FlushAsync(puts: Enumerable.Range(0, 10 * Rows), deletes: []);
+        await FlushAsync(puts: [], deletes: Enumerable.Range(0, 10 * Rows).Where(number => number % 10 != 0));
+        var (keys, each) = List(Rows);
+        Assert.Equal(9 * Rows, each);
+
+        for (var total = each; total < Reclaimer.SkippedDeletionsMin - each; total += each)
+        {
+            Assert.Equal(each, List(Rows).Skipped);
+        }
+
+        await UntilAsync(() => List(Rows) == (keys, 0), () => "the listings have caused no compaction");
+    }
+
+    [Fact]
     public async Task Deletions_that_only_the_read_ahead_meets_are_stepped_over_once()
     {
         await FlushAsync(puts: Enumerable.Range(0, 5_002), deletes: []);
