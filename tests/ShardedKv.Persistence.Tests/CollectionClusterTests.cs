@@ -84,6 +84,7 @@ public sealed class CollectionClusterTests
         await SkvAsync(cluster, 0, "backup", "--out", folder.Sub("local"));
         Assert.Contains("\"format\": 1", await ManifestAsync("global"), StringComparison.Ordinal);
         Assert.Contains("\"format\": 2", await ManifestAsync("local"), StringComparison.Ordinal);
+        await StoredFolder.PackIfAskedAsync("SKV_BACKUP_FIXTURE", folder.Sub("local"));
 
         foreach (var first in (int[])[0, 32])
         {
@@ -96,6 +97,25 @@ public sealed class CollectionClusterTests
         }
 
         Task<string> ManifestAsync(string name) => File.ReadAllTextAsync(Path.Combine(folder.Sub(name), "backup.json"));
+    }
+
+    /// <remarks>The test above writes such a file if SKV_BACKUP_FIXTURE has its path.</remarks>
+    [Theory, InlineData("266c5482")]
+    public async Task A_stored_backup_is_restored_with_its_indexes_into_other_shards(string commit)
+    {
+        using var folder = new TestFolder();
+        var file = Path.Combine(AppContext.BaseDirectory, "Fixtures", "Backups", $"{commit}.tar.gz");
+        await StoredFolder.UnpackAsync(file, Directory.CreateDirectory(folder.Sub("backup")).FullName);
+        await using var cluster =
+            await RunningCluster.StartAsync(folder.Sub("data"), FreePorts.Blocks(1), "--nodes", "1", "--shards", "5");
+        using var client = new KvClient(new KvClientOptions(cluster.Addresses));
+
+        await SkvAsync(cluster, 0, "restore", "--from", folder.Sub("backup"));
+
+        await Unique.PutAsync(client, "after", new(0, 100));
+        var numbers = Unique.FindAsync(client, ByNumber.All()).Select(entry => entry.Value.Number);
+        Assert.Equal(Enumerable.Range(0, 101), await numbers.ToListAsync());
+        await Assert.ThrowsAsync<KvIndexException>(() => Unique.PutAsync(client, "twin", new(0, 3)));
     }
 
     [Fact]
