@@ -16,7 +16,7 @@ internal static class CollectionVerbs
     private const string Repeatable = " If it is interrupted, run it again.";
 
     public static Command List() => Create(
-        new("collections", "List the typed collections, their indexes, and what is wrong with them."),
+        new("collections", "List the collections. Shows their indexes, and what is wrong with them."),
         async (client, _, cancellation) =>
         {
             var notes = await CollectionNotes.AllAsync(client, ReadTier.Linearizable, cancellation)
@@ -33,7 +33,7 @@ internal static class CollectionVerbs
     public static Command Migrate() => Change(
         new(
             "migrate-collection",
-            "Give a collection of an earlier release local indexes, which are faster. It serves meanwhile, but from "
+            "Give an older collection local indexes. They are faster. It serves meanwhile, but from "
             + "the start, programs with older packages can no longer put or look up. This cannot be undone."
             + Repeatable),
         async (store, _, cancellation) =>
@@ -62,7 +62,7 @@ internal static class CollectionVerbs
     {
         var yes = new Option<bool>("--yes") { Description = "Delete the values. Without this, they are only counted." };
         return Change(
-            new("drop-collection", "Delete a collection with all of its values and indexes." + Repeatable) { yes },
+            new("drop-collection", "Delete a collection and its values." + Repeatable) { yes },
             async (store, arguments, cancellation) =>
             {
                 var count = new Scan(store.Keys.Values) { Content = ScanContent.Count };
@@ -102,7 +102,7 @@ internal static class CollectionVerbs
     private static Command Change(
         Command command, Func<CollectionStore, ParseResult, CancellationToken, Task<string>> change)
     {
-        var name = new Argument<string>("collection")
+        var name = new Argument<string>("name")
         {
             Description = "The collection's name as 'skv collections' shows it, with the prefix of its view.",
         };
