@@ -62,6 +62,19 @@ internal sealed class Follower(ReplicaState state, Installing installing)
         state.Sleep.Begin();
     }
 
+    /// <summary>The leader of this term has named the index for the forwarded reads.</summary>
+    /// <remarks>That index is committed. If the entry here is of this term, the log matches the leader's up to it
+    /// (Raft §5.3), so the reads need not wait for the next append to say so.</remarks>
+    public void Answered(ReadIndexReply reply)
+    {
+        if (state.Log.TermAt(reply.Index) == state.Term)
+        {
+            state.Cursor.CommitTo(reply.Index);
+        }
+
+        state.Forwarded.Answered(reply, state.Outbox.ReadStates);
+    }
+
     private void Hear(ReplicaId leader)
     {
         Invariant.Holds(state.Role != ReplicaRole.Leader, "a term has one leader");

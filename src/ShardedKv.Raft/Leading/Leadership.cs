@@ -237,10 +237,26 @@ internal sealed class Leadership
         }
     }
 
-    /// <summary>A member's reads join the next round. Who is none any more gets no answer and gives up.</summary>
+    /// <summary>A member asks for the index of its reads. A former member gets no answer, and gives up.</summary>
+    /// <remarks>The request shows that its sender was still in this term after those reads began. If the sender and
+    /// this leader are a quorum, as two of three voters are, a round could prove no more than that.</remarks>
     public void Asked(RequestReadIndex request)
     {
-        if (Followers.Find(request.From) is not null)
+        if (Followers.Find(request.From) is not { } follower)
+        {
+            return;
+        }
+
+        var areQuorum = _state.Members.Current.IsQuorum(voter => voter == _state.Self || voter == request.From);
+        if (areQuorum && _state.HasCommittedInTerm)
+        {
+            Quiescing.Stop();
+            Confirmed(new RoundRead(request.From, request.Request), _state.Cursor.Commit);
+
+            // A follower of an earlier release learns the commit index only from appends.
+            follower.HeartbeatDue |= follower.SentCommit < _state.Cursor.Commit;
+        }
+        else
         {
             Reads.Add(request.From, request.Request);
         }

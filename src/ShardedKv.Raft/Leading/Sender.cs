@@ -210,7 +210,9 @@ internal sealed class Sender(ReplicaState state, Leadership leadership)
     }
 
     private void Append(
-        Progress follower, LogPosition previous, ImmutableArray<Entry> entries, bool checksForGap = false) =>
+        Progress follower, LogPosition previous, ImmutableArray<Entry> entries, bool checksForGap = false)
+    {
+        follower.SentCommit = LogIndex.Min(state.Cursor.Commit, new(previous.Index.Value + entries.Length));
         state.Outbox.SendNow.Add(new AppendEntries(previous, entries, state.Cursor.Commit, leadership.Reads.Round)
         {
             ChecksForGap = checksForGap,
@@ -218,6 +220,7 @@ internal sealed class Sender(ReplicaState state, Leadership leadership)
             To = follower.Replica,
             Term = state.Term,
         });
+    }
 
     /// <summary>Before the log's start the place that every log holds: a heartbeat there is always accepted.</summary>
     private LogPosition Known(LogIndex index) =>

@@ -75,8 +75,7 @@ internal sealed class Dispatcher(ReplicaState state, Election election, Follower
                 state.Leadership?.Asked(request);
                 break;
             case ReadIndexReply reply:
-                // Only the leader that was asked knows the request: another would have ended it.
-                state.Forwarded.Answered(reply, state.Outbox.ReadStates);
+                follower.Answered(reply);
                 break;
             default:
                 throw new InvariantException("every type of message is handled");

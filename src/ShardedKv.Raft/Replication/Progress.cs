@@ -46,8 +46,11 @@ internal sealed class Progress(ReplicaId replica, LogIndex next, InFlight inFlig
     /// <summary>As in <see cref="Raft.Replica.SetReadOnlyLearners"/>.</summary>
     public bool IsReadOnly { get; set; }
 
-    /// <summary>A sleeping leader owes this follower a heartbeat, which the others do not get.</summary>
+    /// <summary>The leader owes this follower a heartbeat, which the others do not get.</summary>
     public bool HeartbeatDue { get; set; }
+
+    /// <summary>The index up to which the last append has let this follower commit.</summary>
+    public LogIndex SentCommit { get; set; }
 
     /// <summary>A sleeping leader has sent this follower a reminder, and has not heard from it since.</summary>
     public bool IsReminded { get; set; }

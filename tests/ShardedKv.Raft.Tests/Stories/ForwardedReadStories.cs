@@ -47,6 +47,49 @@ public sealed class ForwardedReadStories
     }
 
     [Fact]
+    public void One_of_three_voters_needs_only_the_leaders_answer()
+    {
+        var cluster = Led(3, "v1");
+        cluster.Propose(1, "v2");
+        cluster.Settle();
+        cluster.Lose = message => message is not (RequestReadIndex or ReadIndexReply);
+
+        var read = cluster.ForwardRead(2);
+        cluster.Settle();
+
+        Assert.Equal(["v1", "v2"], read.Seen);
+    }
+
+    [Fact]
+    public void A_follower_that_ignores_the_answers_index_learns_it_from_a_heartbeat_at_once()
+    {
+        var cluster = Led(3, "v1");
+        cluster.Propose(1, "v2");
+        cluster.Settle();
+        cluster.Lose = message => message is ReadIndexReply;
+
+        cluster.ForwardRead(2);
+        cluster.Settle();
+
+        Assert.Equal(["v1", "v2"], cluster.ValuesOf(2));
+    }
+
+    [Fact]
+    public void The_answers_index_does_not_commit_an_entry_that_the_leader_has_replaced()
+    {
+        var cluster = Led(3, "v1");
+        cluster.Isolate(1);
+        cluster.Propose(1, "lost");
+        cluster.Campaign(2);
+        cluster.Settle();
+
+        cluster.Deliver(new ReadIndexReply(1, new LogIndex(3)) { From = Two, To = One, Term = new Term(2) });
+        cluster.Settle();
+
+        Assert.Equal(["v1"], cluster.ValuesOf(1));
+    }
+
+    [Fact]
     public void A_learner_serves_them_too()
     {
         var cluster = LedWithLearner();
