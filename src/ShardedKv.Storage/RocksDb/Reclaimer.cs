@@ -11,6 +11,12 @@ internal sealed class Reclaimer(RocksDatabase database, Waste waste, Action comp
     /// <summary>Scans step over so many deletions in about a fifth of a second.</summary>
     public const long SkippedDeletionsMin = 1_000_000;
 
+    /// <summary>After every so many pages of scans, their seeks are weighed against a compaction.</summary>
+    public const long PagesMin = 8_192;
+
+    /// <summary>To seek in one more file takes longer than to compact so many bytes.</summary>
+    private const int BytesPerSeek = 256;
+
     /// <summary>To step over a deletion takes longer than to compact so many bytes.</summary>
     private const int BytesPerSkippedDeletion = 8;
 
@@ -25,6 +31,7 @@ internal sealed class Reclaimer(RocksDatabase database, Waste waste, Action comp
     private long changedAt;
     private TimeSpan rest;
     private long skippedDeletions;
+    private long pagesSinceFlush;
 
     /// <summary>What no compaction has begun to free.</summary>
     public Waste Waste { get; set; } = waste;
@@ -33,10 +40,15 @@ internal sealed class Reclaimer(RocksDatabase database, Waste waste, Action comp
 
     public bool HasWork(long liveBytes, bool savesSpace) => Due(Space(liveBytes), savesSpace) is not null;
 
-    /// <summary>Counts the deletions that a scan has stepped over. From any thread.</summary>
+    /// <summary>Counts a page of a scan, and the deletions that it has stepped over. From any thread.</summary>
     /// <returns>Whether it is time to call <see cref="Step"/>.</returns>
-    public bool CountSkipped(long deletions) =>
-        Interlocked.Add(ref skippedDeletions, deletions) % SkippedDeletionsMin < deletions;
+    public bool CountPage(long deletions)
+    {
+        var hasSkippedMany = Interlocked.Add(ref skippedDeletions, deletions) % SkippedDeletionsMin < deletions;
+        return Interlocked.Increment(ref pagesSinceFlush) % PagesMin == 0 || hasSkippedMany;
+    }
+
+    public void Flushed() => Volatile.Write(ref pagesSinceFlush, 0);
 
     /// <summary>Begins the next compaction if it is time for one.</summary>
     /// <returns>When to call it again; infinite if nothing is left to free.</returns>
@@ -74,16 +86,29 @@ internal sealed class Reclaimer(RocksDatabase database, Waste waste, Action comp
 
         Begin(due, due == Reclaim.Blobs ? ShareOfBlobs(space.BlobBytes, freeBytes()) : 0);
         Waste = Waste.Without(due, liveBytes);
+        Volatile.Write(ref pagesSinceFlush, 0);
         return Poll;
     }
 
+    private Reclaim? Due(SpaceInUse space, bool savesSpace) => Waste.Due(space, savesSpace)
+        ?? (DeletionsSlowScans() || (!savesSpace && FlushesSlowScans()) ? Reclaim.Everything : null);
+
+    /// <summary>Each page of a scan seeks in every level and every unmerged flush, and only further flushes make
+    /// RocksDB merge those. Only the seeks since the last flush count, because under many writes a compaction's gain
+    /// would not last.</summary>
+    private bool FlushesSlowScans() =>
+        Volatile.Read(ref pagesSinceFlush) is >= PagesMin and var pages
+        && pages * (SortedRuns() - 1) * BytesPerSeek >= database.Sizes.FileBytes;
+
+    /// <summary>The files of level 0 overlap each other, and those of any other level do not.</summary>
+    private long SortedRuns() => Enumerable.Range(0, RocksOptions.Levels)
+        .Sum(level => Math.Min(database.Property($"num-files-at-level{level}"), level == 0 ? long.MaxValue : 1));
+
     /// <summary>The deletions of an index whose fields often change lie between its rows, where no seek passes them.
     /// A compaction is due once they have cost the scans more time than it takes.</summary>
-    private Reclaim? Due(SpaceInUse space, bool savesSpace) => Waste.Due(space, savesSpace)
-        ?? (Volatile.Read(ref skippedDeletions) is >= SkippedDeletionsMin and var skipped
-            && skipped * BytesPerSkippedDeletion >= database.Sizes.FileBytes
-                ? Reclaim.Everything
-                : null);
+    private bool DeletionsSlowScans() =>
+        Volatile.Read(ref skippedDeletions) is >= SkippedDeletionsMin and var skipped
+        && skipped * BytesPerSkippedDeletion >= database.Sizes.FileBytes;
 
     private SpaceInUse Space(long liveBytes)
     {

@@ -83,6 +83,7 @@ internal sealed class RocksBase : IStoreBase
             database.Ingest(FlushFiles.Left(Path));
             (state, empty) = (written.Value.State, stillEmpty);
             reclaimer.Waste = written.Value.Add(reclaimer.Waste);
+            reclaimer.Flushed();
             written = null;
             FlushFiles.Delete(Path);
         }
@@ -157,7 +158,7 @@ internal sealed class RocksBase : IStoreBase
     private void Skipped(long deletions)
     {
         options.SkippedDeletions?.Invoke(deletions);
-        if (deletions > 0 && reclaimer.CountSkipped(deletions))
+        if (reclaimer.CountPage(deletions))
         {
             askToTidy?.Invoke();
         }

@@ -72,6 +72,28 @@ public sealed class DeletedKeysTests : IDisposable
     }
 
     [Fact]
+    public async Task Flushes_are_merged_once_many_listings_have_sought_in_each_since_the_last_one()
+    {
+        for (var flush = 1; flush <= 3; flush++)
+        {
+            await FlushAsync(puts: [flush], deletes: []);
+            for (var page = 1; page < Reclaimer.PagesMin; page++)
+            {
+                List(1);
+            }
+        }
+
+        var files = TableFiles();
+        Assert.InRange(files, 3, int.MaxValue);
+
+        Assert.Equal("1 2 3", List(3).Keys);
+
+        await UntilAsync(() => TableFiles() < files, () => "the listings have caused no compaction");
+
+        int TableFiles() => Directory.GetFiles(directory.Of("store.db"), "*.sst").Length;
+    }
+
+    [Fact]
     public async Task Deletions_that_only_the_read_ahead_meets_are_stepped_over_once()
     {
         await FlushAsync(puts: Enumerable.Range(0, 5_002), deletes: []);
