@@ -116,6 +116,10 @@ internal sealed class CoordinatorRunner<TClient>(
         {
             Start(pending, coordinator, now);
         }
+        else if (RequestPlans.MayBeDeferred(request))
+        {
+            caller.CallWithNextWrite(pending, now);
+        }
         else
         {
             caller.Call(pending, now);

@@ -62,6 +62,9 @@ internal static class RequestPlans
             _ => null,
         };
 
+    /// <summary>Whether a clean-up holds nobody up. A confirmation only lets a shard forget a decision.</summary>
+    public static bool MayBeDeferred(KvRequest cleanUp) => cleanUp is TransactionStep { Kind: StepKind.Confirm };
+
     /// <summary>Identifies background work that must not run twice at once. A leader reports an unfinished transaction
     /// each time it looks, and more of the same requests would keep a busy shard busy.</summary>
     /// <returns>Null for other requests.</returns>

@@ -25,7 +25,13 @@ internal sealed class ShardCaller<TClient>(
     RegionSessions sessions,
     KnownLeaders leaders)
 {
+    /// <summary>Far less than the time after which a shard looks after its transactions by itself.</summary>
+    public const long DeferredMillisecondsMax = 50;
+
     private const int RedirectsMax = 3;
+
+    /// <summary>The writes that wait for another write to their group.</summary>
+    private readonly Dictionary<GroupId, List<PendingRequest<TClient>>> _deferred = [];
 
     public LinkMap Links { get; set; } = FittedWaits.Unmeasured;
 
@@ -68,6 +74,16 @@ internal sealed class ShardCaller<TClient>(
         var pending = table.NewInternal(request, deadline, (reply, at) => onReply(reply, at ?? default));
         Call(pending, now);
         return pending;
+    }
+
+    /// <summary>Starts a write that nobody waits for. It leaves with the next write to its group, and so shares that
+    /// one's messages, log entry and syncs. If none comes soon, it leaves by itself.</summary>
+    public void CallWithNextWrite(PendingRequest<TClient> write, MonotonicTime now)
+    {
+        table.Add(write);
+        (write.IsStarted, write.WakeAt) = (true, now.Milliseconds + DeferredMillisecondsMax);
+        var group = routes.ShardOf(write.Request).Group;
+        (_deferred.GetValueOrDefault(group) ?? (_deferred[group] = [])).Add(write);
     }
 
     /// <summary>Handles a replica's reply to an attempt.</summary>
@@ -226,6 +242,14 @@ internal sealed class ShardCaller<TClient>(
         if (request.Follower is { InFlight: false, IsAnswered: false } follower)
         {
             Attempt(follower, now);
+        }
+
+        if (request.IsWrite && _deferred.Count > 0 && _deferred.Remove(request.Group, out var deferred))
+        {
+            foreach (var write in deferred.Where(static write => write is { Attempts: 0, IsAnswered: false }))
+            {
+                Attempt(write, now);
+            }
         }
     }
 

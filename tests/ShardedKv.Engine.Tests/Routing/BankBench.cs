@@ -166,6 +166,14 @@ internal sealed class BankBench
         }
     }
 
+    /// <summary>Also waits for the confirmations that no other write has taken along.</summary>
+    public void SettleConfirmations()
+    {
+        Settle();
+        Pass(ShardCaller<string>.DeferredMillisecondsMax);
+        Settle();
+    }
+
     /// <summary>Everything arrives while this much time passes.</summary>
     public void Run(int milliseconds, int step = 10)
     {

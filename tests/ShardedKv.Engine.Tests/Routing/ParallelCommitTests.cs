@@ -42,7 +42,7 @@ public sealed class ParallelCommitTests
 
         Assert.Equal((expected, 0), (rounds, _bench.LockedKeys));
         _bench.IsDelayed = _ => false;
-        _bench.Settle();
+        _bench.SettleConfirmations();
         Assert.Null(_bench.Group.Machine.FirstUnfinished);
     }
 

@@ -28,6 +28,21 @@ public class TransactionTests
 
     protected TransactionTests(int level) => (_level, _bench) = (level, new BankBench(level: level));
 
+    [Fact]
+    public void A_confirmation_leaves_with_the_next_write_to_its_group()
+    {
+        _bench.Do(new Transaction([], [new Increment(Keys[0]), new Increment(Keys[1])], []));
+        _bench.Do(new Get(Keys[0]));
+        _bench.Settle();
+        Assert.NotNull(_bench.Group.Machine.FirstUnfinished);
+
+        _bench.Ask("next", new Increment(Keys[0]));
+
+        Assert.Equal(2, _bench.UnderWay.Count());
+        _bench.Settle();
+        Assert.Null(_bench.Group.Machine.FirstUnfinished);
+    }
+
     [Theory]
     [InlineData(0, 0), InlineData(0, 1), InlineData(1, 0), InlineData(2, 1)]
     public void What_is_compared_decides_which_list_is_done(int one, int other)
@@ -129,9 +144,7 @@ public class TransactionTests
 
             var end = Texts(bench.Do(new Transaction([], [.. Keys.Select(key => new Get(key))], [])));
             Assert.True(end.Sum(long.Parse) == Accounts * Each, $"seed {(100 * seed) + part}: {string.Join(' ', end)} in the end");
-            while (bench.Step())
-            {
-            }
+            bench.SettleConfirmations();
 
             Assert.Null(bench.Group.Machine.FirstUnfinished);
             Assert.DoesNotContain(
@@ -268,9 +281,7 @@ public class TransactionTests
     {
         var transaction = new Transaction([], [.. Keys[..3].Select(key => new Increment(key))], []);
         _bench.Do(transaction);
-        while (_bench.Step())
-        {
-        }
+        _bench.SettleConfirmations();
 
         _bench.Ask("one", transaction, deadline: TimeSpan.FromSeconds(1));
         for (var prepared = 0; prepared < 2; prepared++)
