@@ -30,7 +30,6 @@ internal static class CollectionsPart
         }
 
         LoadProcess[] all = [.. ours.Select(one => one.Store.First), .. peers.Select(one => one.Store)];
-        var smallest = new Dictionary<string, Outcome[]>();
         foreach (var values in options.Values)
         {
             foreach (var store in all)
@@ -43,21 +42,32 @@ internal static class CollectionsPart
 
             foreach (var (step, name, _) in Workloads.Where(one => options.HasAny($"collections-{one.Step}")))
             {
-                var (operation, title) = (DocumentLoad.OperationOf(step, values), $"{name}, {values:n0} values");
+                var (operation, title) = (DocumentLoad.OperationOf(step, values), TitleOf(name, values));
                 var builds = ours.As((build, nodes) => nodes.As(build, operation));
-                var outcomes = await rounds.MeasureAsync(
+                await rounds.MeasureAsync(
                     options.Clients ?? Callers, [new(title, builds)], peers.As((peer, one) => one.As(peer, operation)));
-                Outcome[] own = [.. builds.Select(build => outcomes[build])];
-                if (!smallest.TryAdd(step, own))
-                {
-                    rounds.Findings.Add(new Finding(
-                        $"{title}: processor time, times that with {options.Values[0]:n0}",
-                        [.. own.Zip(smallest[step], (large, small) => large.Microseconds / small.Microseconds)],
-                        GrowthOfCostMax));
-                }
+                rounds.Findings.AddRange(GrowthOfCosts(rounds.Rows, name, options.Values[0], values));
             }
 
             await Task.WhenAll(all.Select(store => store.DoAsync(DocumentLoad.OperationOf("check", values))));
         }
+    }
+
+    private static string TitleOf(string workload, int values) => $"{workload}, {values:n0} values";
+
+    /// <summary>One finding for each number of callers.</summary>
+    private static IEnumerable<Finding> GrowthOfCosts(List<Row> rows, string workload, int fewest, int values)
+    {
+        return RowsWith(values).Where(_ => values > fewest).Zip(RowsWith(fewest), (large, small) => new Finding(
+            $"{large.Workload}, {large.Callers} callers: processor time, times that with {fewest:n0}",
+            [.. BuildsIn(large).Zip(BuildsIn(small), (more, fewer) => more.Microseconds / fewer.Microseconds)],
+            GrowthOfCostMax));
+
+        // The last row for a number of callers is that of the earlier build, if one runs.
+        IEnumerable<Row> RowsWith(int size) => rows.Where(row => row.Workload == TitleOf(workload, size))
+            .GroupBy(row => row.Callers, (_, ofCallers) => ofCallers.Last());
+
+        static Outcome[] BuildsIn(Row row) =>
+            row is { IsWithPeer: false, Other: { } earlier } ? [row.Ours, earlier] : [row.Ours];
     }
 }
