@@ -145,6 +145,7 @@ internal sealed class Delivery(PeerLinkOptions options, IActorRef link, IActorRe
             var request = new ReplicaRequest(new Correlation((long)item.Correlation), item.Read, item.Body.Memory)
             {
                 Parent = item.Parent.Length > 0 ? item.Parent : null,
+                SenderTerm = item.SenderTerm > 0 ? new(group, new(item.SenderReplica), new(item.SenderTerm)) : null,
             };
             if (item.Read && hosted.Groups.TryGetValue(group, out var replica)
                 && options.Reads?.TryTake(group, request, link, replica.Actor) == true)

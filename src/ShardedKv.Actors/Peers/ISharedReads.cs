@@ -13,7 +13,7 @@ internal interface ISharedReads
     /// <returns>False if the request has to go to the replica.</returns>
     bool TryTake(GroupId group, in ReplicaRequest request, IActorRef origin, IActorRef replica);
 
-    /// <summary>Sends a round for the reads that wait, if it is time for one.</summary>
+    /// <summary>Answers the reads that need no round, and sends one for the others if it is time.</summary>
     void Flush();
 
     /// <param name="link">The link that has brought them.</param>

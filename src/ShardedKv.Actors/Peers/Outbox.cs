@@ -68,6 +68,8 @@ internal sealed class Outbox(PeerSettings settings, RepliesInTransit? replies = 
             Read = request.IsRead,
             Body = UnsafeByteOperations.UnsafeWrap(request.Body),
             Parent = request.Parent ?? "",
+            SenderReplica = request.SenderTerm?.Voter.Value ?? 0,
+            SenderTerm = request.SenderTerm?.Term.Value ?? 0,
         },
         request.Body.Length);
 

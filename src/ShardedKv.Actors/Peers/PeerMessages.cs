@@ -7,6 +7,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Routing;
+using ShardedKv.Engine.Replicas;
 using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
 
@@ -27,6 +28,10 @@ internal readonly record struct ReplicaRequest(Correlation Correlation, bool IsR
 {
     /// <summary>The span that this is a part of (<see cref="Spans"/>); null: nobody follows the request.</summary>
     public string? Parent { get; init; }
+
+    /// <summary>For a read: the term of the group's replica on the sending node, taken after the read began. Null if
+    /// that node has none. It can save the leader a round (<see cref="SharedRounds{TRead}"/>).</summary>
+    public TermCheck? SenderTerm { get; init; }
 }
 
 /// <summary>To a replica: requests that came together, and whom to answer.</summary>

@@ -3,13 +3,15 @@ using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors.Metrics;
 using ShardedKv.Actors.Replicas;
+using ShardedKv.Actors.Threads;
 using ShardedKv.Actors.Traces;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Collections;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Engine.Routing;
-using ShardedKv.Engine.Scans;
+using ShardedKv.Storage;
 
 namespace ShardedKv.Actors.Regions;
 
@@ -150,14 +152,15 @@ internal sealed class DirectLookups(DirectReads direct, RequestInstruments instr
             round.Ports[0].OnDisk(() =>
             {
                 Interlocked.Add(ref _waiting, -some.Length);
-                foreach (var one in some)
+                try
                 {
-                    if (one == round.Lookups[^1])
-                    {
-                        Follow(round);
-                    }
-
-                    one.SetResult(Read(one.Lookup, round));
+                    Read(some, round);
+                }
+                catch (Exception failure) when (failure is StoreException or ObjectDisposedException)
+                {
+                    // The ordinary reads that follow meet the same failure, and report it.
+                    Array.ForEach(some, one => one.TrySetResult(null));
+                    Follow(round);
                 }
             });
         }
@@ -184,28 +187,31 @@ internal sealed class DirectLookups(DirectReads direct, RequestInstruments instr
         lookups.ForEach(one => one.SetResult(null));
     }
 
-    /// <returns>Null if the region has to do it.</returns>
-    private KvReply? Read(Scan lookup, Round round)
+    /// <summary>The lookups share one snapshot of each group.</summary>
+    private void Read(Waiting[] lookups, Round round)
     {
-        var (meta, configuration) = (round.Routes.Meta, round.Routes.Configuration);
-        if (!direct.MayUseAll(configuration))
+        List<HeldStore> stores = new(round.Ports.Length);
+        try
         {
-            return null;
-        }
-
-        var coordinator = new ScanCoordinator(lookup, meta.FeatureLevel);
-        foreach (var (number, part) in coordinator.Begin(configuration, meta.Limits.Hashing).Index())
-        {
-            var group = round.Routes.ShardOf(part).Group;
-            if (Array.Find(round.Ports, port => port.Group == group)?.TryLookUp(part) is not Scanned page)
+            Array.ForEach(round.Ports, port => stores.Add(port.Hold()));
+            IndexSource[] sources = [.. stores.Select(held => held.Generation.Shards!.IndexSourceAt(held.Snapshot))];
+            var local = direct.MayUseAll(round.Routes.Configuration)
+                ? new LocalLookups(sources, round.Routes.Configuration, round.Routes.Meta.Limits.Hashing)
+                : null;
+            foreach (var one in lookups)
             {
-                return null;
+                if (one == round.Lookups[^1])
+                {
+                    Follow(round);
+                }
+
+                one.SetResult(local?.Read(one.Lookup));
             }
-
-            coordinator.Take(number, round.Routes.WithCluster(page));
         }
-
-        return coordinator.Answer;
+        finally
+        {
+            stores.ForEach(held => held.Dispose());
+        }
     }
 
     private sealed class Waiting(Scan lookup)
@@ -225,7 +231,13 @@ internal sealed class DirectLookups(DirectReads direct, RequestInstruments instr
 
         public TimeSpan Age => Stopwatch.GetElapsedTime(_beganAt);
 
-        public void Ask() => Array.ForEach(Ports, port => port.Ask(this));
+        /// <summary>The replicas take their turns on this thread, so their messages to a node leave in one frame.
+        /// </summary>
+        public void Ask()
+        {
+            using var stretch = RequestThreads.Begin();
+            Array.ForEach(Ports, port => port.Ask(this));
+        }
 
         public override void Answer()
         {

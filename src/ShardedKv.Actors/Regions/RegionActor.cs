@@ -389,7 +389,8 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
         }
         else if (_links.TryGetValue(target, out var link))
         {
-            link.Tell(new SendRequest(pending.Group, request));
+            var term = request.IsRead ? _partitions.Shared?.OwnTermIn(pending.Group) : null;
+            link.Tell(new SendRequest(pending.Group, request with { SenderTerm = term }));
         }
         else
         {

@@ -23,25 +23,35 @@ internal sealed class SharedReads(DirectReads direct, NodeClock clock) : IShared
     {
         if (!request.IsRead || direct.Routes is not { Meta.FeatureLevel: >= FeatureLevels.SharedRounds }
             || direct.PortOf(group) is not { } port
-            || PendingReads<Caller>.Decode(request.Body)?.AsPlainRead is not { } get
-            || port.TryReadUnconfirmed(get) is not var (claim, reply))
+            || PendingReads<Caller>.Decode(request.Body) is not { } read
+            || port.TryReadUnconfirmed(read) is not var (claim, reply))
         {
             return false;
         }
 
         lock (_gate)
         {
-            return _rounds.TryAdd(
-                claim, new WaitingRead(origin, replica, request, reply), (reply as Found)?.Value.Length ?? 0);
+            var waiting = new WaitingRead(origin, replica, request, reply);
+            return _rounds.TryAdd(claim, waiting, (reply as Found)?.Value.Length ?? 0, request.SenderTerm);
         }
     }
+
+    /// <summary>The <see cref="ReplicaRequest.SenderTerm"/> for a read that this node sends now.</summary>
+    public TermCheck? OwnTermIn(GroupId group) =>
+        direct.Routes is { Meta.FeatureLevel: >= FeatureLevels.SenderTerms } ? direct.PortOf(group)?.CurrentTerm : null;
 
     public void Flush()
     {
         (long Round, List<TermCheck> Questions)? begun;
+        List<WaitingRead>? ready;
         lock (_gate)
         {
-            begun = _rounds.Begin(clock.Now);
+            (begun, ready) = (_rounds.Begin(clock.Now), _rounds.TakeReady());
+        }
+
+        if (ready is not null)
+        {
+            Show(ready);
         }
 
         if (begun is not var (round, questions))
@@ -77,13 +87,7 @@ internal sealed class SharedReads(DirectReads direct, NodeClock clock) : IShared
         }
 
         Flush();
-        var callers = default(CallerReplies);
-        foreach (var read in confirmed)
-        {
-            callers.Add(new Caller(read.Origin, read.Request.Correlation), read.Reply);
-        }
-
-        callers.Send();
+        Show(confirmed);
     }
 
     public void Tick(LinkMap links)
@@ -101,6 +105,17 @@ internal sealed class SharedReads(DirectReads direct, NodeClock clock) : IShared
         }
 
         Flush();
+    }
+
+    private static void Show(List<WaitingRead> confirmed)
+    {
+        var callers = default(CallerReplies);
+        foreach (var read in confirmed)
+        {
+            callers.Add(new Caller(read.Origin, read.Request.Correlation), read.Reply);
+        }
+
+        callers.Send();
     }
 
     private readonly record struct WaitingRead(

@@ -108,13 +108,6 @@ internal sealed class GroupStore : IDisposable
         return replies;
     }
 
-    /// <summary>Answers one read of rows that never expire.</summary>
-    public KvReply? Read(KvRequest request)
-    {
-        using var held = Hold();
-        return held.Generation.Shards?.Serve(request, held.Snapshot, now: default);
-    }
-
     /// <summary>As <see cref="ShardGroupMachine.ServeFromMemory"/>, for values too small to be charged to the node's
     /// memory. It never waits.</summary>
     public KvReply? ReadFromMemory(Get request, LogIndex reached, LogTime now, ClusterId? cluster)

@@ -6,7 +6,6 @@ using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
-using ShardedKv.Storage;
 
 namespace ShardedKv.Actors.Replicas;
 
@@ -25,6 +24,10 @@ internal sealed class ReadPort(ReplicaSpec spec, GroupStore store, IActorRef rep
 
     public bool IsOpen => _store is not null;
 
+    /// <summary>The term after which this replica has not voted; null if it takes no part in its group now.</summary>
+    public TermCheck? CurrentTerm =>
+        _permit is { } permit && IsOpen ? new(Group, spec.Replica, permit.Standing.Term) : null;
+
     public Action<Action> OnDisk => spec.OnDisk;
 
     /// <summary>To be called before each of the replica's effects, and after the last.</summary>
@@ -41,21 +44,12 @@ internal sealed class ReadPort(ReplicaSpec spec, GroupStore store, IActorRef rep
 
     public void Ask(StateQuestion question) => replica.Tell(question, ActorRefs.NoSender);
 
-    /// <summary>Reads a part of a lookup, which may wait for the disk. The caller has made sure that the store is
-    /// current.</summary>
-    /// <returns>Null if the read has to go to a replica's actor.</returns>
-    public KvReply? TryLookUp(KvRequest part)
+    /// <summary>Takes a snapshot for lookups. The caller makes sure that the store is current.</summary>
+    /// <exception cref="ObjectDisposedException">The replica has stopped.</exception>
+    public HeldStore Hold()
     {
-        try
-        {
-            _wasUsed = true;
-            return _store?.Read(part);
-        }
-        catch (Exception failure) when (failure is StoreException or ObjectDisposedException)
-        {
-            // The ordinary read that follows meets the same failure, and reports it.
-            return null;
-        }
+        _wasUsed = true;
+        return _store?.Hold() ?? throw new ObjectDisposedException(nameof(ReadPort));
     }
 
     /// <returns>Whether a read was answered since the last call.</returns>
@@ -72,8 +66,8 @@ internal sealed class ReadPort(ReplicaSpec spec, GroupStore store, IActorRef rep
 
     /// <returns>A reply that must not be shown before a round has confirmed the claim; null if the read has to go to
     /// the replica's actor.</returns>
-    public (LeadClaim Claim, KvReply Reply)? TryReadUnconfirmed(Get request) =>
-        _permit is { } permit && spec.Clock.Now is var now
+    public (LeadClaim Claim, KvReply Reply)? TryReadUnconfirmed(KvRequest read) =>
+        _permit is { } permit && spec.Clock.Now is var now && permit.PlainGetOf(read) is { } request
         && permit.ClaimFor(Group, spec.Replica, request.Tier, now) is { } claim
         && Read(request, permit.Standing.Commit, permit.LogTimeAt(now), cluster: null) is { } reply
             ? (claim, reply)

@@ -186,6 +186,9 @@ public static class FeatureLevels
     /// refuses a value that was indexed by an outdated definition.</summary>
     internal const int LocalIndexes = 52;
 
+    /// <summary>A read that one voter's node sends to another names the sender's term. No entry needs it.</summary>
+    internal const int SenderTerms = LocalIndexes;
+
     /// <summary>By default, the levels up to this one take effect as soon as all nodes know them, as earlier releases
     /// have promised. Every higher level first waits, so that a release can be rolled back.</summary>
     internal const int LastImmediate = ParallelCommits;

@@ -121,6 +121,10 @@ public sealed class ShardGroupMachine : IGroupMachine
     internal KvReply Serve(KvRequest request, IStoreSnapshot snapshot, LogTime now) =>
         ShardRules.Read(request, new ShardReads(OwnershipAt(snapshot), snapshot, now) { Coverages = coverages });
 
+    /// <summary>What lookups need of a snapshot. From any thread.</summary>
+    internal IndexSource IndexSourceAt(IStoreSnapshot snapshot) =>
+        new ShardReads(OwnershipAt(snapshot), snapshot, now: default) { Coverages = coverages }.AsIndexSource();
+
     /// <summary>Answers a get from the rows that are in memory. From any thread.</summary>
     /// <param name="reached">The index that the snapshot must have applied.</param>
     /// <returns><see cref="Found"/> or <see cref="NotFound"/>; null if it takes <see cref="Serve"/> to answer.</returns>

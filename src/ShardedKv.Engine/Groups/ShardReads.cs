@@ -119,10 +119,7 @@ internal readonly struct ShardReads(Ownership view, IStoreSnapshot snapshot, Log
 
         if (refusal is null && isLookup)
         {
-            return LookupRange.Of(scan) is { } lookup
-                ? new IndexRead(request, lookup, shards, snapshot)
-                    .Read(view.Limits.Hashing, IsCurrent(scan.Tier), Coverages!)
-                : Rejections.NoRead;
+            return LookupRange.Of(scan) is { } lookup ? LookUp(request, lookup, shards) : Rejections.NoRead;
         }
 
         if (refusal is not null || scan.View == ScanView.Keys)
@@ -133,6 +130,19 @@ internal readonly struct ShardReads(Ownership view, IStoreSnapshot snapshot, Log
         var only = shards[0];
         var listed = ShardInspection.Read(request, only.Owned, only.Time, only.Now, snapshot);
         return listed with { Mark = KvReply.MarkOf(only.Owned.Shard, only.Revision) };
+    }
+
+    /// <summary>All served shards, for lookups.</summary>
+    public IndexSource AsIndexSource()
+    {
+        var shards = new ListedShard[view.Shards.Length];
+        for (var place = 0; place < shards.Length; place++)
+        {
+            var state = StateOf(view.Shards[place]);
+            shards[place] = new(view.Shards[place], state.Revision, default, default) { HasLocks = state.HasLocks };
+        }
+
+        return new(shards, snapshot, Coverages!);
     }
 
     /// <param name="waiter">The holder of an <see cref="AwaitLock"/>; null for a <see cref="GetLock"/>.</param>
@@ -168,6 +178,17 @@ internal readonly struct ShardReads(Ownership view, IStoreSnapshot snapshot, Log
 
     private static bool IsTooStale(ReadTier tier, ShardId shard, Revision revision) =>
         tier is ReadTier.SessionTier { Token: var token } && revision < token.Of(shard);
+
+    private KvReply LookUp(ScanShard request, LookupRange lookup, ListedShard[] shards)
+    {
+        var reply = new IndexRead(request.Scan, lookup, request.BytesMax, new IndexSource(shards, snapshot, Coverages!))
+            .Read(view.Limits.Hashing, IsCurrent(request.Scan.Tier));
+
+        // The revisions of all shards would cost as much as several values, and few callers at that tier need them.
+        return reply is Scanned page && request.Scan.Tier is not ReadTier.LinearizableTier
+            ? ShardScan.Marked(request, shards, page)
+            : reply;
+    }
 
     private KvReply ValueOf(Get request, OwnedShard owned, Revision revision, LogTime? lockedSince)
     {

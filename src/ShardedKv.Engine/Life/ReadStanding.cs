@@ -11,4 +11,8 @@ namespace ShardedKv.Engine.Life;
 /// <param name="Leads">The members of such a leader; otherwise null.</param>
 internal readonly record struct ReadStanding(
     LogIndex Commit, bool IsSoleVoter, MonotonicTime? LeaseEnd, MonotonicTime? FreshAt, Term Term = default,
-    Membership? Leads = null);
+    Membership? Leads = null)
+{
+    /// <summary>Starving updates have claimed keys here, so the reads of other updates may have to wait.</summary>
+    public bool HasClaimedKeys { get; init; }
+}

@@ -111,7 +111,7 @@ internal sealed class GroupReplica<TOrigin>
     /// <returns>Null if all reads have to come to the replica.</returns>
     public ReadPermit? RenewPermit() => permit = life is { ReadStanding: { } standing, LogTime: { } time }
         && (standing.Leads is not null || !life.IsJoining)
-            ? ReadPermit.Renew(permit, standing, now, time) : null;
+            ? ReadPermit.Renew(permit, standing with { HasClaimedKeys = !claims.IsEmpty }, now, time) : null;
 
     /// <summary>Clients have read under a permit.</summary>
     public void PermitUsed() => handOffs.Used(now);

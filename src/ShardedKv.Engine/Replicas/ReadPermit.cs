@@ -50,6 +50,11 @@ internal sealed record ReadPermit(ReadStanding Standing, MonotonicTime IssuedAt,
             ? new LeadClaim(group, self, Standing.Term, members)
             : null;
 
+    /// <summary>An update's read only waits for claimed keys, so it is a plain get while there are none.</summary>
+    /// <returns>Null if the read has to go to the replica.</returns>
+    public Get? PlainGetOf(KvRequest read) =>
+        (read.Turn is { Use: TurnUse.Wait } && !Standing.HasClaimedKeys ? read.WithTurn(null) : read).AsPlainRead;
+
     /// <summary>The permit's age does not matter here: the replica replaces it before it acts in a later term.
     /// </summary>
     public bool Agrees(ReplicaId self, TermCheck check) => check.Voter == self && check.Term == Standing.Term;

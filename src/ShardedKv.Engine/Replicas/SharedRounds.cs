@@ -5,7 +5,15 @@ using ShardedKv.Raft;
 namespace ShardedKv.Engine.Replicas;
 
 /// <summary>A replica on this node believes that it leads its group in this term, with these members.</summary>
-internal readonly record struct LeadClaim(GroupId Group, ReplicaId Leader, Term Term, Membership Members);
+internal readonly record struct LeadClaim(GroupId Group, ReplicaId Leader, Term Term, Membership Members)
+{
+    /// <summary>Whether the leader and this one voter are a majority in the leader's term.</summary>
+    public bool IsConfirmedBy(TermCheck other)
+    {
+        var leader = Leader;
+        return other.Term == Term && Members.IsQuorum(voter => voter == leader || voter == other.Voter);
+    }
+}
 
 /// <summary>Asks a voter whether it is still in this term. Sent back, it says that the voter is.</summary>
 internal readonly record struct TermCheck(GroupId Group, ReplicaId Voter, Term Term);
@@ -16,6 +24,8 @@ internal readonly record struct TermCheck(GroupId Group, ReplicaId Voter, Term T
 /// <see cref="ReadPermit"/>. It is shown once a majority has said, in answer to a round that began after that, that it
 /// is still in the leader's term. No later leader can then have existed when the permit was taken. Voters answer from
 /// their own permits, which they publish before they vote. A read that is not confirmed goes to its replica.
+/// <para>A read from another voter's node brings that voter's term, which was taken after the read began. If that
+/// completes a majority, no later leader existed when the read began, and it needs no round.</para>
 /// </remarks>
 /// <param name="firstRound">Random, so that an answer to an earlier process matches no round.</param>
 internal sealed class SharedRounds<TRead>(long firstRound)
@@ -39,11 +49,15 @@ internal sealed class SharedRounds<TRead>(long firstRound)
     private MonotonicTime? gathersSince;
     private int bytes;
 
+    /// <summary>The reads that need no round.</summary>
+    private ReadList? ready;
+
     public LinkMap Links { get; set; } = FittedWaits.Unmeasured;
 
     /// <param name="valueBytes">The size of the value that was read.</param>
+    /// <param name="sender">The group's replica on the node that has sent the read, if there is one.</param>
     /// <returns>False if the read has to go to its replica.</returns>
-    public bool TryAdd(in LeadClaim claim, TRead read, int valueBytes)
+    public bool TryAdd(in LeadClaim claim, TRead read, int valueBytes, TermCheck? sender = null)
     {
         var size = BytesPerRead + valueBytes;
         if (bytes + size > BytesMax || (waiting.TryGetValue(claim.Group, out var claimed) && claimed.Claim != claim))
@@ -51,11 +65,21 @@ internal sealed class SharedRounds<TRead>(long firstRound)
             return false;
         }
 
-        claimed ??= waiting[claim.Group] = new Claimed(claim);
-        claimed.Reads.Add(read);
-        claimed.Bytes += size;
+        var list = sender is { } voter && claim.IsConfirmedBy(voter)
+            ? ready ??= new()
+            : claimed ?? (waiting[claim.Group] = new Claimed(claim));
+        list.Reads.Add(read);
+        list.Bytes += size;
         bytes += size;
         return true;
+    }
+
+    /// <returns>The reads that may be shown without a round; null if there are none.</returns>
+    public List<TRead>? TakeReady()
+    {
+        var taken = ready;
+        (ready, bytes) = (null, bytes - (taken?.Bytes ?? 0));
+        return taken?.Reads;
     }
 
     /// <summary>Begins a round for the reads that wait, if it is time for one.</summary>
@@ -135,14 +159,17 @@ internal sealed class SharedRounds<TRead>(long firstRound)
 
     private sealed record Round(long Number, MonotonicTime BegunAt, Dictionary<GroupId, Claimed> Groups);
 
-    private sealed class Claimed(LeadClaim claim)
+    private class ReadList
+    {
+        public List<TRead> Reads { get; } = [];
+
+        public int Bytes { get; set; }
+    }
+
+    private sealed class Claimed(LeadClaim claim) : ReadList
     {
         public LeadClaim Claim => claim;
 
         public List<ReplicaId> Agreed { get; } = [claim.Leader];
-
-        public List<TRead> Reads { get; } = [];
-
-        public int Bytes { get; set; }
     }
 }

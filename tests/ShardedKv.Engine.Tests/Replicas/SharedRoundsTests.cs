@@ -100,6 +100,30 @@ public sealed class SharedRoundsTests
         Assert.True(rounds.TryAdd(Claim(2), "b", half));
     }
 
+    [Fact]
+    public void A_read_from_a_voter_that_completes_the_majority_needs_no_round()
+    {
+        const int half = SharedRounds<string>.BytesMax / 2;
+        Assert.True(rounds.TryAdd(Claim(1), "a", half, sender: Check(1, 2)));
+        Assert.False(rounds.TryAdd(Claim(1), "b", half, sender: Check(1, 2)));
+
+        Assert.Null(rounds.Begin(default));
+        Assert.Equal(["a"], rounds.TakeReady());
+        Assert.True(rounds.TryAdd(Claim(1), "b", half));
+    }
+
+    [Theory]
+    [InlineData(3, 2, 6), InlineData(3, 2, 8), InlineData(3, 1, 7), InlineData(3, 4, 7), InlineData(5, 2, 7)]
+    public void A_read_from_any_other_sender_waits_for_a_round(int voters, int sender, int term)
+    {
+        var claim = Claim(1) with { Members = Membership.Of(Replicas([.. Enumerable.Range(1, voters)])) };
+
+        rounds.TryAdd(claim, "a", valueBytes: 0, Check(1, sender) with { Term = new Term(term) });
+
+        Assert.Null(rounds.TakeReady());
+        Assert.Equal(["a"], Answer(Begin(0).Round, Check(1, 2), Check(1, 3)));
+    }
+
     private static IEnumerable<ReplicaId> Replicas(params int[] numbers) => numbers.Select(number => new ReplicaId(number));
 
     private static LeadClaim Claim(int group) => new(new GroupId(group), new ReplicaId(1), new Term(7), Three);

@@ -32,6 +32,21 @@ public sealed class KeyClaimTests
     }
 
     [Fact]
+    public void An_update_reads_without_the_replica_only_while_no_key_is_claimed()
+    {
+        var get = new Get(Key.FromText("key"));
+        Assert.Equal((get, null), (PlainGetOf(Young), PlainGetOf(Starving)));
+
+        Waits(Starving);
+        Assert.Equal((null, get), (PlainGetOf(Young), PlainGetOf(null)));
+
+        Waits(Starving with { Use = TurnUse.Release });
+        Assert.Equal(get, PlainGetOf(Young));
+
+        Get? PlainGetOf(ReadTurn? turn) => _leader.Replica.RenewPermit()!.PlainGetOf(get.WithTurn(turn));
+    }
+
+    [Fact]
     public void A_starving_call_keeps_its_place_while_it_waits()
     {
         var second = Starving with { Call = 11 };

@@ -22,7 +22,10 @@ internal sealed class DirectReads(World world, int endpoint, SeededRandom random
         _open.Add(id, done);
         var replicas = world.Placements.State.Placements[shard.Group].Replicas;
         var target = replicas.FirstOrDefault(placed => placed.Replica == of) ?? random.Pick(replicas);
-        var packet = new ReadPacket(endpoint, id, shard.Group, RequestCodec.Encode(request));
+        var packet = new ReadPacket(endpoint, id, shard.Group, RequestCodec.Encode(request))
+        {
+            Sender = world.NodeAt(endpoint).Find(shard.Group)?.SenderTerm,
+        };
         world.Network.Send(endpoint, world.NodeOf(target.Node).Number, packet);
         world.Time.After(Patience, () => End(id, null));
     }

@@ -303,7 +303,10 @@ internal sealed class SimulatedRegion
 
                 _world.Trace.Line(
                     "region", $"{_endpoint} sends {request.Correlation}: {MessageText.Of(request.Request)}");
-                var packet = new RequestPacket(_endpoint, request.Correlation, request.Group, request.IsWrite, request.Bytes);
+                var packet = new RequestPacket(_endpoint, request.Correlation, request.Group, request.IsWrite, request.Bytes)
+                {
+                    Sender = request.IsWrite ? null : _world.NodeAt(_endpoint).Find(request.Group)?.SenderTerm,
+                };
                 _world.Network.Send(_endpoint, _world.NodeOf(effect.Target!.Value).Number, packet);
             }
         }

@@ -3,9 +3,11 @@ using System.Text;
 using ShardedKv.Core.Collections;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Collections;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Checks;
 using ShardedKv.Simulation.Clients;
+using ShardedKv.Simulation.Nodes;
 using ShardedKv.Simulation.Reports;
 using ShardedKv.Simulation.Time;
 
@@ -185,15 +187,15 @@ internal sealed class CollectionLoad(World world, TimeSpan thinkMax)
 
         var (scan, began) = (next ?? AnyLookup(definition), world.Time.Now);
         var lookup = LookupRange.Of(scan)!;
+        if (scan is { IsShortLookup: true, Tier: ReadTier.LinearizableTier })
+        {
+            LookUpAt(_random.Pick(world.Nodes), scan, page => Judge(lookup, scan, page, began));
+        }
+
         Ask(scan, reply =>
         {
-            var isOutdated =
-                _definitions.Exists(one => one.Definition.Revision > lookup.Definition && one.KnownAt < began);
             if (reply is Scanned page)
             {
-                Must(
-                    !isOutdated || scan.Tier is ReadTier.EventualTier,
-                    "a lookup by an outdated definition was answered");
                 Judge(lookup, scan, page, began);
             }
             else if (reply is Rejected { Reason: not RejectReason.FeatureLevel })
@@ -209,9 +211,47 @@ internal sealed class CollectionLoad(World world, TimeSpan thinkMax)
         });
     }
 
+    /// <summary>Does what a node with a replica of every group does for its own callers.</summary>
+    /// <param name="found">Not called if the node would leave the lookup to its region.</param>
+    private void LookUpAt(SimulatedNode node, Scan scan, Action<Scanned> found)
+    {
+        if (node is not { IsUp: true, IsPaused: false, Meta: { Configurations: [.., var configuration] } meta })
+        {
+            return;
+        }
+
+        var replicas = configuration.Shards.Select(shard => shard.Group).Distinct().Select(node.Find).ToList();
+        var unconfirmed = replicas.Count;
+        var round = new LookupRound(() =>
+        {
+            if (--unconfirmed == 0)
+            {
+                world.Time.After(_random.UpTo(TimeSpan.FromMilliseconds(20)), Read);
+            }
+        });
+        replicas.ForEach(replica => replica?.Confirm(round));
+
+        void Read()
+        {
+            if (replicas.Exists(replica => replica!.IsOver))
+            {
+                return;
+            }
+
+            IndexSource[] sources = [.. replicas.Select(replica => replica!.Machine.IndexSourceAt(replica.Disk.Store))];
+            if (new LocalLookups(sources, configuration, meta.Limits.Hashing).Read(scan) is { } page)
+            {
+                world.Trace.Line("collection", $"reads {MessageText.Of(page)} at {node.Name}");
+                found(page);
+            }
+        }
+    }
+
     private void Judge(LookupRange lookup, Scan scan, Scanned page, TimeSpan began)
     {
         Lookups++;
+        var isOutdated = _definitions.Exists(one => one.Definition.Revision > lookup.Definition && one.KnownAt < began);
+        Must(!isOutdated || scan.Tier is ReadTier.EventualTier, "a lookup by an outdated definition was answered");
         if (scan.Content == ScanContent.Count)
         {
             _model.Counted(lookup, scan, page.Count, began);

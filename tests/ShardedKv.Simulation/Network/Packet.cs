@@ -15,7 +15,14 @@ internal abstract record Packet(GroupId? Group);
 internal sealed record RaftPacket(GroupId To, NodeName From, IncarnationId Sender, byte[] Bytes) : Packet(To);
 
 /// <summary>A region's request to a replica of the group.</summary>
-internal sealed record RequestPacket(int Region, Correlation Correlation, GroupId To, bool IsWrite, ReadOnlyMemory<byte> Bytes) : Packet(To);
+internal sealed record RequestPacket(int Region, Correlation Correlation, GroupId To, bool IsWrite, ReadOnlyMemory<byte> Bytes) : Packet(To)
+{
+    public SenderTerm? Sender { get; init; }
+}
+
+/// <summary>The term of the group's replica on the node that has sent a read.</summary>
+/// <param name="Known">For the checks: the newest entry that any replica had applied when the read was sent.</param>
+internal sealed record SenderTerm(TermCheck Check, LogIndex Known);
 
 internal sealed record ReplyPacket(Correlation Correlation, byte[] Bytes) : Packet(default(GroupId?));
 
@@ -30,7 +37,10 @@ internal sealed record HandOffPacket(int From, GroupId By, GroupId To, byte[] By
 
 /// <summary>A read for one replica, whichever it is; one that does not lead asks its leader about a linearizable read.</summary>
 /// <param name="Region">Endpoint to answer.</param>
-internal sealed record ReadPacket(int Region, long Id, GroupId To, ReadOnlyMemory<byte> Bytes) : Packet(To);
+internal sealed record ReadPacket(int Region, long Id, GroupId To, ReadOnlyMemory<byte> Bytes) : Packet(To)
+{
+    public SenderTerm? Sender { get; init; }
+}
 
 /// <param name="Reply">Null: refused.</param>
 internal sealed record ReadReplyPacket(long Id, byte[]? Reply) : Packet(default(GroupId?));

@@ -61,7 +61,13 @@ internal sealed class KeyReader(ReplicaContext context)
     public bool TryShareRound(Packet packet, Action<Packet> ask)
     {
         var (now, store, bytes) = (context.Node.Clock.Now, context.Disk.Store, ReadIn(packet));
-        if (bytes.IsEmpty || Permit is not { } permit || Read(packet, bytes) is not { Request: Get { Holding: null } get } read
+        if (bytes.IsEmpty || Permit is not { } permit)
+        {
+            return false;
+        }
+
+        var read = Read(packet, bytes);
+        if (permit.PlainGetOf(read.Request) is not { } get
             || permit.ClaimFor(context.Disk.Group, context.Disk.Replica, get.Tier, now) is not { } claim)
         {
             return false;
@@ -73,14 +79,23 @@ internal sealed class KeyReader(ReplicaContext context)
             return false;
         }
 
+        // A sender's term vouches for the time at which the read was sent, not for that of its arrival.
+        var sender = (packet as ReadPacket)?.Sender ?? (packet as RequestPacket)?.Sender;
+        if (sender is not null && claim.IsConfirmedBy(sender.Check))
+        {
+            read = read with { Origin = read.Origin with { Known = sender.Known } };
+        }
+
         var (value, state, rounds) = (new ServedValue(get, reply, Revision(get)), store.Applied.Index, context.Node.Reads!);
         if (context.World.Scenario.Mixed is null)
         {
-            rounds.TryAdd(claim, () => CurrentReadCheck.Served(context.Disk, read.Origin.Known, state), () => { });
+            rounds.TryAdd(
+                claim, sender?.Check, () => CurrentReadCheck.Served(context.Disk, read.Origin.Known, state), () => { });
             return false;
         }
 
-        return rounds.TryAdd(claim, () => Show(new ReadKeys<Caller>([read], Lease: null), [value], state), () => ask(packet));
+        return rounds.TryAdd(
+            claim, sender?.Check, () => Show(new ReadKeys<Caller>([read], Lease: null), [value], state), () => ask(packet));
     }
 
     public void Ask(RequestPacket request) => context.Replica.Read(Read(request, request.Bytes).Origin, request.Bytes);

@@ -10,9 +10,10 @@ internal sealed class NodeReads(World world, SimulatedNode node, long firstRound
     private readonly SharedRounds<(Action Show, Action GiveUp)> _rounds = new(firstRound);
     private readonly SeededRandom _chances = world.Source($"rounds {node.Number} {firstRound}");
 
-    public bool TryAdd(LeadClaim claim, Action show, Action giveUp)
+    public bool TryAdd(LeadClaim claim, TermCheck? sender, Action show, Action giveUp)
     {
-        var isAdded = _rounds.TryAdd(claim, (show, giveUp), valueBytes: 0);
+        var isAdded = _rounds.TryAdd(claim, (show, giveUp), valueBytes: 0, sender);
+        _rounds.TakeReady()?.ForEach(read => read.Show());
         Flush();
         return isAdded;
     }

@@ -164,6 +164,11 @@ internal sealed class ReplicaShell
         }
     }
 
+    /// <summary>What goes with a read that this node sends now.</summary>
+    public SenderTerm? SenderTerm => !IsOver && _reads.Permit is { } permit
+        ? new(new(Disk.Group, Disk.Replica, permit.Standing.Term), _context.Checks.Log(Disk.Group).Last)
+        : null;
+
     public bool Agrees(TermCheck check) => _reads.Permit?.Agrees(Disk.Replica, check) == true;
 
     public SimulatedNode? NodeOf(ReplicaId replica) => _context.NodeOf(replica);
@@ -317,6 +322,12 @@ internal sealed class ReplicaShell
                 break;
             case StateNotConfirmed { Read: MetaRead }:
                 // The node that wants to know asks again.
+                break;
+            case StateConfirmed { Read: LookupRound round }:
+                round.Confirmed();
+                break;
+            case StateNotConfirmed { Read: LookupRound }:
+                // The lookup's region answers it.
                 break;
             case StateConfirmed confirmed:
                 _reads.Serve((ForwardedRead)confirmed.Read);

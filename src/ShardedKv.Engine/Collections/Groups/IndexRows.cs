@@ -34,6 +34,8 @@ internal readonly record struct IndexOwner(ShardId Shard, ConfigNumber Generatio
 /// <see cref="IndexOwner"/>. So the entries of all shards are in one order, and a lookup needs one seek for each group.
 /// Inside each shard's own keys they would leave with the shard for free, but ten results would take 64 seeks. The
 /// price is that <see cref="IndexSweep"/> has to remove them.</para>
+/// <para>A row has no copy of its value. With two indexes, copies would take 2.5 times the disk space, and would speed
+/// up only the lookups of collections that are larger than the cache.</para>
 /// </remarks>
 internal static class IndexRows
 {

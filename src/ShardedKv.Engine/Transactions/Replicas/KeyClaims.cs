@@ -31,6 +31,8 @@ internal sealed class KeyClaims
     private readonly Dictionary<Key, List<Claim>> _claims = [];
     private int _bytes;
 
+    public bool IsEmpty => _claims.Count == 0;
+
     /// <summary>Makes, renews or ends the claim of the read's call.</summary>
     /// <returns>False if the read has to come again, because an older call goes first.</returns>
     public bool Admit(Key key, ReadTurn turn, LinkMap links, MonotonicTime now)

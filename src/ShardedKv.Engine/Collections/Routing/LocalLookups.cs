@@ -1,0 +1,49 @@
+using ShardedKv.Core.Collections;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Routing;
+
+namespace ShardedKv.Engine.Collections;
+
+/// <summary>Answers linearizable lookups from one node's snapshots of all groups.</summary>
+/// <param name="sources">Each must hold everything that its group had committed when the lookups began.</param>
+internal sealed class LocalLookups(IndexSource[] sources, Configuration configuration, KeyHashing hashing)
+{
+    /// <summary>The snapshots are of different instants, so a shard that moves can be in none of them, or in two.
+    /// </summary>
+    private readonly bool _hasEachShardOnce =
+        sources.Sum(static source => source.Shards.Length) == configuration.Shards.Length
+        && configuration.Shards.All(one => HasShard(sources, one.Shard));
+
+    /// <returns>Null if the lookup has to go to the groups' leaders.</returns>
+    public Scanned? Read(Scan scan)
+    {
+        if (!_hasEachShardOnce || LookupRange.Of(scan) is not { } lookup)
+        {
+            return null;
+        }
+
+        var read = new IndexRead(scan, lookup, LookupRange.BytesMaxOf(scan.Limit), SourcesOf(lookup.Keys));
+        return read.Read(hashing, isCurrent: true) as Scanned;
+    }
+
+    private static bool HasShard(IndexSource[] sources, ShardId shard)
+    {
+        foreach (var source in sources)
+        {
+            if (source.Has(shard))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>A collection with a hash tag is in one group.</summary>
+    private IndexSource[] SourcesOf(CollectionKeys keys) =>
+        keys.Name.Span.Contains((byte)'{') && RangeShards.Of(keys.Values, configuration, hashing) is [var only]
+            ? Array.FindAll(sources, source => source.Has(only.Shard))
+            : sources;
+}
