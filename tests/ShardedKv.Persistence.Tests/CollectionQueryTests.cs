@@ -1,3 +1,4 @@
+using System.Text;
 using ShardedKv.Core.Collections;
 using ShardedKv.Core.Requests;
 using ShardedKv.TestKit;
@@ -87,6 +88,16 @@ public abstract class CollectionQueryTests(bool isLocal, IKvStore? real = null)
         }
 
         Assert.Equal(250, changes);
+    }
+
+    [Fact]
+    public void Half_a_character_is_refused_with_the_name_of_the_index()
+    {
+        var titles = new KvIndex<string, string>("titles", title => title);
+
+        var refusal = Assert.Throws<EncoderFallbackException>(() => titles.Is("\ud83d"));
+
+        Assert.Contains("'titles'", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using System.Text;
 using ShardedKv.Core.Collections;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Typed;
@@ -83,7 +84,17 @@ public abstract class KvIndex<T>
             HasMetLocalTime = true;
         }
 
-        return FieldEncoding.Encode(field);
+        try
+        {
+            return FieldEncoding.Encode(field);
+        }
+        catch (EncoderFallbackException invalid)
+        {
+            throw new EncoderFallbackException(
+                $"The index '{Name}' cannot take a string that has half of a surrogate pair. Was it cut in the middle "
+                + "of a character?",
+                invalid);
+        }
     }
 }
 
