@@ -15,9 +15,12 @@ internal static class PartOptions
     /// which has stopped on a node that still runs, if no request has found it before.</summary>
     private const int SleepingTicksMax = 12;
 
-    /// <summary>More than these gains no speed, whatever the budget.</summary>
+    /// <summary>More than this gains no speed, whatever the budget.</summary>
     private const long AutoMemtableBytesMax = 256L << 20;
-    private const long AutoCacheBytesMax = 128L << 20;
+
+    /// <summary>A read from the cache takes half as long as one from the operating system's page cache. Still, a
+    /// process without a memory limit shares its machine, and should not take gigabytes of it unasked.</summary>
+    private const long AutoCacheBytesMax = 1L << 30;
 
     private static readonly TimeSpan AutoSleepAfter = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan AutoMemtableAge = TimeSpan.FromSeconds(1);

@@ -22,6 +22,10 @@ public sealed class StoreMemory
     /// <summary>The <see cref="RowCache"/> adds an eighth to the bound on pages.</summary>
     private const int RowCacheShare = 8;
 
+    /// <summary>A larger one keeps rows that are seldom read, and the garbage collector's work outweighs the hits.
+    /// </summary>
+    private const long RowCacheBytesMax = 16L << 20;
+
     private readonly object gate = new();
     private readonly List<MemtableAccount> accounts = [];
     private readonly RocksCache blockCache;
@@ -38,7 +42,7 @@ public sealed class StoreMemory
         CacheBytesMax = cacheBytesMax;
         cacheBytesPerConnection = cacheBytesMax;
         blockCache = new RocksCache(cacheBytesMax);
-        Rows = new RowCache(cacheBytesMax / RowCacheShare);
+        Rows = new RowCache(Math.Min(cacheBytesMax / RowCacheShare, RowCacheBytesMax));
     }
 
     public long MemtableBytesMax { get; }

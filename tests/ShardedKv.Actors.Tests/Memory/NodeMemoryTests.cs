@@ -32,7 +32,8 @@ public sealed class NodeMemoryTests
         Assert.Contains("sharded-kv.memory.budget", Assert.Throws<SettingsException>(() => Plan(setting)).Message);
 
     [Theory]
-    [InlineData("", 20, 25), InlineData("store { node-memtable-bytes-max = 1GiB, node-cache-bytes-max = 2GiB }", 1024, 2048)]
+    [InlineData("", 20, 25), InlineData("memory.budget = 2GiB", 256, 512), InlineData("memory.budget = 8GiB", 256, 1024)]
+    [InlineData("store { node-memtable-bytes-max = 1GiB, node-cache-bytes-max = 2GiB }", 1024, 2048)]
     public void The_stores_take_their_memory_from_the_budget_unless_it_is_set(string store, long memtables, long cache)
     {
         var memory = ShardedKvSettings.From(ConfigurationFactory.ParseString($$"""
