@@ -7,24 +7,17 @@ using static ShardedKv.EndToEnd.Benchmarks.Jobs.JobNodes;
 
 namespace ShardedKv.EndToEnd.Benchmarks.Jobs;
 
-/// <summary>Measures a projection and a collection at one of three embedded nodes.</summary>
+/// <summary>Measures a projection at one of three embedded nodes.</summary>
 internal sealed class JobsMeasurement(ActorSystem system, TextWriter output)
 {
     public const string Usage = """
         jobs
-        On three embedded nodes: how fast a projection catches up, and the rates of a collection.
+        On three embedded nodes: how fast a projection catches up.
         """;
 
     private readonly IKvStore _store = ShardedKvExtension.Get(system).Store.WithTimeout(TimeSpan.FromMinutes(1));
 
     public async Task MeasureAsync()
-    {
-        await ProjectAsync();
-        await CollectAsync("spread");
-        await CollectAsync("{one-shard}");
-    }
-
-    private async Task ProjectAsync()
     {
         const int ids = 1_000, events = 300_000;
         await ForAsync(ids, callers: 500, async id =>
@@ -51,19 +44,4 @@ internal sealed class JobsMeasurement(ActorSystem system, TextWriter output)
             await output.WriteLineAsync($"Projection, {name}: {counted:N0} of {events:N0} events at {rate}; {Memory}");
         }
     }
-
-    private async Task CollectAsync(string name)
-    {
-        const int values = 10_000, lookups = 3_000;
-        var index = new KvIndex<Item, long>("tens", value => value.Price / 10);
-        var first = new KvCollection<Item>(name, index);
-        var later = new KvCollection<Item>(name, index, new KvIndex<Item, long>("all", value => value.Price));
-        var puts = await RateAsync(values, () => ForAsync(values, 16, id => first.PutAsync(_store, $"{id}", new(id))));
-        var finds = await RateAsync(lookups, () => ForAsync(
-            lookups, 16, async id => await first.FindAsync(_store, index.Is(id % 1_000)).CountAsync()));
-        var build = await RateAsync(values, () => later.BuildIndexesAsync(_store));
-        await output.WriteLineAsync($"Collection {name}: puts {puts}, lookups of ten {finds}, build {build}");
-    }
-
-    private sealed record Item(long Price);
 }

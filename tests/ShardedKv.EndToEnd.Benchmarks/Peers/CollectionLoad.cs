@@ -12,12 +12,13 @@ internal sealed class CollectionLoad(IKvStore store, int values) : DocumentLoad(
 
     private string Accounts => $"accounts-{Values}/";
 
-    protected override Task AddAsync(Invoice[] invoices, Account[] accounts) =>
-        store.WithTimeout(TimeSpan.FromMinutes(1)).TransactAsync(transaction =>
-        {
-            Array.ForEach(accounts, account => transaction.Put($"{Accounts}{account.Id}", account));
-            return Task.WhenAll(invoices.Select(invoice => _invoices.PutAsync(transaction, $"{invoice.Id}", invoice)));
-        });
+    protected override Task AddAsync(Invoice[] invoices, Account[] accounts)
+    {
+        var patient = store.WithTimeout(TimeSpan.FromMinutes(1));
+        return Task.WhenAll([
+            .. invoices.Select(invoice => _invoices.PutAsync(patient, $"{invoice.Id}", invoice)),
+            .. accounts.Select(account => patient.PutAsync($"{Accounts}{account.Id}", account))]);
+    }
 
     protected override Task PutAsync(Invoice invoice) => _invoices.PutAsync(store, $"{invoice.Id}", invoice);
 

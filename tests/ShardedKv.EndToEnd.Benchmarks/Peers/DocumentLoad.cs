@@ -18,7 +18,7 @@ internal abstract class DocumentLoad(int values)
     protected const int RangeLength = 20;
 
     private const int Accounts = 10_000;
-    private const int ValuesInTransaction = 100;
+    private const int ValuesInBatch = 100;
     private const int TextBytes = 140;
 
     private static readonly Dictionary<int, DocumentLoad> BySize = [];
@@ -39,7 +39,7 @@ internal abstract class DocumentLoad(int values)
 
     protected virtual Task CreateAsync() => Task.CompletedTask;
 
-    /// <summary>Adds them in one transaction.</summary>
+    /// <summary>Adds them in the way that suits the store. This is not measured.</summary>
     protected abstract Task AddAsync(Invoice[] invoices, Account[] accounts);
 
     /// <summary>Lets the store prepare for queries.</summary>
@@ -91,8 +91,8 @@ internal abstract class DocumentLoad(int values)
         var invoices = Enumerable.Range(_filled, Math.Min(FilledAtOnce, values - _filled)).Select(NewInvoice);
         var accounts = Enumerable.Range(0, _filled == 0 ? Accounts : 0).Select(id => new Account(id, 0));
         var options = new ParallelOptions { MaxDegreeOfParallelism = 4 };
-        await Parallel.ForEachAsync(invoices.Chunk(ValuesInTransaction), options, (some, _) => new(AddAsync(some, [])));
-        await Parallel.ForEachAsync(accounts.Chunk(ValuesInTransaction), options, (some, _) => new(AddAsync([], some)));
+        await Parallel.ForEachAsync(invoices.Chunk(ValuesInBatch), options, (some, _) => new(AddAsync(some, [])));
+        await Parallel.ForEachAsync(accounts.Chunk(ValuesInBatch), options, (some, _) => new(AddAsync([], some)));
         _filled += FilledAtOnce;
         await (_filled >= values ? AnalyzeAsync() : Task.CompletedTask);
         return new LoadResult(FilledAtOnce, 0, 0, 0);
