@@ -238,6 +238,34 @@ public sealed class CollectionLifeTests
         Task MendAsync() => new CollectionMending(new(_store, Keys)).RunAsync(isRepeated: true, CancellationToken.None);
     }
 
+    [Theory, InlineData("a", "b"), InlineData("b", "a")]
+    public async Task A_field_stays_taken_when_one_of_its_duplicates_goes(string gone, string left)
+    {
+        await DuplicateAsync(1);
+
+        await Unique.DeleteAsync(_store, $"{gone}0");
+
+        var refusal = await Assert.ThrowsAsync<KvIndexException>(() => Unique.PutAsync(_store, "c", new("x", 0)));
+        Assert.Equal($"{left}0", refusal.ConflictingId);
+        await _store.TransactAsync(async transaction =>
+        {
+            await Unique.PutAsync(transaction, $"{left}0", new("x", 7));
+            await Unique.PutAsync(transaction, "c", new("x", 0));
+        });
+        Assert.Equal(["c"], await IdsAsync(Unique, ByNumber.Is(0)));
+    }
+
+    [Fact]
+    public async Task A_note_names_ten_pairs_of_duplicates_and_counts_all()
+    {
+        await DuplicateAsync(12);
+
+        var text = Assert.Single(await CollectionNotes.FirstAsync(_store, 10)).Note.Text;
+
+        Assert.Equal(10, Enumerable.Range(0, 12).Count(n => text.Contains($"'a{n}'") && text.Contains($"'b{n}'")));
+        Assert.Contains("12", text);
+    }
+
     [Theory, InlineData(true), InlineData(false)]
     public async Task Values_that_have_lost_their_definition_are_not_taken_for_an_empty_collection(bool isLocal)
     {
@@ -305,6 +333,18 @@ public sealed class CollectionLifeTests
 
     private ValueTask<List<ScannedRow>> RowsAsync(int shard) => _store.ScanAsync(new Scan(ReservedKeys.Range))
         .Where(row => row.Key.RoutingKey.Value >> 30 == shard).ToListAsync();
+
+    /// <summary>Gives the values a0 and b0 the same number, and so on, and lets the store find that.</summary>
+    private async Task DuplicateAsync(int pairs)
+    {
+        await PutEachAsync("a");
+        await ReplaceAsync(await _store.ScanAsync(new Scan(KeyRange.Prefix(Keys.Entry([])))).ToListAsync(), []);
+        await PutEachAsync("b");
+        await new CollectionMending(new(_store, Keys)).RunAsync(isRepeated: false, CancellationToken.None);
+
+        Task PutEachAsync(string name) => Task.WhenAll(
+            Enumerable.Range(0, pairs).Select(number => Unique.PutAsync(_store, $"{name}{number}", new("x", number))));
+    }
 
     private async Task ReplaceAsync(List<ScannedRow> now, List<ScannedRow> before) => Assert.IsType<TransactionDone>(
         await _store.AskAsync(new Transaction(

@@ -7,6 +7,8 @@ namespace ShardedKv.Core.Collections;
 /// <summary>Changes values and their global index entries in one transaction.</summary>
 internal sealed class CollectionWriter(CollectionStore store, KvTransaction transaction)
 {
+    private const int RivalsAtOnce = 10;
+
     private readonly CollectionKeys _keys = store.Keys;
 
     /// <summary>Builds a value, and checks its limits.</summary>
@@ -69,6 +71,16 @@ internal sealed class CollectionWriter(CollectionStore store, KvTransaction tran
                       where one.Index.IsUnique
                       from field in one.Fields
                       select (one.Index, Entry: one.Index.GlobalEntryOf(field.Span, id.Span))).ToList();
+        if (unique.Count > 0 && definition.Layout == CollectionLayout.Local)
+        {
+            var kept = (await ReadAsync(id).ConfigureAwait(false))?.Entries ?? [];
+            if (unique.FindAll(one => !kept.Contains(one.Entry)) is { Count: > 0 } wanted)
+            {
+                Task reading = Task.WhenAll(wanted.Select(one => transaction.GetAsync(_keys.Entry(one.Entry.Span))));
+                await Task.WhenAll(reading, CheckValuesAsync(id, wanted)).ConfigureAwait(false);
+            }
+        }
+
         while (true)
         {
             // A field that the value keeps needs no check, and so no other shard.
@@ -108,13 +120,50 @@ internal sealed class CollectionWriter(CollectionStore store, KvTransaction tran
     {
         if (transaction.Recall(_keys.Entry(entry.Span)) is { } bytes && Key.Of(bytes) is var owner && owner != id)
         {
-            throw new KvIndexException(
-                index.Name,
-                $"The index '{index.Name}' of '{store.Name}' is unique, but '{TextKeys.Excerpt(id)}' has the same "
-                + $"field as '{TextKeys.Excerpt(owner)}'.")
-            { ConflictingId = TextKeys.TextOf(owner) };
+            throw Taken(index, id, owner);
         }
     }
+
+    /// <summary>Two values that a recovery has left with the same field share one global entry, and it goes with the
+    /// first of them that changes. So while a duplicate is noted, a put also looks for the values themselves.</summary>
+    private async Task CheckValuesAsync(Key id, List<(StoredIndex Index, Key Entry)> wanted)
+    {
+        var (current, cancellation) = (store.Current, transaction.Cancellation);
+        if (!await new CollectionNotes(current).HasDuplicateAsync(cancellation).ConfigureAwait(false)
+            || await current.ReadDefinitionAsync(cancellation).ConfigureAwait(false) is not { } definition)
+        {
+            return;
+        }
+
+        foreach (var (index, entry) in wanted)
+        {
+            var field = entry.Span[sizeof(int)..].ToArray();
+            var pages = new IndexPages(current, definition, index, field, FieldEncoding.Behind(field));
+            Key? after = null;
+            do
+            {
+                var page = await pages.ReadAsync(after, descending: false, RivalsAtOnce, cancellation)
+                    .ConfigureAwait(false);
+                foreach (var rival in page?.Entries.Where(one => one.Id != id) ?? [])
+                {
+                    // This transaction may have changed that value already.
+                    if ((await ReadAsync(rival.Id).ConfigureAwait(false))?.Entries.Contains(entry) == true)
+                    {
+                        throw Taken(index, id, rival.Id);
+                    }
+                }
+
+                after = page?.Next;
+            }
+            while (after is not null);
+        }
+    }
+
+    private KvIndexException Taken(StoredIndex index, Key id, Key owner) => new(
+        index.Name,
+        $"The index '{index.Name}' of '{store.Name}' is unique, but '{TextKeys.Excerpt(id)}' has the same "
+        + $"field as '{TextKeys.Excerpt(owner)}'.")
+    { ConflictingId = TextKeys.TextOf(owner) };
 
     private void Replace(Key id, StoredValue? before, StoredValue? next, byte[]? bytes)
     {

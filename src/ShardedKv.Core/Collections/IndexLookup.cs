@@ -251,7 +251,8 @@ internal sealed class IndexLookup<T>(KvCollection<T> collection, CollectionReade
     private KvIndexException Incomplete() => new(
         _name,
         $"The index '{_name}' of '{collection.Name}' is not complete. WithCollection builds it in the background, and "
-        + "BuildIndexesAsync builds it and waits. Neither adds an optional index.");
+        + "BuildIndexesAsync builds it and waits. Neither adds an optional index. If a build has failed, "
+        + "'skv collections' shows why.");
 
     /// <summary>An entry with its value.</summary>
     /// <param name="IsFirst">Whether the value has no earlier entry in the query's range and order.</param>

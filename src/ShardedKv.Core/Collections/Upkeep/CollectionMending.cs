@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
@@ -12,10 +13,13 @@ namespace ShardedKv.Core.Collections;
 internal sealed class CollectionMending(CollectionStore store)
 {
     private const int RowsAtOnce = 200;
+    private const int DuplicatesNamedMax = 10;
 
     private static readonly byte[] Space = CollectionKeys.Space(".m"u8);
 
-    private CollectionNote? _duplicate;
+    private readonly ConcurrentQueue<string> _namedPairs = [];
+    private readonly ConcurrentDictionary<string, bool> _indexesWithDuplicates = [];
+    private long _duplicates;
     private long _mended;
 
     /// <summary>While this key exists, a node is to mend all collections. It is also the name of that node's lock.
@@ -57,14 +61,26 @@ internal sealed class CollectionMending(CollectionStore store)
             await AddMissingAsync(definition, cancellation).ConfigureAwait(false);
         }
 
-        await (_duplicate is null
+        if (_duplicates == 0 && definition.Indexes.Any(index => index.IsUnique))
+        {
+            // A duplicate that went during that pass may have taken the entry of a value that was visited already.
+            await AddMissingAsync(definition, cancellation).ConfigureAwait(false);
+        }
+
+        await (_duplicates == 0
             ? notes.RemoveAsync(NoteKind.Duplicate, null, cancellation)
-            : notes.WriteAsync(_duplicate, cancellation)).ConfigureAwait(false);
+            : notes.WriteAsync(DuplicatesNote(), cancellation)).ConfigureAwait(false);
         return _mended;
     }
 
     private static bool Names(ReadOnlyMemory<byte>? value, Key entry) =>
         StoredValue.Decode(value)?.Entries.Contains(entry) == true;
+
+    private CollectionNote DuplicatesNote() => new(
+        NoteKind.Duplicate,
+        _indexesWithDuplicates.Keys.ToList() is [var only] ? only : "",
+        "After a recovery or a restore, values share a unique field. Change or delete one of each pair "
+        + $"({_duplicates} in all): {string.Join("; ", _namedPairs.Order(StringComparer.Ordinal))}.");
 
     /// <summary>Global indexes have no version, so among equals the copy that most shards have counts.</summary>
     private async Task KeepNewestDefinitionAsync(KvTransaction transaction)
@@ -126,11 +142,12 @@ internal sealed class CollectionMending(CollectionStore store)
         Interlocked.Add(ref _mended, isChanged ? 1 : 0);
         if (rival is { } other)
         {
-            _duplicate = new(
-                NoteKind.Duplicate,
-                index!.Name,
-                $"After a recovery or a restore, '{TextKeys.Excerpt(other)}' and '{TextKeys.Excerpt(id!.Value)}' have "
-                + $"the same field in the unique index '{index.Name}'. Change or delete one of them.");
+            _indexesWithDuplicates[index!.Name] = true;
+            if (Interlocked.Increment(ref _duplicates) <= DuplicatesNamedMax)
+            {
+                _namedPairs.Enqueue(
+                    $"'{TextKeys.Excerpt(other)}' and '{TextKeys.Excerpt(id!.Value)}' in '{index.Name}'");
+            }
         }
 
         async Task<(bool IsChanged, Key? Rival)> AttemptAsync(KvTransaction transaction)

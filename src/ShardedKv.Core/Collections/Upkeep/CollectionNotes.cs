@@ -42,6 +42,12 @@ internal sealed class CollectionNotes(CollectionStore store)
             ? Decode(kind, found.Value)
             : null;
 
+    /// <summary>Puts ask this, so any replica may answer.</summary>
+    public async Task<bool> HasDuplicateAsync(CancellationToken cancellation) =>
+        await store.Whole.SendAsync(
+            new Get(store.Keys.Note((char)NoteKind.Duplicate)) { Tier = ReadTier.Eventual }, cancellation)
+            .ConfigureAwait(false) is Found;
+
     public async Task WriteAsync(CollectionNote note, CancellationToken cancellation)
     {
         var text = $"{note.Index}\n{note.Text[..Math.Min(note.Text.Length, LettersMax)]}";
