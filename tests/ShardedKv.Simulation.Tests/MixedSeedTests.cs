@@ -28,6 +28,10 @@ public sealed class MixedSeedTests(ITestOutputHelper output)
     [Fact]
     public void The_first_seeds_with_a_collection_are_clean() => RunCollections(1, seeds: 8);
 
+    [Fact]
+    public void A_count_waits_for_the_transaction_that_replaces_an_uncovered_value() =>
+        Assert.Null(SeedRun.RunInThreeRounds(907_922, worlds: WorldKind.Collections).Violation);
+
     [Trait("Category", "Long")]
     [Fact]
     public void Fresh_seeds_with_a_collection_are_clean() => RunCollections(FreshSeeds.First, seeds: 300);

@@ -34,14 +34,25 @@ internal sealed class IndexRead(Scan scan, LookupRange lookup, int bytesMax, par
         var hash = RoutingKey.Of(definition.Span, hashing);
         foreach (var source in sources)
         {
-            if ((source.ShardOf(hash) is { } owner && !HasDefinition(definition, owner, source.Snapshot, isCurrent))
-                || (lookup.Index != Coverage.Index && !TryAddUncovered(source)))
+            if (source.ShardOf(hash) is { } owner && !HasDefinition(definition, owner, source.Snapshot, isCurrent))
             {
                 return Rejections.Of(RejectReason.CollectionChanged);
+            }
+
+            if (lookup.Index != Coverage.Index && !TryAddUncovered(source))
+            {
+                // A transaction that has committed in another shard may have replaced those values already.
+                return LockRefusal(new([], 0, null), isCurrent) ?? Rejections.Of(RejectReason.CollectionChanged);
             }
         }
 
         var page = Page();
+        return LockRefusal(page, isCurrent) ?? page;
+    }
+
+    /// <returns>Null if the read need not wait for any prepared transaction.</returns>
+    private KvReply? LockRefusal(Scanned page, bool isCurrent)
+    {
         foreach (var source in isCurrent ? sources : [])
         {
             foreach (var shard in source.WithLocks)
@@ -53,7 +64,7 @@ internal sealed class IndexRead(Scan scan, LookupRange lookup, int bytesMax, par
             }
         }
 
-        return page;
+        return null;
     }
 
     /// <summary>Only the shard that has the definition can tell. A replica that lags need not know of it yet.</summary>
