@@ -42,16 +42,17 @@ internal sealed class IndexRead(Scan scan, LookupRange lookup, int bytesMax, par
             if (lookup.Index != Coverage.Index && !TryAddUncovered(source))
             {
                 // A transaction that has committed in another shard may have replaced those values already.
-                return LockRefusal(new([], 0, null), isCurrent) ?? Rejections.Of(RejectReason.CollectionChanged);
+                return LockRefusal(new([], 0, null), isCurrent)
+                    ?? (KvReply)Rejections.Of(RejectReason.CollectionChanged);
             }
         }
 
         var page = Page();
-        return LockRefusal(page, isCurrent) ?? page;
+        return LockRefusal(page, isCurrent) ?? (KvReply)page;
     }
 
     /// <returns>Null if the read need not wait for any prepared transaction.</returns>
-    private KvReply? LockRefusal(Scanned page, bool isCurrent)
+    private KeyLocked? LockRefusal(Scanned page, bool isCurrent)
     {
         foreach (var source in isCurrent ? sources : [])
         {
