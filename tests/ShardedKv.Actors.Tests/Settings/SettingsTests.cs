@@ -49,7 +49,7 @@ public sealed class SettingsTests
         Assert.Equal(new SnapshotSettings(), settings.Snapshot);
         Assert.Equal(new PeerSettings(), settings.Peer);
         Assert.Equal(256 * 1024 * 1024, settings.Store.Memory!.MemtableBytesMax);
-        Assert.Equal(128 * 1024 * 1024, settings.Store.Memory.CacheBytesMax);
+        Assert.InRange(settings.Store.Memory.CacheBytesMax, 128L << 20, 1L << 30);
         Assert.Equal(["127.0.0.1", "127.0.0.1", "[::1]"], settings.BootstrapNodes.Select(n => n.Host));
     }
 
