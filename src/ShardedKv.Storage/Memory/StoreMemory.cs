@@ -22,8 +22,7 @@ public sealed class StoreMemory
     /// <summary>The <see cref="RowCache"/> adds an eighth to the bound on pages.</summary>
     private const int RowCacheShare = 8;
 
-    /// <summary>A larger one keeps rows that are seldom read, and the garbage collector's work outweighs the hits.
-    /// </summary>
+    /// <summary>A larger one takes more of the heap, and makes lookups among a million values no faster.</summary>
     private const long RowCacheBytesMax = 16L << 20;
 
     private readonly object gate = new();
