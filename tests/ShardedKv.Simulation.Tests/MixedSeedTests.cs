@@ -32,6 +32,10 @@ public sealed class MixedSeedTests(ITestOutputHelper output)
     public void A_count_waits_for_the_transaction_that_replaces_an_uncovered_value() =>
         Assert.Null(SeedRun.RunInThreeRounds(907_922, worlds: WorldKind.Collections).Violation);
 
+    [Fact]
+    public void A_move_ends_although_clients_keep_the_queue_of_proposals_full() =>
+        Assert.Null(SeedRun.RunInThreeRounds(912_611, worlds: WorldKind.Collections).Violation);
+
     [Trait("Category", "Long")]
     [Fact]
     public void Fresh_seeds_with_a_collection_are_clean() => RunCollections(FreshSeeds.First, seeds: 300);

@@ -35,9 +35,12 @@ internal sealed class PendingProposals(LifeOptions options)
     /// <summary>Of the commands that are not in the log yet.</summary>
     public long BufferedBytes { get; private set; }
 
-    public bool TryAdd(ProposalTag tag, ReadOnlyMemory<byte> command)
+    /// <param name="isOwn">The group's own commands may pass the limits by one command. Clients that keep the queue full
+    /// could otherwise hold up a move for ever, even while they wait for that move.</param>
+    public bool TryAdd(ProposalTag tag, ReadOnlyMemory<byte> command, bool isOwn)
     {
-        if (count > 0 && (count >= Options.ProposalsMax || bytes + command.Length > Options.ProposalBytesMax))
+        var (countThen, bytesThen) = isOwn ? (count, bytes) : (count + 1, bytes + command.Length);
+        if (count > 0 && (countThen > Options.ProposalsMax || bytesThen > Options.ProposalBytesMax))
         {
             return false;
         }

@@ -29,9 +29,9 @@ internal sealed class Proposals(Replica replica, LifeOptions options, LogClock c
 
     public void LimitBy(LifeOptions limits) => pending.Options = limits;
 
-    public void Submit(ProposalTag tag, ReadOnlyMemory<byte> command)
+    public void Submit(ProposalTag tag, ReadOnlyMemory<byte> command, bool isOwn)
     {
-        if (!pending.TryAdd(tag, command))
+        if (!pending.TryAdd(tag, command, isOwn))
         {
             effects.Refuse([tag], RefusalKind.Busy, null);
         }

@@ -185,7 +185,10 @@ public sealed class ReplicaLife
     /// <summary>Buffers the command. With no journal write out it becomes an entry at once, together with what is buffered;
     /// otherwise it joins the entry made when the write is done. It is answered exactly once: by an Apply that names the tag, or by
     /// a RefuseProposals.</summary>
-    public void Submit(ProposalTag tag, ReadOnlyMemory<byte> command)
+    public void Submit(ProposalTag tag, ReadOnlyMemory<byte> command) => Submit(tag, command, isOwn: false);
+
+    /// <param name="isOwn">Whether the group proposes the command itself, and not for a client.</param>
+    internal void Submit(ProposalTag tag, ReadOnlyMemory<byte> command, bool isOwn)
     {
         if (!TakesPart || !parts.Leader.LeadsItself)
         {
@@ -199,7 +202,7 @@ public sealed class ReplicaLife
         }
         else
         {
-            parts.Proposals.Submit(tag, command);
+            parts.Proposals.Submit(tag, command, isOwn);
             PumpUnlessInBatch();
         }
     }

@@ -46,7 +46,7 @@ internal sealed class ClientRequests<TOrigin>
     public ProposalTag Propose(ReadOnlyMemory<byte> command)
     {
         var tag = proposals.Add();
-        life.Submit(tag, command);
+        life.Submit(tag, command, isOwn: true);
         return tag;
     }
 

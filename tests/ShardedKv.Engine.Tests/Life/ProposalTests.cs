@@ -162,6 +162,22 @@ public sealed class ProposalTests
         Assert.Equal(new ProposalTag(2), Assert.Single(Assert.Single(Drive.Drain(life).OfType<RefuseProposals>()).Tags));
     }
 
+    [Theory]
+    [InlineData(2, 100), InlineData(100, 2)]
+    public void One_command_of_the_group_itself_fits_into_a_queue_that_clients_have_filled(int countMax, int bytesMax)
+    {
+        var life = Leader(new LifeOptions { ProposalsMax = countMax, ProposalBytesMax = bytesMax });
+        life.Submit(new ProposalTag(1), new byte[1]);
+        life.Submit(new ProposalTag(2), new byte[1]);
+
+        life.Submit(new ProposalTag(3), new byte[1]);
+        life.Submit(new ProposalTag(4), new byte[50], isOwn: true);
+        life.Submit(new ProposalTag(5), new byte[1], isOwn: true);
+
+        var refused = Drive.Drain(life).OfType<RefuseProposals>().SelectMany(refusal => refusal.Tags);
+        Assert.Equal([new ProposalTag(3), new ProposalTag(5)], refused);
+    }
+
     [Fact]
     public void A_large_buffer_becomes_several_entries_in_order()
     {
