@@ -4,6 +4,7 @@ using System.Globalization;
 using System.IO.Pipes;
 using System.Runtime.InteropServices;
 using ShardedKv.Cli.Terminal;
+using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Cli.Hosting;
 
@@ -26,12 +27,9 @@ internal sealed class CommandGuard
     /// <summary>How long after skv's report of a SIGINT the guard's own copy of that signal may arrive.</summary>
     private static readonly TimeSpan InterruptDelayMax = TimeSpan.FromSeconds(1);
 
-    /// <summary>Timers cannot wait for as long as a lock can last.</summary>
-    private static readonly TimeSpan WaitMax = TimeSpan.FromDays(1);
-
     private readonly TimeSpan _lasts;
     private readonly WindowsJob? _job = WindowsJob.TryEnter();
-    private long _renewedAt = Stopwatch.GetTimestamp();
+    private long _renewedAt = WakingTime.Best.GetTimestamp();
     private int _ownInterrupts;
     private volatile bool _wasSignalled;
 
@@ -155,9 +153,10 @@ internal sealed class CommandGuard
     /// <summary>Completes when only the grace is left of the lock's time.</summary>
     private async Task ExpiredAsync()
     {
-        while (_lasts - GraceOf(_lasts) - Stopwatch.GetElapsedTime(Volatile.Read(ref _renewedAt)) is { Ticks: > 0 } left)
+        while (_lasts - GraceOf(_lasts) - WakingTime.Best.GetElapsedTime(Volatile.Read(ref _renewedAt)) is { Ticks: > 0 } left)
         {
-            await Task.Delay(left < WaitMax ? left + TimeSpan.FromMilliseconds(1) : WaitMax).ConfigureAwait(false);
+            var wait = left < WakingTime.LookMax ? left + TimeSpan.FromMilliseconds(1) : WakingTime.LookMax;
+            await Task.Delay(wait).ConfigureAwait(false);
         }
     }
 
@@ -170,7 +169,7 @@ internal sealed class CommandGuard
         {
             if (signal == Renewed)
             {
-                Volatile.Write(ref _renewedAt, Stopwatch.GetTimestamp());
+                Volatile.Write(ref _renewedAt, WakingTime.Best.GetTimestamp());
                 continue;
             }
 

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors;
@@ -75,7 +74,7 @@ internal sealed class LeaseRenewals : IExtension
             foreach (var due in tenures.Where(tenure => tenure.IsDue).Take(RequestsMax - requests.Count))
             {
                 due.Renewing();
-                requests.Add((due, Stopwatch.GetTimestamp(), Renew(due)));
+                requests.Add((due, WakingTime.Best.GetTimestamp(), Renew(due)));
             }
 
             Thread.Sleep(LookMilliseconds);

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Akka.Actor;
 using Akka.Coordination;
 using ShardedKv.Core.Keys;
@@ -64,7 +63,7 @@ internal sealed class LockLease : Lease
         await _turn.WaitAsync().ConfigureAwait(false);
         try
         {
-            var asked = Stopwatch.GetTimestamp();
+            var asked = WakingTime.Best.GetTimestamp();
             var acquire = new AcquireLock(_name, _holder, Times.HeartbeatTimeout)
             {
                 Waits = false,

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Akka.Coordination;
 using ShardedKv.Core.Requests;
 
@@ -25,11 +24,11 @@ internal sealed class Tenure(LeaseSettings settings, RenewLock renewal, long ask
 
     public bool IsHeld => !_isOver && !_isRefused && Left > TimeSpan.Zero;
 
-    public TimeSpan Left => (renewal.For * ValidShare) - Stopwatch.GetElapsedTime(Volatile.Read(ref _since));
+    public TimeSpan Left => (renewal.For * ValidShare) - WakingTime.Best.GetElapsedTime(Volatile.Read(ref _since));
 
     /// <summary>Renewals are due when the clock passes a multiple of the interval, so those of all leases leave
     /// together, and share log entries.</summary>
-    public bool IsDue => !_isRenewing && PeriodOf(Stopwatch.GetTimestamp()) > PeriodOf(Volatile.Read(ref _since));
+    public bool IsDue => !_isRenewing && PeriodOf(WakingTime.Best.GetTimestamp()) > PeriodOf(Volatile.Read(ref _since));
 
     /// <returns>False if it had ended before.</returns>
     public bool End() => !Interlocked.Exchange(ref _isOver, true);
@@ -49,5 +48,5 @@ internal sealed class Tenure(LeaseSettings settings, RenewLock renewal, long ask
     }
 
     private long PeriodOf(long timestamp) =>
-        Stopwatch.GetElapsedTime(0, timestamp).Ticks / Math.Max(1, settings.TimeoutSettings.HeartbeatInterval.Ticks);
+        WakingTime.Best.GetElapsedTime(0, timestamp).Ticks / Math.Max(1, settings.TimeoutSettings.HeartbeatInterval.Ticks);
 }

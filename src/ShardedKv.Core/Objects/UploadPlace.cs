@@ -113,12 +113,12 @@ internal sealed class UploadPlace
     /// <exception cref="ObjectException">The store does not answer.</exception>
     public async Task LiveAsync(CancellationToken cancellation)
     {
-        if (_signOfLife is { } last && TimeProvider.System.GetElapsedTime(last) < Lasts / 24)
+        if (_signOfLife is { } last && WakingTime.Best.GetElapsedTime(last) < Lasts / 24)
         {
             return;
         }
 
-        _signOfLife = TimeProvider.System.GetTimestamp();
+        _signOfLife = WakingTime.Best.GetTimestamp();
         await RenewAsync(cancellation).ConfigureAwait(false);
         if (_named is { } named && named != Id)
         {

@@ -12,19 +12,24 @@ public sealed class HeldLock : IAsyncDisposable
     private readonly CancellationTokenSource _ends = new();
     private readonly IKvStore _store;
     private readonly AcquireLock _request;
+    private readonly TimeProvider _time;
     private readonly Task _renewals;
+    private volatile Term _term;
 
     /// <param name="asked">A timestamp from just before the lock was asked for.</param>
     internal HeldLock(IKvStore store, AcquireLock request, LockHeld held, long asked, TimeProvider time)
     {
         _store = store;
         _request = request;
+        _time = time;
         Token = held.Token;
         Lost = _lost.Token;
 
         // Where it has waited, the lock came to it at some time since. It is renewed at once, and then known by when it was asked for.
         var hasWaited = time.GetElapsedTime(asked) > request.For / 3;
-        _renewals = RenewAsync(time, hasWaited ? time.GetTimestamp() : asked, hasWaited ? held.ExpiresIn : request.For, hasWaited);
+        var lasts = (hasWaited ? held.ExpiresIn : request.For) - (request.For / 10);
+        _term = new Term(hasWaited ? time.GetTimestamp() : asked, lasts);
+        _renewals = RenewAsync(hasWaited);
     }
 
     /// <summary>Raised after each successful renewal. Handlers must not block or throw.</summary>
@@ -40,7 +45,21 @@ public sealed class HeldLock : IAsyncDisposable
     /// Cancelled when the lock is lost or about to be lost: when the store refuses a renewal, or when no renewal has
     /// succeeded and only a tenth of the lock's time to live is left. Disposing the lock does not cancel it.
     /// </summary>
-    public CancellationToken Lost { get; }
+    public CancellationToken Lost
+    {
+        get
+        {
+            // After the machine has slept, the caller may get here before the renewals do.
+            if (Left <= TimeSpan.Zero && !_ends.IsCancellationRequested)
+            {
+                _ = _lost.CancelAsync();
+            }
+
+            return field;
+        }
+    }
+
+    private TimeSpan Left => _term.LeftAt(_time);
 
     /// <summary>
     /// Stops the renewals and releases the lock. If the store does not answer within 5 seconds, the lock is left to
@@ -60,35 +79,27 @@ public sealed class HeldLock : IAsyncDisposable
         _lost.Dispose();
     }
 
-    /// <param name="since">The lock lasts from then on, or longer.</param>
-    private async Task RenewAsync(TimeProvider time, long since, TimeSpan lasts, bool isAtOnce)
+    private async Task RenewAsync(bool isAtOnce)
     {
-        lasts -= _request.For / 10;
         var pause = isAtOnce ? TimeSpan.Zero : _request.For / 3;
         while (true)
         {
-            var left = lasts - time.GetElapsedTime(since);
-            if (left <= TimeSpan.Zero)
-            {
-                await _lost.CancelAsync().ConfigureAwait(false);
-                return;
-            }
-
             try
             {
-                await Task.Delay(pause < left ? pause : left, time, _ends.Token).ConfigureAwait(false);
-                var (asked, within) = (time.GetTimestamp(), lasts - time.GetElapsedTime(since));
-                if (within <= TimeSpan.Zero)
+                await PauseAsync(pause).ConfigureAwait(false);
+                var (asked, within) = (_time.GetTimestamp(), Left);
+                if (within <= TimeSpan.Zero || _lost.IsCancellationRequested)
                 {
-                    continue;
+                    await _lost.CancelAsync().ConfigureAwait(false);
+                    return;
                 }
 
                 switch (await _store.AskAsync(new RenewLock(_request.Key, _request.Holder, _request.For), within, _ends.Token).ConfigureAwait(false))
                 {
                     case LockHeld:
                         // The lock's time runs from when it was asked for, so a slow renewal shortens the pause.
-                        (since, lasts) = (asked, _request.For * 0.9);
-                        pause = TimeSpan.FromTicks(Math.Max(0, ((_request.For / 3) - time.GetElapsedTime(asked)).Ticks));
+                        _term = new Term(asked, _request.For * 0.9);
+                        pause = (_request.For / 3) - _time.GetElapsedTime(asked);
                         Renewed?.Invoke();
                         break;
                     case { MaySendAgain: true }:
@@ -111,6 +122,25 @@ public sealed class HeldLock : IAsyncDisposable
                 return;
             }
         }
+    }
+
+    /// <summary>Ends early if the lock's time runs out, also by a sleep of the machine, which timers do not count.
+    /// </summary>
+    private async Task PauseAsync(TimeSpan pause)
+    {
+        _ends.Token.ThrowIfCancellationRequested();
+        var began = _time.GetTimestamp();
+        while (Math.Min((pause - _time.GetElapsedTime(began)).Ticks, Left.Ticks) is > 0 and var ticks)
+        {
+            var step = Math.Clamp(ticks, TimeSpan.TicksPerMillisecond, WakingTime.LookMax.Ticks);
+            await Task.Delay(TimeSpan.FromTicks(step), _time, _ends.Token).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>The lock is certain to last so long from that timestamp on.</summary>
+    private sealed record Term(long Since, TimeSpan Lasts)
+    {
+        public TimeSpan LeftAt(TimeProvider time) => Lasts - time.GetElapsedTime(Since);
     }
 }
 #pragma warning restore RS0030

@@ -46,12 +46,12 @@ public static class KvStoreLocks
             while (true)
             {
                 cancellation.ThrowIfCancellationRequested();
-                var asked = TimeProvider.System.GetTimestamp();
+                var asked = WakingTime.Best.GetTimestamp();
                 asking = new RetryLoop(Waiting).AskAsync(store, request, cancellation);
                 switch (await asking.WaitAsync(cancellation).ConfigureAwait(false))
                 {
                     case LockHeld held:
-                        return new HeldLock(store, request, held, asked, TimeProvider.System);
+                        return new HeldLock(store, request, held, asked, WakingTime.Best);
                     case LockTaken or { MaySendAgain: true }:
                         break;
                     case var refusal:
@@ -92,7 +92,7 @@ public static class KvStoreLocks
             Waits = false,
             Label = LockLabels.OfThisProcess,
         };
-        var asked = TimeProvider.System.GetTimestamp();
+        var asked = WakingTime.Best.GetTimestamp();
         var reply = await store.AskAsync(request, null, cancellation).ConfigureAwait(false);
         if (reply is OutcomeUnknown)
         {
@@ -101,7 +101,7 @@ public static class KvStoreLocks
 
         return reply switch
         {
-            LockHeld held => new HeldLock(store, request, held, asked, TimeProvider.System),
+            LockHeld held => new HeldLock(store, request, held, asked, WakingTime.Best),
             LockTaken => null,
             _ => throw new LockException(reply),
         };

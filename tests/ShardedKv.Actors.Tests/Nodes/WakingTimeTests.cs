@@ -1,5 +1,5 @@
 using System.Globalization;
-using ShardedKv.Actors.Time;
+using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Actors.Tests.Nodes;
 

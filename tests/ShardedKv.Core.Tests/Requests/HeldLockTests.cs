@@ -43,6 +43,21 @@ public sealed class HeldLockTests
         Assert.Equal([10, 20, 32, 44], store.Seconds);
     }
 
+    [Fact]
+    public async Task It_is_lost_at_once_when_the_machine_wakes_from_a_long_sleep()
+    {
+        var time = new SleepingTime();
+        await using var asked = new HeldLock(new Renewals(_time, _ => Held), Request, Held, asked: 0, time);
+        await using var watched = new HeldLock(new Renewals(_time, _ => Held), Request, Held, asked: 0, time);
+        var lost = Task.Delay(Timeout.Infinite, watched.Lost);
+
+        time.Slept = TimeSpan.FromHours(1);
+
+        Assert.True(asked.Lost.IsCancellationRequested);
+        await Assert.ThrowsAsync<TaskCanceledException>(() => lost.WaitAsync(TimeSpan.FromSeconds(30)));
+        Assert.InRange(time.LongestTimer, TimeSpan.Zero, WakingTime.LookMax);
+    }
+
     private async Task<int> LostAtAsync(Renewals store)
     {
         await using var held = new HeldLock(store, Request, Held, asked: 0, _time);
@@ -50,6 +65,24 @@ public sealed class HeldLockTests
         await using var told = held.Lost.Register(lost.SetResult);
         await lost.Task.WaitAsync(TimeSpan.FromSeconds(30));
         return _time.Seconds;
+    }
+
+    /// <summary>Its timestamps jump with a sleep, and its timers do not.</summary>
+    private sealed class SleepingTime : TimeProvider
+    {
+        public TimeSpan Slept { get; set; }
+
+        public TimeSpan LongestTimer { get; private set; }
+
+        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
+
+        public override long GetTimestamp() => Slept.Ticks;
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            LongestTimer = dueTime > LongestTimer ? dueTime : LongestTimer;
+            return base.CreateTimer(callback, state, dueTime, period);
+        }
     }
 
     /// <param name="answer">To the first renewal, the second, and so on.</param>

@@ -1,13 +1,17 @@
 using System.Runtime.InteropServices;
 
-namespace ShardedKv.Actors.Time;
+namespace ShardedKv.Core.Requests;
 
-/// <summary>Time that goes on while the machine sleeps. .NET's timestamps stand still then on Linux and macOS: a
-/// region that woke up would open sessions in the past, which end early, and a leader would think that it still has
-/// its lease.</summary>
-/// <remarks>A virtual machine that is paused by its host may know of no time at all; what it says then is late, as after a network cut.</remarks>
+#pragma warning disable RS0030 // It is the clock that shells hand to the pure code.
+/// <summary>The clock of all leases, locks and sessions. It goes on while the machine sleeps, unlike .NET's timestamps
+/// on Linux and macOS, by which a holder that wakes up would think that it still has its lease.</summary>
+/// <remarks>Its timers do stand still during a sleep, so a holder has to read it every <see cref="LookMax"/>. A virtual
+/// machine that its host pauses may notice no time at all.</remarks>
 internal sealed class WakingTime : TimeProvider
 {
+    /// <summary>The longest wait of a holder before it reads the clock again.</summary>
+    public static readonly TimeSpan LookMax = TimeSpan.FromMilliseconds(250);
+
     /// <summary>CLOCK_MONOTONIC_RAW of macOS, or CLOCK_BOOTTIME of Linux.</summary>
     private static readonly int BootTime = OperatingSystem.IsMacOS() ? 4 : 7;
 
@@ -42,3 +46,4 @@ internal sealed class WakingTime : TimeProvider
         public readonly long Nanoseconds;
     }
 }
+#pragma warning restore RS0030
