@@ -231,11 +231,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
     private void AcceptMessage(KvRequest request, TimeSpan? deadline, object? tag) => AcceptOfActor(
         request,
         deadline ?? _settings.Deadline,
-        new RegionClient(Sender, RequestDoor.Actor, Stopwatch.GetTimestamp())
-        {
-            Tag = tag,
-            IsPatient = deadline is null,
-        });
+        new RegionClient(Sender, RequestDoor.Actor, Stopwatch.GetTimestamp()) { Tag = tag });
 
     private void AcceptOfActor(KvRequest request, TimeSpan deadline, in RegionClient client)
     {

@@ -16,9 +16,6 @@ internal readonly record struct RegionClient(IActorRef Actor, RequestDoor Door, 
     /// <summary>Set when the client waits for a task, and not as an actor.</summary>
     public RegionAsk? Ask { get; init; }
 
-    /// <summary>The request has brought no deadline of its own.</summary>
-    public bool IsPatient { get; init; }
-
     /// <summary>The tag of a <see cref="TaggedRequest"/>; null for any other.</summary>
     public object? Tag { get; init; }
 
@@ -27,7 +24,7 @@ internal readonly record struct RegionClient(IActorRef Actor, RequestDoor Door, 
 
     /// <param name="refusal">The <see cref="NodeGate.Refusal"/> at this moment.</param>
     public ArrivalFacts Facts(string? refusal) =>
-        new(refusal, SendsOnce ? null : Actor, IsPatient, IsCharged: Ask?.Door == RequestDoor.Http);
+        new(refusal, SendsOnce ? null : Actor, IsCharged: Ask?.Door == RequestDoor.Http);
 
     public void Answer(KvReply reply)
     {

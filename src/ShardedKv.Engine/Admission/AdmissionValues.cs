@@ -6,9 +6,8 @@ namespace ShardedKv.Engine.Admission;
 /// <summary>What a shell knows of a request when it arrives.</summary>
 /// <param name="Refusal">The result of <see cref="RequestAdmission.Refusal"/>.</param>
 /// <param name="Sender">The actor whose requests must stay in order; null if the client sends only this one.</param>
-/// <param name="IsPatient">The request has no deadline of its own.</param>
 /// <param name="IsCharged">It got its memory before its body was read. A refusal now would waste that work.</param>
-internal readonly record struct ArrivalFacts(string? Refusal, object? Sender, bool IsPatient, bool IsCharged);
+internal readonly record struct ArrivalFacts(string? Refusal, object? Sender, bool IsCharged);
 
 /// <summary>What a request holds until it is answered.</summary>
 /// <param name="Charged">Bytes of the clients' memory.</param>

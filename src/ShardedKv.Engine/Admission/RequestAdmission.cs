@@ -121,7 +121,7 @@ internal sealed class RequestAdmission<TClient>(
         // Step 6. It waits for its sender's earlier requests for the same keys, until its deadline.
         if (isOrdered)
         {
-            _order.Add(facts.Sender!, client, request, deadline, now, facts.IsPatient, charge);
+            _order.Add(facts.Sender!, client, request, deadline, now, charge);
         }
         else
         {

@@ -20,15 +20,10 @@ internal sealed class OrderedRequest<TClient>(
 
     public long Number => number;
 
-    /// <summary>Its sender has set no deadline, so the time that it waits behind a queue that moves does not count.
-    /// </summary>
-    public bool IsPatient { get; init; }
-
     /// <summary>The bytes of the clients' memory that it holds.</summary>
     public long Charged { get; init; }
 
-    public long Deadline =>
-        Math.Max(arrivedAt, IsPatient ? queues.MovedAt : long.MinValue) + (long)deadline.TotalMilliseconds;
+    public long Deadline { get; } = arrivedAt + (long)deadline.TotalMilliseconds;
 
     /// <summary>If this is set when its turn comes, it is the answer, and the request is not sent.</summary>
     public KvReply? Reply { get; set; }

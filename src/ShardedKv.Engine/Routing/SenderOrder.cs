@@ -49,15 +49,12 @@ internal sealed class SenderOrder<TClient>
 
     /// <summary>The request comes out of <see cref="TryNextTurn"/> exactly once, now or later.</summary>
     /// <param name="request">A valid request that <see cref="AppliesTo"/> accepts.</param>
-    /// <param name="isPatient">As <see cref="OrderedRequest{TClient}.IsPatient"/>.</param>
     public void Add(
-        object sender, TClient client, KvRequest request, TimeSpan deadline, MonotonicTime now, bool isPatient = false,
-        long charged = 0)
+        object sender, TClient client, KvRequest request, TimeSpan deadline, MonotonicTime now, long charged = 0)
     {
         var queues = CollectionsMarshal.GetValueRefOrAddDefault(_senders, sender, out _) ??= new(sender);
         var ordered = new OrderedRequest<TClient>(queues, client, request, ++_numbers, now.Milliseconds, deadline)
         {
-            IsPatient = isPatient,
             Charged = charged,
         };
         queues.Add(ordered);
@@ -97,11 +94,6 @@ internal sealed class SenderOrder<TClient>
         }
 
         Remove(request);
-        if (_candidates.Count > 0 && reply is { MaySendAgain: false } and not OutcomeUnknown)
-        {
-            request.Queues.MovedAt = now.Milliseconds;
-        }
-
         StartCandidates(now);
     }
 

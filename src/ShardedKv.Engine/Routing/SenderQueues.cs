@@ -20,9 +20,6 @@ internal sealed class SenderQueues<TClient>(object sender)
     /// <summary>In the order of arrival.</summary>
     public LinkedList<OrderedRequest<TClient>> All { get; } = [];
 
-    /// <summary>When the store last carried out a request that another one was waiting for.</summary>
-    public long MovedAt { get; set; } = long.MinValue;
-
     public bool HasRanges => _ranges > 0;
 
     public void Add(OrderedRequest<TClient> request)

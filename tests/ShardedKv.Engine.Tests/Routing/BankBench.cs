@@ -101,7 +101,7 @@ internal sealed class BankBench
     /// <summary>Sends a request to the first region as a message of an actor.</summary>
     public void Tell(string client, KvRequest request, string sender = "actor", TimeSpan? deadline = null)
     {
-        _order.Add(sender, client, request, deadline ?? Deadline, new MonotonicTime(_time), deadline is null);
+        _order.Add(sender, client, request, deadline ?? Deadline, new MonotonicTime(_time));
         Collect();
     }
 

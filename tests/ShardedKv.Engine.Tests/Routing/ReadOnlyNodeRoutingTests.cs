@@ -133,7 +133,7 @@ public sealed class ReadOnlyNodeRoutingTests
         Assert.Equal(new Unavailable("no lease"), Offer(put, "no lease"));
 
         KvReply? Offer(KvRequest request, string? refusal = null) => bench.Router.Admission.Accept(
-            "a", request, Deadline, new ArrivalFacts(refusal, null, false, false), bench.Now);
+            "a", request, Deadline, new ArrivalFacts(refusal, null, false), bench.Now);
     }
 
     private static (List<NodeName> Targets, KvReply Reply) Run(

@@ -135,22 +135,17 @@ public sealed class SenderOrderTests
     }
 
     [Fact]
-    public void The_default_deadline_does_not_run_while_the_queue_moves_but_ends_all_requests_in_an_outage()
+    public void A_queued_request_is_answered_by_its_deadline_although_the_queue_moves()
     {
         _bench = new BankBench(level: FeatureLevels.OrderedWrites - 1);
         TellIncrements(100);
-        for (var second = 0; second < 30; second++)
+        for (var second = 0; second < 6; second++)
         {
             _bench.Pass(900);
             _bench.Step();
         }
 
-        Assert.Equal(25, SumOf("25"));
-        Assert.Null(_bench.AnswerTo("100"));
-
-        _bench.IsLost = _ => true;
-        _bench.Run(milliseconds: 5_100, step: 100);
-
+        Assert.Equal(2, SumOf("2"));
         Assert.IsType<Unavailable>(_bench.AnswerTo("100"));
     }
 
