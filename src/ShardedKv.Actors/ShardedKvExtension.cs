@@ -57,6 +57,7 @@ public sealed class ShardedKvExtension : IExtension
     private readonly NodeCondition _condition = new();
     private readonly Lazy<Task> _stopped;
     private readonly Task _backups;
+    private readonly LastPoint _lastPoint;
 
     internal ShardedKvExtension(ExtendedActorSystem system)
     {
@@ -101,6 +102,8 @@ public sealed class ShardedKvExtension : IExtension
 
             var end = new NodeEnd(CoordinatedShutdown.Get(system));
             var (placement, condition, calls) = (_placement, _condition, new NodeCalls(settings.Node));
+            var unsafeCalls = Stores.StoreComparison.Get(system).Calls;
+            condition.CallFindings = () => unsafeCalls.Findings;
             var clients = new ClientLoads(clock);
             var fence = new SharedFence(new ApplicationFence(system.Name, settings.Region.RefuseWhenQuarantined ?? system.Settings.HasCluster));
             var gate = _gate = new NodeGate(fence);
@@ -130,6 +133,7 @@ public sealed class ShardedKvExtension : IExtension
             _ = new ObjectCleaning(Store, condition, clock, Logging.GetLogger(system, typeof(ObjectCleaning))).RunAsync(Ended);
             Collections = new CollectionCare(Store, condition, Logging.GetLogger(system, typeof(CollectionCare)));
             _ = Collections.RunAsync(Ended);
+            _lastPoint = new LastPoint(this, condition, Logging.GetLogger(system, typeof(LastPoint)));
             _backups = Task.WhenAll(
                 new StartRestore(this, condition, calls, Logging.GetLogger(system, typeof(StartRestore))).RunAsync(),
                 ScheduledBackups.Start(this, condition, calls, Logging.GetLogger(system, typeof(ScheduledBackups))));
@@ -415,6 +419,7 @@ public sealed class ShardedKvExtension : IExtension
     private async Task StopNodeAsync()
     {
         await HandOverAsync().ConfigureAwait(false);
+        await _lastPoint.TakeAsync().ConfigureAwait(false);
         _node.Tell(StopNode.Instance);
         await Ended.ConfigureAwait(false);
 

@@ -8,7 +8,8 @@ namespace ShardedKv.Cluster;
 /// <see cref="IMessageExtractor"/>, so that entities are sharded in the same way as their data.
 /// </summary>
 /// <remarks>
-/// The mapping must be the same on all nodes, or an entity could run twice. Change it only with all nodes stopped. A
+/// The mapping must be the same on all nodes, or an entity could run twice. Change it only with all nodes stopped.
+/// Members compare their mappings by calling <see cref="KeyOf"/> with sample IDs, and warn if they differ. A
 /// <see cref="ShardingEnvelope"/> is unwrapped automatically.
 /// </remarks>
 public abstract class KvEntityMessages

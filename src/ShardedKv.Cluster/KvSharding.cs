@@ -75,13 +75,18 @@ public static class KvSharding
             return await WhileClearAsync(stores, () => StartRegionAsync(placement)).ConfigureAwait(false);
         });
 
-        Task<IActorRef> StartRegionAsync(KvPlacement placement) => sharding.StartAsync(
-            typeName,
-            entityProps,
-            settings,
-            new NearStoreExtractor(messages, placement),
-            new NearStoreAllocation(store, options, settings.Role, sharding.DefaultShardAllocationStrategy(settings)),
-            options.HandOffStopMessage);
+        Task<IActorRef> StartRegionAsync(KvPlacement placement)
+        {
+            var extractor = new NearStoreExtractor(messages, placement);
+            extractor.Mapping = stores.Calls.Add(typeName, extractor.ShardOf);
+            return sharding.StartAsync(
+                typeName,
+                entityProps,
+                settings,
+                extractor,
+                new NearStoreAllocation(store, options, settings.Role, sharding.DefaultShardAllocationStrategy(settings)),
+                options.HandOffStopMessage);
+        }
     }
 
     /// <summary>

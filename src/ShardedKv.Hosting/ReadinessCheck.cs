@@ -4,6 +4,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using ShardedKv.Actors;
 using ShardedKv.Actors.Failover;
 using ShardedKv.Actors.Status;
+using ShardedKv.Actors.Stores;
 
 namespace ShardedKv.Hosting;
 
@@ -65,6 +66,14 @@ internal sealed class ReadinessCheck : IAkkaHealthCheck
                 : "serving";
         var description = serving.LinkWarning is { } broken ? $"{own}; {broken}" : own;
         var data = new Dictionary<string, object>(StringComparer.Ordinal);
+
+        // A client has no status, and that of a node may be some seconds old.
+        foreach (var finding in StoreComparison.Get(system).Calls.Findings)
+        {
+            data[finding.Code] = finding.ToString();
+            description += cluster?.Findings.Any(known => known.Code == finding.Code) == true ? "" : $"; {finding.Code}";
+        }
+
         if (cluster is not null)
         {
             data["verdict"] = cluster.Verdict;

@@ -122,7 +122,8 @@ public static class ShardedKvHosting
     /// <para>
     /// The node's region actor is registered in the <see cref="ActorRegistry"/> as <see cref="ShardedKvRegion"/>, for
     /// actors that are registered after this call. Two health checks are added: <c>sharded-kv</c> (tag <c>ready</c>) is
-    /// unhealthy while the node cannot serve, and <c>sharded-kv-live</c> (tag <c>live</c>) is unhealthy when the
+    /// unhealthy while the node cannot serve, and <c>sharded-kv-live</c> (tags <c>live</c> and <c>liveness</c>) is
+    /// unhealthy when the
     /// process must be restarted.
     /// </para>
     /// <para>
@@ -155,7 +156,7 @@ public static class ShardedKvHosting
             .AddSetup(decided)
             .WithActors(new StoreStart(options.Bootstrap, decided).Run)
             .WithHealthCheck("sharded-kv", new ReadinessCheck(), tags: ["sharded-kv", "ready"])
-            .WithHealthCheck("sharded-kv-live", new LivenessCheck(), tags: ["sharded-kv", "live"]);
+            .WithHealthCheck("sharded-kv-live", new LivenessCheck(), tags: ["sharded-kv", "live", "liveness"]);
     }
 
     /// <summary>

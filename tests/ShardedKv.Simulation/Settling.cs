@@ -73,7 +73,7 @@ internal sealed class Settling(World world)
     {
         var group = keeper.Group;
         ReplicaShell[] shells = [.. Shells(group)];
-        if (!keeper.IsDone || shells.Length != keeper.Placed.Length + ReadOnlyNodes())
+        if (!keeper.IsDone || shells.Length != keeper.Placed.Length + keeper.Standbys.Count() + ReadOnlyNodes())
         {
             return $"{group} has the members {keeper.Committed}, is placed at {string.Join(",", keeper.Hosted.Select(placed => placed.Replica))}, "
                 + $"and {string.Join(",", shells.Select(shell => shell.Disk.Replica))} run";

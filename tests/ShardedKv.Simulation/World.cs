@@ -281,7 +281,12 @@ internal sealed class World
         Links?.Faults.Finish();
         Trace.Line("world", "the faults end");
         nemesis.End();
-        Cluster?.Deployer?.Finish();
+        if (Cluster?.Deployer is { } deployer)
+        {
+            _readOnly?.EndFaults();
+            deployer.Finish();
+        }
+
         End();
     }
 

@@ -187,6 +187,7 @@ internal sealed class ClusterWork
     {
         PlanTimeLimit = settings.PlanTimeLimit,
         GroupsAuto = settings.GroupsAuto,
+        SecondNodeVotes = settings.SecondNodeVotes,
         ReplaceAfter = settings.ReplaceAfter,
         LevelPolicy = settings.LevelPolicy,
         GrowsAfter = settings.IsTemporary ? TemporaryGrowsAfter : TimeSpan.Zero,

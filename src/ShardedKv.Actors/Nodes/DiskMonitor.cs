@@ -58,7 +58,7 @@ internal sealed class DiskMonitor(
         Space = MeasureSpace();
         var free = Space?.Free;
         meter.Free(free);
-        if (_watch.Observe(free))
+        if (_watch.Observe(free, (Space?.Total ?? 0) / 100 * settings.DiskFreePercentMin))
         {
             meter.Refused(_watch.Shortage is not null);
             if (_watch.Shortage is { } shortage)

@@ -40,6 +40,9 @@ internal sealed class NodeCondition
 
     public IReadOnlyList<Status.HealthFinding> CollectionFindings { get; set; } = [];
 
+    /// <summary>What the application does with Akka.NET that is unsafe beside the store.</summary>
+    public Func<IReadOnlyList<Status.HealthFinding>> CallFindings { get; set; } = () => [];
+
     /// <summary>Says how to enter a restored cluster that has no users; null for any other cluster.</summary>
     public string? LoginWarning { get; set; }
 

@@ -210,7 +210,9 @@ internal sealed class NodeParts : IDisposable
     /// <summary>Called on each tick of the node.</summary>
     public void LookAround()
     {
-        _spec.Condition.LeadsMetaGroup = IsStaying && Replicas.Replicas.Find(MetaState.MetaGroup) is { Leads: true };
+        // A single temporary node has nobody to leave the work to, and takes a last restore point while it stops.
+        _spec.Condition.LeadsMetaGroup = Replicas.Replicas.Find(MetaState.MetaGroup) is { Leads: true } leader
+            && (IsStaying || (_spec.Settings.IsTemporary && leader.Members?.Voters.Length == 1));
         Histories.Tick();
         if (Core.Entry.IsHalted || Core.IsClosed)
         {

@@ -35,9 +35,8 @@ internal sealed class NodeReporter(NodeSpec spec)
             CertificateWarning = spec.Condition.Certificates.Warning,
             BackupWarning = spec.Condition.BackupWarning,
             BackupNote = spec.Condition.BackupNote,
-            JobFindings = spec.Condition.CollectionFindings is [_, ..] collections
-                ? [.. spec.Condition.JobFindings ?? [], .. collections]
-                : spec.Condition.JobFindings,
+            JobFindings = (spec.Condition.JobFindings ?? []).Concat(spec.Condition.CollectionFindings)
+                .Concat(spec.Condition.CallFindings()).ToList() is [_, ..] findings ? findings : null,
             SecurityWarning = spec.Condition.Ports.Text,
             Load = spec.Meter.Requests.Load(),
             ClientLoad = spec.Clients.Load,

@@ -51,7 +51,7 @@ internal sealed class ReplicaHost : IDisposable
         _scrubs = new ScrubRounds(settings.Scrub, clock);
         _node = new NodeReplicas<IActorRef>(
             settings.Node, directory.Incarnation, _records, UnsyncedJournal.IsMarked(directory.Path), hasServer: settings.Journal == JournalKind.PostgreSql);
-        var room = Room = new DiskRoom(settings.Node.Value, settings.DiskFreeBytesMin);
+        var room = Room = new DiskRoom(settings.Node.Value, settings.DiskFreeBytesMin, settings.DiskFreePercentMin);
         var engines = new StoreEngines(settings.Engine, directory, room, log);
         _starter = new ReplicaStarter(context, settings, _records, clock, region, peers, meter, room, engines, saved);
         _liveness = new LivenessWatch(

@@ -2,6 +2,7 @@ using System.Text.Json;
 using ShardedKv.Actors.Time;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
 using ShardedKv.Core.Typed;
 
 namespace ShardedKv.Actors.Peers;
@@ -61,10 +62,14 @@ internal sealed class ClusterClock(NodeCalls calls, Func<MetaState?> cluster) : 
 
     private async Task RenewAsync()
     {
-        var nodes = cluster() is { Configurations.IsEmpty: false } formed ? formed.VotingNodes.Keys : [];
+        var meta = cluster();
+        var nodes = meta is { Configurations.IsEmpty: false } ? meta.VotingNodes.Keys : [];
         var answers = await Task.WhenAll(nodes.Select(OffsetOfAsync)).ConfigureAwait(false);
         var age = Steady - _last.At;
-        _last = new(ClockOffset.Agree([.. answers.OfType<ClockOffset>()], answers.Length, _last.Offset, age), Steady);
+
+        // A single voter does not depend on its standby.
+        var needed = answers.Length == 2 && meta!.Placements[MetaState.MetaGroup].Standbys.Any() ? 1 : answers.Length;
+        _last = new(ClockOffset.Agree([.. answers.OfType<ClockOffset>()], needed, _last.Offset, age), Steady);
     }
 
     private async Task<ClockOffset?> OffsetOfAsync(NodeName node)

@@ -67,12 +67,13 @@ internal sealed class SettingsReader(Config config, string section, bool isSecti
             : throw new SettingsException(
                 path, $"'{text}' is not a valid node name: use 1 to 64 letters, digits, '-' or '_'");
 
+    /// <summary>The name of a Kubernetes node is a valid zone.</summary>
     /// <returns>Empty when none is named.</returns>
     public static string Zone(string path, string text) =>
-        text.Length <= 64 && text.All(IsOfName)
+        text.Length <= 253 && text.All(character => IsOfName(character) || character == '.')
             ? text
             : throw new SettingsException(
-                path, $"'{text}' is not a valid zone: use up to 64 letters, digits, '-' or '_'");
+                path, $"'{text}' is not a valid zone: use up to 253 letters, digits, '.', '-' or '_'");
 
     private static bool IsOfName(char character) => char.IsAsciiLetterOrDigit(character) || character is '-' or '_';
 

@@ -61,6 +61,9 @@ internal sealed record ShardedKvSettings
 
     public required int ReplicationFactor { get; init; }
 
+    /// <inheritdoc cref="Core.Controller.DirectorSettings.SecondNodeVotes"/>
+    internal bool SecondNodeVotes { get; init; }
+
     /// <summary>Null: replicas of nodes that are away are not replaced.</summary>
     public required TimeSpan? ReplaceAfter { get; init; }
 
@@ -126,6 +129,9 @@ internal sealed record ShardedKvSettings
     /// <summary>Bytes; 0: the disk's room is not looked at.</summary>
     public required long DiskFreeBytesMin { get; init; }
 
+    /// <summary>The share of the disk that does not count as free.</summary>
+    internal int DiskFreePercentMin { get; init; }
+
     public required TimeSpan DiskInterval { get; init; }
 
     public required LivenessSettings Liveness { get; init; }
@@ -166,6 +172,7 @@ internal sealed record ShardedKvSettings
             Groups = read.Text("groups") == "auto" ? Math.Max(1, nodes.Length) : read.Int("groups", 1, 4_096),
             GroupsAuto = read.Text("groups") == "auto",
             ReplicationFactor = read.Int("replication-factor", 1, 9),
+            SecondNodeVotes = read.Switch("second-node-votes"),
             ReplaceAfter = read.Text("replace-after") == "off" ? null : read.Duration("replace-after"),
             LevelPolicy = read.OneOf("raise-level-after", "auto, off, or a duration such as 36h", text => text switch
             {
@@ -194,6 +201,9 @@ internal sealed record ShardedKvSettings
             PlanTimeLimit = read.Duration("hand-off.ahead-time-max"),
             WriteHoldMax = read.DurationOrAuto("backup.write-hold-max"),
             DiskFreeBytesMin = read.Bytes("disk.free-bytes-min", 0, 1L << 50),
+            DiskFreePercentMin = read.Text("disk.free-percent-min") == "auto"
+                ? FreePercentFor(read.Switch("node.temporary"), Environment.GetEnvironmentVariable)
+                : read.Int("disk.free-percent-min", 0, 90),
             DiskInterval = read.Duration("disk.interval"),
             Liveness = LivenessSettings.Read(read),
             Store = PartOptions.Store(read, memory.Plan),
@@ -230,6 +240,11 @@ internal sealed record ShardedKvSettings
         using var reader = new StreamReader(stream);
         return ConfigurationFactory.ParseString(reader.ReadToEnd());
     }
+
+    /// <summary>Only a temporary disk is deleted by an eviction. A kubelet sets the variable in every container.
+    /// </summary>
+    internal static int FreePercentFor(bool isTemporary, Func<string, string?> environment) =>
+        isTemporary && environment("KUBERNETES_SERVICE_HOST") is not null ? 17 : 0;
 
     private static string RequiredPath(SettingsReader read, string key) =>
         read.FilePath(key) is { Length: > 0 } text ? text : throw new SettingsException(read.Path(key), "must be set");

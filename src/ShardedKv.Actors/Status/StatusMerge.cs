@@ -116,7 +116,8 @@ internal static class StatusMerge
     {
         var stopping = reports.Keys.Where(node => reports[node].IsStopping).ToHashSet();
         var view = new ClusterView(default, [.. reports.Keys], [], [], null, null) { Stopping = stopping };
-        return Redundancy.Warning(meta, self, view, VotersOf);
+        var wanted = reports.Values.Min(report => (int?)report.ReplicasWanted) ?? 0;
+        return Redundancy.Warning(meta, self, view, wanted, VotersOf);
 
         IReadOnlyCollection<ReplicaId>? VotersOf(GroupId group) =>
             MembersOf(meta.Placements[group], reports) is { IsSettled: true } members
@@ -140,7 +141,7 @@ internal static class StatusMerge
         var lags = groups
             .SelectMany(group => group.Replicas, (group, replica) => (replica.Node, Lag: group.Commit - replica.Commit))
             .Concat(groups.Where(group => group.LeaderNode is not null).SelectMany(
-                group => group.ReadOnlyReplicas,
+                group => group.ReadOnlyReplicas.Concat(group.Standbys),
                 (group, replica) => (replica.Node, Lag: (group.Commit - replica.Applied) ?? replica.Behind)))
             .Where(replica => replica.Lag is not null)
             .ToLookup(replica => replica.Node, replica => (long?)Math.Max(0, replica.Lag!.Value));
@@ -204,13 +205,18 @@ internal static class StatusMerge
             leading?.Applied ?? rows.Max(r => r.Report?.Applied ?? 0),
             [.. rows.Select(r => Row(r.Placed, r.Report, members))])
         {
-            ReadOnlyReplicas = [.. placement.ReadOnly
-                .Select(placed => Row(placed, Find(reports, placed, placement.Group), members))
-                .Select(row => row.Role is "follower" or "learner" ? row with { Role = "read-only" } : row)],
+            ReadOnlyReplicas = Learners(placement.ReadOnly.Except(placement.Standbys), "read-only"),
+            Standbys = Learners(placement.Standbys, "standby"),
             Configuration = newest?.Configuration,
             Frozen = newest is null ? [] : [.. newest.Frozen.Distinct().Order()],
             RefusesWrites = placement.Group != MetaState.MetaGroup && LacksRoom(placement, members, reports),
         };
+
+        ImmutableArray<ReplicaRow> Learners(IEnumerable<ReplicaPlacement> replicas, string role) =>
+        [
+            .. replicas.Select(placed => Row(placed, Find(reports, placed, placement.Group), members))
+                .Select(row => row.Role is "follower" or "learner" ? row with { Role = role } : row),
+        ];
     }
 
     // As the leader judges it: a node that does not answer has no room to offer.

@@ -30,6 +30,8 @@ internal sealed class StoreComparison : IExtension
     /// <summary>Members may begin to use a journal later, and those that were silent may answer.</summary>
     private static readonly TimeSpan RepeatAfter = TimeSpan.FromSeconds(10);
 
+    private static readonly TimeSpan CallsInterval = TimeSpan.FromSeconds(2);
+
     private static readonly TimeSpan RegionsInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly ExtendedActorSystem _system;
@@ -39,13 +41,13 @@ internal sealed class StoreComparison : IExtension
     private volatile MemberStore _own;
     private volatile bool _isStarted;
     private volatile bool _isSettled;
-    private MemberStore[] _older = [];
+    private volatile MemberStore[] _older = [];
     private IActorRef _region = ActorRefs.Nobody;
     private string? _warning;
 
     private StoreComparison(ExtendedActorSystem system)
     {
-        (_system, _members) = (system, new ClusterMembers(system));
+        (_system, _members, Calls) = (system, new ClusterMembers(system), new UnsafeCalls(system));
         ImmutableArray<string> roles =
             system.Settings.HasCluster ? [.. system.Settings.Config.GetStringList("akka.cluster.roles", [])] : [];
         _own = new MemberStore("", null, [], roles, IsRefused: false);
@@ -58,6 +60,8 @@ internal sealed class StoreComparison : IExtension
     /// </summary>
     public bool IsClear =>
         !Refused.IsCompleted && (!_isStarted || _isSettled || _members.Older() is not { Count: > 0 });
+
+    public UnsafeCalls Calls { get; }
 
     /// <summary>The node, which is told of the other histories among the members. A client has none.</summary>
     public IActorRef? Listener { get; set; }
@@ -74,6 +78,7 @@ internal sealed class StoreComparison : IExtension
             _system.SystemActorOf(Props.Create(() => new Responder(this)), ActorName);
             _ = Task.Run(RunAsync);
             _ = StopRegionsAsync();
+            _ = WatchCallsAsync();
         }
     }
 
@@ -141,6 +146,15 @@ internal sealed class StoreComparison : IExtension
             }
 
             await Task.Delay(_isSettled ? RepeatAfter : Pause).ConfigureAwait(false);
+        }
+    }
+
+    private async Task WatchCallsAsync()
+    {
+        using var timer = new PeriodicTimer(CallsInterval);
+        while (await timer.WaitForNextTickAsync().ConfigureAwait(false) && !_system.WhenTerminated.IsCompleted)
+        {
+            Calls.Look(_older);
         }
     }
 
@@ -214,7 +228,8 @@ internal sealed class StoreComparison : IExtension
 
     private sealed class Responder(StoreComparison comparison) : UntypedActor
     {
-        protected override void OnReceive(object message) => Sender.Tell(JsonSerializer.Serialize(comparison._own));
+        protected override void OnReceive(object message) =>
+            Sender.Tell(JsonSerializer.Serialize(comparison._own with { Regions = comparison.Calls.Regions() }));
     }
 
     private sealed class Provider : ExtensionIdProvider<StoreComparison>

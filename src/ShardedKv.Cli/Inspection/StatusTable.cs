@@ -102,7 +102,8 @@ internal static class StatusTable
         foreach (var group in status.Groups)
         {
             var shards = status.Shards.Count(shard => shard.Group == group.Group);
-            var replicas = string.Join(", ", group.Replicas.Select(Replica).Concat(ReadOnlyReplicas(group)));
+            var replicas = string.Join(", ", group.Replicas.Select(Replica)
+                .Concat(Learners(group.Standbys, "standby")).Concat(Learners(group.ReadOnlyReplicas, "read-only")));
             var number = group.Group == 0 ? "-" : group.Configuration?.ToString(CultureInfo.InvariantCulture) ?? "?";
             text.AppendLine($"{"g" + group.Group,-8}{group.LeaderNode ?? "none",-12}{group.Term,-8}{group.Commit,-12}{group.Applied,-12}"
                 + $"{number,-8}{shards,-8}{replicas}{(group.IsLeaving ? ", leaving" : "")}");
@@ -148,8 +149,8 @@ internal static class StatusTable
         : $"{copy.Rows} rows, {copy.Bytes} bytes copied from g{copy.From} to g{copy.To}{(copy.IsAnnounced ? $" ahead of configuration {copy.Number}" : "")}"
             + (copy.IsClose ? ", close" : "");
 
-    private static IEnumerable<string> ReadOnlyReplicas(GroupRow group) => group.ReadOnlyReplicas.Select(row =>
-        Replica(row with { Role = row.Role == "read-only" ? row.Role : $"read-only {row.Role ?? "no answer"}" }));
+    private static IEnumerable<string> Learners(IEnumerable<ReplicaRow> rows, string kind) => rows.Select(row =>
+        Replica(row with { Role = row.Role == kind ? kind : $"{kind} {row.Role ?? "no answer"}" }));
 
     private static string Replica(ReplicaRow row) =>
         $"{row.Node} {row.Role ?? "no answer"}{(row.Applied is { } applied ? $" ({applied})" : "")}"

@@ -20,7 +20,7 @@ internal static class DrainVerb
             "drain",
             "Move all data off nodes and remove them from the cluster, so that they can be stopped. "
             + "The cluster keeps serving requests. Prints the number of the latest shard map. "
-            + "If fewer nodes remain than the meta group has replicas, that group shrinks and does not grow again. "
+            + "If fewer nodes remain than a group has replicas, it shrinks until more nodes join. "
             + "A read-only node has no data to move, and leaves at once even if it is not running. "
             + "Returns at once for nodes that are already drained." + ChangeVerb.Codes)
         {
@@ -32,12 +32,14 @@ internal static class DrainVerb
         return command;
     }
 
-    /// <summary>Nothing moves when a read-only node is drained, so this says that the drain is complete.</summary>
+    /// <summary>Nothing moves when a read-only node is drained, so this says that the drain is complete. It also
+    /// says when the data has fewer copies than before.</summary>
     /// <param name="before">Read before the drain, because a node that is not running is not listed after it.</param>
     public static IEnumerable<string> Notes(Drain drain, ClusterStatus before) => before.Nodes
         .Where(node => node.IsReadOnly && drain.Nodes.Contains(new NodeName(node.Name)))
         .Select(node => $"The read-only node {node.Name} has left the cluster. {(node.Reachable ? "Stop it. " : "")}"
-            + "It can join again with an empty data directory.");
+            + "It can join again with an empty data directory.")
+        .Concat(FewerCopies(drain, before));
 
     /// <summary>A drained node holds no data, but a majority may still need it as a relay.</summary>
     /// <param name="status">Read after the drain.</param>
@@ -47,4 +49,15 @@ internal static class DrainVerb
             ? $"do not stop {string.Join(", ", drain.Nodes)} until the links that 'skv health' lists are repaired: "
                 + loss
             : null;
+
+    private static IEnumerable<string> FewerCopies(Drain drain, ClusterStatus before)
+    {
+        var staying = before.Nodes.Where(node => node is { IsReadOnly: false, IsDrained: false, IsDraining: false })
+            .Count(node => !drain.Nodes.Contains(new NodeName(node.Name)));
+        if (before.Groups.Any(group => group.Group > 0 && group.Replicas.Count(one => !one.IsLeaving) > staying))
+        {
+            yield return $"Until more nodes join, the data has only {staying} {(staying == 1 ? "copy" : "copies")}."
+                + (staying == 2 ? " The cluster stops while either node is down." : "");
+        }
+    }
 }

@@ -16,10 +16,10 @@ internal sealed class ClusterHttp : IDisposable
     /// <exception cref="ArgumentException">A header, the handler or the zone cannot be used.</exception>
     public ClusterHttp(KvClientOptions options, TimeProvider? time = null)
     {
-        if (options.Zone?.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_') == false)
+        if (options.Zone?.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '-' or '_') == false)
         {
             throw new ArgumentException(
-                $"No node can have the zone '{options.Zone}'. Use only letters, digits, '-' and '_'.", nameof(options));
+                $"No node can have the zone '{options.Zone}'. Use only letters, digits, '.', '-' and '_'.", nameof(options));
         }
 
         _waitsForConnection = options.WaitsForFirstConnection;

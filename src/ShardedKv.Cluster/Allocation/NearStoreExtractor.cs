@@ -1,5 +1,6 @@
 using Akka.Cluster.Sharding;
 using ShardedKv.Actors.Placements;
+using ShardedKv.Actors.Stores;
 using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Cluster.Allocation;
@@ -8,6 +9,11 @@ namespace ShardedKv.Cluster.Allocation;
 /// <param name="placement">Any that is known: which shard a key is in never changes in the life of a cluster.</param>
 internal sealed class NearStoreExtractor(KvEntityMessages messages, KvPlacement placement) : IMessageExtractor
 {
+    /// <summary>Is told of the first entities, by which members compare their key functions.</summary>
+    public EntityMapping? Mapping { get; set; }
+
+    public string ShardOf(string entityId) => NearStoreAllocation.NameOf(placement.Find(messages.KeyOf(entityId))!.Shard);
+
     public string? EntityId(object message) => messages.EntityId(message);
 
     public object EntityMessage(object message) => messages.EntityMessage(message);
@@ -17,7 +23,8 @@ internal sealed class NearStoreExtractor(KvEntityMessages messages, KvPlacement 
     {
         try
         {
-            return NearStoreAllocation.NameOf(placement.Find(messages.KeyOf(entityId))!.Shard);
+            Mapping?.Note(entityId);
+            return ShardOf(entityId);
         }
         catch (KeyBoundsException)
         {

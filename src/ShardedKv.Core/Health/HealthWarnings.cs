@@ -32,10 +32,38 @@ internal static class HealthWarnings
             note => Finding("backups-kept", Note, note, "Delete them once you are sure that you do not need them.")),
         .. status.Nodes.Select(node => node.OtherHistory).OfType<HealthFinding>().Take(1).Select(
             other => Finding(other.Code, Warning, other.Text, other.Remedy)),
+        .. FewVoters(status, nodes),
         .. Versions(status),
         .. LevelStatus.Findings(status),
         .. DeadMembers(status, now),
     ];
+
+    /// <summary>A second node looks like redundancy, so this says what it gives and what it does not.</summary>
+    private static IEnumerable<HealthFinding> FewVoters(ClusterStatus status, NodeReadiness nodes)
+    {
+        if (nodes.Voters.Count != 2)
+        {
+            yield break;
+        }
+
+        var voters = nodes.Voters.Where(node => status.Groups.Any(
+            group => group.Replicas.Any(replica => replica.Node == node.Name && !replica.IsLeaving))).ToList();
+        if (voters is [var voter])
+        {
+            var other = nodes.Voters.First(node => node != voter);
+            var copy = other.Replicas > 0 ? "keeps a copy that may lag" : "has no copy";
+            yield return Finding(
+                "one-voter", Warning,
+                $"only {voter.Name} votes, so only its copy of a write is certain; {other.Name} {copy}",
+                $"Add a third node. The cluster stops while {voter.Name} is down, so drain it before you remove it.");
+        }
+        else if (status.Groups.Any(group => group.Group > 0 && group.Replicas.Count(one => !one.IsLeaving) == 2))
+        {
+            yield return Finding(
+                "two-voters", Note, $"the cluster stops while either of {Names(voters)} is down",
+                "Add a third node, or drain one of the two before you remove it.");
+        }
+    }
 
     private static IEnumerable<HealthFinding> DeadMembers(ClusterStatus status, DateTimeOffset? now) =>
         from dead in (status.DeadMembers ?? []).Take(DeadMembersMax)

@@ -1,4 +1,5 @@
 using ShardedKv.Actors.Status;
+using ShardedKv.Core.Groups;
 using static ShardedKv.Core.Health.HealthWords;
 
 namespace ShardedKv.Core.Health;
@@ -117,14 +118,14 @@ internal static class Outage
         return string.Join(' ', advice);
     }
 
-    /// <summary>Each copy of a group needs a node of its own. The meta group shrinks to the size of the others.
-    /// </summary>
+    /// <summary>Below the level of small clusters, each replica of a data group needs a node that stays.</summary>
     private static bool CanDrainMissingNodes(ClusterStatus status)
     {
         var staying = status.Nodes.Count(
             node => node is { Reachable: true, IsDraining: false, IsDrained: false, IsReadOnly: false });
         return !status.Groups.IsEmpty && status.Groups.All(group => group.LeaderNode is not null
-            && (group.Group == 0 || group.Replicas.Count(replica => !replica.IsLeaving) <= staying));
+            && (status.FeatureLevel >= FeatureLevels.SmallClusters || group.Group == 0
+                || group.Replicas.Count(replica => !replica.IsLeaving) <= staying));
     }
 
     private static bool HasMajorities(ClusterStatus status, IEnumerable<string> down) =>

@@ -26,7 +26,7 @@ public sealed record StoreLimits(int KeyBytesMax = Key.BytesMax, int ValueBytesM
 
     /// <summary>
     /// The most deduplication sessions in one shard. A write that needs another session gets
-    /// <see cref="Requests.Busy"/>.
+    /// <see cref="Requests.Busy"/>. From feature level 53 on, writes with an ID are limited only by the disk.
     /// </summary>
     public int SessionsMax { get; init; } = 65_536;
 

@@ -189,6 +189,14 @@ public static class FeatureLevels
     /// <summary>A read that one voter's node sends to another names the sender's term. No entry needs it.</summary>
     internal const int SenderTerms = LocalIndexes;
 
+    /// <summary>A group with one voter can have standbys, which it promotes in place. Drains can shrink a group to one
+    /// voter.</summary>
+    internal const int SmallClusters = 53;
+
+    /// <summary>A shard keeps the answers to most writes with IDs on disk alone, without a limit on their number.
+    /// </summary>
+    internal const int AnswersOnDisk = SmallClusters;
+
     /// <summary>By default, the levels up to this one take effect as soon as all nodes know them, as earlier releases
     /// have promised. Every higher level first waits, so that a release can be rolled back.</summary>
     internal const int LastImmediate = ParallelCommits;
@@ -198,6 +206,6 @@ public static class FeatureLevels
         "upgrade all nodes; if `skv health` then shows a waiting feature level, `skv raise-level` ends the wait";
 
     /// <summary>The highest level that this program applies; new clusters begin at it.</summary>
-    public const int Known = LocalIndexes;
+    public const int Known = SmallClusters;
 #pragma warning restore RS0016
 }

@@ -8,7 +8,7 @@ namespace ShardedKv.Actors.Status;
 /// <param name="Term">The Raft term.</param>
 /// <param name="Commit">The leader's commit index, or the highest reported one if there is no leader.</param>
 /// <param name="Applied">The index of the last log entry that was applied.</param>
-/// <param name="Replicas">The group's replicas, except for those on read-only nodes.</param>
+/// <param name="Replicas">The group's replicas, except for standbys and those on read-only nodes.</param>
 public sealed record GroupRow(
     int Group, string? LeaderNode, long Term, long Commit, long Applied, ImmutableArray<ReplicaRow> Replicas)
 {
@@ -29,6 +29,14 @@ public sealed record GroupRow(
 
     /// <summary>The replicas on read-only nodes. They never vote, so they count towards no majority.</summary>
     public ImmutableArray<ReplicaRow> ReadOnlyReplicas
+    {
+        get => field.IsDefault ? [] : field;
+        init;
+    }
+
+    /// <summary>The replicas of a group with one voter that keep a copy until there can be three voters. They count
+    /// towards no majority.</summary>
+    public ImmutableArray<ReplicaRow> Standbys
     {
         get => field.IsDefault ? [] : field;
         init;

@@ -33,6 +33,7 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
     private HashSet<NodeName> there = [];
     private HashSet<NodeName> stopping = [];
     private MonotonicTime steadySince;
+    private MonotonicTime? lastStopAt;
     private Term? term;
     private long? recovery;
     private BalanceDirector? balance;
@@ -56,7 +57,8 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
     /// <summary>Something is under way that reports of the groups decide: they are asked for more often than the node's own tick.</summary>
     public static bool IsBusy(MetaState? meta) =>
         meta is not null && (meta.Planned is not null || !meta.Left.IsEmpty || meta.Operations.Any(operation => operation.IsPending)
-            || meta.Placements.Values.Any(placement => placement.Replicas.Any(replica => replica.IsLeaving)));
+            || meta.Placements.Values.Any(placement => placement.Replicas.Any(replica => replica.IsLeaving)
+                || (placement.Standbys.Any() && placement.Replicas.Length + placement.Standbys.Count() > 2)));
 
     /// <inheritdoc cref="PreferredZone.Warning"/>
     public string? ZoneWarning(MetaState meta) => PreferredZone.Warning(meta, [.. reports.Of(Voting(meta, there))]);
@@ -98,6 +100,7 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
         var before = there;
         now = at;
         there = [.. others, self];
+        lastStopAt = stopping.IsSupersetOf(aboutToStop ?? []) ? lastStopAt : now;
         stopping = [.. aboutToStop ?? []];
         var isSteady = Voting(meta, there).SetEquals(Voting(meta, before)) && Voting(meta, stopping).Count == 0;
         steadySince = term == leadership && isSteady ? steadySince : now;
@@ -181,10 +184,12 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
         HadEpoch = hadEpoch,
         Disks = reports.Disks(),
         Members = reports.Members(there),
+        CaughtUp = reports.CaughtUp(there),
         GoneFor = absences.GoneFor,
         BackFor = absences.BackFor,
         Stopping = stopping,
         SteadyFor = Since(steadySince)!.Value,
+        SinceLastStop = Since(lastStopAt) ?? TimeSpan.MaxValue,
         ImpossibleDrains = drains.Impossible,
         FeatureLevels = reports.FeatureLevels(there),
         AgreedLevels = reports.AgreedLevels(),

@@ -25,6 +25,7 @@ internal sealed class ClusterNode<TAsker>
     private readonly OperationAskers<TAsker> operations;
     private readonly MetaTurns accessTurns = new();
     private readonly NodeName name;
+    private readonly int replicasWanted;
     private readonly Arrival arrival;
     private readonly Departure departure;
     private readonly LeaderPreference preference;
@@ -43,7 +44,7 @@ internal sealed class ClusterNode<TAsker>
         long firstQuestion,
         HostTraits? host = null)
     {
-        (name, host) = (self.Name, host ?? new HostTraits());
+        (name, replicasWanted, host) = (self.Name, settings.ReplicasWanted, host ?? new HostTraits());
         controller = new ClusterController(self.Name, settings, spreadsLeaders);
         preference = new LeaderPreference(settings.PreferredLeaderZone, Distances);
         Links = new LinkMap(self.Name);
@@ -86,7 +87,7 @@ internal sealed class ClusterNode<TAsker>
     public bool MayHaveBeenReplaced => arrival.MayHaveBeenReplaced;
 
     /// <summary>Which groups one more loss would stop, in words. Null if there is none.</summary>
-    public string? Fragility => Meta is null ? null : Redundancy.Warning(Meta, name, view);
+    public string? Fragility => Meta is null ? null : Redundancy.Warning(Meta, name, view, replicasWanted);
 
     /// <summary>Whether this node, which is stopping, may close its replicas now.</summary>
     public DepartureVerdict Departure => departure.Judge(Meta, view, arrival.MayHaveBeenReplaced);

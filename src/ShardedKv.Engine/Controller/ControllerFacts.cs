@@ -48,6 +48,9 @@ public sealed record ControllerFacts
     /// <summary>For how long no node has come or gone. Counted as <see cref="GoneFor"/> is.</summary>
     internal TimeSpan SteadyFor { get; init; } = TimeSpan.MaxValue;
 
+    /// <summary>For how long no further node has begun to stop. Counted as <see cref="GoneFor"/> is.</summary>
+    internal TimeSpan SinceLastStop { get; init; } = TimeSpan.MaxValue;
+
     /// <summary>Drains that were submitted while too few nodes were running, each with the reason.</summary>
     internal IReadOnlyDictionary<RequestId, string> ImpossibleDrains { get; init; } =
         ImmutableDictionary<RequestId, string>.Empty;
@@ -79,6 +82,9 @@ public sealed record ControllerFacts
 
     /// <summary>What the leader of each group says, where it is known.</summary>
     public IReadOnlyDictionary<GroupId, GroupMembersFact> Members { get; init; } = ImmutableDictionary<GroupId, GroupMembersFact>.Empty;
+
+    /// <summary>The replicas that have caught up, on the nodes that can be heard now.</summary>
+    internal IReadOnlySet<ReplicaId> CaughtUp { get; init; } = ImmutableHashSet<ReplicaId>.Empty;
 
     /// <summary>What shards hold; one whose size is unknown is left out.</summary>
     public IReadOnlyDictionary<ShardId, long> ShardBytes { get; init; } = ImmutableDictionary<ShardId, long>.Empty;

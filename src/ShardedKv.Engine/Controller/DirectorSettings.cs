@@ -32,6 +32,12 @@ public sealed record DirectorSettings(
     /// <summary>Groups are formed for nodes that come (<see cref="GroupPlanner"/>), without anybody's Join.</summary>
     public bool GroupsAuto { get; init; }
 
+    /// <summary>The fewest replicas that the settings ask of every group; 0 if the number of groups is fixed.</summary>
+    internal int ReplicasWanted => GroupsAuto ? ReplicationFactor : 0;
+
+    /// <summary>A group with one voter takes a second one without waiting for a third.</summary>
+    internal bool SecondNodeVotes { get; init; }
+
     /// <summary>New groups are formed, and replicas are evened out, only when no node has come or gone for so long.
     /// </summary>
     internal TimeSpan GrowsAfter { get; init; }

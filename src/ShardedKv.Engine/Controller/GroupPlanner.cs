@@ -59,13 +59,15 @@ public static class GroupPlanner
     /// <summary>While no operation is pending. The id is of the next group's number and of nobody's epoch: what two directors submit, or one for two nodes
     /// that come at once, is one operation.</summary>
     /// <remarks>It waits for nodes that are away. A group that was formed on them could be given shards and have no majority to serve them.
-    /// It also waits until the copies of a failed join are dropped, or each new try would add to them.</remarks>
+    /// It also waits until the copies of a failed join are dropped, or each new try would add to them.
+    /// A node that has only standbys gets no group, because it would vote there.</remarks>
     internal static SubmitOperation? Next(MetaState state, DirectorSettings settings, ControllerFacts facts)
     {
         if (!settings.GroupsAuto || facts.SteadyFor < settings.GrowsAfter
             || facts.CopiesFor > state.LastConfiguration().Number
             || Missing(state, settings.ReplicationFactor, facts) is not { } join
-            || new NodeLoads(state, settings, facts).Usable.Length < join.Replicas
+            || (new NodeLoads(state, settings, facts) is var loads && loads.Usable.Length < join.Replicas)
+            || state.Placements.Values.Any(loads.AwaitsTwoVoters)
             || OperationRules.FaultOnSubmission(state, join) is not null)
         {
             return null;

@@ -25,6 +25,10 @@ internal sealed class GroupReports
     public IEnumerable<NodeFacts> Of(IReadOnlySet<NodeName> nodes) =>
         reports.Values.Where(report => nodes.Contains(report.Node));
 
+    /// <inheritdoc cref="ControllerFacts.CaughtUp"/>
+    public HashSet<ReplicaId> CaughtUp(IReadOnlySet<NodeName> there) =>
+        [.. Of(there).SelectMany(report => report.Replicas).Where(one => !one.IsBehind).Select(one => one.Replica)];
+
     /// <summary>Copies ahead that lack little.</summary>
     /// <param name="there">The nodes that can be heard now, this one included.</param>
     public ImmutableHashSet<PreCopy> Close(IReadOnlySet<NodeName> there) =>

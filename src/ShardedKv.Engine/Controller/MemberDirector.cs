@@ -33,7 +33,9 @@ public static class MemberDirector
             ?? changes.InsteadOfStuck()
             ?? new ReplicaDrops(state, settings, facts, loads).Next(groups)
             ?? (MetaCommand?)changes.Missing()
-            ?? (settings.GroupsAuto && facts.SteadyFor >= settings.GrowsAfter ? changes.Evening() : null);
+            ?? (settings.GroupsAuto && facts.SteadyFor >= settings.GrowsAfter
+                ? changes.AcrossZones() ?? changes.Evening()
+                : null);
     }
 
     private static RemoveReplica? Removal(MetaState state, DirectorSettings settings, PlacedGroup[] groups)

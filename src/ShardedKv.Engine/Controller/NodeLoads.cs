@@ -3,6 +3,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Controller;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
 
@@ -41,6 +42,16 @@ internal sealed class NodeLoads
 
     /// <summary>Neither read-only nor drained nor away nor full nor stopping, in the order of their names.</summary>
     public ImmutableArray<NodeRecord> Usable { get; }
+
+    /// <inheritdoc cref="GroupSizes.Of"/>
+    public int SizeOf(Placement placement) => GroupSizes.Of(state, placement, settings.ReplicasWanted, Usable.Length);
+
+    /// <summary>The group has one voter, and takes more only when it can have three.</summary>
+    public bool AwaitsTwoVoters(Placement placement) => !settings.SecondNodeVotes && placement.Staying.Count() == 1
+        && SizeOf(placement) >= GroupSizes.TolerantMin && !state.Left.ContainsKey(placement.Group);
+
+    /// <inheritdoc cref="ControllerFacts.CaughtUp"/>
+    public bool HasCaughtUp(ReplicaPlacement replica) => facts.CaughtUp.Contains(replica.Replica);
 
     public int HeldBy(NodeName node) => held.GetValueOrDefault(node);
 

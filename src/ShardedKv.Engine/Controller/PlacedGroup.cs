@@ -11,6 +11,11 @@ internal sealed record PlacedGroup(Placement Placement, GroupMembersFact? Fact)
     public bool IsUnderWay { get; } = Placement.Replicas.Any(replica => replica.IsLeaving)
         || (Fact is not null && Placement.Staying.Any(replica => !Fact.Members.Voters.Contains(replica.Replica)));
 
+    /// <summary>The change under way only takes votes away. It may need a voter that has failed since, so it must not
+    /// keep that voter from being replaced or dropped.</summary>
+    public bool IsShrinking => Fact is not null && !Placement.Staying.Any(IsComing)
+        && Placement.Replicas.Any(replica => replica.IsLeaving && !IsComing(replica));
+
     /// <summary>The group goes on without it for good: who came last is a member, so that no older placement is followed any more (<see cref="Core.Members.GroupMembers"/>),
     /// and it is none.</summary>
     public bool IsWithout(ReplicaPlacement leaving) =>

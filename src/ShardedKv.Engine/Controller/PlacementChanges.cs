@@ -1,5 +1,6 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Controller;
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
@@ -19,7 +20,8 @@ internal sealed class PlacementChanges(MetaState state, DirectorSettings setting
         {
             // The leader goes last. By then it can hand over to a replica that stays, which spares an election.
             var goes = group.Placement.Staying.OrderBy(replica => replica.Replica == group.Fact?.Leader)
-                .FirstOrDefault(replica => mustGo(replica) && (!group.IsUnderWay || group.IsComing(replica)));
+                .FirstOrDefault(replica => mustGo(replica)
+                    && (!group.IsUnderWay || group.IsComing(replica) || group.IsShrinking));
             if (goes is not null && (group.IsUnderWay || HasRoom(group)) && Place(group.Placement, goes) is { } place)
             {
                 return place;
@@ -42,10 +44,26 @@ internal sealed class PlacementChanges(MetaState state, DirectorSettings setting
 
     /// <summary>For the first group that has too few, while there is a node that has none of it.</summary>
     public PlaceReplica? Missing() => groups
-        .Where(group => MayChange(group) && group.Placement.Staying.Count() < SizeOf(group)
+        .Where(group => MayChange(group) && group.Placement.Staying.Count() < loads.SizeOf(group.Placement)
             && !state.Left.ContainsKey(group.Placement.Group))
-        .Select(group => Place(group.Placement, null))
+        .Select(group => group.Placement)
+        .Select(placement => loads.AwaitsTwoVoters(placement) ? TowardsThreeVoters(placement) : Place(placement, null))
         .FirstOrDefault(place => place is not null);
+
+    /// <summary>From a zone with two replicas of a group to one with fewer. A rollout leaves such groups behind when
+    /// a zone has had no free node at the time.</summary>
+    public PlaceReplica? AcrossZones() => (
+        from @group in groups
+        where MayChange(@group) && !state.Left.ContainsKey(@group.Placement.Group)
+        let placement = @group.Placement
+        from replica in placement.Staying.OrderBy(replica => replica.Replica == @group.Fact!.Leader)
+        where loads.IsUsable(replica)
+        let others = NodesOf(placement).Where(node => node.Name != replica.Node).ToArray()
+        let crowd = NodeLoads.InZoneOf(state.Nodes[replica.Node], others)
+        where crowd > 0
+        let to = loads.Best(others, node => node.Zone.Length > 0 && !Has(placement, node) && loads.TakesCopies(node.Name))
+        where to is not null && NodeLoads.InZoneOf(to, others) < crowd
+        select Place(placement, to, replica.Replica)).FirstOrDefault();
 
     /// <summary>From a node that has more to one that has at least two fewer, the fullest and the emptiest first. Each such move makes the sum of the squares smaller, so they
     /// come to an end.</summary>
@@ -74,10 +92,27 @@ internal sealed class PlacementChanges(MetaState state, DirectorSettings setting
         return null;
     }
 
-    /// <summary>The fewest replicas that a group is to have.</summary>
-    private int SizeOf(PlacedGroup group) => Math.Max(
-        settings.GroupsAuto ? settings.ReplicationFactor : 0,
-        state.Recovery?.Sizes.GetValueOrDefault(group.Placement.Group) ?? 0);
+    /// <summary>Two standbys catch up first, so the group has two voters only for the moment between their promotions.
+    /// Below the feature level of standbys, the group just waits for two running nodes.</summary>
+    private PlaceReplica? TowardsThreeVoters(Placement placement)
+    {
+        var running = loads.Usable.Where(node => !Has(placement, node) && loads.TakesCopies(node.Name)).ToList();
+        var standbys = running.Select(placement.StandbyOn).OfType<ReplicaPlacement>().ToList();
+        if (state.FeatureLevel < FeatureLevels.SmallClusters)
+        {
+            return running.Count >= 2 ? Place(placement, null) : null;
+        }
+
+        if (standbys.Count >= 2 || placement.Standbys.Count() >= MetaRules.ReplicasMax)
+        {
+            return standbys.Count(loads.HasCaughtUp) >= 2 ? Place(placement, null) : null;
+        }
+
+        var others = NodesOf(placement).Concat(standbys.Select(standby => state.Nodes[standby.Node])).ToList();
+        return loads.Best(others, node => running.Contains(node) && !others.Contains(node)) is { } best
+            ? Place(placement, best, instead: null, isStandby: true)
+            : null;
+    }
 
     private bool MayChange(PlacedGroup group) => !group.IsUnderWay && group.Fact is not null && HasRoom(group);
 
@@ -97,13 +132,19 @@ internal sealed class PlacementChanges(MetaState state, DirectorSettings setting
         }
 
         var others = NodesOf(placement).Where(node => node.Name != instead?.Node).ToArray();
-        return loads.Best(others, node => !Has(placement, node)) is { } best ? Place(placement, best, instead?.Replica) : null;
+        var best = loads.Best(others, node => placement.StandbyOn(node) is { } standby && loads.HasCaughtUp(standby))
+            ?? loads.Best(others, node => !Has(placement, node));
+        return best is null ? null : Place(placement, best, instead?.Replica);
     }
 
-    private PlaceReplica Place(Placement placement, NodeRecord node, ReplicaId? instead)
+    private PlaceReplica Place(Placement placement, NodeRecord node, ReplicaId? instead, bool isStandby = false)
     {
-        var id = StepId.OfAttempt(state, settings, $"place {placement.Group} {node.Name} {instead}");
-        return new PlaceReplica(id, state.Epoch, placement.Group, placement.Version, node.Name, instead);
+        var step = $"{(isStandby ? "standby" : "place")} {placement.Group} {node.Name} {instead}";
+        var id = StepId.OfAttempt(state, settings, step);
+        return new PlaceReplica(id, state.Epoch, placement.Group, placement.Version, node.Name, instead)
+        {
+            IsStandby = isStandby,
+        };
     }
 
     private static bool Has(Placement placement, NodeRecord node) =>

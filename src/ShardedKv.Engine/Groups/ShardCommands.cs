@@ -22,8 +22,7 @@ internal static class ShardCommands
         }
 
         state.ShardGenerations.Touch(shard);
-        var sessions = shard.Sessions(scope);
-        if ((sessions.Judge(command, time, state.Limits, scope.Level)
+        if ((shard.Sessions(scope).Judge(command, time, state.Limits, scope.Level)
             ?? Undecided(command, shard, state, scope)) is { } judged)
         {
             return judged.At(shard.Shard, shard.Revision, judged.ShardTime ?? time);
@@ -33,7 +32,7 @@ internal static class ShardCommands
             ? StoredReply.Rejected(RejectReason.LockLost)
             : ShardRules.Apply(command.Request, shard, time, state.Limits, scope);
         scope.CountCopy(reply.Value.Length);
-        sessions.Remember(command, reply);
+        shard.Sessions(scope).Remember(command, reply, state.Limits, scope.Level);
 
         // The usual reply is made whole, to save a copy.
         return reply.Kind == ReplyKind.Done

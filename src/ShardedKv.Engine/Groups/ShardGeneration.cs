@@ -85,12 +85,15 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
     public SessionTable Sessions(ApplyScope scope)
     {
         sessionsJudged = true;
-        return sessions ??= SessionTable.Load(sessionPrefix, scope.Before);
+        return LoadSessions(scope);
     }
+
+    /// <summary>The answers that are on disk alone.</summary>
+    public AnswerRows Answers(ApplyScope scope) => new(sessionPrefix, scope);
 
     /// <summary>As <see cref="SessionTable.KeptAnswer"/>. It changes nothing in the store.</summary>
     public KvReply? KeptAnswer(in CommandView command, LogTime time, StoreLimits limits, ApplyScope scope) =>
-        (sessions ??= SessionTable.Load(sessionPrefix, scope.Before)).KeptAnswer(command, time, limits);
+        LoadSessions(scope).KeptAnswer(command, time, limits);
 
     /// <summary>The shard's own time, by which its sessions open and expire. It goes forward with its group's log time, and on from where it was when the
     /// shard comes to another group, whose log time may be anything.</summary>
@@ -229,7 +232,7 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
         if (sessionsJudged)
         {
             sessionsJudged = false;
-            sessions!.Flush(TimeAt(logTime), limits, batch);
+            LoadSessions(scope).Flush(TimeAt(logTime), limits, batch);
         }
 
         if (State != ShardState.Serving)
@@ -239,6 +242,13 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
 
         Newest.Publish(Revision, Transactions.HasLocks, batch.Applied.Index);
         batch.Put(recordKey, ToRecord().Encode());
+    }
+
+    private SessionTable LoadSessions(ApplyScope scope)
+    {
+        sessions ??= SessionTable.Load(sessionPrefix, scope.Before, Answers(scope));
+        sessions.Disk = Answers(scope);
+        return sessions;
     }
 
     private ShardRecord ToRecord() => new(State, Generation, Range, Revision, Restored)

@@ -6,6 +6,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Store;
 using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.HandOff;
@@ -151,12 +152,10 @@ internal static class HandOffSource
     private static ReadOnlyMemory<byte> SessionsFrom(ShardId shard, ConfigNumber generation, IStoreSnapshot snapshot)
     {
         var prefix = StoreKeys.SessionPrefix(KeyspaceId.Default, shard, generation);
-        foreach (var (key, _) in snapshot.Scan(prefix, StoreKeys.EndOf(prefix)))
-        {
-            return key[StoreKeys.ShardPrefixBytes..];
-        }
-
-        return StoreKeys.SessionsEnd;
+        var answers = StoreKeys.AnswerPrefix(prefix);
+        var oldest = snapshot.Scan(prefix, answers).Take(1).Concat(snapshot.Scan(answers, StoreKeys.EndOf(prefix)).Take(1))
+            .Min(row => (SessionKey?)StoreKeys.SessionOf(row.Key.Span));
+        return oldest is { } key ? StoreKeys.SessionRow(key) : StoreKeys.SessionsEnd;
     }
 
     /// <returns>Null: <paramref name="record"/> is the generation that the configuration ends, or that it will end.</returns>

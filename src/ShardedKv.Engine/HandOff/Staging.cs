@@ -4,6 +4,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Store;
 using ShardedKv.Engine.Collections;
 using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Store;
 
 namespace ShardedKv.Engine.HandOff;
 
@@ -104,13 +105,22 @@ internal static class Staging
     private static void Write(Stage stage, ShardGeneration generation, ApplyScope scope)
     {
         var prefix = StoreKeys.ShardPrefix(KeyspaceId.Default, generation.Shard, generation.Generation);
+        var answers = generation.Answers(scope);
         if (stage.SessionsFrom is { } from)
         {
             // The source forgets its oldest sessions without a word in its log; the first that it has says which.
             var first = StoreKeys.SessionPrefix(KeyspaceId.Default, generation.Shard, generation.Generation);
-            foreach (var (key, _) in scope.Before.Scan(first, StoreKeys.Join(prefix, from.Span)))
+            var isEnd = from.Span.SequenceEqual(StoreKeys.SessionsEnd);
+            var end = isEnd ? StoreKeys.AnswerPrefix(first) : StoreKeys.Join(prefix, from.Span);
+            foreach (var (key, _) in scope.Before.Scan(first, end))
             {
                 scope.Batch.Delete(key.ToArray());
+            }
+
+            SessionKey? oldest = isEnd ? null : StoreKeys.SessionOf(from.Span);
+            foreach (var key in answers.From(null).TakeWhile(key => !(oldest?.CompareTo(key) <= 0)))
+            {
+                answers.Delete(key);
             }
         }
 
@@ -126,6 +136,13 @@ internal static class Staging
             var expiring = StoreKeys.IsNamedLock(key) ? generation.Locks : null;
             switch (row.Value)
             {
+                case { } value when StoreKeys.IsAnswer(key):
+                    answers.Put(StoreKeys.SessionOf(key), value.ToArray());
+                    break;
+                case null when StoreKeys.IsAnswer(key):
+                    answers.Delete(StoreKeys.SessionOf(key));
+                    break;
+
                 // Copied: a slice would keep the whole entry alive.
                 case { } value when expiring is not null:
                     expiring.Put(key, value.ToArray(), scope);

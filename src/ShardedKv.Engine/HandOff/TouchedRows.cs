@@ -25,7 +25,7 @@ internal static class TouchedRows
             {
                 if (GroupCommand.TryRead(bytes, batch.FeatureLevel, out var command))
                 {
-                    Add(command, shard, range, hashing, touched);
+                    Add(command, batch.FeatureLevel, shard, range, hashing, touched);
                 }
             }
         }
@@ -71,7 +71,8 @@ internal static class TouchedRows
         }
     }
 
-    private static void Add(in GroupCommand command, ShardId shard, RoutingRange range, KeyHashing hashing, SortedSet<byte[]> touched)
+    private static void Add(
+        in GroupCommand command, int level, ShardId shard, RoutingRange range, KeyHashing hashing, SortedSet<byte[]> touched)
     {
         if (command.Kind == GroupCommandKind.Write)
         {
@@ -80,6 +81,11 @@ internal static class TouchedRows
             {
                 touched.Add(StoreKeys.SessionRow(command.Write.Session));
                 touched.Add(StoreKeys.ValueRowOf(key));
+                if (command.Write is { Digest: not null, Name: null } && level >= FeatureLevels.AnswersOnDisk)
+                {
+                    touched.Add(StoreKeys.AnswerRow(command.Write.Session));
+                }
+
                 AddLocks(command.Write.Request, touched);
                 AddKeys(command.Write.Request, touched);
                 AddTransaction(command.Write.Request, touched);

@@ -26,7 +26,7 @@ public static class GroupMembers
 
         ImmutableArray<ReplicaId> wanted = [.. placement.Staying.Select(replica => replica.Replica).Order()];
 
-        // Read-only replicas learn for ever. They come and go with whichever change is next, and none waits for them.
+        // Read-only replicas and standbys only learn. They come and go with whichever change is next, and none waits for them.
         var readOnly = placement.ReadOnly.Select(replica => replica.Replica).ToList();
         if (wanted.Any(replica => !current.HasMember(replica)))
         {
@@ -55,7 +55,9 @@ public static class GroupMembers
     /// <summary>The group follows a newer placement already, under another leader: a replica leaves a placement only as one with a greater number comes, and who
     /// comes is a member before anybody is out. By the older one, who was removed would come back.</summary>
     /// <remarks>A replica that is dropped has no successor, so a leader with an older placement may take it back. That
-    /// is safe, and the leader lets it go again when it learns of the newer placement.</remarks>
+    /// is safe, and the leader lets it go again when it learns of the newer placement. A last voter saves its
+    /// placement first, and so never has an older one. A standby keeps its number when it is promoted, but no voter
+    /// ever becomes a standby.</remarks>
     private static bool IsOlder(Placement placement, Membership current) =>
-        current.Members[^1] > placement.Newest;
+        current.Members[^1] > placement.Newest || placement.Standbys.Any(standby => current.HasVoter(standby.Replica));
 }

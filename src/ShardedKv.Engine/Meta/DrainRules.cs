@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Recoveries;
 
 namespace ShardedKv.Engine.Meta;
 
@@ -42,11 +43,12 @@ internal static class DrainRules
 
         // A script may name nodes that it has drained before, together with retired ones.
         var judged = drain.Nodes.Any(state.IsRetired) ? drain.Nodes.RemoveAll(state.IsKeptOut) : drain.Nodes;
+        ImmutableArray<NodeName> left = [.. state.VotingNodes.Keys.Except(draining).Except(drain.Nodes)];
+        var mayShrink = state.FeatureLevel >= FeatureLevels.SmallClusters
+            && left.Any(node => state.Nodes[node].Incarnation != RecoveryRecord.NoDirectory);
         return OperationRules.Twice(drain.Nodes)
             ?? judged.Select(node => Fault(state, asked, node)).FirstOrDefault(fault => fault is not null)
-            ?? (!drain.Nodes.Any(state.VotingNodes.ContainsKey)
-                ? null
-                : TooFew(state, [.. state.VotingNodes.Keys.Except(draining).Except(drain.Nodes)]));
+            ?? (mayShrink || !drain.Nodes.Any(state.VotingNodes.ContainsKey) ? null : TooFew(state, left));
     }
 
     public static IEnumerable<(Operation Operation, Drain Drain)> Pending(MetaState state) => state.Operations

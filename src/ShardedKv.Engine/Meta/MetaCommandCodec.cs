@@ -22,6 +22,7 @@ public static class MetaCommandCodec
         InitializeMeta initialize => initialize.FeatureLevel,
         RestoreMeta restore => restore.State.FeatureLevel,
         DropReplica or SubmitOperation { Body: Cancel or Drain { Retirement: not null } } => FeatureLevels.Deployments,
+        PlaceReplica { IsStandby: true } => FeatureLevels.SmallClusters,
         ChangeOrigin => FeatureLevels.Backups,
         RegisterNode { Node.IsReadOnly: true } => FeatureLevels.ReadOnlyNodes,
         ReplaceAccess => FeatureLevels.Logins,
@@ -224,6 +225,7 @@ public static class MetaCommandCodec
             Group = place.Group.Value,
             Version = place.Version,
             Node = place.Node.Value,
+            Standby = place.IsStandby,
         };
         if (place.Instead is { } instead)
         {
@@ -239,7 +241,10 @@ public static class MetaCommandCodec
         new GroupId(message.Group),
         message.Version,
         new NodeName(message.Node),
-        message.HasInstead ? new ReplicaId(message.Instead) : null);
+        message.HasInstead ? new ReplicaId(message.Instead) : null)
+    {
+        IsStandby = message.Standby,
+    };
 
     private static DropReplicaMessage Write(DropReplica drop)
     {

@@ -26,10 +26,15 @@ public sealed record Placement(GroupId Group, long Version, ImmutableArray<Repli
         init => newest = value;
     }
 
-    /// <summary>The replicas on read-only nodes, in the order of their numbers. They are learners for ever.</summary>
+    /// <summary>The replicas on read-only nodes and the <see cref="Standbys"/>, in the order of their numbers. They
+    /// are learners.</summary>
     /// <remarks>They are kept apart from <see cref="Replicas"/>, so that nothing which counts a majority, chooses a
     /// leader or judges redundancy can take them for voters.</remarks>
     internal ImmutableArray<ReplicaPlacement> ReadOnly { get; init; } = [];
+
+    /// <summary>The replicas that wait for a vote, on nodes that may have one. A group with one voter has them instead
+    /// of a second voter, because it would stop whenever either of two voters is down.</summary>
+    internal IEnumerable<ReplicaPlacement> Standbys => ReadOnly.Where(replica => replica.IsStandby);
 
     /// <summary>Every replica that some node is to host, whether it is meant to vote or not.</summary>
     internal ImmutableArray<ReplicaPlacement> Hosted => Replicas.AddRange(ReadOnly);
@@ -39,6 +44,10 @@ public sealed record Placement(GroupId Group, long Version, ImmutableArray<Repli
 
     /// <summary>Null when the placement does not name it.</summary>
     public ReplicaPlacement? Find(ReplicaId replica) => Replicas.FirstOrDefault(placed => placed.Replica == replica);
+
+    /// <returns>Null if the node has none.</returns>
+    internal ReplicaPlacement? StandbyOn(NodeRecord node) =>
+        Standbys.FirstOrDefault(replica => replica.Node == node.Name && replica.Incarnation == node.Incarnation);
 
     /// <summary>The next version.</summary>
     public Placement Next(ImmutableArray<ReplicaPlacement> replicas) =>

@@ -43,11 +43,13 @@ internal static class PlacementCodec
         Node = replica.Node.Value,
         Incarnation = Ids.Write(replica.Incarnation.Value),
         Leaving = replica.IsLeaving,
+        Standby = replica.IsStandby,
     };
 
     private static ReplicaPlacement ReadReplica(ReplicaPlacementMessage message) => new(
         new ReplicaId(message.Replica), new NodeName(message.Node), new IncarnationId(Ids.Read(message.Incarnation)))
     {
         IsLeaving = message.Leaving,
+        IsStandby = message.Standby,
     };
 }

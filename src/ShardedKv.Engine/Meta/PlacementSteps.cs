@@ -25,8 +25,21 @@ internal static class PlacementSteps
             return (state, new MetaRefused(fault));
         }
 
-        var added = new ReplicaPlacement(new ReplicaId(state.NextReplica), command.Node, state.Nodes[command.Node].Incarnation);
-        var changed = placement.Next(With(placement.Replicas, added, command.Instead));
+        var node = state.Nodes[command.Node];
+        if (placement.StandbyOn(node) is { } standby)
+        {
+            var voters = With(placement.Replicas, standby with { IsStandby = false }, command.Instead);
+            var promoted = placement.Next(voters) with { ReadOnly = placement.ReadOnly.Remove(standby) };
+            return (With(state, promoted), new PlacementChanged(promoted));
+        }
+
+        var added = new ReplicaPlacement(new ReplicaId(state.NextReplica), node.Name, node.Incarnation);
+        var changed = command.IsStandby
+            ? placement.Next(placement.Replicas) with
+            {
+                ReadOnly = placement.ReadOnly.Add(added with { IsStandby = true }),
+            }
+            : placement.Next(With(placement.Replicas, added, command.Instead));
         return (With(state, changed) with { NextReplica = state.NextReplica + 1 }, new PlacementChanged(changed));
     }
 
@@ -57,7 +70,8 @@ internal static class PlacementSteps
         var placement = state.Placements[command.Group];
         var isPossible = placement.Find(command.Replica) is { IsLeaving: false } && (command.Kept is { } kept
             ? placement.Find(kept) is { IsLeaving: true }
-            : placement.Staying.Count() > DrainRules.ReplicasNeeded(state, placement));
+            : placement.Staying.Count() > DrainRules.ReplicasNeeded(state, placement)
+                || ScaleIn.MayShrink(state, placement));
         if (!isPossible)
         {
             return (state, new MetaRefused($"{command.Group} cannot go on without {command.Replica}"));
@@ -108,6 +122,13 @@ internal static class PlacementSteps
         if (placement.Replicas.FirstOrDefault(replica => replica.Node == node.Name && replica.Incarnation == node.Incarnation) is { } there)
         {
             return $"{command.Node} has {there.Replica} of {command.Group}";
+        }
+
+        if (command.IsStandby && (state.FeatureLevel < FeatureLevels.SmallClusters || command.Instead is not null
+            || placement.Staying.Count() > 1 || placement.StandbyOn(node) is not null
+            || placement.Standbys.Count() >= MetaRules.ReplicasMax))
+        {
+            return $"{command.Group} cannot have a standby on {command.Node}";
         }
 
         if (command.Instead is { } instead && placement.Find(instead) is not { IsLeaving: false })

@@ -6,7 +6,8 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Meta;
 
-/// <summary>Gives every group one replica on each read-only node.</summary>
+/// <summary>Gives every group one replica on each read-only node, and removes the standbys that are of no more
+/// use.</summary>
 /// <remarks>This follows from the nodes and the groups alone, so the meta group does it with every command. If the
 /// controller placed these replicas step by step, an absent read-only node could keep its other steps waiting.
 /// </remarks>
@@ -19,22 +20,28 @@ internal static class ReadOnlyReplicas
     public static MetaState Place(MetaState state)
     {
         var draining = state.Draining();
-        var nodes = state.Nodes.Values.Where(node => node.IsReadOnly && !draining.Contains(node.Name)).ToList();
-        nodes.RemoveAll(node => node.Incarnation == RecoveryRecord.NoDirectory);
+        var nodes = state.Nodes.Values
+            .Where(node => !draining.Contains(node.Name) && node.Incarnation != RecoveryRecord.NoDirectory)
+            .ToLookup(node => node.IsReadOnly);
         foreach (var placement in state.Placements.Values)
         {
-            if (nodes.Count > 0 || !placement.ReadOnly.IsEmpty)
+            if (nodes[true].Any() || !placement.ReadOnly.IsEmpty)
             {
-                state = Place(state, placement, nodes);
+                var needsStandbys = placement.Staying.Count() < GroupSizes.TolerantMin;
+                state = Place(state, placement, nodes[true], needsStandbys ? nodes[false] : []);
             }
         }
 
         return state;
     }
 
-    private static MetaState Place(MetaState state, Placement placement, List<NodeRecord> nodes)
+    /// <param name="nodes">The read-only nodes that stay.</param>
+    /// <param name="ofStandbys">The nodes that may keep their standbys.</param>
+    private static MetaState Place(
+        MetaState state, Placement placement, IEnumerable<NodeRecord> nodes, IEnumerable<NodeRecord> ofStandbys)
     {
-        var kept = placement.ReadOnly.RemoveAll(replica => !nodes.Exists(node => IsOn(replica, node)));
+        var kept = placement.ReadOnly.RemoveAll(
+            replica => !(replica.IsStandby ? ofStandbys : nodes).Any(node => IsOn(replica, node)));
 
         // A node hosts one replica of a group. After a recovery, that may be one which is handing over to a voter.
         var taken = kept.AddRange(placement.Replicas);

@@ -21,26 +21,31 @@ internal sealed class DiskWatch(string node, string path, long freeBytesMin)
     public string? Shortage { get; private set; }
 
     /// <param name="freeBytes">Null: it could not be found out, and nothing changes.</param>
+    /// <param name="keptBytes">The part of them that is not for writes, as sharded-kv.disk.free-percent-min says.
+    /// </param>
     /// <returns>Whether there is a shortage from now on that was none, or the other way round.</returns>
-    public bool Observe(long? freeBytes)
+    public bool Observe(long? freeBytes, long keptBytes = 0)
     {
         if (freeBytes is not { } free || freeBytesMin == 0)
         {
             return false;
         }
 
-        SavesSpace = free < freeBytesMin + (SavesSpace ? 2 * SavingMarginBytes : SavingMarginBytes)
-            || free < freeBytesMin + (freeBytesMin / 2);
+        var usable = free - keptBytes;
+        SavesSpace = usable < freeBytesMin + (SavesSpace ? 2 * SavingMarginBytes : SavingMarginBytes)
+            || usable < freeBytesMin + (freeBytesMin / 2);
         Reserve = free < freeBytesMin / 32 ? ReserveLevel.Spent
             : free < freeBytesMin / 4 ? ReserveLevel.Low
             : ReserveLevel.Ample;
         var wasShort = Shortage is not null;
 
         // A quarter more than what began it: a disk that is being filled and tidied does not make leaders flicker.
-        var isShort = free < (wasShort ? freeBytesMin + (freeBytesMin / 4) : freeBytesMin);
+        var isShort = usable < (wasShort ? freeBytesMin + (freeBytesMin / 4) : freeBytesMin);
         Shortage = !isShort ? null : Shortage ??
             $"The disk of node {node} has {free >> 20} MiB free at {path}, "
-            + $"less than sharded-kv.disk.free-bytes-min ({freeBytesMin >> 20} MiB). Free up space on that disk";
+            + $"less than sharded-kv.disk.free-bytes-min ({freeBytesMin >> 20} MiB)"
+            + (keptBytes == 0 ? "" : $" and sharded-kv.disk.free-percent-min ({keptBytes >> 20} MiB) together")
+            + ". Free up space on that disk";
         return wasShort != isShort;
     }
 }

@@ -180,13 +180,17 @@ internal sealed class NodeCore<TActor, TAsker>(
 
     /// <summary>A node that restarts after the meta group has lost its majority cannot apply its last states again. So
     /// a state is saved first if a recovery needs it: one with the first shard map, or with a new replica here, which
-    /// the node would not start otherwise, although it may be the last copy of its shards.</summary>
+    /// the node would not start otherwise, although it may be the last copy of its shards. So is one in which
+    /// a group goes on with a single voter. By an older state, that voter could give a vote back to a replica that is
+    /// about to be deleted, and the group would stop for good.</summary>
     private Effects FollowApplied(MetaState state)
     {
         var hasFirstShardMap = !state.Configurations.IsEmpty && Meta is not { Configurations.IsEmpty: false };
         var hasNewReplica = state.DataGroups().SelectMany(group => state.Placements[group].Hosted)
             .Any(placed => placed.Node == self.Name && placed.Replica.Value >= (Meta?.NextReplica ?? 0));
-        var isNeeded = (hasFirstShardMap || hasNewReplica) && state.Version > (Meta?.Version ?? 0);
+        var hasLastVoter = state.Placements.Values.Any(placement => placement.Staying.Count() == 1
+            && Meta?.Placements.GetValueOrDefault(placement.Group)?.Staying.SequenceEqual(placement.Staying) == false);
+        var isNeeded = (hasFirstShardMap || hasNewReplica || hasLastVoter) && state.Version > (Meta?.Version ?? 0);
         return InOrder(
             () => isNeeded && entry.Copied is null ? [new NodeEffect.SaveState(MetaStateCodec.Encode(state))] : [],
             () => Follow(state));

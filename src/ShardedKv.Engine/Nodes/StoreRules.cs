@@ -13,6 +13,10 @@ internal sealed record MemberStore(
     /// <summary>An encoded <see cref="HistoryReport"/>. Null from a client node or an earlier release.</summary>
     public byte[]? History { get; init; }
 
+    /// <summary>The shard regions that host entities there, by their names. Each has the shards of some sample IDs,
+    /// or null if its entities do not run next to their data. Null from an earlier release.</summary>
+    public Dictionary<string, Dictionary<string, string>?>? Regions { get; init; }
+
     /// <summary>Call only if the member has a store. Without a report, it fits every history of its cluster.</summary>
     /// <exception cref="ArgumentException">The report cannot be read.</exception>
     public HistoryReport Report() => HistoryReport.Decode(History) ?? new(new History(Store!.Value)) { IsBlank = true };

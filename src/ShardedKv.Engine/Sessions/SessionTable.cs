@@ -12,12 +12,13 @@ namespace ShardedKv.Engine.Sessions;
 
 /// <summary>The sessions of one shard: makes writes at most once. Loaded whole from the store at the shard's first
 /// command; each session that an entry touches is written once, when the entry ends.</summary>
-/// <remarks>A write under an id of its sender's is a session of one request. So its row is like any other: it expires in the order of opening, and a hand-off
-/// copies it by the same rules. Rejected: a table of its own by id, whose expiry no target of a hand-off could follow from its order.
-/// <para>Nobody says of such an answer that it is needed no more, so it stays, and a shard can be full of them. A client that sends each of its writes under an id, only to be able to
-/// ask again, would fill it in a minute. So it numbers them (<see cref="WriteNumber"/>): they are one session, whose answers are forgotten as soon as they have arrived. Rejected:
-/// to forget the oldest when there are too many. A copy that was held up on its way would then be taken for new and done twice; here it lies below the low-water mark.</para></remarks>
-internal sealed class SessionTable(byte[] prefix)
+/// <remarks>A write with an ID is a session of one request, so it expires and moves like any other. Nobody says that
+/// its answer is no longer needed, so it stays for the whole lifetime. Only the first answers are held here, and the
+/// others are in <see cref="IAnswerRows"/>. Forgetting the oldest instead would let a late retry be applied twice.
+/// <para>A client that gives every write an ID, only to be able to retry it, also numbers its writes
+/// (<see cref="WriteNumber"/>). They are one session, whose answers are forgotten as soon as they have arrived.</para>
+/// </remarks>
+internal sealed class SessionTable(byte[] prefix, IAnswerRows disk)
 {
     /// <summary>Expired sessions removed by one entry from one shard: bounds the step, and is the same on every replica.</summary>
     internal const int ExpiredPerEntryMax = 256;
@@ -27,8 +28,12 @@ internal sealed class SessionTable(byte[] prefix)
     /// <remarks>A constant of <see cref="FeatureLevels.ConditionalWrites"/> and no limit of the cluster: the first level has fixed those.</remarks>
     internal const int ReplyValueBytesMax = 1 << 20;
 
-    /// <summary>The same for all requests with ids of their own together, since each of them stays for its whole lifetime.</summary>
+    /// <summary>The same for all requests with IDs together, below <see cref="FeatureLevels.AnswersOnDisk"/>.</summary>
     internal const int IdentifiedValueBytesMax = 16 << 20;
+
+    /// <summary>From that level on, answers go to the disk beyond this fraction of the earlier limits. That is 1,024
+    /// answers by default, so a shard with few of them never has to search its disk for an ID.</summary>
+    internal const int InMemoryShare = 64;
 
     /// <summary>The same for all clients that number their writes. Beyond it an answer is given and not kept: who asks for it again is told so.</summary>
     internal const int NumberedValueBytesMax = 16 << 20;
@@ -55,10 +60,19 @@ internal sealed class SessionTable(byte[] prefix)
     private int numberedCount;
     private long numberedValueBytes;
 
-    public static SessionTable Load(byte[] prefix, IStoreSnapshot snapshot)
+    /// <summary>The oldest answer that was on disk before this entry. Null if none was.</summary>
+    private SessionKey? oldestOnDisk;
+
+    /// <summary>The answers that this entry has put on disk.</summary>
+    private readonly List<SessionKey> newOnDisk = [];
+
+    /// <summary>Set before each entry uses the table.</summary>
+    public IAnswerRows Disk { get; set; } = disk;
+
+    public static SessionTable Load(byte[] prefix, IStoreSnapshot snapshot, IAnswerRows disk)
     {
-        var table = new SessionTable(prefix);
-        foreach (var (key, row) in snapshot.Scan(prefix, StoreKeys.EndOf(prefix)))
+        var table = new SessionTable(prefix, disk) { oldestOnDisk = disk.From(null).Cast<SessionKey?>().FirstOrDefault() };
+        foreach (var (key, row) in snapshot.Scan(prefix, StoreKeys.AnswerPrefix(prefix)))
         {
             var session = StoreKeys.SessionOf(key.Span);
             table.Add(session, SessionReplies.Decode(row));
@@ -87,7 +101,7 @@ internal sealed class SessionTable(byte[] prefix)
 
         if (command is { Digest: { } digest, Name: null })
         {
-            return JudgeIdentified(command, digest, now, limits);
+            return JudgeIdentified(command, digest, now, limits, level);
         }
 
         if (!sessions.TryGetValue(command.Session, out var session))
@@ -160,9 +174,8 @@ internal sealed class SessionTable(byte[] prefix)
     /// <summary>Whether no request has this name, and there is room for its answer. An answer under a
     /// <see cref="ReservedId"/> is kept even if the room has run out since, because its transaction may have committed.
     /// </summary>
-    public bool CanReserve(SessionId name, LogTime now, StoreLimits limits) => !IsFullOfIds(limits)
-        && (!identified.TryGetValue(name, out var used)
-            || Refusal(used.OpenedAt, now, limits) == RejectReason.SessionExpired);
+    public bool CanReserve(SessionId name, LogTime now, StoreLimits limits, int level) =>
+        !IsFullOfIds(limits, level) && AnswerOf(name, now, limits) is null;
 
     /// <summary>Whether the write that this one must follow has an answer, or was given up by its sender.</summary>
     public bool IsInOrder(in CommandView command) => command.After == 0
@@ -175,12 +188,19 @@ internal sealed class SessionTable(byte[] prefix)
         && (identified.ContainsKey(new SessionId(writer))
             || identified.ContainsKey(new SessionId(MemberId.OfWriter(writer).Value)));
 
-    public void Remember(in CommandView command, StoredReply reply)
+    public void Remember(in CommandView command, StoredReply reply, StoreLimits limits, int level)
     {
         if (command is { Digest: { } digest, Name: null })
         {
             var identity = new SessionReplies(digest);
             identity.Add(command.Sequence, reply);
+            if (level >= FeatureLevels.AnswersOnDisk && !command.IsRevocation && !FitsInMemory(identity, limits))
+            {
+                Disk.Put(command.Session, identity.Encode());
+                newOnDisk.Add(command.Session);
+                return;
+            }
+
             Add(command.Session, identity);
             Touch(command.Session, identity);
             return;
@@ -208,18 +228,7 @@ internal sealed class SessionTable(byte[] prefix)
     /// <summary>Ends an entry: forgets what has expired, then writes each touched session once.</summary>
     public void Flush(LogTime now, StoreLimits limits, StoreBatch batch)
     {
-        for (var removed = 0; removed < ExpiredPerEntryMax && byAge.Count > 0; removed++)
-        {
-            var oldest = byAge.Min;
-            if (Refusal(oldest.OpenedAt, now, limits) != RejectReason.SessionExpired)
-            {
-                break;
-            }
-
-            Remove(oldest);
-            batch.Delete(StoreKeys.Session(prefix, oldest));
-        }
-
+        RemoveExpired(now, limits, batch);
         foreach (var key in touched)
         {
             if (sessions.TryGetValue(key, out var session))
@@ -232,16 +241,72 @@ internal sealed class SessionTable(byte[] prefix)
         touched.Clear();
     }
 
+    /// <summary>Sessions and answers on disk go in one order, so the oldest that is left tells the target of a move
+    /// which are gone. An entry can remove more than it has added, so the removals keep up with any load.</summary>
+    private void RemoveExpired(LogTime now, StoreLimits limits, StoreBatch batch)
+    {
+        using var onDisk = (IsExpired(oldestOnDisk) ? Disk.From(oldestOnDisk).Skip(1) : []).GetEnumerator();
+        for (var left = ExpiredPerEntryMax + newOnDisk.Count; left > 0; left--)
+        {
+            SessionKey? inMemory = byAge.Count > 0 ? byAge.Min : null;
+            if (oldestOnDisk is { } answer && IsExpired(answer) && !(inMemory?.CompareTo(answer) < 0))
+            {
+                Disk.Delete(answer);
+                oldestOnDisk = onDisk.MoveNext() ? onDisk.Current : null;
+            }
+            else if (inMemory is { } session && IsExpired(session))
+            {
+                Remove(session);
+                batch.Delete(StoreKeys.Session(prefix, session));
+            }
+            else
+            {
+                break;
+            }
+        }
+
+        foreach (var added in newOnDisk)
+        {
+            oldestOnDisk = oldestOnDisk?.CompareTo(added) < 0 ? oldestOnDisk : added;
+        }
+
+        newOnDisk.Clear();
+
+        bool IsExpired(SessionKey? key) =>
+            key is { OpenedAt: var time } && Refusal(time, now, limits) == RejectReason.SessionExpired;
+    }
+
     /// <summary>A request with an id is a session of its own, which begins when it is done first and whoever asks again names by the id alone.
     /// Those of clients are never kept out by them: each kind has a bound.</summary>
-    private KvReply? JudgeIdentified(in CommandView command, RequestDigest digest, LogTime now, StoreLimits limits) =>
+    private KvReply? JudgeIdentified(
+        in CommandView command, RequestDigest digest, LogTime now, StoreLimits limits, int level) =>
         Known(command.Request, command.Session.Session, digest, now, limits)
-            ?? (IsFullOfIds(limits) && !command.IsRevocation && command.Request.Step?.Reserved is null
+            ?? (IsFullOfIds(limits, level) && !command.IsRevocation && command.Request.Step?.Reserved is null
                 ? new Busy(IdentifiedRetryAfter)
                 : null);
 
-    private bool IsFullOfIds(StoreLimits limits) =>
-        identifiedCount >= limits.SessionsMax || identifiedValueBytes >= IdentifiedValueBytesMax;
+    private bool IsFullOfIds(StoreLimits limits, int level) => level < FeatureLevels.AnswersOnDisk
+        && (identifiedCount >= limits.SessionsMax || identifiedValueBytes >= IdentifiedValueBytesMax);
+
+    private bool FitsInMemory(SessionReplies answer, StoreLimits limits) =>
+        identifiedCount < limits.SessionsMax / InMemoryShare
+        && identifiedValueBytes + answer.ValueBytes <= IdentifiedValueBytesMax / InMemoryShare;
+
+    /// <summary>The disk is searched at any level, because a retry may come through a node that has not heard of the
+    /// raised level yet.</summary>
+    /// <returns>Null if no write of this name was answered within the lifetime.</returns>
+    private KeptReply? AnswerOf(SessionId name, LogTime now, StoreLimits limits)
+    {
+        if (identified.TryGetValue(name, out var key) && Refusal(key.OpenedAt, now, limits) != RejectReason.SessionExpired)
+        {
+            return sessions[key].Find(name);
+        }
+
+        return (oldestOnDisk is not null || newOnDisk.Count > 0) && Disk.Find(name) is var (stored, answer)
+            && Refusal(stored.OpenedAt, now, limits) != RejectReason.SessionExpired
+                ? answer.Find(name)
+                : null;
+    }
 
     /// <summary>A client's session is known by the client alone, as it comes from any node; the shard has one of it at a time.</summary>
     /// <returns>Null: the command goes on to be judged as one of a session.</returns>
@@ -256,12 +321,11 @@ internal sealed class SessionTable(byte[] prefix)
     private KvReply? Known(
         in RequestView request, SessionId name, RequestDigest digest, LogTime now, StoreLimits limits)
     {
-        if (!identified.TryGetValue(name, out var first) || Refusal(first.OpenedAt, now, limits) == RejectReason.SessionExpired)
+        if (AnswerOf(name, now, limits) is not { } known)
         {
             return null;
         }
 
-        var known = sessions[first].Find(name);
         var kept = known.Reply.ToReply();
         if (known.Of!.Value.Digest == digest)
         {

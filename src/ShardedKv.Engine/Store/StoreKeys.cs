@@ -15,7 +15,8 @@ namespace ShardedKv.Core.Store;
 /// duty to collect the same with the configuration's number. The index rows of collections are here too.</item>
 /// <item>0x01, keyspace (4), shard (4), generation (8), kind (1), rest: a shard's data. The generation is there so that deleting
 /// an old copy can never touch a newer one. The rest is a key's bytes; a session's opening time (8) and id (16); the time at which a key
-/// expires (8) and its bytes; the revision (8) of the last change that the row tells of; a transaction's id (16); or a lock's name, behind its time (8) where that is what the row is for.</item>
+/// expires (8) and its bytes; the revision (8) of the last change that the row tells of; a transaction's id (16); or a lock's name, behind its time (8) where that is what the row is for.
+/// An answer on disk lies behind the sessions, under 0xFF and the same rest, and its index row under its id (16).</item>
 /// </list></summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class StoreKeys
@@ -28,6 +29,10 @@ public static class StoreKeys
     private const byte ExpiryKind = 0x03;
     private const byte ChangesKind = 0x07;
     private const byte NamedLockTimeKind = 0x08;
+    private const byte AnswerIndexKind = 0x09;
+
+    /// <summary>No session's opening time begins with it, because none is negative.</summary>
+    private const byte AnswerMark = 0xFF;
 
     /// <summary>Of transactions: a part that waits for its decision.</summary>
     internal const byte PreparedKind = 0x04;
@@ -82,7 +87,7 @@ public static class StoreKeys
     /// <summary>Before what transactions have left.</summary>
     internal static readonly byte[] TransactionsFirst = [PreparedKind];
 
-    /// <summary>Before the changes that a shard tells of. Behind them are only the times of locks, which follow from the locks.</summary>
+    /// <summary>Before the changes that a shard tells of. Behind them are only the times of locks and the index of answers, which each copy derives.</summary>
     internal static readonly byte[] ChangesFirst = [ChangesKind];
 
     /// <summary>Everything of one shard in one generation lies in [this, the same with the next generation).</summary>
@@ -192,7 +197,7 @@ public static class StoreKeys
     /// <summary>The log time, and the records and sessions of shards.</summary>
     internal static bool IsRewrittenOften(ReadOnlySpan<byte> storedKey) => storedKey[0] == GroupRecords
         ? storedKey.SequenceEqual(LogTime) || storedKey.StartsWith(ShardsFirst)
-        : storedKey.Length > ShardPrefixBytes && storedKey[ShardPrefixBytes] == SessionKind;
+        : storedKey.Length > ShardPrefixBytes && storedKey[ShardPrefixBytes] == SessionKind && !IsAnswer(storedKey);
 
     internal static bool IsNamedLock(ReadOnlySpan<byte> storedKey) => storedKey[0] == ShardData && storedKey[ShardPrefixBytes] == NamedLockKind;
 
@@ -229,6 +234,21 @@ public static class StoreKeys
         return key;
     }
 
+    /// <summary>Where a shard's sessions end, and its answers on disk begin.</summary>
+    internal static byte[] AnswerPrefix(byte[] sessionPrefix) => [.. sessionPrefix, AnswerMark];
+
+    internal static byte[] Answer(byte[] sessionPrefix, SessionKey session) =>
+        Session(AnswerPrefix(sessionPrefix), session);
+
+    /// <summary>An answer's row without what names its shard and generation.</summary>
+    internal static byte[] AnswerRow(SessionKey session) => Answer([SessionKind], session);
+
+    internal static byte[] AnswerIndex(byte[] sessionPrefix, SessionId name) =>
+        Transaction(OfKind(sessionPrefix, AnswerIndexKind), name.Value);
+
+    internal static bool IsAnswer(ReadOnlySpan<byte> storedKey) => storedKey.Length == PrefixBytes + 1 + SessionRestBytes
+        && storedKey[0] == ShardData && storedKey[ShardPrefixBytes] == SessionKind;
+
     /// <summary>A value's row without what names its shard and generation.</summary>
     internal static byte[] ValueRowOf(ReadOnlySpan<byte> key) => [ValueKind, .. key];
 
@@ -238,7 +258,7 @@ public static class StoreKeys
     /// <summary>Whether such a key can be that of a row.</summary>
     internal static bool IsRowOfShard(ReadOnlySpan<byte> rest) => rest.Length > 0 && rest[0] switch
     {
-        SessionKind => rest.Length == 1 + SessionRestBytes,
+        SessionKind => rest.Length == (rest is [_, AnswerMark, ..] ? 2 : 1) + SessionRestBytes,
         ValueKind or NamedLockKind => rest.Length is > 1 and <= 1 + Key.BytesMax,
         ChangesKind => rest.Length == 1 + sizeof(long),
         PreparedKind or DecidedKind => rest.Length == 1 + TransactionBytes,
@@ -248,14 +268,15 @@ public static class StoreKeys
 
     /// <summary>Whether it is a session's row or <see cref="SessionsEnd"/>.</summary>
     internal static bool IsSessionBound(ReadOnlySpan<byte> rest) =>
-        rest.SequenceEqual(SessionsEnd) || (IsRowOfShard(rest) && rest[0] == SessionKind);
+        rest.SequenceEqual(SessionsEnd) || (IsRowOfShard(rest) && rest is [SessionKind, not AnswerMark, ..]);
 
     /// <param name="shardPrefix">As <see cref="ShardPrefix"/>.</param>
     internal static byte[] Join(byte[] shardPrefix, ReadOnlySpan<byte> rest) => [.. shardPrefix, .. rest];
 
+    /// <param name="sessionRowKey">The key of a session or of an answer, with or without its shard.</param>
     internal static SessionKey SessionOf(ReadOnlySpan<byte> sessionRowKey)
     {
-        var rest = sessionRowKey[PrefixBytes..];
+        var rest = sessionRowKey[^SessionRestBytes..];
         return new SessionKey(
             new LogTime(BinaryPrimitives.ReadInt64BigEndian(rest)), new SessionId(new Guid(rest[8..], bigEndian: true)));
     }

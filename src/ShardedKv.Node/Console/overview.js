@@ -58,6 +58,7 @@ function groupsOf(status) {
         h('th', { scope: 'row' }, `g${group.group}`),
         h('td', null, group.leaderNode ? nodeLink(group.leaderNode) : [signOf('failure'), ' none']),
         h('td', null, group.replicas.map((replica, index) => [index > 0 && ', ', copyOf(replica)]),
+          group.standbys?.map(replica => [', ', nodeLink(replica.node), ' (standby)']),
           group.readOnlyReplicas?.map(replica => [', ', nodeLink(replica.node), ' (read-only)'])),
         h('td', { class: 'number' }, group.group === 0 ? unknown : shardsOf(status, group))))))));
 }

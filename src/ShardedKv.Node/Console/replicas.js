@@ -4,12 +4,13 @@ import { signOf } from './signs.js';
 import { counted, unknown } from './words.js';
 
 /** The voting copies come first. */
-export const copiesOf = group => [...group.replicas, ...group.readOnlyReplicas ?? []];
+export const copiesOf = group => [...group.replicas, ...group.standbys ?? [], ...group.readOnlyReplicas ?? []];
 
 const roles = {
   leader: ['ok', 'leader'],
   follower: ['ok', 'follower'],
   'read-only': ['ok', 'read-only'],
+  standby: ['ok', 'standby'],
   candidate: ['warning', 'seeking votes'],
   learner: ['busy', 'catching up'],
   fetching: ['busy', 'fetching the data again'],

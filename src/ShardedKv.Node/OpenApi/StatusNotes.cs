@@ -172,6 +172,7 @@ internal static class StatusNotes
                 + "only writes that free space."),
             [nameof(GroupRow.Replicas)] = new("Its replicas, except for those on read-only nodes."),
             [nameof(GroupRow.ReadOnlyReplicas)] = new("Its replicas on read-only nodes, which never vote."),
+            [nameof(GroupRow.Standbys)] = new("Its replicas that do not vote until the group can have three voters."),
         },
         new(typeof(ReplicaRow), "ReplicaStatus", "A replica. Its statistics are null if its node did not respond.")
         {

@@ -50,7 +50,8 @@ public sealed class KvSchedule
     }
 
     /// <summary>At the times of a cron expression.</summary>
-    /// <param name="expression">Five fields, six with the seconds first, or a macro such as <c>@daily</c>.</param>
+    /// <param name="expression">Five fields, six with the seconds first, or a macro such as <c>@daily</c>. Weekday
+    /// 1 is Monday, and 0 and 7 are Sunday. Quartz counts from Sunday as 1, so write its weekdays by name.</param>
     /// <param name="timeZone">An ID that all members know, such as <c>Europe/Berlin</c>.</param>
     /// <exception cref="ArgumentException">The expression is invalid or never matches, or the zone is unknown.
     /// </exception>

@@ -22,6 +22,9 @@ public sealed class DataDirectory : IDisposable
     {
         Path = path;
         this.heldLock = heldLock;
+
+        // RocksDB would find out only later that this file system cannot sync a directory.
+        DiskSync.OfDirectory(path);
         manifest = DirectoryContents.Load(path, node);
         DirectoryDisk.RequireReadable(System.IO.Path.Combine(path, StoreDirectories.Name));
         DirectoryDisk.RequireReadable(LogPath);

@@ -73,6 +73,8 @@ internal static class DirectoryDisk
                 path,
                 $"it cannot be used: {failure.Message}",
                 FullDisk.IsMeantBy(failure) ? "Free up space on its disk"
+                    : DiskSync.IsImpossible(failure)
+                    ? "Choose a directory on a local disk. A virtual machine's shared folder cannot keep data safely"
                     : failure is UnauthorizedAccessException && !OperatingSystem.IsWindows()
                     ? "Run this as the node's user, and give that user all of the directory with 'chown -R'"
                     : "Check that the path is a directory which this user may read and write",

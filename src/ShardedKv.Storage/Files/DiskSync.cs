@@ -55,9 +55,13 @@ internal static class DiskSync
         using var directory = new SafeFileHandle(descriptor, ownsHandle: true);
         if (OnUnix(directory) is not 0 and var error)
         {
-            throw new IOException($"Cannot sync the directory '{path}': {Marshal.GetPInvokeErrorMessage(error)}");
+            var message = $"Cannot sync the directory '{path}': {Marshal.GetPInvokeErrorMessage(error)}";
+            throw new IOException(message, IsUnsupported(error) ? new NotSupportedException(message) : null);
         }
     }
+
+    /// <summary>Whether <see cref="OfDirectory"/> has failed because the file system cannot do that at all.</summary>
+    public static bool IsImpossible(Exception failure) => failure is IOException { InnerException: NotSupportedException };
 
     /// <summary>NTFS journals a new name, but writes its journal only later. Flushing a directory needs the right to
     /// write it, which users lack at a drive's root, and some other file systems cannot do it at all.</summary>

@@ -21,8 +21,9 @@ internal sealed class DiskRoom(string node, long reserveBytes, Func<string, long
     // Claimed, and not yet written.
     private long promised;
 
-    public DiskRoom(string node, long reserveBytes)
-        : this(node, reserveBytes, StoreFile.FreeBytes)
+    /// <param name="keptPercent">The share of the disk that does not count as free.</param>
+    public DiskRoom(string node, long reserveBytes, int keptPercent = 0)
+        : this(node, reserveBytes, path => StoreFile.FreeBytes(path, keptPercent))
     {
     }
 

@@ -115,11 +115,15 @@ internal static class StoreFile
     }
 
     /// <summary>Room on the file's disk; without end where nobody can say.</summary>
-    public static long FreeBytes(string path)
+    public static long FreeBytes(string path) => FreeBytes(path, keptPercent: 0);
+
+    /// <param name="keptPercent">The share of the disk that does not count as free.</param>
+    public static long FreeBytes(string path, int keptPercent)
     {
         try
         {
-            return DiskSpace.Of(Path.GetDirectoryName(path)!).Free;
+            var (free, total) = DiskSpace.Of(Path.GetDirectoryName(path)!);
+            return Math.Max(0, free - (total / 100 * keptPercent));
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

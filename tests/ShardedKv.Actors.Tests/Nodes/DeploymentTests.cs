@@ -110,6 +110,8 @@ public sealed class DeploymentTests
             $"{Temporary}, node.hand-over-max = 30s",
             akka: "akka { stdout-loglevel = OFF, loggers = [] }");
         await WriteAsync(cluster, 0, "kept");
+        cluster.CutOff(1);
+        await TestCluster.UntilAsync(async () => await cluster[0].HealthAsync() is NodeHealth.Serving { Warning: not null });
         var error = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
         var system = cluster.System(0);
         system.EventStream.Subscribe(system.ActorOf(Props.Create(() => new FirstError(error))), typeof(Error));
@@ -126,6 +128,52 @@ public sealed class DeploymentTests
         await cluster.StopAsync(1);
         cluster.Start(0);
         await ReadAsync(cluster, 0, "kept");
+    }
+
+    [Fact]
+    public async Task A_second_node_that_stops_leaves_the_first_serving_and_health_says_what_it_gave()
+    {
+        await using var cluster = await TestCluster.StartAsync(2, groups: 1, "groups = auto", first: 1);
+        var health = (await cluster[1].Operator.StatusAsync(StatusWait)).Health!;
+
+        await cluster.StopAsync(1);
+        await cluster.StopAsync(0);
+        cluster.Start(0);
+
+        Assert.Equal("one-voter", Assert.Single(health.Findings).Code);
+        await WriteAsync(cluster, 0, "alone");
+    }
+
+    [Fact, Trait("Category", "Long")]
+    public async Task A_single_temporary_node_takes_a_restore_point_with_its_last_writes()
+    {
+        var target = Directory.CreateTempSubdirectory("skv-last-point-");
+        var backup = $$"""backup { target = "{{target.FullName.Replace('\\', '/')}}", interval = 36500d }""";
+        await using (var cluster = await TestCluster.StartAsync(1, groups: 1, $"{Temporary}\n{backup}"))
+        {
+            await cluster[0].Operator.BackUpAsync();
+
+            // An application goes on writing for a while after its host has begun to stop.
+            cluster[0].AnnounceStop();
+            await Task.Delay(2 * StatusWait);
+            await WriteAsync(cluster, 0, "last");
+            await cluster[0].StopAsync();
+        }
+
+        await using var next =
+            await TestCluster.StartAsync(1, groups: 1, $"{Temporary}\n{backup}\nbackup.restore-on-start = on");
+
+        await ReadAsync(next, 0, "last");
+        await next.StopAllAsync();
+        target.Delete(recursive: true);
+    }
+
+    [Fact]
+    public void Only_a_temporary_node_on_Kubernetes_keeps_a_share_of_its_disk_free_by_default()
+    {
+        Assert.InRange(ShardedKvSettings.FreePercentFor(isTemporary: true, _ => "10.0.0.1"), 16, 20);
+        Assert.Equal(0, ShardedKvSettings.FreePercentFor(isTemporary: true, _ => null));
+        Assert.Equal(0, ShardedKvSettings.FreePercentFor(isTemporary: false, _ => "10.0.0.1"));
     }
 
     [Fact]

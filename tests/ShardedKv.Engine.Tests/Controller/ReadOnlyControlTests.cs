@@ -57,8 +57,8 @@ public sealed class ReadOnlyControlTests
             "4 replicas need as many nodes; the cluster has 3, not counting read-only nodes",
             OperationRules.FaultOnSubmission(fleet.State, new JoinAuto(1, 4)));
         Assert.Equal(
-            "g0 has 3 replicas, which need as many nodes, and only 2 would be left: n2, n3",
-            OperationRules.FaultOnSubmission(fleet.State, new Drain([First])));
+            "g0 has 3 replicas, which need as many nodes, and none would be left",
+            OperationRules.FaultOnSubmission(fleet.State, new Drain([.. fleet.State.VotingNodes.Keys])));
     }
 
     [Theory, InlineData(false), InlineData(true)]
@@ -103,7 +103,7 @@ public sealed class ReadOnlyControlTests
     public void A_temporary_voter_does_not_wait_to_hand_its_replicas_to_it()
     {
         var stopping = new NodeInFleet(fleet, 1, new HostTraits { IsTemporary = true });
-        stopping.Stopping.Add(First);
+        stopping.Stopping.UnionWith(fleet.State.VotingNodes.Keys);
 
         stopping.Pass();
 

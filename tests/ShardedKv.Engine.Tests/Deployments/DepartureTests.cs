@@ -34,6 +34,11 @@ public sealed class DepartureTests
         {
             fleet.Add(4);
         }
+        else
+        {
+            // The third node alone would have no majority.
+            fleet.Away("n2", TimeSpan.FromSeconds(1));
+        }
 
         var node = Stop(isTemporary: true);
         node.Pass(seconds);

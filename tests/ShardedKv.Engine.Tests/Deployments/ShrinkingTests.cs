@@ -34,7 +34,8 @@ public sealed class ShrinkingTests
                 fleet.MembersOf(placement.Group.Value)));
         Assert.All(fleet.State.Placements.Values, placement => Assert.Equal(3, placement.Replicas.Length));
         Assert.Equal(fleet.State.Placements, MetaStateCodec.Decode(MetaStateCodec.Encode(fleet.State)).Placements);
-        Assert.NotNull(OperationRules.FaultOnSubmission(fleet.State, DrainOf(3)));
+        var older = fleet.State with { FeatureLevel = FeatureLevels.SmallClusters - 1 };
+        Assert.NotNull(OperationRules.FaultOnSubmission(older, DrainOf(3)));
     }
 
     [Theory]

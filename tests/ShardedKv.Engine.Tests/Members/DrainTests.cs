@@ -104,7 +104,6 @@ public sealed class DrainTests
     [InlineData("9", "n9 is not a node of this cluster")]
     [InlineData("4", "n4 is being drained")]
     [InlineData("5", "n5 was drained and holds nothing")]
-    [InlineData("1", "g0 has 3 replicas, which need as many nodes, and only 2 would be left: n2, n3")]
     [InlineData("1 2 3", "g0 has 3 replicas, which need as many nodes, and none would be left")]
     public void What_cannot_be_drained_is_refused_in_words(string nodes, string reason)
     {

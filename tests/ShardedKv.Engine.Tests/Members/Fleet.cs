@@ -44,6 +44,10 @@ internal sealed class Fleet
 
     public TimeSpan? ReplaceAfter { get; init; } = TimeSpan.FromMinutes(10);
 
+    public HashSet<NodeName> Stopping { get; } = [];
+
+    public bool SecondNodeVotes { get; set; }
+
     /// <summary>Groups whose leaders do nothing of what they are asked for.</summary>
     public HashSet<GroupId> Idle { get; } = [];
 
@@ -51,11 +55,15 @@ internal sealed class Fleet
     {
         GroupsAuto = auto,
         ReplaceAfter = ReplaceAfter,
+        SecondNodeVotes = SecondNodeVotes,
     };
 
     public ControllerFacts Facts => new()
     {
         GoneFor = gone,
+        Stopping = Stopping,
+        CaughtUp = State.Placements.Values.SelectMany(placement => placement.Hosted).Where(Lives)
+            .Select(replica => replica.Replica).ToHashSet(),
         Members = State.Placements.Values.Where(IsLed).ToDictionary(placement => placement.Group, placement => new GroupMembersFact(
             members[placement.Group].Voters.First(Lives), members[placement.Group], Idle.Contains(placement.Group) ? 0 : placement.Version)),
         Close = State.Planned is { } planned

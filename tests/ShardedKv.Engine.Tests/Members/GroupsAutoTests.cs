@@ -19,7 +19,7 @@ public sealed class GroupsAutoTests(ITestOutputHelper output)
 
         Assert.All(fleet.State.Placements.Values, placement => Assert.Equal(3, placement.Replicas.Select(replica => replica.Node).Distinct().Count()));
         Assert.Equal([0, 1, 2, 3], fleet.State.Placements.Keys.Select(group => group.Value));
-        Assert.Equal("r1,r3,r5", fleet.MembersOf(0));
+        Assert.Equal("r1,r3,r4", fleet.MembersOf(0));
     }
 
     [Fact]

@@ -22,6 +22,16 @@ public sealed class DiskWatchTests
     }
 
     [Fact]
+    public void The_kept_share_of_the_disk_is_refused_to_writes_but_not_to_deletes()
+    {
+        Assert.False(_watch.Observe(1_100 * MiB, keptBytes: 1_000 * MiB));
+        Assert.True(_watch.Observe(900 * MiB, keptBytes: 1_000 * MiB));
+
+        Assert.Contains("sharded-kv.disk.free-percent-min", _watch.Shortage);
+        Assert.Equal(ReserveLevel.Ample, _watch.Reserve);
+    }
+
+    [Fact]
     public void It_ends_only_with_a_quarter_more()
     {
         _watch.Observe(0);

@@ -166,7 +166,8 @@ public sealed class ParallelCommitTests
     [Fact]
     public void A_shard_that_runs_out_of_room_for_ids_finishes_what_it_has_prepared_and_begins_no_more()
     {
-        _bench = Warm(new BankBench(regions: 2, limits: new StoreLimits { SessionsMax = 8 }));
+        _bench = Warm(new BankBench(
+            regions: 2, limits: new StoreLimits { SessionsMax = 8 }, level: FeatureLevels.AnswersOnDisk - 1));
         Abandon(Order, Keys[0]);
         var shards = Groups.GroupUnderTest.Configuration(1, 8);
         var filling = Enumerable.Range(0, 1_000).Select(number => Key.FromText($"filler{number}"))

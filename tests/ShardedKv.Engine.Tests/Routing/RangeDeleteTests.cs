@@ -143,7 +143,7 @@ public sealed class RangeDeleteTests
     [Fact]
     public void A_shard_that_remembers_too_many_values_is_named_as_the_cause()
     {
-        _bench = new BankBench(shards: 2);
+        _bench = new BankBench(shards: 2, level: FeatureLevels.AnswersOnDisk - 1);
         var shards = GroupUnderTest.Configuration(1, 2);
         var jobs = Enumerable.Range(0, 100).Select(job => Key.FromText($"job/{job}"));
         foreach (var (job, key) in jobs.GroupBy(key => shards.Find(key.RoutingKey)).First().Take(16).Index())

@@ -238,7 +238,7 @@ internal sealed class Checks
     {
         if (AreOn)
         {
-            _sleep.Slept(leader, term, ReadOnly.Has);
+            _sleep.Slept(leader, term, ReadOnly.OnlyLearns);
         }
     }
 

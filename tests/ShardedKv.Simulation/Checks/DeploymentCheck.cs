@@ -47,7 +47,11 @@ internal sealed class DeploymentCheck(World world, Hosts hosts)
             var health = Hosts.HealthOf(node);
             if (health is NodeHealth.Serving)
             {
-                _wereReady.Add(node.Directory.Incarnation);
+                if (_wereReady.Add(node.Directory.Incarnation))
+                {
+                    FirstReady(node);
+                }
+
                 Serves(node, node.Meta!);
             }
             else if (health is NodeHealth.NotServing { Reason: var reason })
@@ -65,6 +69,7 @@ internal sealed class DeploymentCheck(World world, Hosts hosts)
     {
         Settle();
         var profile = world.Scenario.Deployments!;
+        var staying = profile.IsSmall ? 1 : world.Scenario.Replicas;
         if (random.Chance(30))
         {
             Restart([.. hosts.Running]);
@@ -75,11 +80,11 @@ internal sealed class DeploymentCheck(World world, Hosts hosts)
             Restart([node]);
             Must(world.Meta.NextReplica == next, $"replicas are copied although {node.Name} was only restarted");
         }
-        else if (profile.HandOverMax > CopyMax && hosts.Running.Count > world.Scenario.Replicas)
+        else if (profile.HandOverMax > CopyMax && hosts.Running.Count > staying)
         {
             Shutdown[] shutdowns =
             [
-                .. random.Shuffled(hosts.Running).Skip(world.Scenario.Replicas)
+                .. random.Shuffled(hosts.Running).Skip(staying)
                     .Select(node => hosts.Stop(node, isRemoved: true)),
             ];
             world.Time.RunUntil(world.Time.Now + CopyMax, () => !hosts.IsAnyStopping);
@@ -93,6 +98,17 @@ internal sealed class DeploymentCheck(World world, Hosts hosts)
         if (!condition)
         {
             throw new PropertyViolation(Property.Deployment, sentence);
+        }
+    }
+
+    /// <summary>A rollout stops a single host as soon as the second one is ready.</summary>
+    private void FirstReady(SimulatedNode node)
+    {
+        var (meta, founders) = (node.Meta!, world.Nodes.Take(world.Scenario.Founders));
+        if (meta.VotingNodes.Count == 2 && !founders.Contains(node) && meta.OldestPending() is null)
+        {
+            var lacking = meta.Members().Where(group => node.Directory.Find(group) is null).ToList();
+            Must(lacking.Count == 0, $"{node.Name} is the second node, and is ready without {string.Join(", ", lacking)}");
         }
     }
 

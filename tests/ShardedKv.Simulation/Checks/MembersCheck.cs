@@ -55,6 +55,24 @@ internal static class MembersCheck
         }
     }
 
+    /// <summary>Only a drain or a hand-over takes a data group's vote away. A single voter is not joined by a second
+    /// one unless a third can follow.</summary>
+    public static void Resized(MetaState before, MetaState state)
+    {
+        var leaving = before.Operations.Where(operation => operation.IsPending).Select(operation => operation.Body)
+            .OfType<Drain>().Where(drain => drain.Retirement != Retirement.IsReplaced).SelectMany(drain => drain.Nodes);
+        foreach (var group in before.Recovery == state.Recovery ? state.DataGroups().Intersect(before.DataGroups()) : [])
+        {
+            var (was, now) = (before.Placements[group].Staying.ToList(), state.Placements[group].Staying.ToList());
+            Must(
+                now.Count >= was.Count || was.Except(now).All(replica => leaving.Contains(replica.Node)),
+                $"{group} gives up a vote that no drain or hand-over has asked for");
+            Must(
+                (was.Count, now.Count) != (1, 2) || state.VotingNodes.Count > 2,
+                $"{group} gets a second voter in a cluster of two nodes");
+        }
+    }
+
     private static void Must(bool condition, string sentence)
     {
         if (!condition)

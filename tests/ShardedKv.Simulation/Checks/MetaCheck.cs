@@ -52,6 +52,7 @@ internal sealed class MetaCheck(HandOffCheck handOffs)
             CheckConfigurations(before, state);
             CheckGroups(before, state);
             CheckLevel(before, state);
+            MembersCheck.Resized(before, state);
             if (IsOn && !before.Configurations.IsEmpty && state.Configurations.Length > before.Configurations.Length)
             {
                 handOffs.Published(before.LastConfiguration(), state.LastConfiguration());

@@ -17,6 +17,7 @@ internal sealed class ReadOnlyCheck(IReadOnlySet<NodeName> nodes)
     // A replica's number is unique in the cluster, and is never given twice.
     private readonly HashSet<ReplicaId> _replicas = [];
     private readonly HashSet<ReplicaId> _takingOver = [];
+    private readonly HashSet<ReplicaId> _standbys = [];
 
     /// <summary>The gets and listings that read-only replicas have answered from their own stores.</summary>
     public long Reads { get; set; }
@@ -27,6 +28,9 @@ internal sealed class ReadOnlyCheck(IReadOnlySet<NodeName> nodes)
     /// <summary>Whether the replica is or was placed as a read-only one, and was not told to take over.</summary>
     public bool Has(ReplicaId replica) => _replicas.Contains(replica) && !_takingOver.Contains(replica);
 
+    /// <summary>As <see cref="Has"/>, or a standby that has not been promoted. No group waits for either.</summary>
+    public bool OnlyLearns(ReplicaId replica) => Has(replica) || _standbys.Contains(replica);
+
     /// <summary>A recovery tells the replica to become the only member of its group.</summary>
     public void TakesOver(ReplicaId replica) => _takingOver.Add(replica);
 
@@ -35,7 +39,13 @@ internal sealed class ReadOnlyCheck(IReadOnlySet<NodeName> nodes)
     {
         foreach (var placement in state.Placements.Values)
         {
-            Placed(placement.Group, placement.Replicas, placement.ReadOnly, state.Recovery is null ? null : IsReadOnly);
+            _standbys.UnionWith(placement.Standbys.Select(replica => replica.Replica));
+            _standbys.ExceptWith(placement.Replicas.Select(replica => replica.Replica));
+            Placed(
+                placement.Group,
+                [.. placement.Replicas, .. placement.Standbys],
+                [.. placement.ReadOnly.Except(placement.Standbys)],
+                state.Recovery is null ? null : IsReadOnly);
         }
 
         bool IsReadOnly(ReplicaPlacement replica) =>

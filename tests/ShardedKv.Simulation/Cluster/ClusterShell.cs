@@ -97,6 +97,11 @@ internal sealed class ClusterShell : INodeSurroundings
 
     private bool IsRunning => _node.Cluster == this;
 
+    private static string Describe(MetaState state) => string.Join("; ", state.Placements.Values
+        .Select(placement => $"{placement.Group} on " + string.Join(", ", placement.Hosted.Select(replica =>
+            $"{replica.Node}/{replica.Replica}{(replica.IsLeaving ? " leaving" : replica.IsStandby ? " standby" : "")}")))
+        .Concat(state.Draining().Select(node => $"{node} is drained")));
+
     public void Begin()
     {
         var state = _node.Directory is { Bootstrap: not null, SavedMeta: { } saved }
@@ -315,7 +320,7 @@ internal sealed class ClusterShell : INodeSurroundings
                 save.IsSaved = _node.Lives() && SaveState(save.Bytes);
                 break;
             case NodeEffect.Connect { State: var state }:
-                _world.Trace.Line($"{_node.Name}", $"follows state {state.Version}");
+                _world.Trace.Line($"{_node.Name}", $"follows state {state.Version}: {Describe(state)}");
                 _world.Checks.Followed(_node.Name, state);
                 MetaCheck.Durable(_node.Name, state, _applied, _node.Directory.SavedMeta);
                 Links.Follow(state, IsDrained);

@@ -219,7 +219,7 @@ internal sealed class RealCluster
             IsRestarted = node.Directory.Bootstrap is not null,
             FeatureLevel = Upgrade.LevelOf(node),
             SavedLevelWait = node.Directory.LevelWait,
-            IsTemporary = deployments is { AreTemporary: true },
+            IsTemporary = deployments is { AreTemporary: true } && !node.IsReadOnly,
             HandOverMax = deployments?.HandOverMax ?? TimeSpan.Zero,
             RestartMax = RestartMax,
         };
@@ -242,7 +242,7 @@ internal sealed class RealCluster
         ImmutableArray<NodeName> members =
             [.. (State?.VotingNodes.Keys ?? _founders)
                 .Where(name => name != node.Name && !_world.NodeOf(name).IsGone)];
-        return members.Count(_founders.Contains) >= 2 ? _founders : members;
+        return State is null || members.Count(_founders.Contains) >= 2 ? _founders : members;
     }
 
     private string? MissingAt(SimulatedNode node)

@@ -13,7 +13,7 @@ internal sealed record Options(ulong Seed, long Seeds, double? Minutes, int Jobs
 {
     public WorldKind Worlds { get; init; }
 
-    /// <summary>The share of mixed, cluster and recovery worlds that get read-only nodes.</summary>
+    /// <summary>The share of mixed, cluster, recovery and deployment worlds that get read-only nodes.</summary>
     public int ReadOnlyPercent { get; init; }
 
     public const string Usage =
@@ -36,7 +36,8 @@ internal sealed record Options(ulong Seed, long Seeds, double? Minutes, int Jobs
           --deployments such clusters, whose hosts are replaced as soon as their health allows
           --overload    mixed and cluster worlds whose regions have tiny limits
           --links       clusters in distant zones, whose links fail one by one and are relayed
-          --read-only P with --mixed, --cluster or --recovery: percent of seeds with read-only nodes (default 20)
+          --read-only P with --mixed, --cluster, --recovery or --deployments: percent of seeds with read-only
+                        nodes (default 20)
           --trace       write what happens to the console (with one seed)
           --keep-going  go on after a seed that failed
           --output DIR  where a failing seed's trace and page go (default: the folder of temporary files)
@@ -87,7 +88,7 @@ internal sealed record Options(ulong Seed, long Seeds, double? Minutes, int Jobs
             && !(ReadOnlyWorlds.Suit(options.Worlds) && options.ReadOnlyPercent is >= 0 and <= 100))
         {
             throw new FormatException(
-                "--read-only takes 0 to 100, and needs --mixed, --cluster or --recovery; see --help");
+                "--read-only takes 0 to 100, and needs --mixed, --cluster, --recovery or --deployments; see --help");
         }
 
         if (options.Seeds < 1 || options.Jobs < 1 || options.Minutes <= 0)

@@ -25,7 +25,7 @@ internal static class SeedRun
         {
             WorldKind.Links => LinkWorlds.Of(seed),
             WorldKind.Overload => OverloadWorlds.Of(seed),
-            WorldKind.Deployments => DeploymentWorlds.Of(seed),
+            WorldKind.Deployments => ReadOnlyWorlds.Add(DeploymentWorlds.Of(seed), readOnlyPercent),
             WorldKind.Failover => FailoverWorlds.Of(seed),
             WorldKind.Recovery => ReadOnlyWorlds.Add(RecoveryWorlds.Of(seed), readOnlyPercent),
             WorldKind.Cluster => ReadOnlyWorlds.Add(ClusterWorlds.Of(seed), readOnlyPercent),

@@ -20,6 +20,8 @@ internal sealed class Deployer
     /// <summary>The cluster is not scaled out beyond this size, because each node makes the world slower.</summary>
     private const int NodesMax = 6;
 
+    private const int SmallNodesMax = 4;
+
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Shorter than the longest <see cref="MemberProfile.ReplaceAfter"/>, which a rollout must not need.
@@ -45,7 +47,8 @@ internal sealed class Deployer
     public Hosts Hosts { get; }
 
     /// <summary>How many nodes may go without a successor. An older meta group cannot shrink.</summary>
-    private int Surplus => Hosts.Running.Count - (CanShrink ? _world.Scenario.Replicas : _profile.Founders);
+    private int Surplus =>
+        Hosts.Running.Count - (_profile.IsSmall ? 1 : CanShrink ? _world.Scenario.Replicas : _profile.Founders);
 
     private bool CanShrink => Hosts.Status?.FeatureLevel >= FeatureLevels.Deployments;
 
@@ -120,7 +123,7 @@ internal sealed class Deployer
         yield return Healthy;
     }
 
-    private IEnumerable<Wait> NextStep() => _random.Next(12) switch
+    private IEnumerable<Wait> NextStep() => _profile.IsSmall ? NextSmallStep() : _random.Next(12) switch
     {
         0 => Restart(_random.Pick(Hosts.Running)),
         1 => _random.Chance(50) ? Restart([.. Hosts.Running]) : Wipe(),
@@ -130,6 +133,47 @@ internal sealed class Deployer
         6 or 7 when Hosts.Running.Count < NodesMax => ScaleOut(),
         _ => RollOut(),
     };
+
+    private IEnumerable<Wait> NextSmallStep() => _random.Next(12) switch
+    {
+        0 => Restart(_random.Pick(Hosts.Running)),
+        1 => Restart([.. Hosts.Running]),
+        2 when Hosts is { Forgotten: { } forgotten, Running.Count: < SmallNodesMax } => [Ready(Hosts.Start(forgotten))],
+        3 or 4 when Hosts.Running.Count == 2 => LoseStandby(),
+        3 when Hosts.Running.Count > 2 => Wipe(),
+        >= 5 and <= 8 when Hosts.Running.Count > 1 => Leave(_random.Pick(Hosts.Running)),
+        < 10 when Hosts.Running.Count < SmallNodesMax => ScaleOut(),
+        _ => ReplaceInOrder(),
+    };
+
+    /// <summary>The status names the node that does not vote. The other one must serve without it.</summary>
+    private IEnumerable<Wait> LoseStandby()
+    {
+        yield return Healthy;
+        var status = Hosts.Status;
+        var node = Hosts.Running.FirstOrDefault(node => status is { VotingNodes.Count: 2 } && status.Draining().IsEmpty
+            && status.Placements.Values.All(group => group.Standbys.Any(standby => standby.Node == node.Name)));
+        if (node is not null)
+        {
+            yield return Ended(Hosts.Stop(node, isKilled: _random.Chance(60), isRemoved: true));
+            yield return Ready(Hosts.Running[0]);
+        }
+    }
+
+    /// <summary>A rollout that takes no vote away by force, as one or two hosts need it.</summary>
+    private IEnumerable<Wait> ReplaceInOrder()
+    {
+        var old = _random.Pick(Hosts.Running);
+        yield return new Wait("a free name", WaitMax, () => Hosts.HasRoom);
+        yield return Ready(Hosts.Add());
+        foreach (var wait in Leave(old))
+        {
+            yield return wait;
+        }
+    }
+
+    private IEnumerable<Wait> Leave(SimulatedNode node) =>
+        _profile.AreTemporary && _random.Chance(70) ? HandOver([node]) : Drain(node);
 
     /// <summary>Waits for nothing but the readiness of each new host.</summary>
     private IEnumerable<Wait> RollOut()
@@ -150,7 +194,8 @@ internal sealed class Deployer
     private IEnumerable<Wait> ScaleOut()
     {
         var added = new List<SimulatedNode>();
-        while (Hosts.HasRoom && Hosts.Running.Count < NodesMax && (added.Count == 0 || _random.Chance(60)))
+        var (nodesMax, more) = _profile.IsSmall ? (SmallNodesMax, 25) : (NodesMax, 60);
+        while (Hosts.HasRoom && Hosts.Running.Count < nodesMax && (added.Count == 0 || _random.Chance(more)))
         {
             added.Add(Hosts.Add());
         }
@@ -180,11 +225,12 @@ internal sealed class Deployer
         }
     }
 
-    /// <summary>Stops several temporary nodes at once. One that does not end cleanly is started again.</summary>
-    private IEnumerable<Wait> HandOver()
+    private IEnumerable<Wait> HandOver() => HandOver(_random.Shuffled(Hosts.Running)
+        .Take(_random.Chance(60) ? Surplus : 1).Where(node => !_world.Cluster!.Upgrade.Old.Contains(node.Name)));
+
+    /// <summary>Stops temporary nodes at once. One that does not end cleanly is started again.</summary>
+    private IEnumerable<Wait> HandOver(IEnumerable<SimulatedNode> nodes)
     {
-        var nodes = _random.Shuffled(Hosts.Running).Take(_random.Chance(60) ? Surplus : 1)
-            .Where(node => !_world.Cluster!.Upgrade.Old.Contains(node.Name));
         Shutdown[] shutdowns = [.. nodes.Select(node => Hosts.Stop(node))];
         yield return Ended(shutdowns);
         foreach (var shutdown in shutdowns)

@@ -27,7 +27,7 @@ internal sealed class Hosts
     {
         (_world, _random) = (world, random);
         _running = [.. world.Nodes.Take(world.Scenario.Founders)];
-        _free = new Queue<SimulatedNode>(world.Nodes.Except(_running));
+        _free = new Queue<SimulatedNode>(world.VotingNodes.Except(_running));
         foreach (var node in _free)
         {
             node.IsGone = true;

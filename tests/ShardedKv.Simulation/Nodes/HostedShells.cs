@@ -133,8 +133,8 @@ internal sealed class HostedShells(World world, SimulatedNode node, SeededRandom
                 var disk = node.Directory.Find(hosted.Group)!;
                 world.Trace.Line($"{node.Name}", $"removes {disk}");
 
-                // A read-only replica may go while it is still a learner, because nothing rests on what it holds.
-                if (world.Checks.AreOn && !node.IsReadOnly)
+                // A read-only replica or a standby may go while it is still a learner, because nothing rests on it.
+                if (world.Checks.AreOn && !node.IsReadOnly && !world.Checks.ReadOnly.OnlyLearns(disk.Replica))
                 {
                     MembersCheck.Removes(world, disk);
                 }

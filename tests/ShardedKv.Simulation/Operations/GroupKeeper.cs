@@ -23,7 +23,9 @@ internal sealed class GroupKeeper(World world, GroupId group, SeededRandom rando
 
     public ImmutableArray<ReplicaPlacement> Placed => world.Meta.Placements[group].Replicas;
 
-    /// <summary>The same with the read-only replicas.</summary>
+    public IEnumerable<ReplicaPlacement> Standbys => world.Meta.Placements[group].Standbys;
+
+    /// <summary>The voters, the standbys and the read-only replicas.</summary>
     public ImmutableArray<ReplicaPlacement> Hosted => world.Meta.Placements[group].Hosted;
 
     /// <summary>Nothing is left to do: the members are those that are placed, on disks that are there.</summary>
@@ -47,8 +49,15 @@ internal sealed class GroupKeeper(World world, GroupId group, SeededRandom rando
         : null;
 
     /// <summary>Where the product directs members: as many voters as there are to be, and none of them on its way out.</summary>
-    private bool IsWhole => Committed.Learners.All(world.Checks.ReadOnly.Has)
-        && Committed.Voters.Length >= world.Scenario.Replicas && !Placed.Any(placed => placed.IsLeaving);
+    /// <remarks>Two nodes have a copy each, and a standby is there only for lack of a third.</remarks>
+    private bool IsWhole => Committed.Learners.Except(Standbys.Select(one => one.Replica)).All(world.Checks.ReadOnly.Has)
+        && !Placed.Any(placed => placed.IsLeaving)
+        && (world.Scenario.Deployments is { IsSmall: true } && world.Meta.VotingNodes.Count is < 3 and var nodes
+            ? Committed.Voters.Length + Standbys.Count() == nodes
+            : Committed.Voters.Length >= Math.Min(world.Scenario.Replicas, NodesOfSmallCluster) && !Standbys.Any());
+
+    private int NodesOfSmallCluster =>
+        world.Scenario.Deployments is { IsSmall: true } ? world.Meta.VotingNodes.Count : int.MaxValue;
 
     /// <summary>The next step towards members that are placed and whole.</summary>
     public void Tend()

@@ -8,4 +8,9 @@ namespace ShardedKv.Simulation.Scenarios;
 /// <param name="BeginsWithOldRelease">Whether the founders have the feature level of the release 796674c5, which knows
 /// nothing of deployments.</param>
 internal sealed record DeploymentProfile(
-    int Founders, int Steps, bool AreTemporary, TimeSpan HandOverMax, bool BeginsWithOldRelease);
+    int Founders, int Steps, bool AreTemporary, TimeSpan HandOverMax, bool BeginsWithOldRelease)
+{
+    /// <summary>The cluster has one to four hosts, and the operator scales it in to fewer than a group has replicas.
+    /// </summary>
+    public bool IsSmall { get; init; }
+}

@@ -8,7 +8,27 @@ internal static class DeploymentWorlds
     /// <summary>The names that hosts can have. A new host gets the one that has been free for longest.</summary>
     private const int Names = 8;
 
+    private const int SmallPercent = 40;
+
+    /// <summary>The choice of small worlds has a random source of its own.</summary>
     public static Scenario Of(ulong seed)
+    {
+        var (world, random) = (WithThreeOrMore(seed), Chance.Source(seed, "small deployments"));
+        return !random.Chance(SmallPercent) ? world : world with
+        {
+            Kind = $"small {world.Kind}",
+            Members = world.Members! with { Even = true },
+            Deployments = world.Deployments! with
+            {
+                IsSmall = true,
+                Founders = random.Pick([1, 1, 1, 2, 3]),
+                Steps = 4 + random.Next(6),
+                BeginsWithOldRelease = false,
+            },
+        };
+    }
+
+    private static Scenario WithThreeOrMore(ulong seed)
     {
         var cluster = ClusterWorlds.Of(seed);
         var random = Chance.Source(seed, "deployments");

@@ -53,7 +53,7 @@ internal static class MixedWorlds
             Life = moves.Life with { GathersCommands = seed % 4 != 0 },
 
             // After a session's lifetime, a resend is a new write.
-            Limits = new(),
+            Limits = new() { SessionsMax = ScenarioDraw.SessionsMaxOf(seed) },
             Mixed = new MixedProfile(
                 Clients: 3 + random.Next(3),
                 Requests: 30,

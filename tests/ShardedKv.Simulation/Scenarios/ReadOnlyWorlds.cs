@@ -5,7 +5,7 @@ using ShardedKv.Simulation.Time;
 
 namespace ShardedKv.Simulation.Scenarios;
 
-/// <summary>Adds read-only nodes to a mixed, cluster or recovery world.</summary>
+/// <summary>Adds read-only nodes to a mixed, cluster, recovery or deployment world.</summary>
 internal static class ReadOnlyWorlds
 {
     /// <summary>The share of seeds that get read-only nodes when the command line names none.</summary>
@@ -15,7 +15,8 @@ internal static class ReadOnlyWorlds
     private static readonly TimeSpan Never = TimeSpan.FromDays(10_000);
 
     /// <summary>Whether worlds of this kind can have read-only nodes.</summary>
-    public static bool Suit(WorldKind kind) => kind is WorldKind.Mixed or WorldKind.Cluster or WorldKind.Recovery;
+    public static bool Suit(WorldKind kind) =>
+        kind is WorldKind.Mixed or WorldKind.Cluster or WorldKind.Recovery or WorldKind.Deployments;
 
     /// <summary>The draws have a random source of their own, so a seed without read-only nodes keeps its trace. A seed
     /// that has them at one percentage has the same ones at every higher percentage.</summary>
@@ -41,6 +42,9 @@ internal static class ReadOnlyWorlds
         {
             Kind = $"{world.Kind}, read-only nodes",
             ReadOnly = profile,
+
+            // That release cannot have read-only nodes.
+            Deployments = world.Deployments is { } deployments ? deployments with { BeginsWithOldRelease = false } : null,
             Load = world.Load with { Regions = world.Load.Regions + profile.Regions },
             Life = world.Life with { Compaction = ShortLogs(random) },
             Mixed = mixed.IsCalm ? mixed : mixed with { Requests = 45, ThinkMax = TimeSpan.FromMilliseconds(150) },

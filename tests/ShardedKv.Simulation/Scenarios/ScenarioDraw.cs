@@ -91,9 +91,14 @@ internal static class ScenarioDraw
             {
                 SessionLifetime = TimeSpan.FromSeconds(random.Pick([8, 30, 3600, 3600])),
                 SessionRepliesMax = random.Pick([4, 4096]),
+                SessionsMax = SessionsMaxOf(seed),
             },
         };
     }
+
+    /// <summary>In half of the worlds a shard holds only four answers to writes with IDs in memory, and puts the others
+    /// on disk.</summary>
+    public static int SessionsMaxOf(ulong seed) => seed / 2 % 2 == 0 ? 256 : new StoreLimits().SessionsMax;
 
     private static CompactionOptions? Compaction(SeededRandom random) => random.Chance(20) ? null : new CompactionOptions
     {

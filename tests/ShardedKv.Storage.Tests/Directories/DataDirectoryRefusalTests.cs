@@ -3,6 +3,7 @@ using System.Globalization;
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Raft;
+using ShardedKv.Storage.Directories;
 using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Storage.Tests.Directories;
@@ -27,6 +28,18 @@ public sealed class DataDirectoryRefusalTests : IDisposable
         File.WriteAllText(temporary.Of("file"), "");
 
         AssertRefused(DataDirectoryRefusal.Unwritable, temporary.Of("file/n1"));
+    }
+
+    /// <summary>Like a virtual machine's shared folder, /proc answers the sync of a directory with EINVAL.</summary>
+    [SkippableFact]
+    public void A_file_system_that_cannot_sync_a_directory_is_named_as_the_cause()
+    {
+        Skip.IfNot(OperatingSystem.IsLinux(), "It needs /proc.");
+
+        var refusal = Assert.Throws<DataDirectoryException>(
+            () => DirectoryDisk.Use("/proc", () => DiskSync.OfDirectory("/proc")));
+
+        Assert.Contains("shared folder", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -128,7 +128,8 @@ internal sealed class Arrival(
 
         if (settings.ReplaceAfter is not null)
         {
-            retirements.Propose(suspects.Where(node => HasLeft(node, fresh, view)), Retirement.IsReplaced, meta, view);
+            var left = suspects.Where(node => HasLeft(node, fresh, view) && !IsOnlyVoter(node, meta));
+            retirements.Propose(left, Retirement.IsReplaced, meta, view);
         }
 
         if (shortfall is null)
@@ -139,6 +140,10 @@ internal sealed class Arrival(
         if (Redundancy.Shortfall(meta, fresh, controller.ReplicasWanted) is { } missing)
         {
             shortfall = $"the cluster to regain its redundancy: {missing}";
+        }
+        else if (Redundancy.MissingCopies(meta, fresh[^1], controller.ReplicasWanted) is [_, ..] groups)
+        {
+            shortfall = $"this node's copies of {Redundancy.Named(groups)} to catch up";
         }
         else if (suspects.FindAll(node => IsUnaccountedFor(node, fresh, meta)) is [_, ..] silent)
         {
@@ -172,6 +177,10 @@ internal sealed class Arrival(
                 : report.Facts),
         ];
     }
+
+    /// <summary>Such a node may only be restarting, and must then be able to run without this one.</summary>
+    private static bool IsOnlyVoter(NodeName node, MetaState meta) => meta.FeatureLevel >= FeatureLevels.SmallClusters
+        && meta.Placements[MetaState.MetaGroup].Replicas.All(replica => replica.Node == node);
 
     /// <summary>This node's own links may not be up yet, so a node is away only if nobody hears it.</summary>
     private static bool HasLeft(NodeName node, List<NodeFacts> reports, ClusterView view) =>

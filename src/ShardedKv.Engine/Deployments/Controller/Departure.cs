@@ -53,7 +53,7 @@ internal sealed class Departure(NodeRecord self, HostTraits host, Retirements re
         if (!host.IsTemporary)
         {
             var needed = held.FindAll(group => around.IsBeingRepaired(group) && !around.KeepsMajority(group));
-            return needed.Count == 0 ? new DepartureVerdict(MustWait: false) : new DepartureVerdict(
+            return needed.Count == 0 ? new DepartureVerdict(MustWait: false, OnlyVote(held, view)) : new DepartureVerdict(
                 hasTime,
                 $"This node stops before its successor has caught up, which may stop {Named(needed)}. "
                 + "In that case, start it again.");
@@ -64,10 +64,14 @@ internal sealed class Departure(NodeRecord self, HostTraits host, Retirements re
         var isPossible = isDrained || Retirements.DrainOf(self.Name, Retirement.HandsOver, meta) is not null;
         if (held.Count == 0)
         {
-            return new DepartureVerdict(hasTime && !isDrained && isPossible && around.CanDecide);
+            // Until the drain has begun, a standby may be promoted at any moment.
+            var mayVote = !isDrained && meta.Placements.Values.Any(placement => placement.Standbys.Any(IsOwn));
+            return new DepartureVerdict(
+                hasTime && !isDrained && isPossible && around.CanDecide,
+                mayVote ? "This temporary node stops without having left its cluster, so it keeps its data." : null);
         }
 
-        var isMoving = isPossible && held.Any(around.CanMove);
+        var isMoving = isPossible && held.Any(group => around.CanMove(group, leaves: self.Name));
         var cause = isMoving
             ? $"sharded-kv.node.hand-over-max ({host.HandOverMax.TotalSeconds:0.#} s) was too short, "
                 + "or a node that is to take them lacks disk space"
@@ -77,6 +81,14 @@ internal sealed class Departure(NodeRecord self, HostTraits host, Retirements re
             $"This temporary node stops without having handed over its replicas of {Named(held)}: {cause}. "
             + "It keeps its data, which these groups need if their other nodes are down too.");
     }
+
+    /// <summary>The operator may take this stop for the last step of a rollout, and delete the disk.</summary>
+    private static string? OnlyVote(List<Placement> held, ClusterView view) => held
+        .Where(placement => placement.Replicas.Length == 1).SelectMany(placement => placement.Standbys)
+        .FirstOrDefault(standby => view.There.Except(view.Stopping).Contains(standby.Node)) is { } left
+            ? $"This node has the cluster's only vote, so {left.Node} cannot serve until it is back. Keep its data. "
+                + "To remove it for good, start it again and drain it."
+            : null;
 
     private static string Named(List<Placement> placements) =>
         Redundancy.Named([.. placements.Select(placement => placement.Group)]);
@@ -115,13 +127,16 @@ internal sealed class Departure(NodeRecord self, HostTraits host, Retirements re
             placement.Replicas.Any(replica => replica.IsLeaving || draining.Contains(replica.Node))
             && CanMove(placement);
 
-        public bool CanMove(Placement placement)
+        /// <param name="leaves">A node that gives up its votes, even if the meta group does not know that yet.</param>
+        public bool CanMove(Placement placement, NodeName? leaves = null)
         {
             var staying = placement.Staying.ToList();
             var isChanging = staying.Count < placement.Replicas.Length
                 && Redundancy.IsOn(open, meta, staying.MaxBy(replica => replica.Replica)!);
+            var shrinks = ScaleIn.Next(
+                meta, placement, replica => Redundancy.IsOn(reached, meta, replica), node => !running.Contains(node), leaves);
             return CanDecide && HasMajority(placement, reached)
-                && (isChanging || staying.Count > DrainRules.ReplicasNeeded(meta, placement)
+                && (isChanging || shrinks is not null || staying.Count > DrainRules.ReplicasNeeded(meta, placement)
                     || open.Count > placement.Replicas.Count(replica => Redundancy.IsOn(open, meta, replica)));
         }
 

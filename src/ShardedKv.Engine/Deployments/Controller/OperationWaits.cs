@@ -106,7 +106,8 @@ internal sealed class OperationWaits
         var group = placement.Group;
         if (!placement.Replicas.Any(replica => replica.IsLeaving))
         {
-            var mayShrink = placement.Replicas.Length > DrainRules.ReplicasNeeded(meta, placement);
+            var mayShrink = placement.Replicas.Length > DrainRules.ReplicasNeeded(meta, placement)
+                || ScaleIn.Next(meta, placement, replica => !IsDown(replica.Node.Value), _ => false) is not null;
             var free = staying.FindAll(node => !placement.Replicas.Any(replica =>
                 replica.Node == node && replica.Incarnation == meta.Nodes[node].Incarnation));
             return (mayShrink ? null : MissingNodes(free, 1, $"a node to take a replica of {group}")) ?? NextStep;

@@ -1,6 +1,8 @@
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
 
@@ -11,33 +13,44 @@ namespace ShardedKv.Engine.Deployments;
 internal static class Redundancy
 {
     /// <summary>A smaller group or cluster can never lose a node, so nothing is expected of it.</summary>
-    private const int SizeMin = 3;
+    private const int SizeMin = GroupSizes.TolerantMin;
 
     /// <summary>A message names so many groups, and counts the others.</summary>
     private const int GroupsNamedMax = 8;
 
     /// <summary>Judges by the node's own links, so it is cheap enough for every health check.</summary>
+    /// <param name="wanted">As <see cref="NodeFacts.ReplicasWanted"/>.</param>
     /// <param name="votersOf">A group's voters as its leader has just reported them, or null if it has not. Without
     /// them, every replica that is placed in a group counts as needed.</param>
     /// <returns>Null if the cluster can lose another node, or is too small for that.</returns>
     public static string? Warning(
-        MetaState meta, NodeName self, ClusterView view, Func<GroupId, IReadOnlyCollection<ReplicaId>?>? votersOf = null)
+        MetaState meta,
+        NodeName self,
+        ClusterView view,
+        int wanted,
+        Func<GroupId, IReadOnlyCollection<ReplicaId>?>? votersOf = null)
     {
         var running = view.There.Append(self).Where(node => !view.Stopping.Contains(node)).ToHashSet();
         return Describe(meta, running, placement =>
         {
             var size = placement.Staying.Count();
+            if (size < SizeMin)
+            {
+                return GroupSizes.Of(meta, placement, wanted, running.Count) >= SizeMin
+                    && !meta.Left.ContainsKey(placement.Group);
+            }
+
             var lost = placement.Replicas.Where(replica => !IsOn(running, meta, replica)).ToList();
             if (votersOf?.Invoke(placement.Group) is not { } voters)
             {
                 // Until a leaving replica is out of the placement, the group may depend on it and on its successor.
-                return size >= SizeMin && !HasSpare(size - lost.Count, size);
+                return !HasSpare(size - lost.Count, size);
             }
 
             // A learner that is stopping can still become a voter before it goes. One that is away cannot.
             var lostVoters = lost.Count(replica => voters.Contains(replica.Replica)
                 || (!replica.IsLeaving && view.Stopping.Contains(replica.Node)));
-            return size >= SizeMin && !HasSpare(voters.Count - lostVoters, voters.Count);
+            return !HasSpare(voters.Count - lostVoters, voters.Count);
         });
     }
 
@@ -55,7 +68,7 @@ internal static class Redundancy
         return Describe(meta, running, placement =>
         {
             var size = placement.Staying.Count();
-            if (Math.Max(size, wanted) < SizeMin)
+            if (Math.Max(size, GroupSizes.Of(meta, placement, wanted, running.Count)) < SizeMin)
             {
                 return false;
             }
@@ -66,6 +79,21 @@ internal static class Redundancy
             return !HasSpare(fit, voters.Length)
                 || !HasSpare(placement.Staying.Count(replica => IsOn(running, meta, replica)), size);
         });
+    }
+
+    /// <summary>The groups of which the second node of a cluster still lacks its copy. A rollout stops the first node
+    /// as soon as there is none.</summary>
+    /// <param name="wanted">The controller's <see cref="NodeFacts.ReplicasWanted"/>.</param>
+    public static List<GroupId> MissingCopies(MetaState meta, NodeFacts own, int wanted)
+    {
+        var sound = own.Replicas.Where(replica => !replica.IsBehind).Select(replica => replica.Group).ToHashSet();
+        var nodes = meta.VotingNodes.Values.Count(node => node.Incarnation != RecoveryRecord.NoDirectory);
+        return meta.FeatureLevel < FeatureLevels.SmallClusters || nodes >= SizeMin ? [] :
+        [
+            .. meta.Placements.Values
+                .Where(placement => GroupSizes.Of(meta, placement, wanted, nodes) > 1)
+                .Select(placement => placement.Group).Except(sound).Except(meta.Left.Keys),
+        ];
     }
 
     public static string Named(IReadOnlyCollection<GroupId> groups) => string.Join(", ", groups.Take(GroupsNamedMax))
@@ -90,8 +118,8 @@ internal static class Redundancy
             return null;
         }
 
-        var lost = fragile.SelectMany(placement => placement.Replicas).Select(replica => replica.Node)
-            .Where(node => !running.Contains(node)).Distinct().Order().ToList();
+        var lost = fragile.SelectMany(placement => placement.Replicas.Concat(placement.Standbys))
+            .Select(replica => replica.Node).Where(node => !running.Contains(node)).Distinct().Order().ToList();
         var cause = lost.Count == 0
             ? "replicas are still being copied"
             : $"{string.Join(", ", lost)} {(lost.Count == 1 ? "is" : "are")} stopping or cannot be reached";

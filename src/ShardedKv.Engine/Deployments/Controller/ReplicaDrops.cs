@@ -10,9 +10,15 @@ namespace ShardedKv.Engine.Deployments;
 /// <summary>What the controller does about a replica that has to go when no node is free for its successor.</summary>
 internal sealed class ReplicaDrops(MetaState state, DirectorSettings settings, ControllerFacts facts, NodeLoads loads)
 {
+    /// <summary>Hosts that are told to stop together learn of it within this time. The first of them must not leave
+    /// the data to the last.</summary>
+    private static readonly TimeSpan StopsTogether = TimeSpan.FromSeconds(1);
+
     public DropReplica? Next(PlacedGroup[] groups) => state.FeatureLevel < FeatureLevels.Deployments ? null : groups
         .Where(group => group.Fact is not null)
-        .Select(group => group.IsUnderWay ? TakeBack(group) : Shrink(group.Placement))
+        .Select(group => group.IsShrinking ? GiveUpVote(group.Placement)
+            : group.IsUnderWay ? TakeBack(group)
+            : GiveUpVote(group.Placement) ?? Shrink(group.Placement))
         .FirstOrDefault(drop => drop is not null);
 
     /// <summary>The successor's node has gone before the successor could vote, so the replica before it stays.</summary>
@@ -34,7 +40,13 @@ internal sealed class ReplicaDrops(MetaState state, DirectorSettings settings, C
         return coming is null || kept is null ? null : Drop(group.Placement, coming, kept);
     }
 
-    /// <summary>A replica that is down goes first, so that the smaller group is no weaker than it must be.</summary>
+    private DropReplica? GiveUpVote(Placement placement) => facts.SinceLastStop >= StopsTogether
+        && ScaleIn.Next(state, placement, IsUp, facts.Stopping.Contains) is { } dropped
+            ? Drop(placement, dropped, kept: null)
+            : null;
+
+    /// <summary>The meta group can shrink to the size of the data groups. A replica that is down goes first, so that
+    /// the smaller group is no weaker than it must be.</summary>
     private DropReplica? Shrink(Placement placement)
     {
         var replicas = placement.Replicas;

@@ -61,7 +61,8 @@ internal static class UnfinishedCopies
         LogTime? newest = null;
         foreach (var (key, _) in store.Scan(prefix, StoreKeys.EndOf(prefix)))
         {
-            newest = StoreKeys.SessionOf(key.Span).OpenedAt;
+            var opened = StoreKeys.SessionOf(key.Span).OpenedAt;
+            newest = newest > opened ? newest : opened;
         }
 
         return newest;

@@ -50,8 +50,10 @@ internal sealed class RecoveredPlacements(Survivors survivors)
             : [NewOn(voters[group.Id.Value % voters.Length]), source with { IsLeaving = true }];
     }
 
+    /// <summary>The lost meta group may have promoted a standby.</summary>
     private ImmutableArray<ReplicaPlacement> ReadOnlyOf(SurvivingGroup group) =>
-        survivors.Meta.Placements.GetValueOrDefault(group.Id)?.ReadOnly ?? [];
+        (survivors.Meta.Placements.GetValueOrDefault(group.Id)?.ReadOnly ?? [])
+            .RemoveAll(replica => replica.IsStandby && group.Leader!.State!.Members.HasVoter(replica.Replica));
 
     /// <summary>The old placement, corrected by what the group has done since. Lost replicas stay in it, and the
     /// controller replaces them as usual.</summary>

@@ -150,7 +150,7 @@ internal static class TransactionWrites
         }
 
         if (ParallelCommitRules.ReservedNameOf(step) is { } name
-            && !shard.Sessions(scope).CanReserve(name, time, limits))
+            && !shard.Sessions(scope).CanReserve(name, time, limits, scope.Level))
         {
             // This may be a retry. The coordinator finds out with an ordinary commit.
             return new StepResult(Decision.Abort);

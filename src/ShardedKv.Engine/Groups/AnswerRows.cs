@@ -1,0 +1,59 @@
+using System.Buffers.Binary;
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Sessions;
+using ShardedKv.Core.Store;
+using ShardedKv.Engine.Sessions;
+using ShardedKv.Engine.Store;
+
+namespace ShardedKv.Engine.Groups;
+
+/// <summary>The answers to writes with IDs that a shard keeps on disk alone, so that only the disk limits them.
+/// </summary>
+/// <remarks>An answer's row is that of a session, sorted by the time at which it was given. So it expires and moves
+/// with the sessions. An index row says under which time the newest answer of a name lies. The index follows from the
+/// answers, so a move leaves it out and its target derives it again.</remarks>
+internal sealed class AnswerRows(byte[] sessionPrefix, ApplyScope scope) : IAnswerRows
+{
+    public (SessionKey Key, SessionReplies Answer)? Find(SessionId name)
+    {
+        if (TimeOf(name) is not { } time)
+        {
+            return null;
+        }
+
+        var key = new SessionKey(time, name);
+        var isThere = scope.TryGet(StoreKeys.Answer(sessionPrefix, key), out var row);
+        Raft.Invariant.Holds(isThere, "an index row of answers has its answer");
+        return (key, SessionReplies.Decode(row));
+    }
+
+    public IEnumerable<SessionKey> From(SessionKey? first) => scope.Before
+        .Scan(
+            first is { } key ? StoreKeys.Answer(sessionPrefix, key) : StoreKeys.AnswerPrefix(sessionPrefix),
+            StoreKeys.EndOf(sessionPrefix))
+        .Select(row => StoreKeys.SessionOf(row.Key.Span));
+
+    public void Put(SessionKey key, byte[] row)
+    {
+        scope.Batch.Put(StoreKeys.Answer(sessionPrefix, key), row);
+        if (!(TimeOf(key.Session) > key.OpenedAt))
+        {
+            var time = new byte[sizeof(long)];
+            BinaryPrimitives.WriteInt64BigEndian(time, key.OpenedAt.UnixMilliseconds);
+            scope.Batch.Put(StoreKeys.AnswerIndex(sessionPrefix, key.Session), time);
+        }
+    }
+
+    public void Delete(SessionKey key)
+    {
+        scope.Batch.Delete(StoreKeys.Answer(sessionPrefix, key));
+        if (TimeOf(key.Session) == key.OpenedAt)
+        {
+            scope.Batch.Delete(StoreKeys.AnswerIndex(sessionPrefix, key.Session));
+        }
+    }
+
+    private LogTime? TimeOf(SessionId name) => scope.TryGet(StoreKeys.AnswerIndex(sessionPrefix, name), out var time)
+        ? new LogTime(BinaryPrimitives.ReadInt64BigEndian(time.Span))
+        : null;
+}
