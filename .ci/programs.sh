@@ -24,13 +24,19 @@ need_all_programs() {
   need curl:curl faketime:faketime zsh:zsh fish:fish chromium:chromium promtool:prometheus etcd:etcd-server \
     etcdctl:etcd-client nginx:nginx-light /usr/lib/wine/wine64:wine64 wine:wine
 
-  # SeaweedFS is the S3 server of the tests of backups. Debian does not have it.
-  ! command -v weed > /dev/null || return 0
-  PATH=$PATH:$cache/seaweedfs/bin
-  ! weed version > /dev/null 2>&1 || return 0
-  command -v micromamba > /dev/null || { echo "The tests need SeaweedFS (weed), or micromamba to install it."; exit 1; }
-  rm -rf "$cache/seaweedfs"
-  micromamba create -y -q -p "$cache/seaweedfs" -c conda-forge seaweedfs > /dev/null
+  # SeaweedFS is the S3 server of the tests of backups.
+  need_from_conda_forge seaweedfs weed version
+}
+
+# need_from_conda_forge PACKAGE PROGRAM ARGUMENT: provides a program that Debian lacks. The argument shows that it works.
+need_from_conda_forge() {
+  ! command -v "$2" > /dev/null || return 0
+  PATH=$PATH:$cache/$1/bin
+  ! "$2" "$3" > /dev/null 2>&1 || return 0
+  command -v micromamba > /dev/null || { echo "The tests need $2 from $1, or micromamba to install it."; exit 1; }
+  announce "installing $1"
+  rm -rf "${cache:?}/$1"
+  micromamba create -y -q -p "$cache/$1" -c conda-forge "$1" > /dev/null
 }
 
 # Has the tests of upgrades begin with the last release's skv and shop. A release never changes, so its build is kept.

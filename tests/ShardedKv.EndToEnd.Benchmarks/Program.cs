@@ -10,6 +10,7 @@ using ShardedKv.EndToEnd.Benchmarks.Gaps;
 using ShardedKv.EndToEnd.Benchmarks.Growth;
 using ShardedKv.EndToEnd.Benchmarks.Jobs;
 using ShardedKv.EndToEnd.Benchmarks.Journals;
+using ShardedKv.EndToEnd.Benchmarks.Kubernetes;
 using ShardedKv.EndToEnd.Benchmarks.Mixed;
 using ShardedKv.EndToEnd.Benchmarks.Networks;
 using ShardedKv.EndToEnd.Benchmarks.Peers;
@@ -218,12 +219,29 @@ switch (args)
         await JobNodes.RunAsync(system => new RemindersMeasurement(system, Console.Out).MeasureAsync(waiting));
         return 0;
 
+    case ["request-ids", .. var rest] when Count(rest, otherwise: 70, max: 1_000) is { } minutes:
+        {
+            var isRight = false;
+            await JobNodes.RunAsync(
+                async system => isRight = await new RequestIdsMeasurement(system, Console.Out).MeasureAsync(minutes));
+            return isRight ? 0 : 1;
+        }
+
     case [RemindersMeasurement.ControlCommand]:
         await JobNodes.RunAsync(system => new RemindersMeasurement(system, Console.Out).RunControlAsync());
         return 0;
 
     case ["rollouts", .. var rest] when RolloutOptions.Read(rest) is { } options:
         return await RolloutsRun.RunAsync(options, Console.Out);
+
+    case ["instances" or "kubernetes", .. var rest] when rest.Length <= 1:
+        {
+            using var temporary = new TestFolder(Environment.CurrentDirectory);
+            var folder = Directory.CreateDirectory(rest.FirstOrDefault() ?? temporary.Path).FullName;
+            using var instances = args[0] == "instances" ? new InstancesRun(folder, Console.Out) : null;
+            using var kubernetes = instances is null ? new KubernetesRun(folder, Console.Out) : null;
+            return await (instances?.RunAsync() ?? kubernetes!.RunAsync());
+        }
 
     case ["replacements", .. var rest] when Count(rest, otherwise: 100, max: 1_000) is { } nodes:
         {
@@ -278,7 +296,7 @@ switch (args)
             StartsMeasurement.Usage, EntitiesMeasurement.Usage, ShopsMeasurement.Usage, FailoverOptions.Usage,
             IdleWatchersMeasurement.Usage, GrowthOptions.Usage, OrdersRun.Usage, RolloutOptions.Usage,
             ReplacementsRun.Usage, JournalComparison.Usage, JournalGrowth.Usage, JobsMeasurement.Usage, JobsRun.Usage,
-            RemindersMeasurement.Usage,
+            RemindersMeasurement.Usage, RequestIdsMeasurement.Usage, InstancesRun.Usage, KubernetesRun.Usage,
             CutsMeasurement.Usage, BackupsMeasurement.Usage, SecurityMeasurement.Usage, PeersOptions.Usage,
             BalanceMeasurement.Usage, TopKeysMeasurement.Usage, NetworkOptions.Usage, SoakOptions.Usage));
         return 1;

@@ -26,12 +26,13 @@ internal sealed class ShopHost : IDisposable
     private readonly TextWriter _log;
     private readonly string _disk;
     private volatile string? _complaint;
+    private bool _isDisposed;
 
     /// <param name="settings">Environment variables.</param>
     public ShopHost(string name, Uri address, string folder, Dictionary<string, string> settings)
     {
         (Name, Address, _disk) = (name, address, Path.Combine(folder, name));
-        _log = TextWriter.Synchronized(new StreamWriter($"{_disk}.log") { AutoFlush = true });
+        _log = TextWriter.Synchronized(new StreamWriter($"{_disk}.log", append: true) { AutoFlush = true });
         var start = new ProcessStartInfo(Environment.ProcessPath!, [ShopInsider.Command])
         {
             WorkingDirectory = AppContext.BaseDirectory,
@@ -69,13 +70,14 @@ internal sealed class ShopHost : IDisposable
     }
 
     /// <summary>Ends the process as Kubernetes does, and deletes its disk.</summary>
+    /// <param name="graceTime">Null for Kubernetes' default.</param>
     /// <returns>What went wrong, or null.</returns>
-    public async Task<string?> StopAsync()
+    public async Task<string?> StopAsync(TimeSpan? graceTime = null)
     {
         ThrowIfEnded();
         Take("SIGTERM");
         Signals.Send(_process.Id, Signals.Terminate);
-        using var grace = new CancellationTokenSource(Grace);
+        using var grace = new CancellationTokenSource(graceTime ?? Grace);
         await using var killing = grace.Token.Register(_process.Kill);
         await _process.WaitForExitAsync();
         Take($"Exit code {_process.ExitCode}");
@@ -83,8 +85,14 @@ internal sealed class ShopHost : IDisposable
         return _process.ExitCode != 0 ? $"{Name} has ended with exit code {_process.ExitCode}." : _complaint;
     }
 
+    /// <summary>Kills the process, and keeps its disk.</summary>
     public void Dispose()
     {
+        if (Interlocked.Exchange(ref _isDisposed, true))
+        {
+            return;
+        }
+
         _process.Kill();
         _process.WaitForExit();
         _process.Dispose();

@@ -2,6 +2,8 @@ using System.Globalization;
 using Akka.Actor;
 using Akka.Persistence;
 using ShardedKv.Actors;
+using ShardedKv.Actors.Controller;
+using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
 using ShardedKv.Node.Http;
 
@@ -37,6 +39,9 @@ internal sealed class ShopInsider : ExtensionIdProvider<ShopInsider>, IExtension
             Console.WriteLine(Answer + line.Split(' ') switch
             {
                 ["spread"] => await SpreadAsync(),
+                ["voters"] => await VotersAsync(),
+                ["zones"] => await ZonesAsync(),
+                ["drain", var name] => await DrainAsync(name),
                 [var verb, var count] =>
                     await CountAsync(int.Parse(count, CultureInfo.InvariantCulture), verb == "fill"),
                 _ => await MeasureAsync(),
@@ -71,6 +76,29 @@ internal sealed class ShopInsider : ExtensionIdProvider<ShopInsider>, IExtension
             Interlocked.Add(ref whole, events == EventsOfMegabyte ? 1 : 0);
         });
         return $"{whole}";
+    }
+
+    /// <returns>The different numbers of voters that the groups have, and the codes of the health findings.</returns>
+    private static async Task<string> VotersAsync()
+    {
+        var status = await ShardedKvExtension.Get(_system).Operator.StatusAsync(StatusWait);
+        var voters = status.Groups.Select(group => group.Replicas.Count(replica => !replica.IsNonVoter)).Distinct();
+        var codes = status.Health!.Findings.Select(finding => finding.Code).Where(code => code != "member-declared-dead");
+        return string.Join(' ', voters.Order().Select(count => $"{count}").Concat(codes));
+    }
+
+    /// <returns>The fewest zones that the replicas of a group are in.</returns>
+    private static async Task<string> ZonesAsync()
+    {
+        var meta = (await ShardedKvExtension.Get(_system).MetaAsync())!;
+        return $"{meta.Placements.Values.Min(group => group.Staying.DistinctBy(one => meta.Nodes[one.Node].Zone).Count())}";
+    }
+
+    private static async Task<string> DrainAsync(string name)
+    {
+        var (id, drain) = (new RequestId(Guid.NewGuid()), new Drain([new NodeName(name)]));
+        var answer = await ShardedKvExtension.Get(_system).Operator.ChangeAsync(id, drain, AskMax);
+        return answer is OperationAnswer.Done ? "Done" : $"{answer}";
     }
 
     /// <summary>Waits until each node has a group with shards, and nothing moves any more.</summary>

@@ -35,6 +35,7 @@ builder.Services.AddAkka("shop", akka => akka
     .AddHocon(settings.GetSection("Akka"), HoconAddMode.Prepend));
 builder.Services.AddShardedKvStore();
 builder.Services.AddHealthChecks();
+builder.Services.AddHostedService<StopPause>();
 
 var app = builder.Build();
 app.MapCarts();

@@ -20,14 +20,16 @@ spec:
   ports:
     - { name: http, port: 80, targetPort: http }
 ---
-# The default rolling update and the default 30 s between SIGTERM and SIGKILL are enough. Never use the strategy
-# Recreate, and never scale below three: the pods' disks are the only copies of the data.
+# Never use the strategy Recreate, and never scale to zero: the pods' disks are the only copies of the data.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: shop
 spec:
   replicas: 3
+  # One pod at a time. With more than three pods, Kubernetes' default would stop several at once.
+  strategy:
+    rollingUpdate: { maxSurge: 1, maxUnavailable: 0 }
   selector:
     matchLabels: { app.kubernetes.io/name: shop }
   template:
@@ -39,9 +41,13 @@ spec:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: DoNotSchedule
+          # Otherwise a cordoned or tainted machine would count as an empty one, and pods would stay pending.
+          nodeTaintsPolicy: Honor
           matchLabelKeys: [pod-template-hash]
           labelSelector:
             matchLabels: { app.kubernetes.io/name: shop }
+      # 25 s to hand the data over, 10 s to close, and 5 s to spare.
+      terminationGracePeriodSeconds: 40
       automountServiceAccountToken: false
       enableServiceLinks: false
       containers:
@@ -53,15 +59,19 @@ spec:
             - { name: Remote__Port, value: "9080" }
             - { name: Store__Bootstrap__Service, value: shop-nodes }
             - { name: Store__NodeName, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+            # The store puts the replicas of a group on different machines.
+            - { name: Store__Zone, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } }
             - { name: Store__DataDirectory, value: /var/lib/shop/data }
             - { name: Store__Temporary, value: "true" }
+            - { name: StopPause, value: "00:00:05" }
           ports:
             - { name: http, containerPort: 8080 }
             - { name: remoting, containerPort: 9080 }
             - { name: links, containerPort: 10080 }
-          # There is no CPU limit, because a throttled node loses its leaderships.
+          # There is no CPU limit, because a throttled node loses its leaderships. Request more storage than the
+          # data takes, because a kubelet with a full disk first evicts the pods that exceed their request.
           resources:
-            requests: { cpu: 500m, memory: 1Gi }
+            requests: { cpu: 500m, memory: 1Gi, ephemeral-storage: 4Gi }
             limits: { memory: 1Gi }
           startupProbe:
             httpGet: { path: /health/live, port: http }
