@@ -8,8 +8,8 @@ using ShardedKv.Cluster.Leases;
 namespace ShardedKv.Cluster;
 
 /// <summary>The store's two implementations of Akka.Coordination's lease.</summary>
-/// <remarks>Akka.Hosting's <c>WithSingleton</c> ignores <c>use-lease</c>. Set one of these as the
-/// <c>LeaseImplementation</c> of its options.</remarks>
+/// <remarks>Singletons and shard regions get the one that <c>use-lease</c> names. To give one of them the other, set it
+/// as the <c>LeaseImplementation</c> of its options.</remarks>
 public sealed class KvLease : LeaseOptionBase
 {
     private readonly string _resource;
