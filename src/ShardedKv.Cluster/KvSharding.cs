@@ -84,7 +84,8 @@ public static class KvSharding
                 entityProps,
                 settings,
                 extractor,
-                new NearStoreAllocation(store, options, settings.Role, sharding.DefaultShardAllocationStrategy(settings)),
+                new NearStoreAllocation(
+                    store, options, settings.Role, sharding.DefaultShardAllocationStrategy(settings)),
                 options.HandOffStopMessage);
         }
     }

@@ -71,7 +71,8 @@ internal sealed class ReadinessCheck : IAkkaHealthCheck
         foreach (var finding in StoreComparison.Get(system).Calls.Findings)
         {
             data[finding.Code] = finding.ToString();
-            description += cluster?.Findings.Any(known => known.Code == finding.Code) == true ? "" : $"; {finding.Code}";
+            var isListed = cluster?.Findings.Any(known => known.Code == finding.Code) == true;
+            description += isListed ? "" : $"; {finding.Code}";
         }
 
         if (cluster is not null)

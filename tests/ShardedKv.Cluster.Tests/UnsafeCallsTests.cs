@@ -14,7 +14,7 @@ public sealed class UnsafeCallsTests
     private static readonly Props Where = Props.Create<WhereActor>();
 
     private static readonly ClusterSingletonManagerSettings NoLease =
-        new("careless", role: null, TimeSpan.Zero, TimeSpan.FromSeconds(1), leaseSettings: null, considerAppVersion: false);
+        new("careless", null, TimeSpan.Zero, TimeSpan.FromSeconds(1), leaseSettings: null, considerAppVersion: false);
 
     [Fact]
     public async Task Only_a_singleton_without_a_lease_and_a_plain_region_that_remembers_in_the_store_are_named()
@@ -29,7 +29,8 @@ public sealed class UnsafeCallsTests
 
         Assert.Contains("successors: /user/careless.", await FindingAsync(node, "lease-missing"));
         Assert.Contains("messages: where.", await FindingAsync(node, "remembered-entities"));
-        await TestMember.UntilAsync(async () => (await node.HealthAsync()).Description!.Contains("findings: lease-missing"));
+        await TestMember.UntilAsync(
+            async () => (await node.HealthAsync()).Description!.Contains("findings: lease-missing"));
 
         static void Remember(KvEntityOptions options) =>
             options.Settings = settings => settings.WithRememberEntities(true);
@@ -40,7 +41,8 @@ public sealed class UnsafeCallsTests
     [InlineData(false), InlineData(true)]
     public async Task A_member_with_another_key_function_or_a_plain_region_is_named(bool isPlain)
     {
-        await using var node = await TestMember.StartNodeAsync(akka => WithKeys(WithKeys(akka, "same", "a"), "where", "a"));
+        await using var node =
+            await TestMember.StartNodeAsync(akka => WithKeys(WithKeys(akka, "same", "a"), "where", "a"));
         await using var client = await node.StartClientAsync(akka => _ = isPlain
             ? WithPlainRegion(WithKeys(akka, "same", "a"), remembers: false)
             : WithKeys(WithKeys(akka, "same", "a"), "where", "b"));

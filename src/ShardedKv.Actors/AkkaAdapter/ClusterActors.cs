@@ -26,12 +26,13 @@ internal static class ClusterActors
     public static IEnumerable<HostingRegion> Regions(ExtendedActorSystem system)
     {
         var name = system.Settings.Config.GetString("akka.cluster.sharding.guardian-name", "sharding");
-        foreach (var actor in Children(system.SystemGuardian).Where(child => child.Path.Name == name).SelectMany(Children))
+        var guardians = Children(system.SystemGuardian).Where(child => child.Path.Name == name);
+        foreach (var actor in guardians.SelectMany(Children))
         {
             // The second argument makes the entities, and a proxy has none.
-            if (ArgumentsOf(actor, "Akka.Cluster.Sharding.ShardRegion") is [string typeName, not null, { } settings, ..])
+            if (ArgumentsOf(actor, "Akka.Cluster.Sharding.ShardRegion") is [string type, not null, { } settings, ..])
             {
-                yield return new HostingRegion(typeName, Read(settings, "LeaseSettings") is not null, JournalOf(settings));
+                yield return new HostingRegion(type, Read(settings, "LeaseSettings") is not null, JournalOf(settings));
             }
         }
     }

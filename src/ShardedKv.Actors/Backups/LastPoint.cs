@@ -28,7 +28,7 @@ internal sealed class LastPoint(ShardedKvExtension node, NodeCondition condition
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             log.Error(
-                "This temporary node stops without a last restore point, so its newest writes are only on its disk: {0}",
+                "This temporary node stops without a last restore point, so only its disk has its last writes: {0}",
                 patience.IsCancellationRequested ? "sharded-kv.node.hand-over-max was too short" : failure.Message);
         }
     }

@@ -39,14 +39,14 @@ internal sealed class UnsafeCalls(ExtendedActorSystem system)
         _findings = findings;
     }
 
-    private static IEnumerable<HealthFinding> Warn(string code, IEnumerable<string> names, string text, string remedy) =>
+    private static IEnumerable<HealthFinding> Warn(
+        string code, IEnumerable<string> names, string text, string remedy) =>
         string.Join(", ", names.Order(StringComparer.Ordinal)) is { Length: > 0 } named
             ? [HealthWords.Finding(code, HealthWords.Warning, $"{text}: {named}", remedy)]
             : [];
 
-    private IEnumerable<HealthFinding> WithoutLease() => !system.Settings.Config.GetBoolean("sharded-kv.failover.enabled")
-        ? []
-        : Warn(
+    private IEnumerable<HealthFinding> WithoutLease() =>
+        !system.Settings.Config.GetBoolean("sharded-kv.failover.enabled") ? [] : Warn(
             "lease-missing",
             ClusterActors.SingletonsWithoutLease(system)
                 .Concat(_regions.Where(region => !region.HasLease).Select(region => region.TypeName)),
@@ -70,7 +70,9 @@ internal sealed class UnsafeCalls(ExtendedActorSystem system)
 
     private bool Differs(string typeName, MemberStore other) =>
         other.Regions is { } regions && regions.TryGetValue(typeName, out var samples)
-        && (_mappings.GetValueOrDefault(typeName) is { } own ? samples is null || own.Differs(samples) : samples is not null);
+        && (_mappings.GetValueOrDefault(typeName) is { } own
+            ? samples is null || own.Differs(samples)
+            : samples is not null);
 
     private bool IsOurJournal(string? plugin)
     {

@@ -153,7 +153,8 @@ internal sealed class CommandGuard
     /// <summary>Completes when only the grace is left of the lock's time.</summary>
     private async Task ExpiredAsync()
     {
-        while (_lasts - GraceOf(_lasts) - WakingTime.Best.GetElapsedTime(Volatile.Read(ref _renewedAt)) is { Ticks: > 0 } left)
+        while (_lasts - GraceOf(_lasts) - WakingTime.Best.GetElapsedTime(Volatile.Read(ref _renewedAt))
+            is { Ticks: > 0 } left)
         {
             var wait = left < WakingTime.LookMax ? left + TimeSpan.FromMilliseconds(1) : WakingTime.LookMax;
             await Task.Delay(wait).ConfigureAwait(false);

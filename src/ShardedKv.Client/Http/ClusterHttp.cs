@@ -19,7 +19,8 @@ internal sealed class ClusterHttp : IDisposable
         if (options.Zone?.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '-' or '_') == false)
         {
             throw new ArgumentException(
-                $"No node can have the zone '{options.Zone}'. Use only letters, digits, '.', '-' and '_'.", nameof(options));
+                $"No node can have the zone '{options.Zone}'. Use only letters, digits, '.', '-' and '_'.",
+                nameof(options));
         }
 
         _waitsForConnection = options.WaitsForFirstConnection;

@@ -12,7 +12,8 @@ internal sealed class NearStoreExtractor(KvEntityMessages messages, KvPlacement 
     /// <summary>Is told of the first entities, by which members compare their key functions.</summary>
     public EntityMapping? Mapping { get; set; }
 
-    public string ShardOf(string entityId) => NearStoreAllocation.NameOf(placement.Find(messages.KeyOf(entityId))!.Shard);
+    public string ShardOf(string entityId) =>
+        NearStoreAllocation.NameOf(placement.Find(messages.KeyOf(entityId))!.Shard);
 
     public string? EntityId(object message) => messages.EntityId(message);
 

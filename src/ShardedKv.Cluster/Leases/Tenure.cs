@@ -48,5 +48,6 @@ internal sealed class Tenure(LeaseSettings settings, RenewLock renewal, long ask
     }
 
     private long PeriodOf(long timestamp) =>
-        WakingTime.Best.GetElapsedTime(0, timestamp).Ticks / Math.Max(1, settings.TimeoutSettings.HeartbeatInterval.Ticks);
+        WakingTime.Best.GetElapsedTime(0, timestamp).Ticks
+        / Math.Max(1, settings.TimeoutSettings.HeartbeatInterval.Ticks);
 }

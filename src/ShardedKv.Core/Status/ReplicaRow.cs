@@ -7,8 +7,9 @@ namespace ShardedKv.Actors.Status;
 /// <param name="Replica">The replica's number in its group.</param>
 /// <param name="Node">The name of the replica's node.</param>
 /// <param name="Role">
-/// <c>leader</c>, <c>follower</c>, <c>candidate</c>, <c>learner</c> (not a voter yet), <c>read-only</c> (never a voter),
-/// <c>standby</c> (no voter until there can be three) or <c>stopped</c> (after a failed write to its storage).
+/// <c>leader</c>, <c>follower</c>, <c>candidate</c>, <c>learner</c> (not a voter yet), <c>read-only</c> (never a
+/// voter), <c>standby</c> (no voter until there can be three) or <c>stopped</c> (after a failed write to its
+/// storage).
 /// </param>
 /// <param name="Term">The replica's Raft term.</param>
 /// <param name="Commit">The replica's commit index.</param>

@@ -20,6 +20,7 @@ internal sealed class NodeLoads
     private readonly Dictionary<NodeName, int> held;
     private readonly HashSet<(NodeName, IncarnationId)> usable;
     private readonly bool areFine;
+    private readonly int running;
 
     public NodeLoads(MetaState state, DirectorSettings settings, ControllerFacts facts)
     {
@@ -33,6 +34,7 @@ internal sealed class NodeLoads
                 !draining.Contains(node.Name) && !IsAway(node.Name) && node.Incarnation != RecoveryRecord.NoDirectory
                 && !facts.Stopping.Contains(node.Name)),
         ];
+        running = Usable.Count(node => facts.IsRunning(node.Name));
         areFine = facts.Disks.Values.All(disk => !disk.IsWorseThan(DiskReport.Fine));
         usable = [.. Usable.Select(node => (node.Name, node.Incarnation))];
     }
@@ -44,7 +46,7 @@ internal sealed class NodeLoads
     public ImmutableArray<NodeRecord> Usable { get; }
 
     /// <inheritdoc cref="GroupSizes.Of"/>
-    public int SizeOf(Placement placement) => GroupSizes.Of(state, placement, settings.ReplicasWanted, Usable.Length);
+    public int SizeOf(Placement placement) => GroupSizes.Of(state, placement, settings.ReplicasWanted, running);
 
     /// <summary>The group has one voter, and takes more only when it can have three.</summary>
     public bool AwaitsTwoVoters(Placement placement) => !settings.SecondNodeVotes && placement.Staying.Count() == 1

@@ -42,13 +42,13 @@ internal sealed class PlacementChanges(MetaState state, DirectorSettings setting
             .Select(replica => Place(group.Placement, replica)))
         .FirstOrDefault(place => place is not null);
 
-    /// <summary>For the first group that has too few, while there is a node that has none of it.</summary>
+    /// <summary>For the first group that has too few, while a running node has none of it.</summary>
     public PlaceReplica? Missing() => groups
         .Where(group => MayChange(group) && group.Placement.Staying.Count() < loads.SizeOf(group.Placement)
             && !state.Left.ContainsKey(group.Placement.Group))
         .Select(group => group.Placement)
         .Select(placement => loads.AwaitsTwoVoters(placement) ? TowardsThreeVoters(placement) : Place(placement, null))
-        .FirstOrDefault(place => place is not null);
+        .FirstOrDefault(place => place is not null && loads.IsRunning(place.Node));
 
     /// <summary>From a zone with two replicas of a group to one with fewer. A rollout leaves such groups behind when
     /// a zone has had no free node at the time.</summary>
@@ -61,7 +61,8 @@ internal sealed class PlacementChanges(MetaState state, DirectorSettings setting
         let others = NodesOf(placement).Where(node => node.Name != replica.Node).ToArray()
         let crowd = NodeLoads.InZoneOf(state.Nodes[replica.Node], others)
         where crowd > 0
-        let to = loads.Best(others, node => node.Zone.Length > 0 && !Has(placement, node) && loads.TakesCopies(node.Name))
+        let to = loads.Best(
+            others, node => node.Zone.Length > 0 && !Has(placement, node) && loads.TakesCopies(node.Name))
         where to is not null && NodeLoads.InZoneOf(to, others) < crowd
         select Place(placement, to, replica.Replica)).FirstOrDefault();
 

@@ -153,7 +153,8 @@ internal static class HandOffSource
     {
         var prefix = StoreKeys.SessionPrefix(KeyspaceId.Default, shard, generation);
         var answers = StoreKeys.AnswerPrefix(prefix);
-        var oldest = snapshot.Scan(prefix, answers).Take(1).Concat(snapshot.Scan(answers, StoreKeys.EndOf(prefix)).Take(1))
+        var oldest = snapshot.Scan(prefix, answers).Take(1)
+            .Concat(snapshot.Scan(answers, StoreKeys.EndOf(prefix)).Take(1))
             .Min(row => (SessionKey?)StoreKeys.SessionOf(row.Key.Span));
         return oldest is { } key ? StoreKeys.SessionRow(key) : StoreKeys.SessionsEnd;
     }

@@ -72,7 +72,8 @@ internal static class TouchedRows
     }
 
     private static void Add(
-        in GroupCommand command, int level, ShardId shard, RoutingRange range, KeyHashing hashing, SortedSet<byte[]> touched)
+        in GroupCommand command, int level, ShardId shard, RoutingRange range, KeyHashing hashing,
+        SortedSet<byte[]> touched)
     {
         if (command.Kind == GroupCommandKind.Write)
         {

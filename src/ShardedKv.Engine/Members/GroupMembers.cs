@@ -26,7 +26,7 @@ public static class GroupMembers
 
         ImmutableArray<ReplicaId> wanted = [.. placement.Staying.Select(replica => replica.Replica).Order()];
 
-        // Read-only replicas and standbys only learn. They come and go with whichever change is next, and none waits for them.
+        // Read-only replicas and standbys only learn. They come and go with the next change, and none waits for them.
         var readOnly = placement.ReadOnly.Select(replica => replica.Replica).ToList();
         if (wanted.Any(replica => !current.HasMember(replica)))
         {

@@ -92,7 +92,8 @@ public sealed record FinishOperation(RequestId Request, long Epoch, RequestId Op
 /// <param name="Instead">The replica that leaves as this one comes; null: none.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PlaceReplica(
-    RequestId Request, long Epoch, GroupId Group, long Version, NodeName Node, ReplicaId? Instead) : MetaCommand(Request)
+    RequestId Request, long Epoch, GroupId Group, long Version, NodeName Node, ReplicaId? Instead)
+    : MetaCommand(Request)
 {
     /// <summary>The new replica is a standby. Otherwise it is to vote, and a standby on that node becomes it.</summary>
     internal bool IsStandby { get; init; }

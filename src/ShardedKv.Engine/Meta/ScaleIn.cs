@@ -40,7 +40,8 @@ internal static class ScaleIn
         }
 
         var others = placement.Staying.Where(replica => replica != dropped).ToList();
-        var up = others.FindAll(replica => isUp(replica) && (leaving.Contains(replica.Node) || !isStopping(replica.Node)));
+        var up = others.FindAll(
+            replica => isUp(replica) && (leaving.Contains(replica.Node) || !isStopping(replica.Node)));
         return up.Count > others.Count / 2 && up.Exists(replica => !leaving.Contains(replica.Node)) ? dropped : null;
     }
 

@@ -71,7 +71,8 @@ internal sealed class SessionTable(byte[] prefix, IAnswerRows disk)
 
     public static SessionTable Load(byte[] prefix, IStoreSnapshot snapshot, IAnswerRows disk)
     {
-        var table = new SessionTable(prefix, disk) { oldestOnDisk = disk.From(null).Cast<SessionKey?>().FirstOrDefault() };
+        var oldest = disk.From(null).Cast<SessionKey?>().FirstOrDefault();
+        var table = new SessionTable(prefix, disk) { oldestOnDisk = oldest };
         foreach (var (key, row) in snapshot.Scan(prefix, StoreKeys.AnswerPrefix(prefix)))
         {
             var session = StoreKeys.SessionOf(key.Span);
@@ -297,7 +298,8 @@ internal sealed class SessionTable(byte[] prefix, IAnswerRows disk)
     /// <returns>Null if no write of this name was answered within the lifetime.</returns>
     private KeptReply? AnswerOf(SessionId name, LogTime now, StoreLimits limits)
     {
-        if (identified.TryGetValue(name, out var key) && Refusal(key.OpenedAt, now, limits) != RejectReason.SessionExpired)
+        if (identified.TryGetValue(name, out var key)
+            && Refusal(key.OpenedAt, now, limits) != RejectReason.SessionExpired)
         {
             return sessions[key].Find(name);
         }

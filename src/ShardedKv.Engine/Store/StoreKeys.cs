@@ -246,7 +246,8 @@ public static class StoreKeys
     internal static byte[] AnswerIndex(byte[] sessionPrefix, SessionId name) =>
         Transaction(OfKind(sessionPrefix, AnswerIndexKind), name.Value);
 
-    internal static bool IsAnswer(ReadOnlySpan<byte> storedKey) => storedKey.Length == PrefixBytes + 1 + SessionRestBytes
+    internal static bool IsAnswer(ReadOnlySpan<byte> storedKey) =>
+        storedKey.Length == PrefixBytes + 1 + SessionRestBytes
         && storedKey[0] == ShardData && storedKey[ShardPrefixBytes] == SessionKind;
 
     /// <summary>A value's row without what names its shard and generation.</summary>

@@ -61,7 +61,8 @@ internal static class DiskSync
     }
 
     /// <summary>Whether <see cref="OfDirectory"/> has failed because the file system cannot do that at all.</summary>
-    public static bool IsImpossible(Exception failure) => failure is IOException { InnerException: NotSupportedException };
+    public static bool IsImpossible(Exception failure) =>
+        failure is IOException { InnerException: NotSupportedException };
 
     /// <summary>NTFS journals a new name, but writes its journal only later. Flushing a directory needs the right to
     /// write it, which users lack at a drive's root, and some other file systems cannot do it at all.</summary>

@@ -111,7 +111,8 @@ public sealed class DeploymentTests
             akka: "akka { stdout-loglevel = OFF, loggers = [] }");
         await WriteAsync(cluster, 0, "kept");
         cluster.CutOff(1);
-        await TestCluster.UntilAsync(async () => await cluster[0].HealthAsync() is NodeHealth.Serving { Warning: not null });
+        await TestCluster.UntilAsync(
+            async () => await cluster[0].HealthAsync() is NodeHealth.Serving { Warning: not null });
         var error = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
         var system = cluster.System(0);
         system.EventStream.Subscribe(system.ActorOf(Props.Create(() => new FirstError(error))), typeof(Error));

@@ -12,8 +12,9 @@ internal sealed class RequestIdsMeasurement(ActorSystem system, TextWriter outpu
 {
     public const string Usage = """
         request-ids [70]
-        Increments one key of three embedded nodes 2,000 times a second for so many minutes, each time with a new request
-        ID, and repeats old requests on the way. Prints the rate and the memory. The exit code is 1 if the count is wrong.
+        Increments one key of three embedded nodes 2,000 times a second for so many minutes, each time with a new
+        request ID, and repeats old requests on the way. Prints the rate and the memory. The exit code is 1 if the count
+        is wrong.
         """;
 
     private const int PerSecond = 2_000;

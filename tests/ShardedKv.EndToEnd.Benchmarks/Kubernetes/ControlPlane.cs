@@ -40,7 +40,8 @@ internal sealed class ControlPlane(string folder) : IDisposable
         var (clients, peers) = ($"http://127.0.0.1:{_port + 1}", $"http://127.0.0.1:{_port + 2}");
         Start(
             "etcd", $"--data-dir={In("etcd")}", $"--listen-client-urls={clients}", $"--advertise-client-urls={clients}",
-            $"--listen-peer-urls={peers}", $"--initial-advertise-peer-urls={peers}", $"--initial-cluster=default={peers}");
+            $"--listen-peer-urls={peers}", $"--initial-advertise-peer-urls={peers}",
+            $"--initial-cluster=default={peers}");
         Start(
             "kube-apiserver", $"--etcd-servers={clients}", "--bind-address=127.0.0.1", $"--secure-port={_port}",
             "--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none", $"--cert-dir={In("certificates")}",
@@ -51,9 +52,8 @@ internal sealed class ControlPlane(string folder) : IDisposable
 
         // No kubelet renews the machines' leases, so they must not time out.
         string[] shared = [$"--kubeconfig={config}", "--secure-port=0", "--leader-elect=false"];
-        Start(
-            "kube-controller-manager",
-            [.. shared, "--controllers=deployment,replicaset,disruption,nodelifecycle", "--node-monitor-grace-period=2h"]);
+        const string controllers = "--controllers=deployment,replicaset,disruption,nodelifecycle";
+        Start("kube-controller-manager", [.. shared, controllers, "--node-monitor-grace-period=2h"]);
         Start("kube-scheduler", shared);
     }
 
@@ -68,8 +68,8 @@ internal sealed class ControlPlane(string folder) : IDisposable
             await SendAsync(HttpMethod.Post, $"{path}?fieldValidation=Strict", document, "application/yaml");
         }
 
-        static string Field(string document, string name) =>
-            document.Split('\n').First(line => line.StartsWith($"{name}: ", StringComparison.Ordinal))[(name.Length + 2)..];
+        static string Field(string document, string name) => document.Split('\n')
+            .First(line => line.StartsWith($"{name}: ", StringComparison.Ordinal))[(name.Length + 2)..];
     }
 
     public Task<JsonNode> PatchAsync(string path, string json) =>

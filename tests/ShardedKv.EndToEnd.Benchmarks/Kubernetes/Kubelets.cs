@@ -24,7 +24,8 @@ internal sealed class Kubelets(ControlPlane plane, string folder, CustomersAtWor
     public async Task<List<Pod>> LookAsync()
     {
         var pods = await Pod.ListAsync(plane);
-        var starting = pods.FindAll(pod => pod is { Machine: not null, IsDeleted: false } && !_pods.ContainsKey(pod.Name));
+        var starting =
+            pods.FindAll(pod => pod is { Machine: not null, IsDeleted: false } && !_pods.ContainsKey(pod.Name));
         var addresses = starting.Select((_, place) => $"127.3.0.{_pods.Count + place + 1}").ToList();
         var service = string.Join(',', Staying().Select(pod => pod.Host.Address.Host).Concat(addresses));
         foreach (var (pod, address) in starting.Zip(addresses))

@@ -10,8 +10,8 @@ internal sealed class KubernetesRun : IDisposable
     public const string Usage = """
         kubernetes [DIRECTORY]
         Applies the shop's kubernetes.yaml, rolls out three and six pods, and drains a machine. It needs etcd and the
-        programs of conda-forge's kubernetes-server. The exit code is 1 if an order is lost, a pod stays pending or keeps
-        its data, or several stop at once. The directory keeps the logs.
+        programs of conda-forge's kubernetes-server. The exit code is 1 if an order is lost, a pod stays pending or
+        keeps its data, or several stop at once. The directory keeps the logs.
         """;
 
     private const string Deployment = "apis/apps/v1/namespaces/default/deployments/shop";
@@ -42,7 +42,8 @@ internal sealed class KubernetesRun : IDisposable
         await _plane.StartAsync();
 
         // As kubeadm makes a cluster, the machine of the control plane takes no pods.
-        await AddMachineAsync("control", """{ "key": "node-role.kubernetes.io/control-plane", "effect": "NoSchedule" }""");
+        await AddMachineAsync(
+            "control", """{ "key": "node-role.kubernetes.io/control-plane", "effect": "NoSchedule" }""");
         foreach (var worker in Workers)
         {
             await AddMachineAsync(worker, taints: "");

@@ -44,8 +44,8 @@ internal sealed class CustomersAtWork(TextWriter output)
         await UntilAsync($"the customers are served after '{name}'", () => Task.FromResult(
             _customers.Zip(answered).All(customer => customer.First.Answered > customer.Second + 10)));
         var wait = _customers.Max(customer => customer.LongestGap(from, Stopwatch.GetTimestamp()));
-        await output.WriteLineAsync(
-            $"{name}: {Stopwatch.GetElapsedTime(from).TotalSeconds:f1} s. The longest wait was {wait.TotalSeconds:f1} s.");
+        var took = Stopwatch.GetElapsedTime(from);
+        await output.WriteLineAsync($"{name}: {took.TotalSeconds:f1} s. The longest wait was {wait.TotalSeconds:f1} s.");
     }
 
     /// <param name="open">Starts the first hosts.</param>
@@ -59,13 +59,15 @@ internal sealed class CustomersAtWork(TextWriter output)
         {
             await open();
             _customers = [.. Enumerable.Range(0, Count).Select(number => new OrderingCustomer(_targets, number))];
-            var ordering = Task.WhenAll(_customers.Select(customer => Task.Run(() => customer.RunAsync(closing.Token))));
+            var ordering =
+                Task.WhenAll(_customers.Select(customer => Task.Run(() => customer.RunAsync(closing.Token))));
             faults.AddRange(await change());
             await closing.CancelAsync();
             await ordering;
             faults.AddRange(await OrdersRun.CheckAsync(_customers, _targets[0]));
         }
-        catch (Exception failure) when (failure is InvalidOperationException or TimeoutException or HttpRequestException)
+        catch (Exception failure)
+            when (failure is InvalidOperationException or TimeoutException or HttpRequestException)
         {
             await closing.CancelAsync();
             faults.Add(failure.Message);

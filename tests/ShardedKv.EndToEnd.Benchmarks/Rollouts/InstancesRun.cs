@@ -5,8 +5,8 @@ internal sealed class InstancesRun(string folder, TextWriter output) : IDisposab
 {
     public const string Usage = """
         instances [DIRECTORY]
-        Takes the shop from one instance to two, kills the second, grows to three, kills each in turn, drains to one, and
-        replaces that one. The exit code is 1 if an order is lost or a step fails. The directory keeps the logs.
+        Takes the shop from one instance to two, kills the second, grows to three, kills each in turn, drains to one,
+        and replaces that one. The exit code is 1 if an order is lost or a step fails. The directory keeps the logs.
         """;
 
     private readonly int _port = FreePorts.Blocks(1).Http;

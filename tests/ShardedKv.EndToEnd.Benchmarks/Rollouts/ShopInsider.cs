@@ -83,7 +83,8 @@ internal sealed class ShopInsider : ExtensionIdProvider<ShopInsider>, IExtension
     {
         var status = await ShardedKvExtension.Get(_system).Operator.StatusAsync(StatusWait);
         var voters = status.Groups.Select(group => group.Replicas.Count(replica => !replica.IsNonVoter)).Distinct();
-        var codes = status.Health!.Findings.Select(finding => finding.Code).Where(code => code != "member-declared-dead");
+        var codes = status.Health!.Findings.Select(finding => finding.Code)
+            .Where(code => code != "member-declared-dead");
         return string.Join(' ', voters.Order().Select(count => $"{count}").Concat(codes));
     }
 
@@ -91,7 +92,8 @@ internal sealed class ShopInsider : ExtensionIdProvider<ShopInsider>, IExtension
     private static async Task<string> ZonesAsync()
     {
         var meta = (await ShardedKvExtension.Get(_system).MetaAsync())!;
-        return $"{meta.Placements.Values.Min(group => group.Staying.DistinctBy(one => meta.Nodes[one.Node].Zone).Count())}";
+        var zones = meta.Placements.Values.Select(group => group.Staying.DistinctBy(one => meta.Nodes[one.Node].Zone));
+        return $"{zones.Min(ofGroup => ofGroup.Count())}";
     }
 
     private static async Task<string> DrainAsync(string name)

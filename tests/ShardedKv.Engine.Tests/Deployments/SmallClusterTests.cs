@@ -155,6 +155,26 @@ public sealed class SmallClusterTests
     }
 
     [Fact]
+    public void A_third_node_that_dies_before_it_votes_can_be_drained()
+    {
+        var fleet = new Fleet(nodes: 2, groups: 2, auto: true);
+        fleet.Idle.UnionWith(fleet.State.Placements.Keys);
+        fleet.Add(3);
+        while (fleet.State.Placements.Values.Any(placement => placement.Replicas.Length < 3))
+        {
+            fleet.Apply(fleet.Next());
+        }
+
+        fleet.Away("n3", TimeSpan.FromMinutes(1));
+        fleet.Idle.Clear();
+        var drain = fleet.Submit(DrainOf(3));
+        fleet.Run();
+
+        Assert.IsType<OperationDone>(fleet.State.OperationOf(drain)!.Outcome);
+        Assert.Equal([2], Sizes(fleet));
+    }
+
+    [Fact]
     public void Below_the_level_the_second_node_gets_no_vote_and_it_gets_its_copy_when_the_level_rises()
     {
         var fleet = new Fleet(nodes: 1, groups: 1, auto: true, level: FeatureLevels.SmallClusters - 1);
@@ -176,7 +196,8 @@ public sealed class SmallClusterTests
         var id = new RequestId(new Guid(1, 0, 0, new byte[8]));
         var place = new PlaceReplica(id, 1, new GroupId(2), 3, new NodeName("n2"), null) { IsStandby = true };
 
-        Assert.All(state.Placements.Values, placement => Assert.Equal("n2", Assert.Single(placement.Standbys).Node.Value));
+        Assert.All(state.Placements.Values, placement =>
+            Assert.Equal("n2", Assert.Single(placement.Standbys).Node.Value));
         KeptBytesTests.Kept(MetaCommandCodec.Encode(place), StoredCommand);
         Assert.Equal(place, MetaCommandCodec.Decode(Convert.FromHexString(StoredCommand)));
     }

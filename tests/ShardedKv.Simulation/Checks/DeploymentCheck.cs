@@ -108,7 +108,7 @@ internal sealed class DeploymentCheck(World world, Hosts hosts)
         if (meta.VotingNodes.Count == 2 && !founders.Contains(node) && meta.OldestPending() is null)
         {
             var lacking = meta.Members().Where(group => node.Directory.Find(group) is null).ToList();
-            Must(lacking.Count == 0, $"{node.Name} is the second node, and is ready without {string.Join(", ", lacking)}");
+            Must(lacking.Count == 0, $"{node.Name} is ready as the second node without {string.Join(", ", lacking)}");
         }
     }
 

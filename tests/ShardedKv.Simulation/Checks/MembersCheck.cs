@@ -61,7 +61,8 @@ internal static class MembersCheck
     {
         var leaving = before.Operations.Where(operation => operation.IsPending).Select(operation => operation.Body)
             .OfType<Drain>().Where(drain => drain.Retirement != Retirement.IsReplaced).SelectMany(drain => drain.Nodes);
-        foreach (var group in before.Recovery == state.Recovery ? state.DataGroups().Intersect(before.DataGroups()) : [])
+        var groups = before.Recovery == state.Recovery ? state.DataGroups().Intersect(before.DataGroups()) : [];
+        foreach (var group in groups)
         {
             var (was, now) = (before.Placements[group].Staying.ToList(), state.Placements[group].Staying.ToList());
             Must(

@@ -98,8 +98,8 @@ internal sealed class ClusterShell : INodeSurroundings
     private bool IsRunning => _node.Cluster == this;
 
     private static string Describe(MetaState state) => string.Join("; ", state.Placements.Values
-        .Select(placement => $"{placement.Group} on " + string.Join(", ", placement.Hosted.Select(replica =>
-            $"{replica.Node}/{replica.Replica}{(replica.IsLeaving ? " leaving" : replica.IsStandby ? " standby" : "")}")))
+        .Select(placement => $"{placement.Group} on " + string.Join(", ", placement.Hosted.Select(one =>
+            $"{one.Node}/{one.Replica}{(one.IsLeaving ? " leaving" : one.IsStandby ? " standby" : "")}")))
         .Concat(state.Draining().Select(node => $"{node} is drained")));
 
     public void Begin()

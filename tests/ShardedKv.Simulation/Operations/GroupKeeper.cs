@@ -50,14 +50,12 @@ internal sealed class GroupKeeper(World world, GroupId group, SeededRandom rando
 
     /// <summary>Where the product directs members: as many voters as there are to be, and none of them on its way out.</summary>
     /// <remarks>Two nodes have a copy each, and a standby is there only for lack of a third.</remarks>
-    private bool IsWhole => Committed.Learners.Except(Standbys.Select(one => one.Replica)).All(world.Checks.ReadOnly.Has)
+    private bool IsWhole =>
+        Committed.Learners.Except(Standbys.Select(one => one.Replica)).All(world.Checks.ReadOnly.Has)
         && !Placed.Any(placed => placed.IsLeaving)
         && (world.Scenario.Deployments is { IsSmall: true } && world.Meta.VotingNodes.Count is < 3 and var nodes
             ? Committed.Voters.Length + Standbys.Count() == nodes
-            : Committed.Voters.Length >= Math.Min(world.Scenario.Replicas, NodesOfSmallCluster) && !Standbys.Any());
-
-    private int NodesOfSmallCluster =>
-        world.Scenario.Deployments is { IsSmall: true } ? world.Meta.VotingNodes.Count : int.MaxValue;
+            : Committed.Voters.Length >= world.Scenario.Replicas && !Standbys.Any());
 
     /// <summary>The next step towards members that are placed and whole.</summary>
     public void Tend()

@@ -53,7 +53,7 @@ internal sealed class Departure(NodeRecord self, HostTraits host, Retirements re
         if (!host.IsTemporary)
         {
             var needed = held.FindAll(group => around.IsBeingRepaired(group) && !around.KeepsMajority(group));
-            return needed.Count == 0 ? new DepartureVerdict(MustWait: false, OnlyVote(held, view)) : new DepartureVerdict(
+            return needed.Count == 0 ? new(MustWait: false, OnlyVote(held, view)) : new DepartureVerdict(
                 hasTime,
                 $"This node stops before its successor has caught up, which may stop {Named(needed)}. "
                 + "In that case, start it again.");
@@ -134,7 +134,7 @@ internal sealed class Departure(NodeRecord self, HostTraits host, Retirements re
             var isChanging = staying.Count < placement.Replicas.Length
                 && Redundancy.IsOn(open, meta, staying.MaxBy(replica => replica.Replica)!);
             var shrinks = ScaleIn.Next(
-                meta, placement, replica => Redundancy.IsOn(reached, meta, replica), node => !running.Contains(node), leaves);
+                meta, placement, one => Redundancy.IsOn(reached, meta, one), node => !running.Contains(node), leaves);
             return CanDecide && HasMajority(placement, reached)
                 && (isChanging || shrinks is not null || staying.Count > DrainRules.ReplicasNeeded(meta, placement)
                     || open.Count > placement.Replicas.Count(replica => Redundancy.IsOn(open, meta, replica)));

@@ -17,7 +17,7 @@ internal sealed class ReplicaDrops(MetaState state, DirectorSettings settings, C
     public DropReplica? Next(PlacedGroup[] groups) => state.FeatureLevel < FeatureLevels.Deployments ? null : groups
         .Where(group => group.Fact is not null)
         .Select(group => group.IsShrinking ? GiveUpVote(group.Placement)
-            : group.IsUnderWay ? TakeBack(group)
+            : group.IsUnderWay ? TakeBack(group) ?? StopGrowing(group)
             : GiveUpVote(group.Placement) ?? Shrink(group.Placement))
         .FirstOrDefault(drop => drop is not null);
 
@@ -38,6 +38,19 @@ internal sealed class ReplicaDrops(MetaState state, DirectorSettings settings, C
             replica.IsLeaving && !group.IsComing(replica) && !state.IsReadOnly(replica.Node)
             && (IsUp(replica) || (group.Placement.Group == MetaState.MetaGroup && loads.IsDraining(replica.Node))));
         return coming is null || kept is null ? null : Drop(group.Placement, coming, kept);
+    }
+
+    /// <summary>The group was to grow by a replica whose node has gone and is drained.</summary>
+    private DropReplica? StopGrowing(PlacedGroup group)
+    {
+        var placement = group.Placement;
+        var coming = placement.Replicas.FirstOrDefault(
+            replica => group.IsComing(replica) && loads.IsDraining(replica.Node) && !IsUp(replica));
+        return coming is not null && !placement.Replicas.Any(replica => replica.IsLeaving)
+            && (placement.Replicas.Length > DrainRules.ReplicasNeeded(state, placement)
+                || ScaleIn.Next(state, placement, IsUp, facts.Stopping.Contains) == coming)
+            ? Drop(placement, coming, kept: null)
+            : null;
     }
 
     private DropReplica? GiveUpVote(Placement placement) => facts.SinceLastStop >= StopsTogether
