@@ -57,7 +57,6 @@ public sealed class ShardedKvExtension : IExtension
     private readonly NodeCondition _condition = new();
     private readonly Lazy<Task> _stopped;
     private readonly Task _backups;
-    private readonly LastPoint _lastPoint;
 
     internal ShardedKvExtension(ExtendedActorSystem system)
     {
@@ -133,7 +132,7 @@ public sealed class ShardedKvExtension : IExtension
             _ = new ObjectCleaning(Store, condition, clock, Logging.GetLogger(system, typeof(ObjectCleaning))).RunAsync(Ended);
             Collections = new CollectionCare(Store, condition, Logging.GetLogger(system, typeof(CollectionCare)));
             _ = Collections.RunAsync(Ended);
-            _lastPoint = new LastPoint(this, condition, Logging.GetLogger(system, typeof(LastPoint)));
+            condition.TakeLastPoint = new LastPoint(this, Logging.GetLogger(system, typeof(LastPoint))).TakeAsync;
             _backups = Task.WhenAll(
                 new StartRestore(this, condition, calls, Logging.GetLogger(system, typeof(StartRestore))).RunAsync(),
                 ScheduledBackups.Start(this, condition, calls, Logging.GetLogger(system, typeof(ScheduledBackups))));
@@ -419,7 +418,6 @@ public sealed class ShardedKvExtension : IExtension
     private async Task StopNodeAsync()
     {
         await HandOverAsync().ConfigureAwait(false);
-        await _lastPoint.TakeAsync().ConfigureAwait(false);
         _node.Tell(StopNode.Instance);
         await Ended.ConfigureAwait(false);
 

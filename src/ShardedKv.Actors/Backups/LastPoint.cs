@@ -1,5 +1,5 @@
 using Akka.Event;
-using ShardedKv.Actors.Nodes;
+using ShardedKv.Actors.Settings;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
 
@@ -7,29 +7,31 @@ namespace ShardedKv.Actors.Backups;
 
 /// <summary>The restore point that a single temporary host takes when it stops, because its disk goes with it.
 /// </summary>
-internal sealed class LastPoint(ShardedKvExtension node, NodeCondition condition, ILoggingAdapter log)
+internal sealed class LastPoint(ShardedKvExtension node, ILoggingAdapter log)
 {
-    /// <summary>Called after the application has stopped, and before the node does. It never throws.</summary>
-    public async Task TakeAsync()
-    {
-        if (node.Settings is not { IsTemporary: true, Backup: not null } || node.Ended.IsCompleted
-            || condition.Access.State is not { Configurations.IsEmpty: false, Origin.IsRestoring: false } meta
-            || meta.Placements[MetaState.MetaGroup].Replicas.Any(replica => replica.Node != node.Settings.Node))
-        {
-            return;
-        }
+    /// <summary>Called after the application has stopped, if the node could not hand over its replicas.</summary>
+    /// <returns>Whether the node has backups, and can take a point without any other node.</returns>
+    public static bool IsDue(ShardedKvSettings settings, MetaState? meta) =>
+        settings is { IsTemporary: true, Backup: not null }
+        && meta is { Configurations.IsEmpty: false, Origin.IsRestoring: false }
+        && meta.Placements.Values.All(group => group.Replicas.All(replica => replica.Node == settings.Node));
 
+    /// <returns>False if it has failed, which is logged.</returns>
+    public async Task<bool> TakeAsync()
+    {
         using var patience = new CancellationTokenSource(node.Settings.HandOverMax);
         try
         {
             var point = await node.BackupWork.BackUpAsync(new BackupOptions(), patience.Token).ConfigureAwait(false);
             log.Warning("No other node can take this temporary node's data, so it is in restore point {0}", point.Id);
+            return true;
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure)
         {
             log.Error(
                 "This temporary node stops without a last restore point, so only its disk has its last writes: {0}",
                 patience.IsCancellationRequested ? "sharded-kv.node.hand-over-max was too short" : failure.Message);
+            return false;
         }
     }
 }

@@ -43,6 +43,9 @@ internal sealed class NodeCondition
     /// <summary>What the application does with Akka.NET that is unsafe beside the store.</summary>
     public Func<IReadOnlyList<Status.HealthFinding>> CallFindings { get; set; } = () => [];
 
+    /// <summary>Takes the last restore point of a single temporary node, and returns whether that has worked.</summary>
+    public Func<Task<bool>> TakeLastPoint { get; set; } = () => Task.FromResult(false);
+
     /// <summary>Says how to enter a restored cluster that has no users; null for any other cluster.</summary>
     public string? LoginWarning { get; set; }
 

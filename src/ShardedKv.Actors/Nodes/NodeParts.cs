@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using ShardedKv.Actors.Backups;
 using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Messages;
@@ -37,6 +38,7 @@ internal sealed class NodeParts : IDisposable
     private readonly IdlePace _pace = new();
     private readonly NodeReporter _reporter;
     private readonly NodeWork _work;
+    private Task<bool>? _lastPoint;
 
     public NodeParts(IActorContext context, ITimerScheduler timers, NodeSpec spec)
     {
@@ -307,12 +309,24 @@ internal sealed class NodeParts : IDisposable
     public bool TryClose()
     {
         var verdict = IsOpen ? Core.Departure() : null;
-        if (verdict is { MustWait: true })
+        if (verdict is { MustWait: true } && _lastPoint is null)
         {
             return false;
         }
 
-        if (verdict?.Problem is { } problem)
+        if (verdict?.Problem is not null && _lastPoint is null && LastPoint.IsDue(_spec.Settings, Meta))
+        {
+            // A write that another node's client made after the point would be lost.
+            Replicas.CloseToPeers();
+            _lastPoint = Task.Run(_spec.Condition.TakeLastPoint);
+        }
+
+        if (_lastPoint is { IsCompleted: false })
+        {
+            return false;
+        }
+
+        if (verdict?.Problem is { } problem && _lastPoint?.Result != true)
         {
             _log.Error("{0} Its data directory is {1}", problem, _spec.Directory.Path);
         }

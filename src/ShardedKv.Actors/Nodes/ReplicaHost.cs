@@ -40,6 +40,7 @@ internal sealed class ReplicaHost : IDisposable
     private readonly NodeReplicas<IActorRef> _node;
     private readonly ReplicaStarter _starter;
     private readonly LivenessWatch _liveness;
+    private bool _isClosedToPeers;
 
     public ReplicaHost(
         IActorContext context, ShardedKvSettings settings, DataDirectory directory, NodeClock clock, IActorRef region, PeerTable peers, ITimerScheduler timers, ILoggingAdapter log,
@@ -76,7 +77,17 @@ internal sealed class ReplicaHost : IDisposable
 
     public HostedReplicas Hosted() => new(Replicas.All
         .Where(replica => replica.Actor is not null)
-        .ToImmutableSortedDictionary(replica => replica.Group, replica => new HostedReplicaRef(replica.Replica, replica.Actor!) { IsStarting = replica.Report is null }));
+        .ToImmutableSortedDictionary(replica => replica.Group, replica => new HostedReplicaRef(replica.Replica, replica.Actor!) { IsStarting = replica.Report is null }))
+    {
+        AreClosedToPeers = _isClosedToPeers,
+    };
+
+    /// <summary>From now on, other nodes and client nodes are told that their replicas are not here.</summary>
+    public void CloseToPeers()
+    {
+        _isClosedToPeers = true;
+        TellHosted();
+    }
 
     /// <summary>Call before the replicas follow this state, so that those which it starts begin with it.</summary>
     public void Prepare(MetaState meta) => _starter.Follow(meta);

@@ -6,7 +6,11 @@ using ShardedKv.Raft;
 namespace ShardedKv.Actors.Peers;
 
 /// <summary>To links and region: the replicas that this node hosts.</summary>
-internal sealed record HostedReplicas(ImmutableSortedDictionary<GroupId, HostedReplicaRef> Groups) : IDeadLetterSuppression;
+internal sealed record HostedReplicas(ImmutableSortedDictionary<GroupId, HostedReplicaRef> Groups) : IDeadLetterSuppression
+{
+    /// <summary>Only this node's own region may still use them.</summary>
+    public bool AreClosedToPeers { get; init; }
+}
 
 internal sealed record HostedReplicaRef(ReplicaId Replica, IActorRef Actor)
 {

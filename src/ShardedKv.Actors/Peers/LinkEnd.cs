@@ -52,7 +52,8 @@ internal sealed class LinkEnd
 
     public void HeardByRemoting(long now) => _heardAt = now;
 
-    public void Take(HostedReplicas hosted) => _delivery.Hosted = hosted;
+    public void Take(HostedReplicas hosted) =>
+        _delivery.Hosted = hosted.AreClosedToPeers ? new(hosted.Groups.Clear()) : hosted;
 
     public void Take(PeerWire.Credit credit) => _remoting.Take(credit);
 

@@ -1,4 +1,5 @@
 using ShardedKv.Actors.Status;
+using ShardedKv.Core.Groups;
 using static System.FormattableString;
 using static ShardedKv.Core.Health.HealthWords;
 
@@ -46,22 +47,27 @@ internal static class HealthWarnings
             yield break;
         }
 
+        var level = status.FeatureLevel < FeatureLevels.SmallClusters ? FeatureLevels.SmallClusters : (int?)null;
         var voters = nodes.Voters.Where(node => status.Groups.Any(
             group => group.Replicas.Any(replica => replica.Node == node.Name && !replica.IsLeaving))).ToList();
         if (voters is [var voter])
         {
             var other = nodes.Voters.First(node => node != voter);
-            var copy = other.Replicas > 0 ? "keeps a copy that may lag" : "has no copy";
+            var copy = other.Replicas > 0 ? "keeps a copy that may lag"
+                : level is null ? "has no copy"
+                : $"gets no copy below feature level {level}";
             yield return Finding(
                 "one-voter", Warning,
                 $"only {voter.Name} votes, so only its copy of a write is certain; {other.Name} {copy}",
                 $"Add a third node. The cluster stops while {voter.Name} is down, so drain it before you remove it.");
         }
-        else if (status.Groups.Any(group => group.Group > 0 && group.Replicas.Count(one => !one.IsLeaving) == 2))
+        else if (status.Groups.Any(group => group.Group > 0 && group.Replicas.Count(one => !one.IsLeaving) == 2)
+            || status.Groups.Any(group => !group.Standbys.IsEmpty))
         {
             yield return Finding(
                 "two-voters", Note, $"the cluster stops while either of {Names(voters)} is down",
-                "Add a third node, or drain one of the two before you remove it.");
+                "Add a third node, or drain one of the two before you remove it."
+                    + (level is null ? "" : $" That drain needs feature level {level}."));
         }
     }
 

@@ -51,6 +51,10 @@ public sealed record ControllerFacts
     /// <summary>For how long no further node has begun to stop. Counted as <see cref="GoneFor"/> is.</summary>
     internal TimeSpan SinceLastStop { get; init; } = TimeSpan.MaxValue;
 
+    /// <summary>Hosts that are told to stop together learn of it within a second. The first of them must not leave
+    /// its vote to the last.</summary>
+    internal bool MayStopTogether => SinceLastStop < TimeSpan.FromSeconds(1);
+
     /// <summary>Drains that were submitted while too few nodes were running, each with the reason.</summary>
     internal IReadOnlyDictionary<RequestId, string> ImpossibleDrains { get; init; } =
         ImmutableDictionary<RequestId, string>.Empty;

@@ -27,9 +27,10 @@ public static class MemberDirector
             [.. state.Placements.Values.Select(placement => new PlacedGroup(placement, facts.Members.GetValueOrDefault(placement.Group)))];
         var loads = new NodeLoads(state, settings, facts);
         var changes = new PlacementChanges(state, settings, loads, groups);
+        var isSingle = state.Placements[MetaState.MetaGroup].Replicas.Length == 1;
         return (MetaCommand?)Removal(state, settings, groups)
             ?? changes.Instead(loads.IsLost)
-            ?? changes.Instead(replica => loads.IsDraining(replica.Node))
+            ?? (isSingle && facts.MayStopTogether ? null : changes.Instead(replica => loads.IsDraining(replica.Node)))
             ?? changes.InsteadOfStuck()
             ?? new ReplicaDrops(state, settings, facts, loads).Next(groups)
             ?? (MetaCommand?)changes.Missing()

@@ -68,10 +68,12 @@ internal sealed class PlacementChanges(MetaState state, DirectorSettings setting
 
     /// <summary>From a node that has more to one that has at least two fewer, the fullest and the emptiest first. Each such move makes the sum of the squares smaller, so they
     /// come to an end.</summary>
-    /// <remarks>No move puts a group into fewer zones, and g0 stays where it is.</remarks>
+    /// <remarks>No move puts a group into fewer zones, and g0 stays where it is. So does a single voter, because its
+    /// cluster must be able to lose the second node.</remarks>
     public PlaceReplica? Evening()
     {
         var on = groups.Where(group => MayChange(group) && NodeLoads.IsBalanced(state, group.Placement.Group))
+            .Where(group => !loads.AwaitsTwoVoters(group.Placement))
             .SelectMany(group => group.Placement.Staying.Select(replica => (group.Placement, Replica: replica)))
             .ToLookup(placed => placed.Replica.Node);
         var emptiestFirst = loads.Usable.Where(node => loads.TakesCopies(node.Name))

@@ -150,6 +150,7 @@ public sealed class DeploymentTests
     {
         var target = Directory.CreateTempSubdirectory("skv-last-point-");
         var backup = $$"""backup { target = "{{target.FullName.Replace('\\', '/')}}", interval = 36500d }""";
+        var (count, counted) = (new Increment(Key.FromText("count")), 0L);
         await using (var cluster = await TestCluster.StartAsync(1, groups: 1, $"{Temporary}\n{backup}"))
         {
             await cluster[0].Operator.BackUpAsync();
@@ -158,13 +159,22 @@ public sealed class DeploymentTests
             cluster[0].AnnounceStop();
             await Task.Delay(2 * StatusWait);
             await WriteAsync(cluster, 0, "last");
-            await cluster[0].StopAsync();
+
+            // A client node goes on until the end.
+            var client = await cluster.ClientAsync();
+            counted = Assert.IsType<Counted>(await client.Store.AskAsync(count, TestCluster.Patience)).Value;
+            var stopping = cluster[0].StopAsync();
+            while (!stopping.IsCompleted)
+            {
+                counted = await client.Store.AskAsync(count, StatusWait) is Counted reply ? reply.Value : counted;
+            }
         }
 
         await using var next =
             await TestCluster.StartAsync(1, groups: 1, $"{Temporary}\n{backup}\nbackup.restore-on-start = on");
 
         await ReadAsync(next, 0, "last");
+        Assert.InRange(Assert.IsType<Counted>(await next.AskUntilDoneAsync(0, count)).Value, counted + 1, counted + 2);
         await next.StopAllAsync();
         target.Delete(recursive: true);
     }

@@ -108,6 +108,29 @@ public sealed class SmallClusterTests
     }
 
     [Fact]
+    public void A_node_that_joins_the_rest_of_a_larger_cluster_gets_no_vote_to_even_out_its_groups()
+    {
+        var fleet = new Fleet(nodes: 3, groups: 3, auto: true);
+        fleet.Submit(DrainOf(2, 3));
+        fleet.Run();
+
+        fleet.Add(4);
+        fleet.Run();
+
+        Assert.Equal([3, 0], fleet.Held());
+    }
+
+    [Fact]
+    public void A_single_voter_does_not_hand_over_to_a_standby_that_may_be_stopping_with_it()
+    {
+        var fleet = OneAndStandby();
+        fleet.Stopping.Add(new NodeName("n1"));
+        fleet.Submit(DrainOf(1) with { Retirement = Retirement.HandsOver });
+
+        Assert.Null(fleet.Next(facts: fleet.Facts with { SinceLastStop = TimeSpan.Zero }));
+    }
+
+    [Fact]
     public void A_silent_node_keeps_its_vote_until_it_is_drained()
     {
         var fleet = new Fleet(nodes: 3, groups: 1);

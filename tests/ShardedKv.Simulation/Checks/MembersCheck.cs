@@ -69,6 +69,11 @@ internal static class MembersCheck
                 now.Count >= was.Count || was.Except(now).All(replica => leaving.Contains(replica.Node)),
                 $"{group} gives up a vote that no drain or hand-over has asked for");
             Must(
+                was is not [var voter] || now is not [var next] || next == voter
+                    || before.Draining().Contains(voter.Node)
+                    || before.Placements[group].Replicas.Length > 1 || !before.Placements[group].Standbys.Any(),
+                $"{group} moves its only vote to a standby, although its node stays");
+            Must(
                 (was.Count, now.Count) != (1, 2) || state.VotingNodes.Count > 2,
                 $"{group} gets a second voter in a cluster of two nodes");
         }

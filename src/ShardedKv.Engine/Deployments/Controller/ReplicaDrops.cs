@@ -10,10 +10,6 @@ namespace ShardedKv.Engine.Deployments;
 /// <summary>What the controller does about a replica that has to go when no node is free for its successor.</summary>
 internal sealed class ReplicaDrops(MetaState state, DirectorSettings settings, ControllerFacts facts, NodeLoads loads)
 {
-    /// <summary>Hosts that are told to stop together learn of it within this time. The first of them must not leave
-    /// the data to the last.</summary>
-    private static readonly TimeSpan StopsTogether = TimeSpan.FromSeconds(1);
-
     public DropReplica? Next(PlacedGroup[] groups) => state.FeatureLevel < FeatureLevels.Deployments ? null : groups
         .Where(group => group.Fact is not null)
         .Select(group => group.IsShrinking ? GiveUpVote(group.Placement)
@@ -53,7 +49,7 @@ internal sealed class ReplicaDrops(MetaState state, DirectorSettings settings, C
             : null;
     }
 
-    private DropReplica? GiveUpVote(Placement placement) => facts.SinceLastStop >= StopsTogether
+    private DropReplica? GiveUpVote(Placement placement) => !facts.MayStopTogether
         && ScaleIn.Next(state, placement, IsUp, facts.Stopping.Contains) is { } dropped
             ? Drop(placement, dropped, kept: null)
             : null;
