@@ -1,6 +1,4 @@
 using Akka.Event;
-using ShardedKv.Actors.Settings;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
 
 namespace ShardedKv.Actors.Backups;
@@ -9,13 +7,6 @@ namespace ShardedKv.Actors.Backups;
 /// </summary>
 internal sealed class LastPoint(ShardedKvExtension node, ILoggingAdapter log)
 {
-    /// <summary>Called after the application has stopped, if the node could not hand over its replicas.</summary>
-    /// <returns>Whether the node has backups, and can take a point without any other node.</returns>
-    public static bool IsDue(ShardedKvSettings settings, MetaState? meta) =>
-        settings is { IsTemporary: true, Backup: not null }
-        && meta is { Configurations.IsEmpty: false, Origin.IsRestoring: false }
-        && meta.Placements.Values.All(group => group.Replicas.All(replica => replica.Node == settings.Node));
-
     /// <returns>False if it has failed, which is logged.</returns>
     public async Task<bool> TakeAsync()
     {

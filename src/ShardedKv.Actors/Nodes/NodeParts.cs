@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Event;
-using ShardedKv.Actors.Backups;
 using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Messages;
@@ -304,6 +303,12 @@ internal sealed class NodeParts : IDisposable
         void Tell(NodeHealth answer) => asker.Tell(Status.Network.AddTo(answer, Peers.There));
     }
 
+    /// <summary>Whether this temporary node has backups, and can take a restore point without any other node.</summary>
+    private bool CanTakeLastPoint() =>
+        _spec.Settings is { IsTemporary: true, Backup: not null, Node: var self }
+        && Meta is { Configurations.IsEmpty: false, Origin.IsRestoring: false } meta
+        && meta.Placements.Values.All(group => group.Replicas.All(replica => replica.Node == self));
+
     /// <summary>Stops the node for good, and logs what it leaves undone.</summary>
     /// <returns>False if it has to stay for the sake of its replicas.</returns>
     public bool TryClose()
@@ -314,7 +319,7 @@ internal sealed class NodeParts : IDisposable
             return false;
         }
 
-        if (verdict?.Problem is not null && _lastPoint is null && LastPoint.IsDue(_spec.Settings, Meta))
+        if (verdict?.Problem is not null && _lastPoint is null && CanTakeLastPoint())
         {
             // A write that another node's client made after the point would be lost.
             Replicas.CloseToPeers();

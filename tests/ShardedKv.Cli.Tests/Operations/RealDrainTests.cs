@@ -15,7 +15,7 @@ namespace ShardedKv.Cli.Tests.Operations;
 public sealed class RealDrainTests
 {
     [Fact]
-    public async Task Four_founders_shrink_to_three_and_no_further()
+    public async Task Four_founders_shrink_to_three_and_then_to_one_but_no_further()
     {
         await using var cluster = await StartAsync();
         await using var door = await NodeListener.StartAsync(cluster[0].Extension);
@@ -26,7 +26,8 @@ public sealed class RealDrainTests
         await UntilAsync(cluster, "n4 is forgotten", status => status.Nodes.Length == 3);
         Assert.All((await cluster.StatusAsync()).Groups, group =>
             Assert.Equal(["n1", "n2", "n3"], group.Replicas.Select(replica => replica.Node).Order()));
-        Assert.Contains("only 2 would be left: n1, n2", await RunAsync(door, 3, "drain n3"));
+        Assert.Contains("the data has only 1 copy", await RunAsync(door, 0, "drain n2 n3 --wait"));
+        Assert.Contains("none would be left", await RunAsync(door, 3, "drain n1"));
     }
 
     [Fact]
@@ -57,7 +58,8 @@ public sealed class RealDrainTests
         Assert.Matches(
             $"(?s)do not stop another node: .*pending: drain {drained}; waiting for ",
             await RunAsync(door, 1, "health"));
-        Assert.Contains($"'skv cancel {drained}' takes it back", await RunAsync(door, 3, $"drain {dead}"));
+        var others = string.Join(' ', cluster.Nodes.Where(node => node != drained));
+        Assert.Contains($"'skv cancel {drained}' takes it back", await RunAsync(door, 3, $"drain {others}"));
 
         Assert.StartsWith($"{id}", await RunAsync(door, 0, $"cancel {drained}"));
 
