@@ -59,13 +59,16 @@ public sealed class DrainTests
     }
 
     [Fact]
-    public async Task A_drain_that_would_leave_too_few_nodes_is_refused_in_words()
+    public async Task A_drain_that_would_leave_no_node_is_refused_in_words()
     {
         await using var cluster = await TestCluster.StartAsync(3);
 
-        var answer = await cluster[0].ChangeAsync(new RequestId(Guid.NewGuid()), new Drain([MemberCluster.Node(2)]), TestCluster.Patience);
+        var drain = new Drain([MemberCluster.Node(0), MemberCluster.Node(1), MemberCluster.Node(2)]);
 
-        Assert.Contains("only 2 would be left: n1, n2", Assert.IsType<OperationAnswer.Refused>(answer).Reason, StringComparison.Ordinal);
+        var answer = await cluster[0].ChangeAsync(new RequestId(Guid.NewGuid()), drain, TestCluster.Patience);
+
+        var reason = Assert.IsType<OperationAnswer.Refused>(answer).Reason;
+        Assert.Contains("none would be left", reason, StringComparison.Ordinal);
     }
 
     /// <summary>Persistence ids of the replicas that a node was given.</summary>
