@@ -27,7 +27,7 @@ public static class MemberDirector
             [.. state.Placements.Values.Select(placement => new PlacedGroup(placement, facts.Members.GetValueOrDefault(placement.Group)))];
         var loads = new NodeLoads(state, settings, facts);
         var changes = new PlacementChanges(state, settings, loads, groups);
-        var isSingle = state.Placements[MetaState.MetaGroup].Replicas.Length == 1;
+        var isSingle = state.Placements.GetValueOrDefault(MetaState.MetaGroup) is { Replicas.Length: 1 };
         return (MetaCommand?)Removal(state, settings, groups)
             ?? changes.Instead(loads.IsLost)
             ?? (isSingle && facts.MayStopTogether ? null : changes.Instead(replica => loads.IsDraining(replica.Node)))
