@@ -68,6 +68,13 @@ public sealed partial class HistoryTests : IDisposable
         standby.Start();
         await SucceedsAsync(first, "put", "key", "old");
         await SaysAsync(standby, "old", "get", "key", "--read", "eventual");
+
+        // A new node passes reads on before it has joined. If it stopped then, it would join the restored cluster.
+        await Eventually.HoldsAsync(
+            "the read-only node has joined",
+            () => Task.FromResult(standby.Output.Contains("This node belongs to cluster", StringComparison.Ordinal)),
+            () => standby.Output);
+        await SaysAsync(standby, "healthy", "health");
         await SucceedsAsync(first, "backup", "--out", backup);
         await nodes.StopAsync();
         Directory.Delete(first.DataDirectory, recursive: true);
