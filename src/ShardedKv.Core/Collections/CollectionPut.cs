@@ -8,9 +8,6 @@ namespace ShardedKv.Core.Collections;
 /// <summary>Puts one value with the fields that this program computes, and adds its new indexes to the store.</summary>
 internal sealed class CollectionPut<T>
 {
-    /// <summary>This leaves room for the entries that another program will add.</summary>
-    private const int UncoveredBytesMax = StoreLimits.ValueBytesCeiling - (64 * 1024);
-
     private readonly KvCollection<T> _collection;
     private readonly CollectionStore _store;
     private readonly Key _id;
@@ -147,10 +144,10 @@ internal sealed class CollectionPut<T>
             }
         }
 
-        return known.Count == definition.Indexes.Length || _payload.Length <= UncoveredBytesMax
+        return known.Count == definition.Indexes.Length || _payload.Length <= StoredValue.UncoveredBytesMax
             ? known
             : throw new KvValueException(
                 $"The value '{TextKeys.Excerpt(_id)}' of '{_store.Name}' has {_payload.Length} bytes, but a program "
-                + $"that lacks one of its indexes can put only {UncoveredBytesMax}.");
+                + $"that lacks one of its indexes can put only {StoredValue.UncoveredBytesMax}.");
     }
 }

@@ -93,7 +93,9 @@ internal sealed class CollectionWriter(CollectionStore store, KvTransaction tran
                 if (unread.Count == 0)
                 {
                     taken.ForEach(one => CheckFree(one.Index, one.Entry, id));
-                    Replace(id, before, value, bytes);
+                    var held = before is null ? [] : ReservationsBeyond(known, definition, before);
+                    value = held.Count == 0 ? value : value with { Entries = [.. value.Entries, .. held] };
+                    Replace(id, before, value, held.Count == 0 ? bytes : value.Encode());
                     transaction.Uses(store.Keys.Name, later => store.RefreshAsync(definition.Version, later));
                     return;
                 }
@@ -113,6 +115,19 @@ internal sealed class CollectionWriter(CollectionStore store, KvTransaction tran
             return before is not null;
         }
     }
+
+    /// <summary>A tool cannot compute a unique field. The value keeps its old one reserved until a program has done so,
+    /// because most changes leave that field as it is.</summary>
+    private static List<Key> ReservationsBeyond(
+        IReadOnlyList<IndexFields> known, StoredCollection definition, StoredValue before) =>
+        known.Count == definition.Indexes.Length ? [] :
+        [
+            .. from index in definition.Indexes
+               where index.IsUnique && !known.Any(one => one.Index == index)
+               from entry in before.Entries
+               where StoredValue.NumberOf(entry) == index.Number
+               select entry,
+        ];
 
     private StoredValue? Recall(Key id) => StoredValue.Decode(transaction.Recall(_keys.Value(id.Span)));
 

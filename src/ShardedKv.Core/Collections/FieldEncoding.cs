@@ -12,8 +12,9 @@ internal static class FieldEncoding
 {
     public const int BytesMax = 1_024;
 
-    private const int DecimalScaleMax = 28;
-    private const int DecimalBytes = 24;
+    public const int DecimalScaleMax = 28;
+    public const int DecimalBytes = 24;
+    public const int IntegerBytes = 9;
 
     /// <summary>A name that types share if their encodings are the same.</summary>
     /// <exception cref="ArgumentException">The type cannot be indexed.</exception>
@@ -86,7 +87,7 @@ internal static class FieldEncoding
     {
         Span<byte> bytes = stackalloc byte[16];
         BinaryPrimitives.WriteInt128BigEndian(bytes, number + (Int128.One << 71));
-        return bytes[^9..].ToArray();
+        return bytes[^IntegerBytes..].ToArray();
     }
 
     /// <summary>As in <see cref="double.CompareTo(double)"/>, NaN comes first, and both zeros are equal.</summary>

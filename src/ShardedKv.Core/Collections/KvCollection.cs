@@ -18,9 +18,6 @@ public sealed class KvCollection<T>
 {
     private const int IndexesMax = 16;
 
-    /// <summary>During a rollout, the store has the indexes of two programs.</summary>
-    private const int StoredIndexesMax = 2 * IndexesMax;
-
     private const int NameBytesMax = 256;
     private const int IdBytesMax = 1_024;
     private const int PageSizeMax = 10_000;
@@ -239,8 +236,8 @@ public sealed class KvCollection<T>
                 stored.Name,
                 $"The collection '{Name}' has the {(stored.IsUnique ? "unique " : "")}index '{stored.Name}', which "
                 + "this program does not define, so its puts are refused. Use a version that defines it, or drop the "
-                + "index with DropIndexAsync or 'skv drop-index'."
-                + (stored.IsUnique ? "" : " After 'skv migrate-collection', such puts are taken."));
+                + "index with DropIndexAsync or 'skv collection drop-index'."
+                + (stored.IsUnique ? "" : " After 'skv collection migrate', such puts are taken."));
         }
     }
 
@@ -277,12 +274,12 @@ public sealed class KvCollection<T>
 
         return Indexes.Where(own => !own.IsOptional && stored.Find(own.Name) is null).Aggregate(
             stored,
-            (next, own) => next.Indexes.Length < StoredIndexesMax
+            (next, own) => next.Indexes.Length < StoredCollection.IndexesMax
                 ? next.With(own.Name, own.Kind, isComplete: isEmpty)
                 : throw new KvIndexException(
                     own.Name,
-                    $"The index '{own.Name}' cannot be added, because '{Name}' has {StoredIndexesMax} in the store. "
-                    + "Drop those that are no longer used. 'skv collections' lists them."));
+                    $"The index '{own.Name}' cannot be added, because '{Name}' has {StoredCollection.IndexesMax} in "
+                    + "the store. Drop those that are no longer used. 'skv collections' lists them."));
     }
 
     /// <param name="only">Leaves out the fields that do not match, which may then be too long for the index.</param>

@@ -44,6 +44,9 @@ internal sealed record StoredIndex(int Number, string Name, string Kind, bool Is
 /// line for each index. Format 2 adds the layout and the version, and so keeps older programs out.</summary>
 internal sealed record StoredCollection(int NextNumber, ImmutableArray<StoredIndex> Indexes)
 {
+    /// <summary>Twice what a program can define, so that two releases can have quite different indexes.</summary>
+    public const int IndexesMax = 32;
+
     /// <summary>Below this are the numbers that <see cref="CollectionLayout.Global"/> has counted out.</summary>
     private const int HashedNumberMin = 1 << 24;
 

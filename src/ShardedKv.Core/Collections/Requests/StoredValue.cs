@@ -18,6 +18,10 @@ internal sealed record StoredValue(
     /// all of that still fits into one transaction, so a stored value can always be replaced or deleted.</summary>
     public const int EntriesMax = 300;
 
+    /// <summary>The longest payload of a value that an index has yet to cover. It leaves room for the entries.
+    /// </summary>
+    public const int UncoveredBytesMax = StoreLimits.ValueBytesCeiling - (64 * 1024);
+
     private const int PayloadField = 1;
     private const int EntryField = 2;
     private const int LocalEntryField = 3;
