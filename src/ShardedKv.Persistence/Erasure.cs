@@ -12,9 +12,12 @@ namespace ShardedKv.Persistence;
 
 /// <summary>Removes every row that holds the data or the name of some persistence IDs. A second run completes one that
 /// was interrupted.</summary>
-internal sealed class Erasure(JournalAccess journal, StoreCalls store, IndexInterest interest)
+internal sealed class Erasure(JournalKeys keys, StoreCalls store, IndexInterest interest)
 {
     private const int IdsAtOnce = 16;
+
+    /// <summary>Waits for the writes of an ID that this process has begun.</summary>
+    public Func<string, Task> WhenWritten { get; init; } = _ => Task.CompletedTask;
 
     public async Task RunAsync(EntityKeys[] entities)
     {
@@ -25,23 +28,23 @@ internal sealed class Erasure(JournalAccess journal, StoreCalls store, IndexInte
         var ids = entities.Select(entity => entity.Id).ToHashSet(StringComparer.Ordinal);
         foreach (var partition in entities.Select(entity => entity.Partition).Distinct())
         {
-            await new KeptEvents(store, journal.Keys)
+            await new KeptEvents(store, keys)
                 .DropWhereAsync(partition, row => ids.Contains(partition.IdOfEventRow(row.Key))).ConfigureAwait(false);
         }
 
         // Whatever the index gets after this belongs to a new actor of the same ID.
-        var indexed = await IndexProgress.CurrentAsync(store, journal.Keys, interest).ConfigureAwait(false);
+        var indexed = await IndexProgress.CurrentAsync(store, keys, interest).ConfigureAwait(false);
         await ForEachAsync(place => ForgetAsync(entities[place], heads[place])).ConfigureAwait(false);
-        await SweepAsync(journal.Keys.Index.Ids.All, ids, indexed.Ids).ConfigureAwait(false);
-        await SweepAsync(journal.Keys.Index.EventPages, ids, indexed.LastOffset).ConfigureAwait(false);
-        await foreach (var name in ProjectionRows.NamesAsync(store, journal.Keys.Name).ConfigureAwait(false))
+        await SweepAsync(keys.Index.Ids.All, ids, indexed.Ids).ConfigureAwait(false);
+        await SweepAsync(keys.Index.EventPages, ids, indexed.LastOffset).ConfigureAwait(false);
+        await foreach (var name in ProjectionRows.NamesAsync(store, keys.Name).ConfigureAwait(false))
         {
-            await new SkippedEvents(new(store, new ProjectionKeys(journal.Keys.Name, name))).EraseAsync(ids)
+            await new SkippedEvents(new(store, new ProjectionKeys(keys.Name, name))).EraseAsync(ids)
                 .ConfigureAwait(false);
         }
 
         // A copy from another plugin announces all events in the first partition.
-        foreach (var partition in entities.Select(entity => entity.Partition).Union([journal.Keys.Partitions[0]]))
+        foreach (var partition in entities.Select(entity => entity.Partition).Union([keys.Partitions[0]]))
         {
             await WaitForTrimAsync(partition, indexed.Positions[partition.Number]).ConfigureAwait(false);
         }
@@ -54,10 +57,9 @@ internal sealed class Erasure(JournalAccess journal, StoreCalls store, IndexInte
     /// <returns>The head as it was before.</returns>
     private async Task<Found?> EmptyAsync(EntityKeys entity)
     {
-        await Task.WhenAll(journal.Writes.WhenDone(entity.Id), journal.Snapshots.WhenDone(entity.Id))
-            .ConfigureAwait(false);
+        await WhenWritten(entity.Id).ConfigureAwait(false);
         var head = await store.GetAsync(entity.Head).ConfigureAwait(false);
-        await new EventDeletion(store, entity, journal.Settings.InlineBytesMax).RunAsync(long.MaxValue)
+        await new EventDeletion(store, entity, JournalSettings.UsualInlineBytesMax).RunAsync(long.MaxValue)
             .ConfigureAwait(false);
         await new SnapshotRows(store, entity).DeleteAsync(SnapshotSelectionCriteria.Latest).ConfigureAwait(false);
         return head;
@@ -85,7 +87,7 @@ internal sealed class Erasure(JournalAccess journal, StoreCalls store, IndexInte
         var scan = new Scan(pages) { Limit = IndexCleaner.PagesAtOnce };
         await foreach (var rows in store.PagesAsync(scan).ConfigureAwait(false))
         {
-            await IndexCleaner.RemoveAsync(store, journal.Keys.Index, rows, one =>
+            await IndexCleaner.RemoveAsync(store, keys.Index, rows, one =>
                 one.LastOffset <= lastOffset && ids.Contains(one.PersistenceId))
                 .ConfigureAwait(false);
         }

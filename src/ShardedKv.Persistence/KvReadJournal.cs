@@ -59,8 +59,11 @@ public sealed class KvReadJournal :
     {
         EntityKeys[] entities = [.. persistenceIds.Distinct().Select(_journal.Keys.Of)];
         var open = await OpenAsync(isLive: false, cancellation).ConfigureAwait(false);
-        await new Erasure(_journal, open.Store with { Cancellation = cancellation }, open.Interest).RunAsync(entities)
-            .ConfigureAwait(false);
+        var erasure = new Erasure(_journal.Keys, open.Store with { Cancellation = cancellation }, open.Interest)
+        {
+            WhenWritten = id => Task.WhenAll(_journal.Writes.WhenDone(id), _journal.Snapshots.WhenDone(id)),
+        };
+        await erasure.RunAsync(entities).ConfigureAwait(false);
     }
 
     /// <summary>Each persistence ID that has, or once had, an event or a snapshot, and then each new one.</summary>

@@ -33,8 +33,8 @@ public sealed class FolderLayerTests
         // A request carries its caller, and a login is read from a request, so Http and Security are one row.
         ["ShardedKv.Node"] =
         [
-            [""], ["Scheduling"], ["Telemetry"], ["Metrics"], ["Door"], ["Journals"], ["Framing", "Admission"],
-            ["Certificates"], ["Http", "Security"], ["OpenApi"], ["Endpoints"], ["Server"], ["Settings"], ["Hosting"],
+            [""], ["Scheduling"], ["Telemetry"], ["Metrics"], ["Door"], ["Framing", "Admission"], ["Certificates"],
+            ["Http", "Security"], ["OpenApi"], ["Data"], ["Endpoints"], ["Server"], ["Settings"], ["Hosting"],
         ],
         ["ShardedKv.Cli"] =
         [

@@ -33,11 +33,12 @@ public sealed class LayeringTests
 
         // The engine is only for admission, and for obsolete members that take or return its MetaState. DoorTests
         // keeps HTTP free of it.
-        // The persistence plugin is only for the stored format of journals, whose events the HTTP API lists.
+        // The persistence plugin is for journals, projections and reminders, which the HTTP API shows and repairs.
+        // Backups are read to restore one entity or collection.
         ["ShardedKv.Node"] =
         [
             "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Storage", "ShardedKv.Actors", "ShardedKv.Hocon",
-            "ShardedKv.Http", "ShardedKv.Persistence", .. ActorRuntime,
+            "ShardedKv.Http", "ShardedKv.Persistence", "ShardedKv.Backups", .. ActorRuntime,
         ],
         ["ShardedKv.Cli"] =
         [

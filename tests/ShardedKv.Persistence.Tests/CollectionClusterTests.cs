@@ -80,7 +80,7 @@ public sealed class CollectionClusterTests
         await older.TransactAsync(
             attempt => Task.WhenAll(ids.Select((id, number) => Unique.PutAsync(attempt, id, new(0, number)))));
         await SkvAsync(cluster, 0, "backup", "--out", folder.Sub("global"));
-        await SkvAsync(cluster, 0, "migrate-collection", "items");
+        await SkvAsync(cluster, 0, "collection", "migrate", "items", "--yes");
         await SkvAsync(cluster, 0, "backup", "--out", folder.Sub("local"));
         Assert.Contains("\"format\": 1", await ManifestAsync("global"), StringComparison.Ordinal);
         Assert.Contains("\"format\": 2", await ManifestAsync("local"), StringComparison.Ordinal);
@@ -132,8 +132,8 @@ public sealed class CollectionClusterTests
         await UntilHealthAsync("an index of these collections cannot be built: items");
         Assert.Matches(
             "items +local +number +unique integer +building .*'twin'", await SkvAsync(cluster, 0, "collections"));
-        await SkvAsync(cluster, 0, "drop-index", "items", "number");
-        await SkvAsync(cluster, 1, "drop-index", "items", "number");
+        await SkvAsync(cluster, 0, "collection", "drop-index", "items", "number", "--yes");
+        await SkvAsync(cluster, 1, "collection", "drop-index", "items", "number", "--yes");
         await Items.DeleteAsync(client, "twin");
         await Unique.BuildIndexesAsync(client);
 
@@ -146,9 +146,9 @@ public sealed class CollectionClusterTests
         await UntilHealthAsync("two values share a unique field in these collections: items");
         Assert.Equal(await Unique.CountAsync(client), await Unique.FindAsync(client, ByNumber.All()).CountAsync());
 
-        Assert.Matches("would delete [0-9]+ values", await SkvAsync(cluster, 2, "drop-collection", "items"));
-        await SkvAsync(cluster, 0, "drop-collection", "items", "--yes");
-        await SkvAsync(cluster, 1, "migrate-collection", "items");
+        Assert.Matches("its [0-9]+ values", await SkvAsync(cluster, 0, "collection", "drop", "items", "--dry-run"));
+        await SkvAsync(cluster, 0, "collection", "drop", "items", "--yes");
+        await SkvAsync(cluster, 1, "collection", "migrate", "items", "--yes");
         await SkvAsync(cluster, 0, "restore", "--from", folder.Sub("backup"), "--overwrite");
         await Unique.PutAsync(client, "after", new(0, 99));
         Assert.Equal(21, await Unique.CountAsync(client, ByRound.Is(0)));

@@ -36,7 +36,7 @@ internal sealed class CollectionCare(IKvStore store, NodeCondition condition, IL
                NoteKind.FailedBuild => HealthWords.Finding(
                    "index-build-failing", HealthWords.Warning,
                    $"an index of these collections cannot be built: {listed}",
-                   "'skv collections' shows the error. Correct the value, or run 'skv drop-index'."),
+                   "'skv collections' shows the error. Correct the value, or run 'skv collection drop-index'."),
                NoteKind.Duplicate => HealthWords.Finding(
                    "index-duplicate", HealthWords.Warning,
                    $"two values share a unique field in these collections: {listed}",

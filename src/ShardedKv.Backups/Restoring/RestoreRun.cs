@@ -75,7 +75,8 @@ internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
                 BackupFailure.Refused,
                 $"the cluster and the backup both have the collection '{collection}', and a mix of the two would have "
                 + "wrong indexes. Nothing was changed. "
-                + "Restore into a new cluster, or run 'skv drop-collection' first.");
+                + "Restore into a new cluster, run 'skv collection drop' first, or restore only the collection with "
+                + "'skv collection restore'.");
         }
 
         if (written.Count == 0 && await AreEmptyAsync(all.RemoveRange(plans), cancellation).ConfigureAwait(false))

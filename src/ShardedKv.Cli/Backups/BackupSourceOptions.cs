@@ -6,13 +6,14 @@ using ShardedKv.Core.Operations;
 namespace ShardedKv.Cli.Backups;
 
 /// <summary>The options that say where backups are.</summary>
-internal sealed class BackupSourceOptions
+/// <param name="whenAbsent">Says what happens without them; null if they are required.</param>
+internal sealed class BackupSourceOptions(string? whenAbsent = null)
 {
     private readonly Option<string> _from = new("--from")
     {
         Description = "The directory that `skv backup` wrote, or the target of a cluster's scheduled backups: "
-            + "a directory or a URL like s3://bucket/prefix.",
-        Required = true,
+            + "a directory or a URL like s3://bucket/prefix." + (whenAbsent is null ? "" : $" {whenAbsent}"),
+        Required = whenAbsent is null,
         HelpName = "path",
     };
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using ShardedKv.Cli.Credentials;
 using ShardedKv.Cli.Files;
 using ShardedKv.Cli.Keys;
@@ -64,7 +65,7 @@ internal sealed class ExportVerb
             "export",
             "Write keys and values as JSON Lines, JSON or CSV. 'skv import' reads the result, with binary data, TTLs "
             + "and large values. CSV is safe to open in a spreadsheet. An export is not a snapshot of one instant; "
-            + "'skv backup' makes one. "
+            + "'skv backup' makes one. It names the journals, collections and queues that it leaves out. "
             + "An export to standard output cannot be resumed. Exit code 11 if its reader closes the pipe early.")
         {
             verb._out, verb._format, verb._prefix, verb._from, verb._to, verb._key64, verb._resume, verb._json,
@@ -90,6 +91,8 @@ internal sealed class ExportVerb
         var patience = DurationOption.Read("--timeout", arguments.GetValue(_timeout)!);
         using var client = new KvClient(_connection.Read(arguments) with { Timeout = patience });
         var check = ExportCheck.WarnAsync(_connection.Read(arguments), cancellation);
+        var finding = LeftOutData.FindAsync(
+            _connection.Read(arguments) with { Timeout = patience }, range, cancellation);
         var (start, end) = (ExportPosition.Beginning, ExportPosition.Beginning);
         try
         {
@@ -116,7 +119,13 @@ internal sealed class ExportVerb
         }
 
         await ExportCheck.FinishAsync(check, cancellation).ConfigureAwait(false);
-        var document = new Summary(format.Name, end.Keys, end.Bytes, start.Keys);
+        var leftOut = await finding.ConfigureAwait(false) is [_, ..] found ? found : null;
+        if (leftOut is not null && !arguments.GetValue(_json))
+        {
+            await ErrorOutput.WarnAsync(LeftOutData.WarningOf(leftOut)).ConfigureAwait(false);
+        }
+
+        var document = new Summary(format.Name, end.Keys, end.Bytes, start.Keys, leftOut);
         var summary = arguments.GetValue(_json)
             ? JsonSerializer.Serialize(document, JsonSerializerOptions.Web)
             : $"Exported {Amount.OfKeys(end.Keys, end.Bytes)} as {format.Name}.";
@@ -188,5 +197,10 @@ internal sealed class ExportVerb
         };
 
     /// <param name="ResumedAfter">How many of the keys an earlier run had written.</param>
-    private sealed record Summary(string Format, long Keys, long Bytes, long ResumedAfter);
+    private sealed record Summary(
+        string Format,
+        long Keys,
+        long Bytes,
+        long ResumedAfter,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] LeftOutData[]? LeftOut);
 }

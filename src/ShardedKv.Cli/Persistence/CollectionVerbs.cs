@@ -1,143 +1,163 @@
+using System.Buffers;
 using System.CommandLine;
-using ShardedKv.Cli.Credentials;
-using ShardedKv.Cli.Keys;
+using System.Text;
 using ShardedKv.Cli.Options;
 using ShardedKv.Cli.Terminal;
-using ShardedKv.Client;
-using ShardedKv.Core.Collections;
-using ShardedKv.Core.Requests;
-using ShardedKv.Core.Typed;
+using ShardedKv.Http.Json;
+using ShardedKv.Http.Routes;
 
 namespace ShardedKv.Cli.Persistence;
 
-/// <summary>The commands that list, migrate and drop typed collections and their indexes.</summary>
+/// <summary><c>skv collection</c> and its verbs.</summary>
 internal static class CollectionVerbs
 {
-    private const string Repeatable = " If it is interrupted, run it again.";
+    private const string Lines = " Each line has an ID, a tab and its value, escaped as 'skv scan' does.";
 
-    public static Command List() => Create(
-        new("collections", "List the collections. Shows their indexes, and what is wrong with them."),
-        async (client, _, cancellation) =>
-        {
-            var notes = await CollectionNotes.AllAsync(client, ReadTier.Linearizable, cancellation)
-                .ToLookupAsync(one => one.Collection, one => one.Note, cancellationToken: cancellation)
-                .ConfigureAwait(false);
-            var rows = await CollectionChanges.AllAsync(client, cancellation)
-                .SelectMany(one => RowsOf(one.Store.Name, one.Definition, [.. notes[one.Store.Name]]))
-                .ToListAsync(cancellation).ConfigureAwait(false);
-            return rows.Count == 0
-                ? "The store has no collections."
-                : TextTable.Of(["COLLECTION", "LAYOUT", "INDEX", "KIND", "STATE", "PROBLEM"], rows).TrimEnd();
-        });
+    private static readonly (string, string?) Whole = (QueryNames.Whole, "true");
 
-    public static Command Migrate() => Change(
-        new(
-            "migrate-collection",
-            "Give an older collection local indexes. They are faster. It serves meanwhile, but from "
-            + "the start, programs with older packages can no longer put or look up. This cannot be undone."
-            + Repeatable),
-        async (store, _, cancellation) =>
-            await new CollectionChanges(store).MigrateAsync(cancellation).ConfigureAwait(false)
-                ? "The collection has been migrated."
-                : "The collection has local indexes already.");
-
-    public static Command DropIndex()
+    public static Command Create() => new("collection", "Read, change, export, restore or drop a collection.")
     {
-        var index = new Argument<string>("index") { Description = "The index's name." };
-        var command = Change(
-            new(
-                "drop-index",
-                "Remove an index of a collection. The values stay. A program that still defines the index adds it "
-                + "again. Exit code 1 if there is no such index." + Repeatable),
-            async (store, arguments, cancellation) => await new CollectionChanges(store)
-                .DropIndexAsync(arguments.GetValue(index)!, cancellation).ConfigureAwait(false)
-                    ? "The index has been dropped."
-                    : throw new UsageException(
-                        "The collection has no such index. See 'skv collections'.", ExitCode.Failed));
-        command.Arguments.Add(index);
-        return command;
-    }
-
-    public static Command Drop()
-    {
-        var yes = new Option<bool>("--yes") { Description = "Delete the values. Without this, they are only counted." };
-        return Change(
-            new("drop-collection", "Delete a collection and its values." + Repeatable) { yes },
-            async (store, arguments, cancellation) =>
-            {
-                var count = new Scan(store.Keys.Values) { Content = ScanContent.Count };
-                var values = ((Scanned)await store.Whole.SendAsync(count, cancellation).ConfigureAwait(false)).Count;
-                if (!arguments.GetValue(yes))
-                {
-                    throw new UsageException($"This would delete {values} values for good. To do so, add --yes.");
-                }
-
-                await new CollectionChanges(store).DropAsync(cancellation).ConfigureAwait(false);
-                return $"The collection and its {values} values have been deleted.";
-            });
-    }
-
-    private static IEnumerable<string[]> RowsOf(string name, StoredCollection definition, CollectionNote[] notes) =>
-        definition.Indexes.Cast<StoredIndex?>().DefaultIfEmpty().Select(index => (string[])
-        [
-            MessageText.Cell(name),
-            definition.Layout.ToString().ToLowerInvariant(),
-            index?.Name ?? "",
-            index?.Kind ?? "",
-            index is null ? "" : index.IsComplete ? "complete" : "building",
-            MessageText.Cell(
-                string.Join(
-                    ' ',
-                    notes.Where(note => note.Index == "" || note.Index == index?.Name).Select(note => note.Text)
-                        .Concat(AdviceFor(definition.Layout)))),
-        ]);
-
-    private static string[] AdviceFor(CollectionLayout layout) => layout switch
-    {
-        CollectionLayout.Migrating => ["Unless it is still running, repeat 'skv migrate-collection'."],
-        CollectionLayout.Dropping => ["Unless it is still running, repeat 'skv drop-collection'."],
-        _ => [],
+        List(),
+        Find(),
+        Get(),
+        Put(),
+        DataRepairVerb.Of("delete", RepairRoutes.DeleteValue),
+        TransferVerbs.OfCollection.Export(),
+        TransferVerbs.OfCollection.Import(),
+        TransferVerbs.OfCollection.Restore(),
+        DataRepairVerb.Of("drop-index", RepairRoutes.DropIndex),
+        DataRepairVerb.Of("drop", RepairRoutes.DropCollection),
+        DataRepairVerb.Of("migrate", RepairRoutes.MigrateCollection),
     };
 
-    private static Command Change(
-        Command command, Func<CollectionStore, ParseResult, CancellationToken, Task<string>> change)
+    private static Command List() => Listing(
+        new("list", JournalRoutes.Values, "Print the values in the order of their IDs." + Lines, QueryNames.Index,
+            QueryNames.Is),
+        _ => []);
+
+    private static Command Find()
     {
-        var name = new Argument<string>("name")
+        var verb = new RouteVerb(
+            "find",
+            JournalRoutes.Values,
+            "Look values up in an index. Exit code 1 if none is found." + Lines,
+            QueryNames.Index,
+            QueryNames.Is);
+        var index = new Argument<string>("index") { Description = "The index's name, as 'skv collections' shows it." };
+        var field = new Argument<string?>("field")
         {
-            Description = "The collection's name as 'skv collections' shows it, with the prefix of its view.",
+            Description = "Such as dave, 17, true or 2027-01-31T14:05:00Z. A tuple is a JSON list, which may leave out "
+                + "its last items. Without a field, only the options limit the values.",
+            Arity = ArgumentArity.ZeroOrOne,
         };
-        command.Arguments.Add(name);
-        return Create(command, async (client, arguments, cancellation) =>
-        {
-            var store = new CollectionStore(client, new(TextKeys.Of(arguments.GetValue(name)!)));
-            return await store.ReadDefinitionAsync(cancellation).ConfigureAwait(false)
-                is null or { Layout: CollectionLayout.Dropped }
-                ? throw new UsageException("The store has no such collection. See 'skv collections'.", ExitCode.Failed)
-                : await change(store, arguments, cancellation).ConfigureAwait(false);
-        });
+        verb.Command.Arguments.Add(index);
+        verb.Command.Arguments.Add(field);
+        return Listing(verb, arguments => arguments.GetValue(index) is { Length: > 0 } name
+            ? [(QueryNames.Index, name), (QueryNames.Is, arguments.GetValue(field))]
+            : throw new UsageException("The index's name is empty."));
     }
 
-    /// <param name="run">Returns the text to print.</param>
-    private static Command Create(Command command, Func<KvClient, ParseResult, CancellationToken, Task<string>> run)
+    private static Command Listing(RouteVerb route, Func<ParseResult, (string, string?)[]> lookup)
     {
-        var (connection, timeout) = (new ConnectionOptions(), SharedOptions.Timeout("How long to try each step."));
-        connection.AddTo(command);
-        command.Options.Add(timeout);
-        command.SetAction(async (arguments, cancellation) =>
+        var limit = WholeNumber.Option<int>("--limit", "Print at most this many values.", 1);
+        var csv = new Option<bool>("--csv")
         {
-            var patience = DurationOption.Read("--timeout", arguments.GetValue(timeout)!);
-            using var client = new KvClient(connection.Read(arguments) with { Timeout = patience });
-            try
+            Description = "Print CSV that is safe to open in a spreadsheet, as 'skv export' does.",
+        };
+        route.Command.Options.Add(limit);
+        route.Command.Options.Add(csv);
+        var verb = new PageVerb(route);
+        route.Command.SetAction(async (arguments, cancellation) =>
+        {
+            var (wanted, left) = (arguments.GetValue(limit) ?? int.MaxValue, arguments.GetValue(limit) ?? int.MaxValue);
+            Func<ValueDocument, string> lineOf = (arguments.GetValue(csv), verb.Report.WantsJson(arguments)) switch
             {
-                await Output.LineAsync(await run(client, arguments, cancellation).ConfigureAwait(false))
+                (true, true) => throw new UsageException("Give only one of --csv and --json."),
+                (true, _) => CsvLineOf,
+                (_, true) => value => MessageText.Report(
+                    Encoding.UTF8.GetString(ContractJson.Line(value, ContractJson.Types.ValueDocument).Span)),
+                _ => LineOf,
+            };
+            var pages = verb.PagesAsync(
+                arguments, ContractJson.Types.ValuesDocument, (QueryNames.After, page => left > 0 ? page.Next : null),
+                cancellation,
+                [.. lookup(arguments), Whole, (QueryNames.Limit, $"{Math.Min(wanted, JournalRoutes.RowsMax)}")]);
+            await foreach (var (number, page) in pages.Index().ConfigureAwait(false))
+            {
+                var head = number == 0 && arguments.GetValue(csv) ? "\uFEFFid,value,id64,value64\n" : "";
+                await Output.BytesAsync(
+                    Encoding.UTF8.GetBytes(head + string.Concat(page.Values.Take(left).Select(lineOf))))
                     .ConfigureAwait(false);
+                left -= Math.Min(left, page.Values.Length);
+                await (number == 0 && page.Unindexed is { } ids
+                    ? ErrorOutput.WarnAsync($"The application has yet to index these values, which may match too: "
+                        + $"{string.Join(", ", ids)}.")
+                    : Task.CompletedTask).ConfigureAwait(false);
             }
-            catch (Exception failure) when (failure is KvException or ArgumentException)
-            {
-                var code = failure is KvException { Reply: { } reply } ? StoreVerb.Code(reply) : ExitCode.Refused;
-                throw new UsageException(failure.Message, code);
-            }
+
+            return left < wanted || lookup(arguments) is []
+                ? (int)ExitCode.Ok
+                : throw new UsageException("No value was found.", ExitCode.Failed);
         });
-        return command;
+        return route.Command;
+    }
+
+    private static Command Get()
+    {
+        var verb = new PageVerb(new(
+            "get",
+            JournalRoutes.Values,
+            "Print one value. A file or a pipe gets its exact bytes. --json adds its revision and its indexed fields. "
+            + "Exit code 1 if there is none.",
+            [.. JournalRoutes.Values.QueryNames.Where(name => name != QueryNames.Collection)]));
+        var id = new Argument<string>("id") { Description = DataParameters.ValueId.Description };
+        verb.Verb.Command.Arguments.Add(id);
+        verb.Verb.Command.SetAction(async (arguments, cancellation) =>
+        {
+            var value = await verb.PagesAsync(
+                    arguments, ContractJson.Types.ValuesDocument, (QueryNames.After, _ => null), cancellation,
+                    (QueryNames.Is, arguments.GetValue(id)), Whole)
+                .SelectMany(page => page.Values).FirstOrDefaultAsync(cancellation).ConfigureAwait(false)
+                ?? throw new UsageException(
+                    $"The collection has no value '{arguments.GetValue(id)}'.", ExitCode.Failed);
+            await (Console.IsOutputRedirected && !verb.Report.WantsJson(arguments)
+                ? Output.BytesAsync(PayloadView.BytesOf(value))
+                : verb.Report.PrintAsync(
+                    arguments, value, ContractJson.Types.ValueDocument, one => PayloadView.Of(one) + "\n"))
+                .ConfigureAwait(false);
+        });
+        return verb.Verb.Command;
+    }
+
+    private static Command Put()
+    {
+        var (repair, input) = (new DataRepairVerb("put", RepairRoutes.PutValue), new ValueInput());
+        input.AddTo(repair.Verb.Command);
+        repair.Verb.Command.SetAction(async (arguments, cancellation) =>
+        {
+            using var value = new MemoryStream(await input.ReadAsync(arguments, cancellation).ConfigureAwait(false));
+            return await repair.RunAsync(arguments, repair.Verb, value, cancellation).ConfigureAwait(false);
+        });
+        return repair.Verb.Command;
+    }
+
+    private static string LineOf(ValueDocument value)
+    {
+        var text = new ArrayBufferWriter<byte>();
+        PrintableText.Write(text, Encoding.UTF8.GetBytes(value.Id));
+        text.Write("\t"u8);
+        PrintableText.Write(
+            text,
+            value.Protobuf is { } fields
+                ? Encoding.UTF8.GetBytes(string.Join(' ', fields.Split('\n', StringSplitOptions.TrimEntries)))
+                : PayloadView.BytesOf(value).Span);
+        return Encoding.UTF8.GetString(text.WrittenSpan) + "\n";
+    }
+
+    private static string CsvLineOf(ValueDocument value)
+    {
+        var id = CsvCells.Of(Encoding.UTF8.GetBytes(value.Id), mayBeNegative: false);
+        var payload = CsvCells.Of(PayloadView.BytesOf(value).Span, mayBeNegative: true);
+        return $"{id.Text},{payload.Text},{id.Base64},{payload.Base64}\n";
     }
 }

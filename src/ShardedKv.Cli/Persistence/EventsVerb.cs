@@ -34,7 +34,8 @@ internal sealed class EventsVerb
             "events",
             "Print the events of a persistent actor. Each line has the sequence number, the time, the manifest, the tags "
             + "and the serialized event, separated by tabs and escaped as 'skv scan' does. "
-            + "Exit code 1 if the persistence ID is unknown.")
+            + "'skv entity show' is easier to read, and has the snapshots. Exit code 1 if the persistence ID is "
+            + "unknown.")
         {
             verb._id,
             verb._from,

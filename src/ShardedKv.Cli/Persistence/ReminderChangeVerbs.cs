@@ -4,30 +4,38 @@ using ShardedKv.Cli.Keys;
 using ShardedKv.Cli.Options;
 using ShardedKv.Cli.Terminal;
 using ShardedKv.Client;
-using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Typed;
+using ShardedKv.Http.Problems;
+using ShardedKv.Http.Routes;
+using ShardedKv.Node.Data;
 using ShardedKv.Persistence.Formats;
 using ShardedKv.Persistence.Reminders;
 
 namespace ShardedKv.Cli.Persistence;
 
-/// <summary><c>skv retry-reminders</c> and <c>skv cancel-reminder</c>.</summary>
+/// <summary><c>skv retry-reminders</c> and <c>skv cancel-reminder</c>. Scripts rely on their output, and on their
+/// asking nothing, so they stay beside <c>skv reminder</c>.</summary>
 internal static class ReminderChangeVerbs
 {
-    private const int ChangesAtOnce = 64;
-
     public static Command Retry() => Create(
         new("retry-reminders", "Have failed reminders delivered again. Prints their number. Exit code 1 if it is 0."),
         new("--name") { Description = "Only this reminder, and not all failed ones." },
-        change => change.RetryAsync());
+        RepairRoutes.RetryReminders,
+        ReminderCalls.RetryAsync);
 
     public static Command Cancel() => Create(
         new("cancel-reminder", "Delete a waiting or failed reminder. Exit code 1 if there is none."),
         new("--name") { Description = "The reminder's name.", Required = true },
-        change => change.CancelAsync(searches: true));
+        RepairRoutes.CancelReminder,
+        async (store, keys, name, cancellation) => await store.TransactAsync(
+            attempt => new ReminderChange(attempt, keys, name!).CancelAsync(searches: true), cancellation)
+                .ConfigureAwait(false) ? 1 : 0);
 
-    private static Command Create(Command command, Option<string?> name, Func<ReminderChange, Task<bool>> change)
+    /// <param name="change">Does the same with plain requests, for a node of a release that lacks the route.</param>
+    private static Command Create(
+        Command command, Option<string?> name, HttpRoute route,
+        Func<IKvStore, ReminderKeys, string?, CancellationToken, Task<long>> change)
     {
         var queue = new Argument<string>("queue") { Description = "The queue's name, as 'skv reminders' shows it." };
         var (connection, timeout) = (new ConnectionOptions(), SharedOptions.Timeout("How long to try each change."));
@@ -42,19 +50,20 @@ internal static class ReminderChangeVerbs
             try
             {
                 var keys = new ReminderKeys(TextKeys.CheckedName(arguments.GetValue(queue)!, "a queue"));
-                var failed = new Scan(KeyRange.Prefix(keys.Failed(""))) { Content = ScanContent.Keys };
-                var names = arguments.GetValue(name) is { } given
-                    ? AsyncEnumerable.Repeat(given, 1)
-                    : KvStore.Of(client).RowsAsync(failed, cancellation)
-                        .Select(row => ReminderKeys.OwnerOf(keys.NameOfRow(row.Key))).Distinct();
-                var count = 0;
-                await foreach (var some in names.Chunk(ChangesAtOnce).ConfigureAwait(false))
+                var given = arguments.GetValue(name);
+                var target = route.TargetWith(
+                    (QueryNames.Queue, arguments.GetValue(queue)),
+                    (QueryNames.Name, given is null ? null : Uri.EscapeDataString(given)),
+                    (QueryNames.Confirm, route.TakesInQuery(QueryNames.Confirm) ? "true" : null),
+                    (QueryNames.Progress, "true"));
+                using var repairs = new RepairClient(connection.Read(arguments), patience);
+                var count = await repairs.RepairAsync(target, null, cancellation).ConfigureAwait(false) switch
                 {
-                    var changes = some.Select(one =>
-                        client.TransactAsync(attempt => change(new(attempt, keys, one)), cancellation));
-                    count += (await Task.WhenAll(changes).ConfigureAwait(false)).Count(isChanged => isChanged);
-                }
-
+                    { Problem: null, Count: var changed } => changed,
+                    { Problem.Type: var type } when type == ProblemTypes.NoSuchData.Uri => 0,
+                    { Problem.Status: 404 } => await change(client, keys, given, cancellation).ConfigureAwait(false),
+                    { Problem: { } problem } => throw RepairClient.FailureOf(problem),
+                };
                 await Output.LineAsync($"{count}").ConfigureAwait(false);
                 return count > 0 ? (int)ExitCode.Ok : throw new UsageException(
                     "No reminder matches. 'skv reminders' lists the queues and their reminders.", ExitCode.Failed);

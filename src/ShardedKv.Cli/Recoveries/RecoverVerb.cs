@@ -44,14 +44,6 @@ internal sealed class RecoverVerb
         return command;
     }
 
-    private static async Task<bool> ConfirmAsync(CancellationToken cancellation)
-    {
-        await Console.Error.WriteAsync($"Type '{Consent}' to go on: ").ConfigureAwait(false);
-        var line = await Task.Run(Console.In.ReadLine, CancellationToken.None).WaitAsync(cancellation)
-            .ConfigureAwait(false);
-        return string.Equals(line?.Trim(), Consent, StringComparison.OrdinalIgnoreCase);
-    }
-
     private static string Json(RecoveryPlan plan) => Encoding.UTF8.GetString(
         ContractJson.Write(RecoveryPlanDocument.Of(plan), ContractJson.Types.RecoveryPlanDocument)) + "\n";
 
@@ -69,7 +61,7 @@ internal sealed class RecoverVerb
 
         // The plan belongs to the question, and stays visible when the result is redirected.
         await Console.Error.WriteLineAsync(MessageText.Report(RecoveryText.Plan(plan))).ConfigureAwait(false);
-        if (!arguments.GetValue(_yes) && !await ConfirmAsync(cancellation).ConfigureAwait(false))
+        if (!arguments.GetValue(_yes) && !await Question.AskAsync(Consent, cancellation).ConfigureAwait(false))
         {
             await ErrorOutput.LineAsync("Not confirmed, so nothing was changed. In a script, use --yes.")
                 .ConfigureAwait(false);

@@ -92,7 +92,13 @@ internal static class AccessText
     {
         var prefix = new ArrayBufferWriter<byte>();
         PrintableText.Write(prefix, (grant.Prefix?.Bytes ?? grant.Prefix64?.Bytes ?? default).Span);
-        var keys = prefix.WrittenCount == 0 ? "all keys" : $"'{Encoding.UTF8.GetString(prefix.WrittenSpan)}'";
+        var keys = grant switch
+        {
+            { Journal: { } name } => $"the journal '{name}'",
+            { Collection: { } name } => $"the collection '{MessageText.Cell(name)}'",
+            { Queue: { } name } => $"the queue '{name}'",
+            _ => prefix.WrittenCount == 0 ? "all keys" : $"'{Encoding.UTF8.GetString(prefix.WrittenSpan)}'",
+        };
         return $"{List(grant.Rights)} on {keys}";
     }
 

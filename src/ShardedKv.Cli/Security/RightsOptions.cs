@@ -14,11 +14,24 @@ internal sealed class RightsOptions
         Right("--lock", "Use the locks"),
     ];
 
+    private readonly Option<string[]>[] _parts =
+    [
+        Part("--read-journal", "Read this journal and its projections"),
+        Part("--write-journal", "Change this journal and its projections"),
+        Part("--read-collection", "Read this collection"),
+        Part("--write-collection", "Change this collection"),
+        Part("--read-queue", "Read this queue of reminders"),
+        Part("--write-queue", "Change this queue of reminders"),
+    ];
+
     private readonly Option<bool>[] _permissions =
     [
         new("--monitor") { Description = "See the cluster's status and metrics." },
         new("--operate") { Description = "Move shards, change groups, drain nodes and recover the cluster." },
-        new("--backup") { Description = "Back up and restore. This also needs rights on all keys." },
+        new("--backup")
+        {
+            Description = "Back up and restore. This also needs rights on all keys, or on the part to restore.",
+        },
         new("--administer") { Description = "Manage users, roles and tokens." },
     ];
 
@@ -29,7 +42,7 @@ internal sealed class RightsOptions
 
     public Command AddTo(Command command)
     {
-        Array.ForEach<Option>([.. _rights, .. _permissions, _key64], command.Options.Add);
+        Array.ForEach<Option>([.. _rights, .. _parts, .. _permissions, _key64], command.Options.Add);
         return command;
     }
 
@@ -40,8 +53,27 @@ internal sealed class RightsOptions
         from right in _rights
         from prefix in (call.Value(right) ?? []).Distinct()
         let bytes = prefix.Length == 0 ? [] : SharedOptions.KeyOf(prefix, call.Value(_key64)).Span.ToArray()
-        select new GrantDocument { Prefix64 = new Base64Bytes(bytes), Rights = [WordOf(right)] }
+        select new GrantDocument { Prefix64 = new Base64Bytes(bytes), Rights = [WordOf(right)] },
+        ..
+        from option in _parts
+        from name in (call.Value(option) ?? []).Distinct()
+        let words = WordOf(option).Split('-')
+        select new GrantDocument
+        {
+            Journal = words[1] == "journal" ? name : null,
+            Collection = words[1] == "collection" ? name : null,
+            Queue = words[1] == "queue" ? name : null,
+            Rights = [words[0]],
+        }
     ];
+
+    private static Option<string[]> Part(string name, string action) => new(name)
+    {
+        Description = name.StartsWith("--write", StringComparison.Ordinal)
+            ? $"{action}. A repair also needs the right to read it. May be repeated."
+            : $"{action}. May be repeated.",
+        HelpName = "name",
+    };
 
     private static string WordOf(Option option) => option.Name.TrimStart('-');
 

@@ -40,7 +40,7 @@ internal sealed class RoleVerbs
             await run(call).ConfigureAwait(false);
 
             // An unset shell variable gives an empty prefix, too.
-            if (_rights.Grants(call).Any(grant => grant.Prefix64!.Bytes.IsEmpty))
+            if (_rights.Grants(call).Any(grant => grant.Prefix64 is { Bytes.IsEmpty: true }))
             {
                 await ErrorOutput.LineAsync("The empty prefix stands for all keys.").ConfigureAwait(false);
             }

@@ -101,7 +101,7 @@ internal sealed class ReportVerb
             NodeAnswer.Answered { IsSuccess: true } answer => answer.Body,
             NodeAnswer.Answered refused => throw new UsageException(refused.Words, refused.Status switch
             {
-                400 or 401 or 403 => ExitCode.Refused,
+                400 or 401 or 403 or 409 => ExitCode.Refused,
                 404 => ExitCode.Failed,
                 _ => ExitCode.Unavailable,
             }),

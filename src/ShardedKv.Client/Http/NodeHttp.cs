@@ -160,19 +160,34 @@ internal sealed class NodeHttp : IDisposable
     /// <param name="refused">Called instead when the node does not give it.</param>
     /// <returns>What was called has returned.</returns>
     /// <exception cref="OperationCanceledException">The caller gave up.</exception>
+    public Task<T> ReadAsync<T>(
+        Uri node, string target, Func<Stream, CancellationToken, Task<T>> read, Func<NodeAnswer, T> refused,
+        CancellationToken cancellation) =>
+        ReadAsync(node, new LongRequest(HttpMethod.Get, target), read, refused, cancellation);
+
+    /// <inheritdoc cref="ReadAsync{T}(Uri, string, Func{Stream, CancellationToken, Task{T}}, Func{NodeAnswer, T}, CancellationToken)"/>
     public async Task<T> ReadAsync<T>(
-        Uri node, string target, Func<Stream, CancellationToken, Task<T>> read, Func<NodeAnswer, T> refused, CancellationToken cancellation)
+        Uri node,
+        LongRequest request,
+        Func<Stream, CancellationToken, Task<T>> read,
+        Func<NodeAnswer, T> refused,
+        CancellationToken cancellation)
     {
+        var (target, silenceMax) = (request.Target, request.SilenceMax);
         var (token, noToken) = await TokenAsync(node, rejected: null, SilenceMax, cancellation).ConfigureAwait(false);
         if (noToken is not null)
         {
             return refused(noToken);
         }
 
-        using var message = new HttpRequestMessage(HttpMethod.Get, NodeAddress.Resolve(node, target));
+        using var message = new HttpRequestMessage(request.Method, NodeAddress.Resolve(node, target));
         Authorize(message, token);
         using var silence = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        silence.CancelAfter(SilenceMax);
+        silence.CancelAfter(silenceMax);
+        message.Content = request.Body?.Invoke(() => silence.CancelAfter(silenceMax));
+
+        // A node that refuses the request then says so before a long body is sent.
+        message.Headers.ExpectContinue = message.Content is null ? null : true;
         try
         {
             using var response = await _http.SendAsync(message, HttpCompletionOption.ResponseHeadersRead, silence.Token)
@@ -183,7 +198,7 @@ internal sealed class NodeHttp : IDisposable
                 return refused(ForeignAnswers.Judge(node, target, WithAdvice(refusal)));
             }
 
-            if (response.Content.Headers.ContentType?.MediaType is not (null or "application/octet-stream"))
+            if (response.Content.Headers.ContentType?.MediaType is { } type && !request.MediaTypes.Contains(type))
             {
                 return refused(ForeignAnswers.Success(node, (int)response.StatusCode));
             }
@@ -191,12 +206,13 @@ internal sealed class NodeHttp : IDisposable
             var stream = await response.Content.ReadAsStreamAsync(silence.Token).ConfigureAwait(false);
             await using (stream.ConfigureAwait(false))
             {
-                return await read(new HeardStream(stream, () => silence.CancelAfter(SilenceMax)), silence.Token).ConfigureAwait(false);
+                return await read(new HeardStream(stream, () => silence.CancelAfter(silenceMax)), silence.Token)
+                    .ConfigureAwait(false);
             }
         }
         catch (Exception failure) when (IsOfNode(failure, cancellation))
         {
-            return refused(new NodeAnswer.Lost(Words(node, failure, SilenceMax)));
+            return refused(new NodeAnswer.Lost(Words(node, failure, silenceMax)));
         }
     }
 

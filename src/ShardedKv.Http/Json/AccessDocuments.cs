@@ -109,14 +109,26 @@ internal sealed class RoleChangeDocument
     public int? RateLimit { get; set; }
 }
 
-[Document("Grant", "Rights on the keys and locks that begin with `prefix` or `prefix64`.", IsClosed = true)]
+[Document(
+    "Grant",
+    "Rights on the keys and locks that begin with a prefix, or on one journal, collection or queue.",
+    IsClosed = true)]
 internal sealed class GrantDocument
 {
     [Field("The prefix, if it is UTF-8. The empty prefix covers everything.")]
     public Utf8Text? Prefix { get; set; }
 
-    [Field("The prefix in base64url.")]
+    [Field("The prefix in base64url. Beside the name of a journal, collection or queue, it is opaque and optional.")]
     public Base64Bytes? Prefix64 { get; set; }
+
+    [Field("The name of a journal. The rights also cover its projections.")]
+    public string? Journal { get; set; }
+
+    [Field("The name of a collection, with the prefix of its view.")]
+    public string? Collection { get; set; }
+
+    [Field("The name of a queue of reminders.")]
+    public string? Queue { get; set; }
 
     [Field("The rights.", Words = ["read", "write", "lock"])]
     [JsonRequired]

@@ -40,4 +40,7 @@ internal sealed class ErrorDocument
 
     [Field("True if this node refuses all writes. Send the write to another node instead of retrying it here.")]
     public bool? NodeRefusesWrites { get; set; }
+
+    [Field("With `unconfirmed`, the restore point that the plan is about. Pass it as `at` together with `confirm`.")]
+    public string? At { get; set; }
 }

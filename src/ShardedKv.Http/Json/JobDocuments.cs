@@ -28,6 +28,9 @@ internal sealed class ReminderQueueDocument
     [JsonRequired]
     public long FailedCount { get; set; }
 
+    [Field("True while the queue is paused.")]
+    public bool? Paused { get; set; }
+
     [Field("The waiting reminders whose attempts come first.")]
     [JsonRequired]
     public ReminderDocument[] Waiting { get; set; } = [];
@@ -37,7 +40,7 @@ internal sealed class ReminderQueueDocument
     public ReminderDocument[] Failed { get; set; } = [];
 }
 
-[Document("Reminder", "An occurrence of a reminder, without its message.")]
+[Document("Reminder", "An occurrence of a reminder.")]
 internal sealed class ReminderDocument
 {
     [Field("The reminder's name.")]
@@ -57,6 +60,25 @@ internal sealed class ReminderDocument
 
     [Field("Why the last of them has failed.")]
     public string? Error { get; set; }
+
+    [Field("Its message. A list of reminders leaves it out.")]
+    public PayloadDocument? Message { get; set; }
+}
+
+[Document("ReminderDetail", "The occurrences of one reminder.")]
+internal sealed class ReminderDetailDocument
+{
+    [Field("True while its queue is paused.")]
+    [JsonRequired]
+    public bool Paused { get; set; }
+
+    [Field("Its next occurrence, and the failed ones that are being retried.")]
+    [JsonRequired]
+    public ReminderDocument[] Waiting { get; set; } = [];
+
+    [Field("The occurrences that have used up their attempts.")]
+    [JsonRequired]
+    public ReminderDocument[] Failed { get; set; } = [];
 }
 
 [Document("Projections", "One page of a journal's projections, by name.")]
@@ -94,4 +116,50 @@ internal sealed class ProjectionDocument
 
     [Field("Why its read model may be incomplete or wrong although it goes on.")]
     public string? Warning { get; set; }
+}
+
+[Document("ProjectionDetail", "A projection's definition, and what stops it.")]
+internal sealed class ProjectionDetailDocument
+{
+    [Field("How far it has got.")]
+    [JsonRequired]
+    public ProjectionDocument Status { get; set; } = new();
+
+    [Field("The tag that it follows. Absent if it gets all events.")]
+    public string? Tag { get; set; }
+
+    [Field("What the keys and collections of its read model begin with. Absent if it names none.")]
+    public string? ReadModelPrefix { get; set; }
+
+    [Field("The version of the members that run it.")]
+    public int Version { get; set; }
+
+    [Field("The number of its slices.")]
+    [JsonRequired]
+    public int Slices { get; set; }
+
+    [Field("The errors that hold up its slices.")]
+    [JsonRequired]
+    public FailedEventDocument[] Stops { get; set; } = [];
+
+    [Field("One page of the events that it has skipped, in the order of their offsets and without their content.")]
+    [JsonRequired]
+    public FailedEventDocument[] Skipped { get; set; } = [];
+
+    [Field("Pass this as `from` to get the next page of those. Absent on the last page.")]
+    public long? Next { get; set; }
+}
+
+[Document("FailedEvent", "An error of a projection, and the event that has caused it.")]
+internal sealed class FailedEventDocument
+{
+    [Field("The error. One that stops the projection has the exception's stack trace and inner exceptions.")]
+    [JsonRequired]
+    public string Error { get; set; } = "";
+
+    [Field("The event. Absent if the error is about none.")]
+    public EventDocument? Event { get; set; }
+
+    [Field("When the event was skipped.")]
+    public DateTimeOffset? SkippedAt { get; set; }
 }

@@ -34,6 +34,9 @@ internal sealed record Problem(ProblemType Type, string Detail)
     /// <summary>Set when a range delete is refused after it has deleted keys: their number.</summary>
     public long? Count { get; private init; }
 
+    /// <summary>Set when a restore is not confirmed yet: the id of the point that its plan is about.</summary>
+    public string? At { get; init; }
+
     /// <summary>Set with 507 only, if the cause is the node's setting and not a full disk.</summary>
     public bool NodeRefusesWrites { get; init; }
 
@@ -68,7 +71,7 @@ internal sealed record Problem(ProblemType Type, string Detail)
     /// <returns>The same with another detail.</returns>
     public Problem Saying(string detail) => detail == Detail ? this : this with { Detail = detail, _body = null };
 
-    private ReadOnlyMemory<byte> Write()
+    public ErrorDocument ToDocument()
     {
         var document = new ErrorDocument
         {
@@ -77,6 +80,7 @@ internal sealed record Problem(ProblemType Type, string Detail)
             Status = Status,
             Detail = Detail,
             Count = Count,
+            At = At,
             NodeRefusesWrites = NodeRefusesWrites ? true : null,
             Revision = Current?.Revision.Value,
             Value64 = Current?.Value is { } value ? new Base64Bytes(value) : null,
@@ -86,8 +90,13 @@ internal sealed record Problem(ProblemType Type, string Detail)
             (document.Key, document.Key64) = BytesJson.Split(key.Memory);
         }
 
+        return document;
+    }
+
+    private ReadOnlyMemory<byte> Write()
+    {
         var text = new ArrayBufferWriter<byte>();
-        ContractJson.Append(text, document, ContractJson.Types.ErrorDocument);
+        ContractJson.Append(text, ToDocument(), ContractJson.Types.ErrorDocument);
         return ReadableJson.SafeInPages(text.WrittenSpan.ToArray());
     }
 }

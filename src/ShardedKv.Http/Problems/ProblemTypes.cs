@@ -204,6 +204,7 @@ internal static class ProblemTypes
     public static readonly ProblemType TwoConditions = Invalid(400, "two-conditions", "More than one condition");
     public static readonly ProblemType TwoKeys = Invalid(400, "two-keys", "The key is given twice");
     public static readonly ProblemType UnknownAsIs = Invalid(400, "unknown-as-is", "Unknown value of as-is");
+    public static readonly ProblemType UnknownChoice = Invalid(400, "unknown-choice", "Unknown value of a parameter");
     public static readonly ProblemType UnknownContent = Invalid(400, "unknown-content", "Unknown content");
     public static readonly ProblemType UnknownFull = Invalid(400, "unknown-full", "Unknown value of full");
     public static readonly ProblemType UnknownOrder = Invalid(400, "unknown-order", "Unknown order");
@@ -219,6 +220,13 @@ internal static class ProblemTypes
     public static readonly ProblemType NoSuchShard =
         Invalid(404, "no-such-shard", "No such shard",
             "the newest configuration has no shard with this number, or with `as-is`, the node has none.");
+    public static readonly ProblemType NoSuchData = Invalid(
+        404, "no-such-data", "Not found", "the store does not have what the request names. `detail` says what.");
+    public static readonly ProblemType Unconfirmed = Invalid(
+        409, "unconfirmed", "Not confirmed yet",
+        "nothing was changed. `detail` says what the request would do, and with `confirm=true` it does so.");
+    public static readonly ProblemType DataRefused = Invalid(
+        409, "data-refused", "Refused", "the request does not fit the stored data. `detail` says why.");
     public static readonly ProblemType CutGone =
         Invalid(410, "cut-gone", "The cut is gone", "no node keeps the shard for this cut any more; take a new cut.");
     public static readonly ProblemType MethodNotAllowed = Invalid(405, "method-not-allowed", "Method not allowed");

@@ -1,9 +1,12 @@
 using System.Collections.Immutable;
 using ShardedKv.Http.Json;
+using ShardedKv.Http.Problems;
+using static ShardedKv.Http.Routes.DataParameters;
 
 namespace ShardedKv.Http.Routes;
 
-/// <summary>The routes that read the events of Akka.Persistence, and the state of projections and reminders.</summary>
+/// <summary>The routes that read journals, projections, reminders and collections. None loads a class of the
+/// application.</summary>
 internal static class JournalRoutes
 {
     public const string UsualJournal = "default";
@@ -18,19 +21,20 @@ internal static class JournalRoutes
     /// <summary>A longer payload is cut off, so that a page of events stays small.</summary>
     public const int PayloadBytesMax = 8 << 10;
 
-    private const string Rights = "The caller needs the right to read all keys.";
+    /// <summary>The same for a snapshot, of which a page has only <see cref="SnapshotsMax"/>.</summary>
+    public const int SnapshotBytesMax = 256 << 10;
 
-    private static readonly ImmutableArray<Parameter> Page =
-    [
-        new(
-            Place.Query, QueryNames.Journal, ValueForms.Text with { Default = UsualJournal },
-            "The journal's name, as in the setting `akka.persistence.sharded-kv.name`."),
-        new(
-            Place.Query, QueryNames.Limit,
-            ValueForms.Int32 with { Minimum = 1, Maximum = RowsMax, Default = UsualRows },
-            "The maximum number of rows in a page."),
-        Parameters.Timeout,
-    ];
+    public const int SnapshotsMax = 5;
+
+    private const string Rights = "The caller needs the right to read it, or all keys.";
+
+    private static readonly Parameter Limit = new(
+        Place.Query, QueryNames.Limit, ValueForms.Int32 with { Minimum = 1, Maximum = RowsMax, Default = UsualRows },
+        "The maximum number of rows in a page.");
+
+    private static readonly ImmutableArray<Parameter> Page = [Journal, Limit, Parameters.Timeout];
+
+    private static readonly Parameter After = Text(QueryNames.After, "The `next` of the previous page.");
 
     public static readonly HttpRoute Ids = new("GET", "/v1/persistence-ids", Resource.Journal, "listPersistenceIds")
     {
@@ -58,11 +62,7 @@ internal static class JournalRoutes
         Description = $"Returns events as they are stored, without deserializing them. {Rights}",
         Parameters =
         [
-            new(Place.Query, QueryNames.Id, ValueForms.Text with { LengthMin = 1 }, "The persistence ID.")
-            {
-                IsRequired = true,
-                Example = "cart-17",
-            },
+            PersistenceId,
             new(
                 Place.Query, QueryNames.From, ValueForms.Int64 with { Minimum = 1, Default = 1 },
                 "Only this sequence number and higher ones."),
@@ -101,7 +101,9 @@ internal static class JournalRoutes
         [
             new(Place.Query, QueryNames.Prefix, ValueForms.Text, "Only the queues that begin with this text."),
             new(Place.Query, QueryNames.After, ValueForms.Text, "Only the queues after this one."),
-            .. Page.Where(parameter => parameter.Name != QueryNames.Journal),
+            Text(QueryNames.Name, "Only the reminders whose names begin with this text, in the order of their names."),
+            Limit,
+            Parameters.Timeout,
         ],
         Responses = () => InspectionRoutes.Answer(
             "One page.",
@@ -112,5 +114,76 @@ internal static class JournalRoutes
             """),
     };
 
-    public static readonly ImmutableArray<HttpRoute> All = [Ids, Events, Projections, Reminders];
+    public static readonly HttpRoute Data = Read<DataDocument>(
+        "/v1/data", "listData", "List the journals, projections, collections and queues",
+        "Returns those that the caller may read. The node measures their sizes in the background, so ask again while "
+        + "an item has `measuring`.",
+        """{"items":[{"kind":"collection","name":"invoices","count":2,"bytes":140,"layout":"local","indexes":[]}]}""",
+        Choice(QueryNames.Kind, "Only this kind. A journal comes with its projections.", DataItemDocument.Kinds),
+        Text(QueryNames.Prefix, "Only those whose names begin with this text."),
+        Text(QueryNames.Name, "Only those with this name."), After, Limit);
+
+    public static readonly HttpRoute Snapshots = Read<SnapshotsDocument>(
+        "/v1/snapshots", "listSnapshots", "List a persistent actor's snapshots",
+        $"Returns up to {SnapshotsMax}, the newest first. {Rights}",
+        """{"snapshots":[{"sequenceNr":10,"serializerId":1,"payloadBytes":2,"payload":"{}"}]}""",
+        PersistenceId, Number(QueryNames.Before, "Only lower sequence numbers than this."), Journal);
+
+    public static readonly HttpRoute NewestEvents = Read<EventsDocument>(
+        "/v1/newest-events", "listNewestEvents", "List the newest events of a journal or a tag",
+        "Returns the events that have their offsets, the newest first, with the deleted ones that are kept for "
+        + $"projections. Pass `next` as `before`; a page before the last can be empty. {Rights}",
+        """{"events":[{"persistenceId":"cart-17","offset":9,"sequenceNr":1,"payloadBytes":4,"payload":"book"}]}""",
+        Text(QueryNames.Tag, "Only the events with this tag."),
+        Number(QueryNames.Before, "Only lower offsets than this."), Journal, Limit);
+
+    public static readonly HttpRoute Projection = Read<ProjectionDetailDocument>(
+        "/v1/projection", "getProjection", "Show a projection",
+        $"Returns its whole errors, the events at which it has stopped, and a page of the skipped ones. {Rights}",
+        """
+        {"status":{"name":"sales","paused":false,"offset":17,"lagMs":0},
+        "version":1,"slices":1,"stops":[],"skipped":[]}
+        """,
+        DataParameters.Projection, Number(QueryNames.From, "Only the skipped events from this offset on."), Journal,
+        Limit);
+
+    public static readonly HttpRoute Reminder = Read<ReminderDetailDocument>(
+        "/v1/reminder", "getReminder", "Show a reminder",
+        $"Returns its waiting and failed occurrences, with their messages. {Rights}",
+        """{"paused":false,"waiting":[{"name":"expire-42","dueAt":"2026-03-02T14:07:31+00:00","failures":0}],"failed":[]}""",
+        Queue, DataParameters.Reminder);
+
+    public static readonly HttpRoute Values = Read<ValuesDocument>(
+        "/v1/values", "listValues", "List or look up a collection's values",
+        "Without an index, the values come in the order of their IDs, and the bounds apply to those. Write a field as "
+        + "the values show it, and a tuple as a JSON list, which may leave out its last items. A value with several "
+        + $"matching fields comes once. {Rights}",
+        """{"values":[{"id":"a17","revision":4,"payloadBytes":2,"payload":"{}","indexed":{"customer":["dave"]}}]}""",
+        Collection,
+        Text(QueryNames.Index, "Look the values up in this index."),
+        Text(QueryNames.Is, "Only this field or ID."),
+        Text(QueryNames.Prefix, "Only the fields or IDs that begin with this text."),
+        Text(QueryNames.From, "Only this field or ID, and greater ones."),
+        Text(QueryNames.To, "Only this field or ID, and smaller ones."),
+        Choice(QueryNames.Order, "The order of the fields or IDs.", "ascending", "descending"),
+        Flag(QueryNames.Whole, "Return whole values, and not only their first 8 KiB."), After, Limit);
+
+    public static readonly ImmutableArray<HttpRoute> All =
+        [Data, Ids, Events, Snapshots, NewestEvents, Projections, Projection, Reminders, Reminder, Values];
+
+    private static HttpRoute Read<T>(
+        string path, string id, string summary, string description, string example, params Parameter[] parameters) =>
+        new("GET", path, Resource.Journal, id)
+        {
+            Tag = RouteTags.Persistence,
+            Rule = RouteRule.Keys,
+            Summary = summary,
+            Description = description,
+            Parameters = [.. parameters, Parameters.Timeout],
+            Responses = () =>
+            [
+                .. InspectionRoutes.Answer("What the store has.", typeof(T), example),
+                new([ProblemTypes.NoSuchData]), new([ProblemTypes.DataRefused]),
+            ],
+        };
 }

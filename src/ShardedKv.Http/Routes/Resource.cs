@@ -15,7 +15,12 @@ internal enum Resource
     Lock,
     BreakLock,
     Inspection,
+
+    /// <summary>A page of a journal, a collection or a queue of reminders.</summary>
     Journal,
+
+    /// <summary>A change or an export of one of these. The audit log records it.</summary>
+    Repair,
     Status,
     Live,
     Ready,

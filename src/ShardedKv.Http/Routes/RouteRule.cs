@@ -25,5 +25,8 @@ internal enum RouteRule
     /// <summary>The backup permission, and the right to write all keys.</summary>
     Restore,
 
+    /// <summary>The backup permission, and the rights on what is restored.</summary>
+    RestorePart,
+
     Administer,
 }

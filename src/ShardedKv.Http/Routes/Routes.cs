@@ -7,8 +7,8 @@ internal static class Routes
 {
     public static readonly ImmutableArray<HttpRoute> All =
     [
-        .. KeyRoutes.All, .. JsonRoutes.All, .. InspectionRoutes.All, .. JournalRoutes.All, .. ClusterRoutes.All,
-        .. AuthRoutes.All, .. NodeRoutes.All,
+        .. KeyRoutes.All, .. JsonRoutes.All, .. InspectionRoutes.All, .. JournalRoutes.All, .. RepairRoutes.All,
+        .. ClusterRoutes.All, .. AuthRoutes.All, .. NodeRoutes.All,
     ];
 
     /// <summary>The first route with this path. Only the paths of keys have several, one for each method.</summary>

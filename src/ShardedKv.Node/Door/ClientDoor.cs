@@ -7,6 +7,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Typed;
 using ShardedKv.Node.Metrics;
 
 namespace ShardedKv.Node.Door;
@@ -15,7 +16,7 @@ namespace ShardedKv.Node.Door;
 /// The store of an application that is a client: keys, health and metrics. A client knows too little of the cluster to
 /// report on it or to change it, so the HTTP interface refuses such requests before they get here.
 /// </summary>
-internal sealed class ClientDoor(ShardedKvClientNode client) : IStoreDoor, IDisposable
+internal sealed class ClientDoor(ShardedKvClientNode client) : IStoreDoor, ITellsLevel, IDisposable
 {
     private readonly MeterCollector _metrics = new(client.Meter);
 
@@ -37,6 +38,8 @@ internal sealed class ClientDoor(ShardedKvClientNode client) : IStoreDoor, IDisp
             return new NodeHealth.NotServing("The client's actor did not respond.");
         }
     }
+
+    public Task<int?> GetLevelAsync(CancellationToken cancellation) => ITellsLevel.OfAsync(client.Store, cancellation);
 
     public byte[] Metrics() => PrometheusText.Write(_metrics.Collect());
 

@@ -5,12 +5,15 @@ using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Exports;
 using ShardedKv.Actors.Regions;
 using ShardedKv.Actors.Status;
+using ShardedKv.Backups;
+using ShardedKv.Backups.Restoring;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Status;
+using ShardedKv.Core.Typed;
 using ShardedKv.Http.Json;
 using ShardedKv.Node.Metrics;
 
@@ -19,7 +22,7 @@ namespace ShardedKv.Node.Door;
 /// <summary>The door of this process's actor system.</summary>
 internal sealed class ExtensionDoor(ShardedKvExtension extension)
     : IStoreDoor, IExportsCuts, IFetchesExports, IReportsLiveness, IKnowsAddresses, IInspectsNodes, IRecordsOrigin,
-        IDisposable
+        ITellsLevel, IDisposable
 {
     private readonly MeterCollector _metrics = new(extension.Meter);
 
@@ -135,6 +138,14 @@ internal sealed class ExtensionDoor(ShardedKvExtension extension)
     /// <inheritdoc />
     public Task<KvReply?> RecordOriginAsync(string point, string[] ancestors, CancellationToken cancellation) =>
         extension.Origin.AdoptAsync(point, ancestors, cancellation);
+
+    /// <inheritdoc />
+    public BackupSource? OpenBackups(OptionNames names) =>
+        extension.Settings.Backup is { } own ? BackupSource.Open(own.Target, null, own.Key, names) : null;
+
+    /// <inheritdoc />
+    public Task<int?> GetLevelAsync(CancellationToken cancellation) =>
+        ITellsLevel.OfAsync(extension.Store, cancellation);
 
     public void Dispose() => _metrics.Dispose();
 }

@@ -1,5 +1,7 @@
 using ShardedKv.Actors.Administration;
 using ShardedKv.Actors.Backups;
+using ShardedKv.Backups;
+using ShardedKv.Backups.Restoring;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Operations;
@@ -22,4 +24,8 @@ internal interface IInspectsNodes
 
     /// <exception cref="BackupException">The restore point could not be taken.</exception>
     Task<RestorePointDocument> TakePointAsync(bool isFull, CancellationToken cancellation);
+
+    /// <summary>The target of the cluster's scheduled backups, with the node's key.</summary>
+    /// <returns>Null if there is none.</returns>
+    BackupSource? OpenBackups(OptionNames names);
 }

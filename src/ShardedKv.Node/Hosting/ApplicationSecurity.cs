@@ -11,7 +11,6 @@ using Microsoft.Extensions.Options;
 using ShardedKv.Actors;
 using ShardedKv.Actors.Security;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Requests;
 using ShardedKv.Node.Security;
 using ShardedKv.Node.Security.Audit;
 using ShardedKv.Node.Security.Authorization;
@@ -38,11 +37,10 @@ internal static partial class ApplicationSecurity
         }
     }
 
-    public static AccessControl AccessOf(IServiceProvider services, IKvStore store, ShardedKvPolicies policies)
+    public static AuditLog AuditOf(IServiceProvider services)
     {
         var log = services.GetRequiredService<ILoggerFactory>().CreateLogger("ShardedKv.Audit");
-        var audit = new AuditLog(line => LogAudit(log, line), TimeProvider.System);
-        return new ApplicationAccessControl(store, policies, audit);
+        return new AuditLog(line => LogAudit(log, line), TimeProvider.System);
     }
 
     /// <summary>The application's own key rings, unless it allows access to them, and those that it names.</summary>

@@ -16,6 +16,7 @@ using ShardedKv.Node.Admission;
 using ShardedKv.Node.Door;
 using ShardedKv.Node.Hosting;
 using ShardedKv.Node.Http;
+using ShardedKv.Node.Security;
 using ShardedKv.Node.Security.Authorization;
 using ShardedKv.Node.Server;
 
@@ -173,14 +174,16 @@ public static class ShardedKvEndpoints
         var http = SettingsOf(store, services.GetRequiredService<IConfiguration>());
         var guard = ring.IsEmpty ? null : new KeyRingGuard(door, ring, http.Deadline);
         var served = (IKvStore?)guard ?? door;
-        var access = policies is null ? null : ApplicationSecurity.AccessOf(services, served, policies);
-        var application = new StoreApplication(door, http with { Budget = budget, Access = access, KeyRing = guard });
+        var audit = ApplicationSecurity.AuditOf(services);
+        var access = policies is null ? null : new ApplicationAccessControl(served, policies, audit);
+        var application = new StoreApplication(
+            door, http with { Budget = budget, Access = access, KeyRing = guard, Audit = audit });
         var lifetime = services.GetRequiredService<IHostApplicationLifetime>();
         lifetime.ApplicationStopping.Register(application.Leave);
         lifetime.ApplicationStopped.Register(() =>
         {
             application.Dispose();
-            access?.Dispose();
+            ((IDisposable?)access ?? audit).Dispose();
             door.Dispose();
         });
         return application;

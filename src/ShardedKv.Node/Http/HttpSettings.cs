@@ -20,6 +20,9 @@ public sealed record HttpSettings(
     /// <summary>Null if every caller may do everything.</summary>
     internal Security.AccessControl? Access { get; init; }
 
+    /// <summary>Records the repairs if there is no <see cref="Access"/>, which has a log of its own.</summary>
+    internal Security.Audit.AuditLog? Audit { get; init; }
+
     /// <summary>Stands in front of the store if the application keeps a key ring in it; otherwise null.</summary>
     internal Node.Security.Authorization.KeyRingGuard? KeyRing { get; init; }
 

@@ -22,13 +22,14 @@ internal sealed class ApplicationAccessControl(IKvStore store, ShardedKvPolicies
     : AccessControl(store, audit)
 {
     private static readonly Caller Nobody = new(Rights.None);
-    private static readonly Role AllReader = RoleOf("read", KeyRights.Read, null);
-    private static readonly Role AllWriter = RoleOf("write", KeyRights.Write | KeyRights.Lock, null);
+    private static readonly Role AllReader = RoleOf("read", KeyRights.Read, null, null);
+    private static readonly Role AllWriter = RoleOf("write", KeyRights.Write | KeyRights.Lock, null, null);
     private static readonly Role Operator = new("operate", Permissions.All & ~Permissions.Administer, []);
     private static readonly Role Probe = new("health", Permissions.Monitor, []);
 
-    private readonly Role _reader = RoleOf("read", KeyRights.Read, policies.ReadPrefixes);
-    private readonly Role _writer = RoleOf("write", KeyRights.Write | KeyRights.Lock, policies.WritePrefixes);
+    private readonly Role _reader = RoleOf("read", KeyRights.Read, policies.ReadPrefixes, policies.ReadData);
+    private readonly Role _writer =
+        RoleOf("write", KeyRights.Write | KeyRights.Lock, policies.WritePrefixes, policies.WriteData);
 
     /// <exception cref="InvalidOperationException">The application has no such policy.</exception>
     public static async Task<AuthorizationPolicy> PolicyAsync(IServiceProvider services, string name) =>
@@ -79,11 +80,15 @@ internal sealed class ApplicationAccessControl(IKvStore store, ShardedKvPolicies
         await (signsIn ? context.ChallengeAsync() : base.RefuseAsync(exchange, route, problem)).ConfigureAwait(false);
     }
 
-    /// <param name="prefixes">Null for all keys.</param>
-    private static Role RoleOf(string name, KeyRights rights, IReadOnlyList<string>? prefixes) => new(
+    /// <summary>A role that is limited neither to prefixes nor to data has all keys.</summary>
+    private static Role RoleOf(string name, KeyRights rights, IReadOnlyList<string>? prefixes, ShardedKvData? data) =>
+        new(
         name,
         Permissions.None,
-        [.. (prefixes ?? [""]).Select(prefix => new Grant(Encoding.UTF8.GetBytes(prefix), rights))]);
+        [
+            .. (prefixes ?? (data is null ? [""] : [])).Select(one => new Grant(Encoding.UTF8.GetBytes(one), rights)),
+            .. (data?.Parts ?? []).Select(part => part.GrantOf(rights)),
+        ]);
 
     private static async Task<(bool IsMet, AuthenticateResult Login)> EvaluateAsync(HttpContext context, string name)
     {
@@ -133,7 +138,8 @@ internal sealed class ApplicationAccessControl(IKvStore store, ShardedKvPolicies
     {
         { Rule: RouteRule.Health } => [(policies.Health, Probe)],
         { Resource: Resource.Metrics } => [(policies.Health, Probe), (policies.Operate, Operator)],
-        { Rule: RouteRule.Keys } when policies is { ReadPrefixes: null, WritePrefixes: null } =>
+        { Rule: RouteRule.Keys }
+            when policies is { ReadPrefixes: null, WritePrefixes: null, ReadData: null, WriteData: null } =>
             [(policies.Read, _reader), (policies.Write, _writer)],
         _ => [(policies.Read, _reader), (policies.Write, _writer), (policies.Operate, Operator)],
     };

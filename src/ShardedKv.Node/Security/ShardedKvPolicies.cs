@@ -43,6 +43,17 @@ public sealed class ShardedKvPolicies
     public IReadOnlyList<string>? WritePrefixes { get; init => field = Checked(value, nameof(WritePrefixes)); }
 
     /// <summary>
+    /// Limits <see cref="Read"/> to these journals, collections and queues, and to the keys under
+    /// <see cref="ReadPrefixes"/> if that is set.
+    /// </summary>
+    public ShardedKvData? ReadData { get; init; }
+
+    /// <summary>
+    /// Limits <see cref="Write"/> in the same way. To repair one of them, a user must also be allowed to read it.
+    /// </summary>
+    public ShardedKvData? WriteData { get; init; }
+
+    /// <summary>
     /// The policy for the cluster's status and metrics, and for changes to the cluster. A backup also needs
     /// <see cref="Read"/>, and a restore also needs <see cref="Write"/>. Both cover all keys, so
     /// <see cref="ReadPrefixes"/> and <see cref="WritePrefixes"/> do not limit a user who meets this policy.

@@ -58,7 +58,7 @@ internal sealed class RouteHandlers
 
     private void AddInspection(IStoreDoor door, HttpSettings settings)
     {
-        var (inspection, journal) = (new InspectionEndpoint(door, settings), new JournalEndpoint(settings));
+        var (inspection, data) = (new InspectionEndpoint(door, settings), new DataEndpoint(door, settings));
         WithQuery(InspectionRoutes.Locks, inspection.LocksAsync);
         WithQuery(InspectionRoutes.KeySizes, inspection.SizesAsync);
         WithQuery(InspectionRoutes.LargestKeys, inspection.LargestAsync);
@@ -67,10 +67,10 @@ internal sealed class RouteHandlers
         WithQuery(InspectionRoutes.Settings, inspection.SettingsAsync);
         Add(InspectionRoutes.Backups, inspection.BackupsAsync);
         WithQuery(InspectionRoutes.RestorePoint, new RestorePointEndpoint(door).HandleAsync);
-        WithQuery(JournalRoutes.Ids, journal.IdsAsync);
-        WithQuery(JournalRoutes.Events, journal.EventsAsync);
-        WithQuery(JournalRoutes.Projections, journal.ProjectionsAsync);
-        WithQuery(JournalRoutes.Reminders, journal.RemindersAsync);
+        foreach (var (route, handle) in data.Handlers)
+        {
+            WithQuery(route, handle.Invoke);
+        }
     }
 
     private void AddCluster(IStoreDoor door, HttpSettings settings)

@@ -130,7 +130,17 @@ internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings, b
         }
 
         context.Store = (IKvStore?)settings.KeyRing ?? door;
-        return _handlers.HandleAsync(context, target);
+        return target.Resource == Resource.Repair
+            ? AuditAsync(context, target)
+            : _handlers.HandleAsync(context, target);
+    }
+
+    private async Task AuditAsync(Exchange context, RequestTarget target)
+    {
+        var handling = _handlers.HandleAsync(context, target);
+        await handling.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        settings.Audit?.Record(context, target, isAnswered: handling.IsCompletedSuccessfully);
+        await handling.ConfigureAwait(false);
     }
 
     /// <inheritdoc />

@@ -24,7 +24,7 @@ internal sealed record JobSurvey(
     {
         List<QueueFigures> queues = [];
         List<(string, KvProjectionStatus)> projections = [];
-        await foreach (var space in SpacesAsync(store).ConfigureAwait(false))
+        await foreach (var space in SpacesAsync(store, ReadTier.Eventual).ConfigureAwait(false))
         {
             if (space == ReminderKeys.Space)
             {
@@ -78,11 +78,10 @@ internal sealed record JobSurvey(
     }
 
     /// <summary>The names of the journals, and what stands in their place for reminders and collections.</summary>
-    /// <remarks>It reads one key of each. The reads are eventual, so they wake no group of a store that has none of
-    /// these.</remarks>
-    private static async IAsyncEnumerable<string> SpacesAsync(StoreCalls store)
+    /// <remarks>It reads one key of each. Eventual reads wake no group of a store that has none of these.</remarks>
+    public static async IAsyncEnumerable<string> SpacesAsync(StoreCalls store, ReadTier tier)
     {
-        var scan = new Scan(KeyRange.Prefix(Start)) { Content = ScanContent.Keys, Tier = ReadTier.Eventual };
+        var scan = new Scan(KeyRange.Prefix(Start)) { Content = ScanContent.Keys, Tier = tier };
         while (await store.FirstAsync(scan).ConfigureAwait(false) is { Key: var key })
         {
             // A journal's name ends at its hash tag. The others are a dot and a letter, and need no tag after them.

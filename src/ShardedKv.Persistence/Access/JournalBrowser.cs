@@ -11,6 +11,10 @@ internal sealed class JournalBrowser(StoreCalls store, JournalKeys keys, string 
     private static readonly Comparer<byte[]> ByBytes =
         Comparer<byte[]>.Create(static (one, other) => one.AsSpan().SequenceCompareTo(other));
 
+    public StoreCalls Store => store;
+
+    public JournalKeys Keys => keys;
+
     /// <returns>Null if the store has no journal of this name.</returns>
     public static async Task<JournalBrowser?> OpenAsync(StoreCalls store, string name) =>
         await JournalLayout.ReadAsync(store, new JournalKeys(name, partitions: 0).Index).ConfigureAwait(false) is { } layout

@@ -25,6 +25,10 @@ internal sealed partial record JournalSettings(
     TimeSpan IndexCleaningInterval)
 {
     public const string DefaultPath = "akka.persistence.sharded-kv";
+
+    /// <summary>The default of the setting, for code that has no actor system. Readers take rows of any size.</summary>
+    public const int UsualInlineBytesMax = 256 << 10;
+
     public const string NameRule = "1 to 64 letters, digits, hyphens and underscores";
 
     /// <summary>Whether deleted events are kept after all projections have handled them. Null leaves it as stored.

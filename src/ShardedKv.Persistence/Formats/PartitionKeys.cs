@@ -24,6 +24,10 @@ internal sealed class PartitionKeys(int number, KeySpace space)
 
     public KeyRange EventRows => KeyRange.Prefix(space.Stored('e'));
 
+    public KeyRange SnapshotRows => KeyRange.Prefix(space.Stored('s'));
+
+    public KeyRange Blobs => KeyRange.Prefix(Blob([]));
+
     /// <summary>The deleted rows that are kept for projections, the oldest first. Their keys are not among those of
     /// <see cref="EventRows"/>, so no recovery finds them, whichever release runs it.</summary>
     public KeyRange KeptRows => KeyRange.Prefix(space.Stored(KeptKind));

@@ -21,6 +21,30 @@ internal static class Indexer
                 store.Cancellation),
             store.Cancellation);
 
+    /// <summary>Keeps the index up to date during some work that waits for it, unless an application does. So that
+    /// work also ends while the application is down.</summary>
+    public static async Task StandInDuringAsync(StoreCalls store, JournalKeys keys, Func<Task> work)
+    {
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(store.Cancellation);
+        var standIn = new JobLoop($"The indexer of the journal '{keys.Name}'", NoLogger.Instance).RepeatAsync(
+            _ => JobLoop.HoldAsync(store.Store, keys.Index.Lock, IndexAsync, end.Token), end.Token);
+        try
+        {
+            await work().ConfigureAwait(false);
+        }
+        finally
+        {
+            await end.CancelAsync().ConfigureAwait(false);
+            await standIn.ConfigureAwait(false);
+        }
+
+        Task IndexAsync(CancellationToken held)
+        {
+            var calls = store.WithoutTimeout with { Cancellation = held };
+            return IndexWriter.RunAsync(calls, keys, new(calls, keys.Index, TimeSpan.Zero, TimeSpan.Zero));
+        }
+    }
+
     private static async Task WorkAsync(StoreCalls store, JournalKeys keys, JournalSettings settings)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(store.Cancellation);

@@ -49,7 +49,7 @@ public sealed class KvProjections
         }
 
         var rival = _started.Values.Select(other => other.Definition)
-            .FirstOrDefault(other => Overlap(other.ToRow(), projection.ToRow()));
+            .FirstOrDefault(other => ProjectionControl.Overlap(other.ToRow(), projection.ToRow()));
         if (rival is not null && rival.Name != projection.Name)
         {
             throw new InvalidOperationException(
@@ -113,7 +113,8 @@ public sealed class KvProjections
     public async Task<IReadOnlyList<KvProjectionStatus>> ListAsync(CancellationToken cancellation = default)
     {
         List<KvProjectionStatus> all = [];
-        foreach (var name in await NamesAsync(cancellation).ConfigureAwait(false))
+        var store = await StoreAsync(cancellation).ConfigureAwait(false);
+        foreach (var name in await ProjectionControl.NamesAsync(store, _journal.Keys, _started).ConfigureAwait(false))
         {
             all.Add(await GetStatusAsync(name, cancellation).ConfigureAwait(false));
         }
@@ -125,14 +126,12 @@ public sealed class KvProjections
     /// Pauses a projection, also across restarts. It commits nothing after this has returned, though a handler with
     /// outside effects can run until its member has heard of the pause.
     /// </summary>
-    public Task PauseAsync(string name, CancellationToken cancellation = default) => ChangeAsync(
-        name, (rows, stored) => rows.ReplaceAsync(stored, new(stored.Row) { IsPaused = true }), cancellation);
+    public Task PauseAsync(string name, CancellationToken cancellation = default) =>
+        ControlAsync(name, control => control.PauseAsync(), cancellation);
 
     /// <summary>Lets a paused projection go on, or a failing one try again at once.</summary>
-    public Task ResumeAsync(string name, CancellationToken cancellation = default) => ChangeAsync(
-        name,
-        (rows, stored) => rows.ReplaceAsync(stored, new(stored.Row) { IsPaused = false, FoundKeys = false }),
-        cancellation);
+    public Task ResumeAsync(string name, CancellationToken cancellation = default) =>
+        ControlAsync(name, control => control.ResumeAsync(), cancellation);
 
     /// <summary>
     /// Lets a projection go on without the event that stops it, and records that. A rebuild tries the event again, and
@@ -141,7 +140,7 @@ public sealed class KvProjections
     /// <param name="offset">The <see cref="KvProjectionStatus.FailedOffset"/> of its status.</param>
     /// <exception cref="InvalidOperationException">The event at this offset does not stop the projection.</exception>
     public Task SkipAsync(string name, long offset, CancellationToken cancellation = default) =>
-        ChangeAsync(name, (rows, stored) => new SkippedEvents(rows).AddAsync(stored, offset), cancellation);
+        ControlAsync(name, control => control.SkipAsync(offset), cancellation);
 
     /// <summary>Returns the events that a projection has skipped, in the order of their offsets.</summary>
     public async Task<IReadOnlyList<KvSkippedEvent>> ListSkippedAsync(
@@ -159,8 +158,8 @@ public sealed class KvProjections
     }
 
     /// <summary>Clears a projection's <see cref="KvProjectionStatus.Warning"/>. A new cause brings it back.</summary>
-    public Task DismissWarningAsync(string name, CancellationToken cancellation = default) => ChangeAsync(
-        name, (rows, stored) => new ProjectionNotes(rows, stored).DismissAsync(_journal.Keys), cancellation);
+    public Task DismissWarningAsync(string name, CancellationToken cancellation = default) =>
+        ControlAsync(name, control => control.DismissWarningAsync(), cancellation);
 
     /// <summary>
     /// Has a projection delete the keys under its <see cref="KvProjection.ReadModelPrefix"/>, and handle all events
@@ -171,29 +170,8 @@ public sealed class KvProjections
     /// The projection writes to the store but has no prefix, its prefix overlaps that of another one that is not
     /// paused, or a member with a higher <see cref="KvProjection.Version"/> than this one's runs.
     /// </exception>
-    public Task RebuildAsync(string name, CancellationToken cancellation = default)
-    {
-        return ChangeAsync(name, TryAsync, cancellation);
-
-        async Task<bool> TryAsync(ProjectionRows rows, StoredProjection stored)
-        {
-            var own = _started.GetValueOrDefault(name)?.Definition;
-            if (own?.Version < stored.Row.Version
-                && await rows.IsPresentAsync(stored.Row.Version).ConfigureAwait(false))
-            {
-                throw new InvalidOperationException(
-                    $"This member has version {own.Version} of the projection '{name}', but members with version "
-                    + $"{stored.Row.Version} run. Call this on one of them, or when they have all stopped.");
-            }
-
-            var row = own?.ToRow() ?? stored.Row;
-            await CheckPrefixAsync(name, row, "A rebuild", cancellation).ConfigureAwait(false);
-            var start = own is { StartsAtEnd: true } ? stored.Row.StartOffset : row.StartOffset;
-            var notes = await ProjectionNotes.AtBeginningAsync(rows, _journal.Keys, start).ConfigureAwait(false);
-            return await rows.ChangeAsync(stored, state => ProjectionChanges.Rebuilt(name, state, own), notes)
-                .ConfigureAwait(false);
-        }
-    }
+    public Task RebuildAsync(string name, CancellationToken cancellation = default) =>
+        ControlAsync(name, control => control.RebuildAsync(), cancellation);
 
     /// <summary>
     /// Deletes what is stored about a projection, so that it is no longer listed and no events are kept for it. A
@@ -203,75 +181,17 @@ public sealed class KvProjections
     /// <exception cref="InvalidOperationException">
     /// A member still has the projection and it is not paused, or its read model cannot be deleted.
     /// </exception>
-    public async Task DeleteAsync(string name, bool withReadModel = false, CancellationToken cancellation = default)
+    public Task DeleteAsync(string name, bool withReadModel = false, CancellationToken cancellation = default) =>
+        ControlAsync(name, control => control.DeleteAsync(withReadModel), cancellation);
+
+    private async Task ControlAsync(
+        string name, Func<ProjectionControl, Task> change, CancellationToken cancellation) =>
+        await change(await ControlOfAsync(name, cancellation).ConfigureAwait(false)).ConfigureAwait(false);
+
+    private async Task<ProjectionControl> ControlOfAsync(string name, CancellationToken cancellation)
     {
-        var (rows, stored) = await FindAsync(name, cancellation).ConfigureAwait(false);
-        if (!stored.Row.IsPaused && (_started.ContainsKey(name)
-            || await rows.IsPresentAsync(stored.Row.Version).ConfigureAwait(false)
-            || await rows.IsTakenAsync(rows.Keys.Lock(slice: 0, version: 0)).ConfigureAwait(false)))
-        {
-            throw new InvalidOperationException(
-                $"A member still has the projection '{name}', and would handle all events again at its next start. "
-                + "Remove it from the application first, or pause it to delete it anyway.");
-        }
-
-        if (withReadModel)
-        {
-            _ = stored.Row.ReadModelPrefix.Length > 0 ? 0 : throw new InvalidOperationException(
-                $"The projection '{name}' has no ReadModelPrefix, so its keys are not known.");
-            await CheckPrefixAsync(name, stored.Row, "A deletion", cancellation).ConfigureAwait(false);
-        }
-
-        await PauseAsync(name, cancellation).ConfigureAwait(false);
-        var retries = new RetryLoop(RetryPolicy.Default);
-        while (await rows.ReadAsync().ConfigureAwait(false) is { } left)
-        {
-            _ = left.Row.IsPaused ? 0 : throw new KvPersistenceException($"Another caller has resumed '{name}'.");
-            _ = (!withReadModel || await rows.ClearAsync(left).ConfigureAwait(false))
-                && await rows.DeleteAsync(left).ConfigureAwait(false);
-            await retries.PauseAsync(null, cancellation).ConfigureAwait(false);
-        }
-
-        _started.GetValueOrDefault(name)?.End();
-    }
-
-    private static bool Overlap(ProjectionRow one, ProjectionRow other) =>
-        Math.Min(one.ReadModelPrefix.Length, other.ReadModelPrefix.Length) is > 0 and var shorter
-        && one.ReadModelPrefix[..shorter] == other.ReadModelPrefix[..shorter];
-
-    private async Task CheckPrefixAsync(string name, ProjectionRow own, string action, CancellationToken cancellation)
-    {
-        foreach (var other in (await NamesAsync(cancellation).ConfigureAwait(false)).Where(other => other != name))
-        {
-            var (_, rival) = await FindAsync(other, cancellation).ConfigureAwait(false);
-            if (!rival.Row.IsPaused && Overlap(own, rival.Row))
-            {
-                throw new InvalidOperationException(
-                    $"{action} of '{name}' would delete keys of the projection '{other}', because their prefixes "
-                    + $"overlap. If you no longer use '{other}', pause it first.");
-            }
-        }
-    }
-
-    private async Task<SortedSet<string>> NamesAsync(CancellationToken cancellation)
-    {
-        var store = await StoreAsync(cancellation).ConfigureAwait(false);
-        var stored = await ProjectionRows.NamesAsync(store, _journal.Settings.Name).ToListAsync(cancellation)
-            .ConfigureAwait(false);
-        return new(stored.Concat(_started.Keys), StringComparer.Ordinal);
-    }
-
-    private async Task ChangeAsync(
-        string name, Func<ProjectionRows, StoredProjection, Task<bool>> tryChange, CancellationToken cancellation)
-    {
-        var retries = new RetryLoop(RetryPolicy.Default, _journal.Settings.Timeout);
-        while (await FindAsync(name, cancellation).ConfigureAwait(false) is var (rows, stored)
-            && !await tryChange(rows, stored).ConfigureAwait(false))
-        {
-            var pause = retries.NextPause()
-                ?? throw new KvPersistenceException($"Other callers keep changing the projection '{name}'.");
-            await Task.Delay(pause, cancellation).ConfigureAwait(false);
-        }
+        var keys = new ProjectionKeys(_journal.Settings.Name, KvProjection.CheckedName(name));
+        return new(new(await StoreAsync(cancellation).ConfigureAwait(false), keys), _journal.Keys, _started);
     }
 
     private async Task<KvProjectionStatus> ProgressAsync(string name, ProjectionRows rows, StoredProjection stored)
@@ -285,11 +205,8 @@ public sealed class KvProjections
     private async Task<(ProjectionRows Rows, StoredProjection Stored)> FindAsync(
         string name, CancellationToken cancellation)
     {
-        var keys = new ProjectionKeys(_journal.Settings.Name, KvProjection.CheckedName(name));
-        var rows = new ProjectionRows(await StoreAsync(cancellation).ConfigureAwait(false), keys);
-        var stored = await (_started.GetValueOrDefault(name)?.ReadAsync(rows) ?? rows.ReadAsync())
-            .ConfigureAwait(false);
-        return (rows, stored ?? throw new KvPersistenceException($"No member has started a projection '{name}'."));
+        var control = await ControlOfAsync(name, cancellation).ConfigureAwait(false);
+        return (control.Rows, await control.FindAsync().ConfigureAwait(false));
     }
 
     private async Task<StoreCalls> StoreAsync(CancellationToken cancellation)

@@ -18,7 +18,8 @@ internal sealed record StoredProjection(ProjectionRow Row, Revision Revision)
     /// <summary>Why the projection has paused itself; null if it has not.</summary>
     public string? Obstacle => Row.FoundKeys
         ? $"The prefix '{Row.ReadModelPrefix}' had keys before the projection's first event, so events could count "
-            + "twice. Call RebuildAsync to delete those keys, or ResumeAsync to keep them."
+            + "twice. Call RebuildAsync to delete those keys, or ResumeAsync to keep them. 'skv projection' can do "
+            + "both."
         : null;
 }
 
@@ -163,13 +164,13 @@ internal sealed record ProjectionRows(StoreCalls Store, ProjectionKeys Keys)
     }
 
     /// <summary>Notes why a slice is stuck at an offset, unless it has moved on.</summary>
-    public async Task NoteErrorAsync(StoredProjection read, int slice, long offset, string error, EventName? failed)
+    public async Task NoteErrorAsync(StoredProjection read, int slice, SliceRow noted)
     {
         var key = Keys.Slice(slice);
         var found = await Store.GetAsync(key).ConfigureAwait(false);
-        if (SliceIn(found) is var stored && stored.Offset == offset && stored.Error != error)
+        if (SliceIn(found) is var stored && stored.Offset == noted.Offset && stored.Error != noted.Error)
         {
-            var stuck = new SliceRow(stored) { Error = error, Failed = failed };
+            var stuck = new SliceRow(stored) { Error = noted.Error, Details = noted.Details, Failed = noted.Failed };
             Compare[] unchanged = [Unchanged(read), StoreCalls.Unchanged(key, found?.Revision)];
             await Store.CommitAsync(unchanged, [new Put(key, stuck.ToByteArray())]).ConfigureAwait(false);
         }

@@ -30,6 +30,9 @@ internal sealed class SliceRunner(HeldSlice slice, JournalKeys journal, ILogging
 {
     private const int ErrorLengthMax = 2_000;
 
+    /// <summary>With so many characters, the rows of all slices still fit into one transaction and one reply.</summary>
+    private const int DetailsLengthMax = 8_000;
+
     private readonly ProjectionRows _rows = slice.Rows;
 
     public async Task RunAsync(IndexInterest interest, Action progress)
@@ -76,7 +79,10 @@ internal sealed class SliceRunner(HeldSlice slice, JournalKeys journal, ILogging
         catch (Exception failure) when (!slice.Stop.IsCancellationRequested && !JobLoop.IsInterruption(failure))
         {
             var error = failure.Message[..Math.Min(failure.Message.Length, ErrorLengthMax)];
-            await _rows.NoteErrorAsync(stored, slice.Number, writer.Offset, error, writer.Failed).ConfigureAwait(false);
+            var details = $"{error}\n\n{failure.InnerException ?? failure}";
+            var stuck = new SliceRow { Offset = writer.Offset, Error = error, Failed = writer.Failed };
+            stuck.Details = details[..Math.Min(details.Length, DetailsLengthMax)];
+            await _rows.NoteErrorAsync(stored, slice.Number, stuck).ConfigureAwait(false);
             throw;
         }
     }
@@ -88,7 +94,7 @@ internal sealed class SliceRunner(HeldSlice slice, JournalKeys journal, ILogging
             && await _rows.FirstAfterAsync(start.Offset, stored, journal).ConfigureAwait(false) is null)
         {
             // The failing event was deleted or erased, and no commit is coming that would clear its error.
-            await _rows.NoteErrorAsync(stored, slice.Number, start.Offset, "", null).ConfigureAwait(false);
+            await _rows.NoteErrorAsync(stored, slice.Number, new() { Offset = start.Offset }).ConfigureAwait(false);
         }
 
         if (start.Version < slice.Projection.Version && start.Offset > stored.Row.StartOffset)

@@ -51,6 +51,13 @@ internal sealed class ReminderChange(KvTransaction transaction, ReminderKeys key
         return ChangeAll([name, .. extras], present => present.Retry(state.Waiting));
     }
 
+    /// <inheritdoc cref="ReminderState.RunNow"/>
+    public async Task<bool> RunNowAsync(long now)
+    {
+        await ReadAsync(name).ConfigureAwait(false);
+        return Change(name, state => state.RunNow(now));
+    }
+
     public async Task<bool> AcknowledgeAsync(string occurrenceId, long now)
     {
         string[] names = [name, ReminderKeys.ExtraOf(name, occurrenceId)];

@@ -52,6 +52,16 @@ internal sealed record ReminderState(ReminderRow? Waiting, ReminderRow? Failed)
         return new(again, null);
     }
 
+    /// <summary>Brings the next attempt forward. A series that is not due gets a further occurrence, behind which its
+    /// next one waits.</summary>
+    public ReminderState RunNow(long now) => Waiting switch
+    {
+        { Repeats: not null, Failures: 0 } when Waiting.Due > now =>
+            this with { Waiting = new(Anew(Waiting, now)) { ResumeDue = Waiting.Due } },
+        not null when Waiting.AttemptAt > now => this with { Waiting = new(Waiting) { AttemptAt = now } },
+        _ => this,
+    };
+
     /// <summary>Removes an occurrence that the receiver has acknowledged, wherever it is by now.</summary>
     public ReminderState Acknowledge(string occurrenceId, long now) => new(
         Waiting is not null && KvReminder.IdOf(Waiting) == occurrenceId ? Next(now) : Waiting,

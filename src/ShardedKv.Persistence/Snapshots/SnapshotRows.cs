@@ -19,6 +19,21 @@ internal sealed class SnapshotRows(StoreCalls store, EntityKeys entity)
     /// <summary>Only other processes that write the same snapshots cause a further attempt.</summary>
     private const int AttemptsMax = 100;
 
+    /// <summary>Yields all snapshots, and holds one at a time. It leaves out those that are deleted meanwhile.
+    /// </summary>
+    public async IAsyncEnumerable<StoredSnapshot> AllAsync(bool newestFirst)
+    {
+        var scan = new Scan(entity.Snapshots.All) { Descending = newestFirst, Content = ScanContent.Keys };
+        await foreach (var row in store.PagesAsync(scan).SelectMany(rows => rows).ConfigureAwait(false))
+        {
+            var number = NumberedKeys.NumberOf(row.Key);
+            if (await NewestAsync(new(number, DateTime.MaxValue, number)).ConfigureAwait(false) is { } snapshot)
+            {
+                yield return snapshot;
+            }
+        }
+    }
+
     /// <returns>Null if none matches.</returns>
     public async Task<StoredSnapshot?> NewestAsync(SnapshotSelectionCriteria criteria)
     {
@@ -46,7 +61,8 @@ internal sealed class SnapshotRows(StoreCalls store, EntityKeys entity)
         }
     }
 
-    public async Task SaveAsync(StoredSnapshot snapshot, int inlineBytesMax)
+    /// <param name="isImported">It does not come from an actor, which could have outlived an erasure.</param>
+    public async Task SaveAsync(StoredSnapshot snapshot, int inlineBytesMax, bool isImported = false)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(snapshot.SequenceNr);
         var row = new SnapshotRow { Timestamp = snapshot.Timestamp, Type = snapshot.Type };
@@ -70,8 +86,8 @@ internal sealed class SnapshotRows(StoreCalls store, EntityKeys entity)
             }
 
             var highest = head is null ? 0 : JournalKeys.NumberOf(head.Value.Span);
-            if (await ErasureCheck.RefusalAsync(store, entity, highest, snapshot.SequenceNr).ConfigureAwait(false)
-                is { } erased)
+            var known = isImported ? 0 : snapshot.SequenceNr;
+            if (await ErasureCheck.RefusalAsync(store, entity, highest, known).ConfigureAwait(false) is { } erased)
             {
                 throw erased;
             }

@@ -323,7 +323,7 @@ public sealed class ShellTests : IAsyncLifetime
     [InlineData("skv bench --op ''", "get mixed put")]
     [InlineData("skv completion ''", "bash fish zsh")]
     [InlineData("skv repair da", "data")]
-    [InlineData("skv auth provider ''", "set remove"), InlineData("skv role grant shop --wr", "--write")]
+    [InlineData("skv auth provider ''", "set remove"), InlineData("skv role grant shop --wr", "--write --write-journal --write-collection --write-queue")]
     public async Task Bash_completes_verbs_options_values_and_files(string words, string completed)
     {
         _skv.Write("value", "");

@@ -4,6 +4,8 @@ using System.Text;
 using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Exports;
 using ShardedKv.Actors.Status;
+using ShardedKv.Backups;
+using ShardedKv.Backups.Restoring;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
@@ -112,6 +114,8 @@ internal sealed class MemoryDoor : IStoreDoor, IExportsCuts, IInspectsNodes, IRe
 
     public Task<RestorePointDocument> TakePointAsync(bool isFull, CancellationToken cancellation) =>
         Task.FromResult(new RestorePointDocument { Id = "20270131T020000123Z-7f3a", Keys = 1, NewBytes = 2 });
+
+    public BackupSource? OpenBackups(OptionNames names) => null;
 
     public byte[] Metrics() => "# nothing\n"u8.ToArray();
 

@@ -12,7 +12,9 @@ namespace ShardedKv.Node.Tests.Security;
 [Collection(nameof(SecuredNodes))]
 public sealed class AccessMatrixTests(SecuredNodes nodes)
 {
-    private const string Users = "nothing read write lock monitor operate backup backup+read backup+write administer";
+    private const string Users =
+        "nothing read write lock monitor operate backup backup+read backup+write administer read+write "
+        + "backup+read+write";
 
     private static readonly (string Roles, string Routes)[] Allowed =
     [
@@ -24,6 +26,16 @@ public sealed class AccessMatrixTests(SecuredNodes nodes)
         (Users, "getMany putMany batch transaction deleteRange lock sendCalls getKeyInfo"),
         ("read backup+read", "getKey listKeys watchKeys listKeySizes findLargestKeys"),
         ("read backup+read", "listPersistenceIds listEvents listProjections listReminders"),
+        ("read backup+read", "listSnapshots listNewestEvents getProjection getReminder listValues"),
+        ("read backup+read", "exportEntity exportCollection"),
+
+        // The list has what the caller may read, and an import has no valid body here.
+        (Users, "listData importEntity importCollection"),
+        ("read+write backup+read+write", "eraseEntity dropCollection dropIndex migrateCollection putValue deleteValue"),
+        ("read+write backup+read+write",
+            "pauseProjection resumeProjection skipEvent rebuildProjection deleteProjection"),
+        ("read+write backup+read+write", "dismissWarning retryReminders runReminder cancelReminder"),
+        ("backup+read+write", "restoreEntity restoreCollection"),
         ("lock", "listLocks"),
         ("write backup+write", "putKey changeKey deleteKey putKey64 changeKey64 deleteKey64"),
         ("monitor", "getStatus getMetrics listOperations getOperation queryShardMap findHotKeys getSettings"),
@@ -63,7 +75,8 @@ public sealed class AccessMatrixTests(SecuredNodes nodes)
         foreach (var (route, (role, token)) in Routes.All.SelectMany(route => tokens.Select(user => (route, user))))
         {
             var row = Assert.Single(Allowed, row => row.Routes.Split(' ').Contains(route.Id));
-            var expected = row.Roles.Split(' ').Contains(role) ? 0 : token is null ? 401 : 403;
+            var isAllowed = row.Roles.Split(' ').Any(listed => !listed.Split('+').Except(role.Split('+')).Any());
+            var expected = isAllowed ? 0 : token is null ? 401 : 403;
             var target = OpenApiDocument.Operations.Single(operation => operation.Id == route.Id).Target();
             using var response = await nodes.OpenAsync(token, $"{route.Method} {target}");
             var status = (int)response.StatusCode;

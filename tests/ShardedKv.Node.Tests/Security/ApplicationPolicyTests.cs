@@ -27,9 +27,19 @@ public sealed class ApplicationPolicyTests
         app.MapShardedKv(new() { Read = "read", Write = "write", Operate = "operate" });
         app.MapGroup("/strict")
             .MapShardedKv(new() { Read = "read", Write = "write", Operate = "operate", Health = "health" });
+        var users = new ShardedKvData { Collections = ["users"] };
+        app.MapGroup("/support")
+            .MapShardedKv(
+                new() { Read = "read", ReadData = users, Write = "write", WriteData = users, Operate = "operate" });
         await app.StartAsync();
         using var http = new HttpClient { BaseAddress = new Uri(app.Urls.Single()) };
 
+        await new KvCollection<int>("users").PutAsync(cluster[0].Store, "a", 1);
+        Assert.Equal("401 403 200 403 200 403 403", await StatusesAsync("GET", "/support/v1/values?collection=users"));
+        Assert.Equal("401 403 403 403 409 403 403",
+            await StatusesAsync("POST", "/support/v1/collections/drop?collection=users"));
+        Assert.Equal("401 403 403 403 403 403 403", await StatusesAsync("GET", "/support/v1/values?collection=other"));
+        Assert.Equal("401 403 403 403 403 403 403", await StatusesAsync("GET", "/support/v1/kv/k"));
         Assert.IsType<Done>(await cluster[0].Store.AskAsync(new Put(Key.FromText("k"), default)));
         Assert.Equal("401 403 200 403 200 403 403", await StatusesAsync("GET", "/v1/kv/k"));
         Assert.Equal("401 403 403 204 204 403 403", await StatusesAsync("PUT", "/v1/kv/k"));

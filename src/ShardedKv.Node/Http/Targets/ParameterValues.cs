@@ -7,7 +7,6 @@ using ShardedKv.Core.Requests;
 using ShardedKv.Http.Problems;
 using ShardedKv.Http.Routes;
 using ShardedKv.Node.Http.Problems;
-using ShardedKv.Node.Journals;
 
 namespace ShardedKv.Node.Http.Targets;
 
@@ -49,7 +48,7 @@ internal static class ParameterValues
                 query = query with { Read = Encoding.UTF8.GetString(value) };
                 return null;
             case QueryNames.Key or QueryNames.Prefix or QueryNames.From or QueryNames.To or QueryNames.After
-                when route.Resource != Resource.Journal:
+                when !TakesText(route):
                 return AddKey(ref query, route, parameter.Name, value);
             case QueryNames.Key64 or QueryNames.Prefix64 or QueryNames.From64 or QueryNames.To64 or QueryNames.After64:
                 return FromBase64(value) is { } bytes
@@ -97,8 +96,7 @@ internal static class ParameterValues
                     : null,
             { Form.Type: "integer" } => IntegerOf(parameter.Form, value),
             { Form.Words: { IsEmpty: false } words } => words.Contains(text) ? text : null,
-            _ when route.Resource == Resource.Journal =>
-                value.Length <= JournalPages.IdBytesMax && Utf8.IsValid(value) ? text : null,
+            _ when TakesText(route) => value.Length <= DataParameters.TextBytesMax && Utf8.IsValid(value) ? text : null,
             _ => text,
         };
     }
@@ -118,9 +116,11 @@ internal static class ParameterValues
         var name when parameter.Form is { Type: "integer" } form =>
             Malformed($"{name} must be an integer from {form.Minimum ?? 0} to {form.Maximum ?? long.MaxValue}."),
         var name when parameter.Form.Words is { IsEmpty: false } words =>
-            Malformed($"{name} must be one of {string.Join(", ", words)}."),
-        var name => Malformed($"{name} must be UTF-8 of at most {JournalPages.IdBytesMax} bytes."),
+            new(ProblemTypes.UnknownChoice, $"{name} must be one of {string.Join(", ", words)}."),
+        var name => Malformed($"{name} must be UTF-8 of at most {DataParameters.TextBytesMax} bytes."),
     };
+
+    private static bool TakesText(HttpRoute route) => route.Resource is Resource.Journal or Resource.Repair;
 
     private static Problem Malformed(string detail) => new(ProblemTypes.Malformed, detail);
 

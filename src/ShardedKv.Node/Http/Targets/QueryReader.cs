@@ -19,7 +19,8 @@ internal static class QueryReader
     public static QueryKind KindOf(HttpRoute route) => route.Resource switch
     {
         Resource.Kv => QueryKind.Key,
-        Resource.Scan or Resource.Watch or Resource.Inspection or Resource.Journal => QueryKind.Listing,
+        Resource.Scan or Resource.Watch or Resource.Inspection or Resource.Journal or Resource.Repair =>
+            QueryKind.Listing,
         Resource.Change or Resource.Operations or Resource.Query => QueryKind.Controller,
         Resource.Export or Resource.RestorePoint => QueryKind.Backup,
         _ => QueryKind.Plain,

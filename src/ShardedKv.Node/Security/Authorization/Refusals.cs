@@ -35,13 +35,22 @@ internal static class Refusals
         return Forbidden(caller, touch switch
         {
             _ when PersistenceKeys.IsProtected((touch.Range?.From ?? touch.Key).Span) =>
-                $"may not {verbs} all keys, which journals, reminders and collections require",
+                $"may not {verbs} this journal, queue or collection, which needs a grant on it or on all keys",
             { Subject: Subject.Lock, Range: { } names } => $"may not use all locks{Describe(names)}",
             { Subject: Subject.Lock } => $"may not use the lock {Quoted(touch.Key)}",
             { Range: { } range } => $"may not {verbs} all keys{Describe(range)}",
             _ => $"may not {verbs} the key {Quoted(touch.Key)}",
         });
     }
+
+    /// <returns>Null if the caller has these rights on the part.</returns>
+    public static Rejected? Of(Caller caller, DataPart part, KeyRights needed) =>
+        (needed & ~caller.Rights.On(part)) is not KeyRights.None and var missing
+            ? Forbidden(
+                caller,
+                $"may not {string.Join(" or ", AccessInput.WordsOf(missing))} {part}, which needs a grant on it or on "
+                + "all keys")
+            : null;
 
     /// <param name="request">One for a reserved key of a large value. Only a new record names the value's key.</param>
     public static Rejected OfLargeValue(Caller caller, KvRequest request)

@@ -25,6 +25,7 @@ internal static class RouteRules
         RouteRule.Administer => Needs(caller, Permissions.Administer),
         RouteRule.Export => Needs(caller, Permissions.Backup) ?? OnAllKeys(caller, Access.Read),
         RouteRule.Restore => Needs(caller, Permissions.Backup) ?? OnAllKeys(caller, Access.Write),
+        RouteRule.RestorePart => Needs(caller, Permissions.Backup),
         _ => throw new ArgumentException($"No rule decides the route {route.Id}.", nameof(route)),
     };
 
@@ -38,6 +39,7 @@ internal static class RouteRules
 
     /// <summary>Whether the audit log records the route's requests when they are allowed.</summary>
     public static bool IsAdministration(HttpRoute route) => route.Rule is RouteRule.Export or RouteRule.Restore
+        || route.Resource == Resource.Repair
         || (route.Method != HttpMethods.Get && route.Rule is RouteRule.Operate or RouteRule.Administer);
 
     private static Rejected? Needs(Caller caller, Permissions permission) =>

@@ -3,6 +3,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Security;
 using ShardedKv.Http.Json;
+using ShardedKv.Node.Security.Authorization;
 
 namespace ShardedKv.Node.Security.Identities;
 
@@ -13,6 +14,10 @@ internal static class AccessInput
     public const int NameCharactersMax = AccessState.NameCharactersMax;
     public const int PasswordCharactersMax = 1_024;
     private const int PasswordCharactersMin = 8;
+
+    private static RefusalException NoSubject => RefusalException.Malformed(
+        "A grant needs either `prefix` or `prefix64`, or one of `journal`, `collection` and `queue`. The empty prefix "
+        + "covers all keys.");
 
     public static string Name(string name) =>
         AccessState.IsName(name)
@@ -54,13 +59,16 @@ internal static class AccessInput
 
     public static Grant Grant(GrantDocument document)
     {
-        if (document.Prefix is null == document.Prefix64 is null)
+        var part = PartOf(document);
+        ReadOnlyMemory<byte> prefix = part?.GrantOf(KeyRights.None).Prefix ?? [];
+        if (part is null
+            ? document.Prefix is null == document.Prefix64 is null
+            : document.Prefix is not null || document.Prefix64?.Bytes.Span.SequenceEqual(prefix.Span) == false)
         {
-            throw RefusalException.Malformed(
-                "A grant needs either `prefix` or `prefix64`. The empty prefix covers all keys.");
+            throw NoSubject;
         }
 
-        var prefix = BytesJson.Join(document.Prefix, document.Prefix64)!.Value;
+        prefix = BytesJson.Join(document.Prefix, document.Prefix64) ?? prefix;
         var rights = Flags(document.Rights, KeyRights.All).Aggregate(KeyRights.None, (all, one) => all | one);
         return prefix.Length <= Key.BytesMax && rights != KeyRights.None
             ? new Grant(prefix.ToArray(), rights)
@@ -76,6 +84,25 @@ internal static class AccessInput
             .Where(flag => int.IsPow2(Convert.ToInt32(flag, CultureInfo.InvariantCulture)) && flags.HasFlag(flag))
             .Select(flag => flag.ToString().ToLowerInvariant()),
     ];
+
+    private static DataPart? PartOf(GrantDocument document)
+    {
+        try
+        {
+            return (document.Journal, document.Collection, document.Queue) switch
+            {
+                (null, null, null) => null,
+                ({ } name, null, null) => DataPart.Journal(name),
+                (null, { } name, null) => DataPart.Collection(name),
+                (null, null, { } name) => DataPart.Queue(name),
+                _ => throw NoSubject,
+            };
+        }
+        catch (ArgumentException invalid)
+        {
+            throw RefusalException.Malformed(invalid);
+        }
+    }
 
     private static IEnumerable<T> Flags<T>(string[]? words, T all)
         where T : struct, Enum =>

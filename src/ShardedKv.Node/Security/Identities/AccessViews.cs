@@ -1,5 +1,6 @@
 using ShardedKv.Core.Security;
 using ShardedKv.Http.Json;
+using ShardedKv.Node.Security.Authorization;
 
 namespace ShardedKv.Node.Security.Identities;
 
@@ -49,7 +50,18 @@ internal static class AccessViews
     private static GrantDocument Of(Grant grant)
     {
         var (text, base64) = BytesJson.Split(grant.Prefix);
-        return new() { Prefix = text, Prefix64 = base64, Rights = AccessInput.WordsOf(grant.Rights) };
+        var part = DataPart.Of(grant);
+
+        // Older clients would take a grant without a prefix for one on all keys.
+        return new()
+        {
+            Prefix = text,
+            Prefix64 = base64,
+            Journal = part is { Kind: DataPart.JournalKind } ? part.Name : null,
+            Collection = part is { Kind: DataPart.CollectionKind } ? part.Name : null,
+            Queue = part is { Kind: DataPart.QueueKind } ? part.Name : null,
+            Rights = AccessInput.WordsOf(grant.Rights),
+        };
     }
 
     private static ProviderDocument Of(IdentityProvider provider) => new()

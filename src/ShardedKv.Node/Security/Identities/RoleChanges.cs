@@ -3,6 +3,7 @@ using System.Text;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Security;
 using ShardedKv.Http.Json;
+using ShardedKv.Node.Security.Authorization;
 
 namespace ShardedKv.Node.Security.Identities;
 
@@ -66,9 +67,10 @@ internal static class RoleChanges
     {
         if (SamePrefix(grants, removed) is not { } old || !old.Rights.HasFlag(removed.Rights))
         {
+            var subject = DataPart.Of(removed)?.ToString()
+                ?? $"exactly the prefix '{QuotedText.Excerpt(Encoding.UTF8.GetString(removed.Prefix))}'";
             throw RefusalException.Conflict(
-                $"The role has no grant to {QuotedText.Listed(AccessInput.WordsOf(removed.Rights))} exactly the prefix "
-                + $"'{QuotedText.Excerpt(Encoding.UTF8.GetString(removed.Prefix))}'.");
+                $"The role has no grant to {QuotedText.Listed(AccessInput.WordsOf(removed.Rights))} {subject}.");
         }
 
         var left = old.Rights & ~removed.Rights;

@@ -111,8 +111,11 @@ public sealed class OpenApiAnswerTests : IAsyncLifetime
         await AskAsync(200, "POST", "/v1/calls", Encoding.Latin1.GetString(call.Encode()));
         await AskAsync(400, "POST", "/v1/calls", "no calls");
 
+        var withApplication = await AskAboutDataAsync();
+
         // Logins need a meta group, so SecuredNodes compares their answers with the document.
-        var operations = OpenApiDocument.Operations.ExceptBy(AuthRoutes.All.Select(route => route.Id), one => one.Id);
+        var operations = OpenApiDocument.Operations
+            .ExceptBy(AuthRoutes.All.Concat(withApplication).Select(route => route.Id), one => one.Id);
         foreach (var operation in operations.Where(operation => operation.Method == "GET" && !_succeeded.Contains(operation.Id)))
         {
             await AskAsync(200, "GET", operation.Target());
@@ -232,6 +235,53 @@ public sealed class OpenApiAnswerTests : IAsyncLifetime
         Assert.Distinct(OpenApiDocument.Operations.Select(operation => operation.Id));
     }
 
+    /// <returns>The routes that were only seen to refuse, because they need an application or a backup.</returns>
+    private async Task<HttpRoute[]> AskAboutDataAsync()
+    {
+        await AskAsync(200, "POST", "/v1/entities/import?confirm=true", """
+            {"entity":{"format":1,"journal":"default","persistenceId":"a","highestSequenceNr":1,"partitions":2}}
+            {"snapshot":{"sequenceNr":1,"timestamp":"2027-01-01T00:00:00Z","serializerId":1,"manifest":"","payload":"1"}}
+            {"event":{"sequenceNr":1,"timestamp":"2027-01-01T00:00:00Z","serializerId":1,"manifest":"","payload":"1"}}
+            {"end":true}
+            """);
+        foreach (var path in new[] { "events?id=a", "snapshots?id=a", "newest-events", "entities/export?id=a" })
+        {
+            await AskAsync(200, "GET", $"/v1/{path}");
+        }
+
+        await new KvCollection<int>("c", new KvIndex<int, int>("i", value => value)).PutAsync(_region, "a", 1);
+        await AskAsync(200, "GET", "/v1/values?collection=c&index=i&is=1");
+        var export = await AskAsync(200, "GET", "/v1/collections/export?collection=c");
+        await AskAsync(200, "POST", "/v1/collections/import?collection=d&confirm=true", export);
+        await AskAsync(200, "GET", "/v1/data");
+        string[] repairs =
+        [
+            "values/put?collection=c&id=b", "values/delete?collection=c&id=a",
+            "collections/drop-index?collection=c&index=i",
+            "collections/drop?collection=c", "entities/erase?id=a",
+        ];
+        foreach (var repair in repairs)
+        {
+            var body = repair.Contains("put", StringComparison.Ordinal) ? "2" : null;
+            await AskAsync(409, "POST", $"/v1/{repair}", body);
+            await AskAsync(200, "POST", $"/v1/{repair}&confirm=true", body);
+        }
+
+        await AskAsync(200, "POST", "/v1/collections/migrate?collection=d&confirm=true");
+        HttpRoute[] restores = [RepairRoutes.RestoreEntity, RepairRoutes.RestoreCollection];
+        HttpRoute[] others = [.. JournalRoutes.All.Concat(RepairRoutes.All)
+            .Where(route => route.Path.Split('/')[2] is "projection" or "reminder"
+                || route.Path.Contains("/projections/", StringComparison.Ordinal)
+                || route.Path.Contains("/reminders/", StringComparison.Ordinal))];
+        foreach (var route in restores.Concat(others))
+        {
+            var target = OpenApiDocument.Operations.Single(one => one.Id == route.Id).Target();
+            await AskAsync(restores.Contains(route) ? 409 : 404, route.Method, target);
+        }
+
+        return [.. restores, .. others];
+    }
+
     /// <param name="body">Latin-1, one character a byte.</param>
     /// <returns>The answer's body.</returns>
     private async Task<string> AskAsync(int status, string method, string target, string? body = null, (string Name, string Value)[]? headers = null)
@@ -252,7 +302,8 @@ public sealed class OpenApiAnswerTests : IAsyncLifetime
         CheckHead(said, answer, asked);
         var type = answer.Content.Headers.ContentType?.MediaType;
         Assert.True(type is null ? said["content"] is null || method == "HEAD" : said["content"]?[type] is not null, $"{type} is not described: {asked}");
-        if (type?.EndsWith("json", StringComparison.Ordinal) == true && method != "HEAD")
+        if (type?.EndsWith("json", StringComparison.Ordinal) == true && type != RepairRoutes.LinesType
+            && method != "HEAD")
         {
             Assert.True(OpenApiDocument.Faults(said["content"]![type]!["schema"]!, JsonNode.Parse(text)).ToArray() is [], $"{string.Join("; ", OpenApiDocument.Faults(said["content"]![type]!["schema"]!, JsonNode.Parse(text)))}: {asked}");
         }

@@ -1,0 +1,301 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using ShardedKv.Core.Collections;
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Typed;
+using ShardedKv.Http.Json;
+using ShardedKv.Http.Routes;
+using static ShardedKv.Node.Data.DataCall;
+
+namespace ShardedKv.Node.Data;
+
+/// <summary>Imports a collection's values while it serves. Without a confirmation it compares them, and writes nothing.
+/// </summary>
+/// <remarks>Each value is put as the application would put it, with the fields that the export has for the indexes of
+/// the same name and kind. So a second run finds the work of the first done.</remarks>
+internal sealed class CollectionImport(DataCall call, CollectionStore store, CollectionHeader header)
+{
+    private const int ValuesAtOnce = 128;
+    private const int BytesAtOnce = 1 << 20;
+
+    /// <summary>A replacement remembers a fingerprint of each imported ID, which takes about 30 bytes.</summary>
+    private const int ReplacedMax = 5_000_000;
+
+    /// <summary>So many values whose unique field is taken are tried again at the end, when it may be free.</summary>
+    private const int DeferredMax = 1_000;
+
+    private const int DeferredBytesMax = 4 << 20;
+
+    private readonly string _mode = call[QueryNames.Mode] ?? RepairRoutes.Add;
+    private readonly HashSet<ulong> _imported = [];
+    private readonly List<ExportedValue> _deferred = [];
+    private readonly Tally _missing = new(), _different = new(), _others = new(), _taken = new();
+    private long _values;
+    private long _unindexed;
+
+    private bool Replaces => _mode == RepairRoutes.Replace;
+
+    /// <param name="lines">It stands at the header.</param>
+    /// <param name="source">Begins a sentence, such as "The export".</param>
+    public static Task<RepairDocument> RunAsync(DataCall call, IAsyncEnumerator<ExportLine> lines, string source)
+    {
+        var header = lines.Current.Collection
+            ?? throw new ArgumentException("This is the export of an entity, and not of a collection.");
+        return new CollectionImport(call, call.Collection(header.Name), header).RunAsync(lines, source);
+    }
+
+    private static ulong FingerprintOf(Key id) => BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData(id.Span));
+
+    private async Task<RepairDocument> RunAsync(IAsyncEnumerator<ExportLine> lines, string source)
+    {
+        var stored = await store.ReadDefinitionAsync(call.Cancellation).ConfigureAwait(false);
+        var isNew = stored is null or { Layout: CollectionLayout.Dropped };
+        var definition = isNew ? await CreateAsync(stored).ConfigureAwait(false) : stored!;
+        CollectionRepairs.CheckPut(store, definition, bytes: 0, known: definition.Indexes.Length);
+        call.BeginStep(call.IsConfirmed ? "importing" : "comparing", header.Count, countsWrites: false);
+        while (await NextValuesAsync(lines).ConfigureAwait(false) is var (values, isLast))
+        {
+            await TakeAsync(definition, values).ConfigureAwait(false);
+            if (isLast)
+            {
+                break;
+            }
+        }
+
+        if (!call.IsConfirmed)
+        {
+            return await AskAsync(source, definition, isNew).ConfigureAwait(false);
+        }
+
+        // Nothing is deleted before the whole export has been read.
+        await (Replaces ? DeleteOthersAsync() : Task.CompletedTask).ConfigureAwait(false);
+        foreach (var value in _deferred)
+        {
+            _taken.Add(await TryPutAsync(value).ConfigureAwait(false) ? null : value.Id);
+        }
+
+        var written = _missing.Count + (_mode == RepairRoutes.Add ? 0 : _different.Count) - _taken.Count;
+        var done = $"Stored {Counted(written, "value")} in {Quoted(store.Name)}"
+            + (Replaces ? $", and deleted {_others.Count:n0}. " : ". ");
+        return _taken.Count == 0
+            ? new() { Count = written, Message = (done + Unindexed(definition)).TrimEnd() }
+            : throw Refused(
+                $"{done}These were left out, because another value has their unique field: {_taken}. Change or delete "
+                + "those others, and run this again.");
+    }
+
+    private async Task<RepairDocument> AskAsync(string source, StoredCollection definition, bool isNew)
+    {
+        var all = isNew ? 0 : await CollectionRepairs.CountAsync(call, store).ConfigureAwait(false);
+        var hasOthers = !(all <= _values - _missing.Count);
+        var others = all is null ? "all others" : $"{all - (_values - _missing.Count):n0}";
+        var changes = _mode != RepairRoutes.Add;
+        var summary = $"{source} has {Counted(_values, "value")} for the collection {Quoted(store.Name)}"
+            + (isNew ? ", which does not exist and is created." : ".")
+            + (_missing.Count > 0 ? $"\n- Missing, and added: {_missing}." : "")
+            + (_different.Count == 0 ? ""
+                : changes ? $"\n- Different, and overwritten: {_different}."
+                : $"\n- Different, and left as they are unless you choose the mode 'overwrite': {_different}.")
+            + (!hasOthers ? ""
+                : Replaces ? $"\n- Only in the store, and deleted for good: {others}."
+                : $"\n- Only in the store, and left unless you choose the mode 'replace': {others}.");
+        if (isNew || _missing.Count > 0 || (changes && _different.Count > 0) || (Replaces && hasOthers))
+        {
+            call.Confirm(
+                $"{summary}\n{Unindexed(definition)}{await CollectionRepairs.ReadModelNoteAsync(call, store.Name).ConfigureAwait(false)}");
+        }
+
+        return new() { Count = 0, Message = $"Nothing needs to be changed. {summary}" };
+    }
+
+    private string Unindexed(StoredCollection definition) => _unindexed == 0
+        ? ""
+        : $"Index entries are lacking for {Counted(_unindexed, "value")}. {CollectionRepairs.WhenIndexed(definition)}";
+
+    /// <summary>The definition of a new collection. It is stored only if the call is confirmed.</summary>
+    private async Task<StoredCollection> CreateAsync(StoredCollection? dropped)
+    {
+        if (dropped is null && await store.HasValuesAsync(call.Cancellation).ConfigureAwait(false))
+        {
+            throw Refused($"A recovery has lost the definition of {Quoted(store.Name)}. Let the application build its "
+                + "indexes first.");
+        }
+
+        if (header.Indexes.Length > StoredCollection.IndexesMax
+            || header.Indexes.DistinctBy(index => index?.Name).Count() < header.Indexes.Length
+            || !header.Indexes.All(
+                index => index is { Kind.Length: > 0 and < 1_000 } && !index.Kind.Any(char.IsControl)))
+        {
+            throw new ArgumentException("The indexes in the first line of the file are not valid.");
+        }
+
+        var isLocal = await ITellsLevel.HasAsync(store.Whole, FeatureLevels.LocalIndexes, call.Cancellation)
+            .ConfigureAwait(false);
+        var definition = header.Indexes.Aggregate(
+            (dropped ?? new(1, [])) with { Layout = isLocal ? CollectionLayout.Local : CollectionLayout.Global },
+            (next, index) => next.With(TextKeys.CheckedName(index.Name, "an index"), index.Kind, index.IsComplete));
+        if (!call.IsConfirmed)
+        {
+            return definition;
+        }
+
+        await store.ChangeAsync(now => now?.Version == dropped?.Version ? definition : now, call.Cancellation)
+            .ConfigureAwait(false);
+        return (await store.ReadDefinitionAsync(call.Cancellation).ConfigureAwait(false))!;
+    }
+
+    /// <summary>Of two lines with the same ID, the later one counts.</summary>
+    private async Task<(Dictionary<Key, ExportedValue> Values, bool IsLast)> NextValuesAsync(
+        IAsyncEnumerator<ExportLine> lines)
+    {
+        var (values, bytes) = (new Dictionary<Key, ExportedValue>(), 0);
+        while (values.Count < ValuesAtOnce && bytes < BytesAtOnce)
+        {
+            if (!await lines.MoveNextAsync().ConfigureAwait(false) || lines.Current.End == true)
+            {
+                return (values, true);
+            }
+
+            var value = lines.Current.Value
+                ?? throw new ArgumentException("The export of a collection can have only values.");
+            try
+            {
+                bytes += value.Bytes.Length;
+                values[CollectionPages.IdOf(value.Id)] = value;
+            }
+            catch (ArgumentException invalid)
+            {
+                throw new ArgumentException(
+                    $"The file's value {Quoted(value.Id)} is not valid. {invalid.Message}", invalid);
+            }
+        }
+
+        return (values, false);
+    }
+
+    private async Task TakeAsync(StoredCollection definition, Dictionary<Key, ExportedValue> values)
+    {
+        if ((_values += values.Count) > ReplacedMax && Replaces)
+        {
+            throw Refused(
+                $"The mode 'replace' takes {ReplacedMax:n0} values. Drop the collection, and import it then.");
+        }
+
+        List<ExportedValue> wanted = [];
+        var stored = store.GetManyAsync(values.Keys.Select(id => store.Keys.Value(id.Span)), call.Cancellation);
+        await foreach (var ((id, value), found) in values.ToAsyncEnumerable().Zip(stored).ConfigureAwait(false))
+        {
+            if (Replaces && call.IsConfirmed)
+            {
+                _imported.Add(FingerprintOf(id));
+            }
+
+            var old = found is null ? default(ReadOnlyMemory<byte>?) : StoredValue.PayloadOf(found.Value);
+            if (old?.Span.SequenceEqual(value.Bytes.Span) != true)
+            {
+                (old is null ? _missing : _different).Add(value.Id);
+                wanted.AddRange(old is null || _mode != RepairRoutes.Add ? [Checked(definition, id, value, old)] : []);
+            }
+        }
+
+        await call.ReserveAsync(8L * _imported.Count).ConfigureAwait(false);
+        var areStored = call.IsConfirmed ? await Task.WhenAll(wanted.Select(TryPutAsync)).ConfigureAwait(false) : [];
+        foreach (var (value, _) in wanted.Zip(areStored).Where(one => !one.Second))
+        {
+            var hasRoom = _deferred.Count < DeferredMax && _deferred.Sum(one => one.Bytes.Length) < DeferredBytesMax;
+            _deferred.AddRange(hasRoom ? [value] : []);
+            _taken.Add(hasRoom ? null : value.Id);
+        }
+
+        call.Advance(values.Count);
+    }
+
+    /// <summary>An edited value that the application cannot read would make its lookups fail.</summary>
+    private ExportedValue Checked(StoredCollection definition, Key id, ExportedValue value, ReadOnlyMemory<byte>? old)
+    {
+        var known = FieldsOf(definition, value);
+        CollectionRepairs.CheckPut(store, definition, value.Bytes.Length, known.Count);
+        CollectionWriter.Checked(store, definition, id, value.Bytes, known);
+        _unindexed += known.Count < definition.Indexes.Length ? 1 : 0;
+        var isMeantAsJson = old is { } bytes ? JsonChanges.FaultOf(bytes) is null : value.Bytes.Span is [(byte)'{', ..];
+        return known.Count == 0 && isMeantAsJson && JsonChanges.FaultOf(value.Bytes) is { } fault
+            ? throw new ArgumentException(
+                $"The payload of the file's value {Quoted(value.Id)} is not valid JSON: {fault}.")
+            : value;
+    }
+
+    private List<IndexFields> FieldsOf(StoredCollection definition, ExportedValue value) =>
+        value.Index is not { } computed || computed.Checksum != Exports.ChecksumOf(value, computed.Fields) ? [] :
+        [
+            .. from index in definition.Indexes
+               where header.Indexes.Any(one => one?.Name == index.Name && one.Kind == index.Kind)
+               let fields = computed.Fields.GetValueOrDefault(index.Name)
+               where fields?.All(field => field?.Bytes.Length is > 0 and <= FieldEncoding.BytesMax) == true
+               select new IndexFields(index, [.. fields.Select(field => Key.Of(field.Bytes)).Distinct()]),
+        ];
+
+    /// <returns>False if another value has one of its unique fields.</returns>
+    private async Task<bool> TryPutAsync(ExportedValue value)
+    {
+        try
+        {
+            await CollectionRepairs.TransactAsync(store, WriteAsync, call.Cancellation).ConfigureAwait(false);
+            return true;
+        }
+        catch (KvIndexException taken) when (taken.ConflictingId is not null)
+        {
+            return false;
+        }
+
+        // The application may have put the value since it was compared.
+        async Task WriteAsync(CollectionWriter writer, StoredCollection definition, KvTransaction transaction)
+        {
+            var (id, known) = (CollectionPages.IdOf(value.Id), FieldsOf(definition, value));
+            CollectionRepairs.CheckPut(store, definition, value.Bytes.Length, known.Count);
+            if (await writer.ReadAsync(id).ConfigureAwait(false) is null || _mode != RepairRoutes.Add)
+            {
+                await writer.PutAsync(definition, id, value.Bytes, known).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private async Task DeleteOthersAsync()
+    {
+        call.BeginStep("deleting the other values");
+        var start = new KeyPrefix(store.Keys.Value([]));
+        var others = store.Whole.RowsAsync(
+            new Scan(store.Keys.Values) { Content = ScanContent.Keys }, call.Cancellation)
+            .Select(row => start.Remove(row.Key)).Where(id => !_imported.Contains(FingerprintOf(id)));
+        await foreach (var some in others.Chunk(ValuesAtOnce).ConfigureAwait(false))
+        {
+            await Task.WhenAll(some.Select(id =>
+                CollectionRepairs.TransactAsync(store, (writer, _, _) => writer.DeleteAsync(id), call.Cancellation)))
+                .ConfigureAwait(false);
+            Array.ForEach(some, id => _others.Add(TextKeys.TextOf(id)));
+        }
+    }
+
+    /// <summary>Counts IDs, and names the first few.</summary>
+    private sealed class Tally
+    {
+        private const int NamedMax = 5;
+
+        private readonly List<string> _named = [];
+
+        public long Count { get; private set; }
+
+        /// <param name="id">Null adds nothing.</param>
+        public void Add(string? id)
+        {
+            if (id is not null && ++Count <= NamedMax)
+            {
+                _named.Add(Quoted(id));
+            }
+        }
+
+        public override string ToString() =>
+            $"{Count:n0} ({string.Join(", ", _named)}{(Count > NamedMax ? ", …" : "")})";
+    }
+}

@@ -1,0 +1,279 @@
+using Google.Protobuf;
+using ShardedKv.Core.Requests;
+using ShardedKv.Http.Json;
+using ShardedKv.Http.Routes;
+using ShardedKv.Persistence;
+using ShardedKv.Persistence.Access;
+using ShardedKv.Persistence.Formats;
+using ShardedKv.Persistence.Index;
+using ShardedKv.Persistence.Projections;
+using ShardedKv.Persistence.Snapshots;
+using ShardedKv.Persistence.Writes;
+using static ShardedKv.Node.Data.DataCall;
+
+namespace ShardedKv.Node.Data;
+
+/// <summary>Imports one entity, and erases one. Without a confirmation it makes the same checks, and writes nothing.
+/// </summary>
+/// <remarks>Two histories are never mixed. What the journal has of the entity must be exactly the beginning of the
+/// export, which also lets an interrupted import go on. Anything else has to be erased first.</remarks>
+internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader header)
+{
+    private const int EventsAtOnce = 500;
+    private const int BytesAtOnce = 512 << 10;
+
+    private readonly StoreCalls _store = call.Store;
+    private readonly EntityKeys _entity = keys.Of(header.PersistenceId);
+    private readonly List<NumberedEvent> _batch = [];
+    private long _batchBytes;
+    private long _snapshots;
+    private long _events;
+
+    /// <summary>The highest sequence number in the journal; null while it does not know the entity.</summary>
+    private long? _head;
+
+    private string Named => $"{Quoted(_entity.Id)} in the journal '{keys.Name}'";
+
+    private string Amount => $"{Counted(_events, "event")} and {Counted(_snapshots, "snapshot")}";
+
+    /// <param name="lines">It stands at the header.</param>
+    /// <param name="source">Begins a sentence, such as "The export".</param>
+    public static async Task<RepairDocument> RunAsync(DataCall call, IAsyncEnumerator<ExportLine> lines, string source)
+    {
+        var header = lines.Current.Entity
+            ?? throw new ArgumentException("This is the export of a collection, and not of an entity.");
+        if (header is not { HighestSequenceNr: >= 0, Partitions: > 0 and <= JournalKeys.PartitionsMax })
+        {
+            throw new ArgumentException("The first line of the file has an invalid number.");
+        }
+
+        var name = call.JournalName(header.Journal);
+        call.Audited[QueryNames.Id] = header.PersistenceId;
+        var journal = await JournalBrowser.OpenAsync(call.Store, name).ConfigureAwait(false);
+        return await new EntityImport(call, journal?.Keys ?? new(name, header.Partitions), header)
+            .RunAsync(lines, source, isNewJournal: journal is null).ConfigureAwait(false);
+    }
+
+    public static async Task<RepairDocument> EraseAsync(DataCall call)
+    {
+        var (journal, id) = (await call.JournalAsync().ConfigureAwait(false), call[QueryNames.Id]!);
+        var (entity, highest) = (journal.Keys.Of(id), await journal.HighestAsync(id).ConfigureAwait(false));
+        call.Confirm(highest is null
+            ? $"The journal '{journal.Keys.Name}' has no persistence ID {Quoted(id)}. Go on only to finish an erasure "
+                + "that was interrupted."
+            : $"This erases {Quoted(id)} from the journal '{journal.Keys.Name}' for good: "
+                + $"{await StoredAsync(call.Store, entity, highest.Value).ConfigureAwait(false)}. Stop its actor "
+                + "first. Read models, reminders and earlier backups keep what they have of it.");
+        await EraseAsync(call, journal.Keys, entity).ConfigureAwait(false);
+        return new() { Message = $"The journal '{journal.Keys.Name}' no longer has anything of {Quoted(id)}." };
+    }
+
+    private static Task EraseAsync(DataCall call, JournalKeys keys, EntityKeys entity)
+    {
+        call.BeginStep("erasing");
+        var erasure = new Erasure(keys, call.Store, new IndexInterest(call.Store, keys.Index));
+        return Indexer.StandInDuringAsync(call.Store, keys, () => erasure.RunAsync([entity]));
+    }
+
+    private static async Task<string> StoredAsync(StoreCalls store, EntityKeys entity, long highest)
+    {
+        var snapshots = new Scan(entity.Snapshots.All) { Content = ScanContent.Count };
+        var count = (await store.ExpectAsync<Scanned>(snapshots).ConfigureAwait(false)).Count;
+        return $"its events up to number {highest}, and {Counted(count, "snapshot")}";
+    }
+
+    private static bool AreSame(ExportedEvent? one, ExportedEvent? other) => one is null || other is null
+        ? one == other
+        : (one.SequenceNr, one.Timestamp, one.SerializerId, one.Manifest, one.AdapterManifest ?? "")
+            == (other.SequenceNr, other.Timestamp, other.SerializerId, other.Manifest, other.AdapterManifest ?? "")
+            && (one.Tags ?? []).SequenceEqual(other.Tags ?? []) && one.Bytes.Span.SequenceEqual(other.Bytes.Span);
+
+    private static string NameOf(ExportLine line) =>
+        line.Event is { } one ? $"event {one.SequenceNr}" : $"snapshot {line.Snapshot!.SequenceNr}";
+
+    private async Task<RepairDocument> RunAsync(IAsyncEnumerator<ExportLine> lines, string source, bool isNewJournal)
+    {
+        _head = await _store.GetNumberAsync(_entity.Head).ConfigureAwait(false);
+        var (replaces, wasKnown) = (call[QueryNames.Mode] == RepairRoutes.Replace && !isNewJournal, _head is not null);
+        var erased = replaces && _head is { } highest
+            ? await StoredAsync(_store, _entity, highest).ConfigureAwait(false)
+            : null;
+        if (call.IsConfirmed && (isNewJournal || replaces))
+        {
+            // The erasure also runs for an unknown entity, because an earlier one may have been interrupted.
+            await (isNewJournal
+                ? JournalLayout.PrepareAsync(_store, keys, header.IsSeparate)
+                : EraseAsync(call, keys, _entity))
+                .ConfigureAwait(false);
+        }
+
+        _head = replaces ? null : _head;
+        call.BeginStep(call.IsConfirmed ? "importing" : "checking", header.HighestSequenceNr, countsWrites: false);
+        await ReadAsync(lines).ConfigureAwait(false);
+        if (wasKnown && !replaces && _events + _snapshots == 0 && _head == header.HighestSequenceNr)
+        {
+            return new() { Count = 0, Message = $"Nothing was changed, because {Named} is like that already." };
+        }
+
+        var projections = await ProjectionRows.NamesAsync(_store, keys.Name).ToListAsync().ConfigureAwait(false);
+        call.Confirm(
+            $"{source} adds {Amount} to {Named}. "
+            + (isNewJournal ? "The store has no such journal yet, so it is created. " : "")
+            + (erased is null ? "" : $"What is stored of it now is erased first: {erased}. ")
+            + "Its actor must not run meanwhile, and one that has run must be started anew. "
+            + (_events == 0 || projections is []
+                ? ""
+                : $"These projections get the events as new ones: {QuotedText.Listed(projections)}. "
+                + "Rebuild those that have handled them before, or they count twice."));
+        await FinishAsync().ConfigureAwait(false);
+        return new() { Count = _events, Message = $"Added {Amount} to {Named}." };
+    }
+
+    private async Task ReadAsync(IAsyncEnumerator<ExportLine> lines)
+    {
+        if (_head > header.HighestSequenceNr)
+        {
+            throw Different($"it has events up to number {_head}");
+        }
+
+        var stored = (_head is { } head
+            ? Exports.RecordsAsync(_store, _entity, head)
+            : AsyncEnumerable.Empty<ExportLine>())
+            .GetAsyncEnumerator();
+        await using var disposing = stored.ConfigureAwait(false);
+        var hasStored = await stored.MoveNextAsync().ConfigureAwait(false);
+        for (ExportLine? previous = null; await lines.MoveNextAsync().ConfigureAwait(false)
+            && lines.Current.End != true;)
+        {
+            var line = previous = Checked(lines.Current, previous);
+            call.Advance(1);
+            if (hasStored)
+            {
+                hasStored = AreSame(line.Event, stored.Current.Event) && AreSame(line.Snapshot, stored.Current.Snapshot)
+                    ? await stored.MoveNextAsync().ConfigureAwait(false)
+                    : throw Different($"its {NameOf(stored.Current)} stands where the new one has "
+                        + (NameOf(line) == NameOf(stored.Current) ? "other content" : NameOf(line)));
+            }
+            else
+            {
+                await ((line.Event?.SequenceNr ?? 1) <= _head
+                    ? throw Different($"it lacks {NameOf(line)}")
+                    : AddAsync(line))
+                    .ConfigureAwait(false);
+            }
+        }
+
+        if (hasStored)
+        {
+            throw Different($"it also has {NameOf(stored.Current)}");
+        }
+    }
+
+    private Security.RefusalException Different(string how) => Refused(
+        $"The stored history of {Named} is not the beginning of the new one: {how}. Nothing was changed. To erase it "
+        + "first, choose the mode 'replace'.");
+
+    private ExportLine Checked(ExportLine line, ExportLine? previous)
+    {
+        var record = line.Event ?? line.Snapshot
+            ?? throw new ArgumentException("The export of an entity can have only snapshots and events.");
+        try
+        {
+            var isInOrder = line.Event is null
+                ? previous?.Event is null && record.SequenceNr > (previous?.Snapshot?.SequenceNr ?? -1)
+                : record.SequenceNr > (previous?.Event?.SequenceNr ?? 0);
+            var fault = !isInOrder ? "The snapshots must come first, and the numbers must rise."
+                : line.Event?.SequenceNr > header.HighestSequenceNr
+                    ? "Its number is above the `highestSequenceNr` of the first line."
+                : record.Bytes.Length > ExportLine.PayloadBytesMax
+                    ? $"It has more than {ExportLine.PayloadBytesMax >> 20} MiB."
+                : record.Tags?.Length > Payloads.TagsMax ? $"It has more than {Payloads.TagsMax} tags."
+                : null;
+            Array.ForEach(record.Tags ?? [], tag => JournalKeys.BytesOf(tag, IndexKeys.TagBytesMax, "tag"));
+            return fault is null ? line : throw new ArgumentException(fault);
+        }
+        catch (ArgumentException invalid)
+        {
+            throw new ArgumentException($"The file's {NameOf(line)} is not valid. {invalid.Message}", invalid);
+        }
+    }
+
+    private async Task AddAsync(ExportLine line)
+    {
+        (line.Event is null ? ref _snapshots : ref _events)++;
+        if (!call.IsConfirmed)
+        {
+            return;
+        }
+
+        var record = (line.Event ?? line.Snapshot)!;
+        var type = new PayloadType { SerializerId = record.SerializerId, Manifest = record.Manifest };
+        if (line.Event is null)
+        {
+            var snapshot = new StoredSnapshot(
+                record.SequenceNr, record.Timestamp.UtcTicks, type, record.Bytes.ToArray());
+            await new SnapshotRows(_store, _entity)
+                .SaveAsync(snapshot, JournalSettings.UsualInlineBytesMax, isImported: true)
+                .ConfigureAwait(false);
+            _head ??= 0;
+            return;
+        }
+
+        _batch.Add(new(record.SequenceNr, new StoredEvent
+        {
+            Timestamp = record.Timestamp.UtcTicks,
+            Writer = record.Writer ?? "",
+            AdapterManifest = record.AdapterManifest ?? "",
+            Type = type,
+            Payload = UnsafeByteOperations.UnsafeWrap(record.Bytes),
+            Tags = { (record.Tags ?? []).Distinct() },
+        }));
+        if (_batch.Count == EventsAtOnce || (_batchBytes += record.Bytes.Length) >= BytesAtOnce)
+        {
+            await WriteAsync(_batch).ConfigureAwait(false);
+            _batch.Clear();
+            _batchBytes = 0;
+        }
+    }
+
+    private async Task WriteAsync(List<NumberedEvent> events)
+    {
+        if (RowPlan.Of(_entity, events, JournalSettings.UsualInlineBytesMax) is not { } plan)
+        {
+            await WriteAsync(events[..(events.Count / 2)]).ConfigureAwait(false);
+            await WriteAsync(events[(events.Count / 2)..]).ConfigureAwait(false);
+            return;
+        }
+
+        // This fails, as an actor's write would, if another writer has stored an event meanwhile.
+        var write = await PreparedWrite.OfAsync(_store, _entity, plan).ConfigureAwait(false);
+        await new PartitionWriter(_store, _entity.Partition).CommitAsync(write, _head ?? 0).ConfigureAwait(false);
+        _head = write.Last;
+    }
+
+    /// <summary>The actor must go on after its deleted events, so the highest number is stored even without them.
+    /// </summary>
+    private async Task FinishAsync()
+    {
+        await (_batch.Count > 0 ? WriteAsync(_batch) : Task.CompletedTask).ConfigureAwait(false);
+        if (_head is null)
+        {
+            var creation = new JournalTransaction(_entity.Partition);
+            creation.AddNewId(_entity);
+            await _store.ExpectAsync<TransactionDone>(creation.Build()).ConfigureAwait(false);
+        }
+
+        if (header.HighestSequenceNr > (_head ??= 0))
+        {
+            await _store.CommitAsync(
+                [new(_entity.Head, new IfValue(JournalKeys.BytesOf(_head.Value)))],
+                [new Put(_entity.Head, JournalKeys.BytesOf(header.HighestSequenceNr))]).ConfigureAwait(false);
+        }
+
+        if (await _store.GetNumberAsync(_entity.Head).ConfigureAwait(false) != header.HighestSequenceNr)
+        {
+            throw Refused(
+                $"An actor has written to {Named} during the import. Stop it, and import with the mode 'replace'.");
+        }
+    }
+}

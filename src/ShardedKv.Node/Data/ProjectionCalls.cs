@@ -1,0 +1,210 @@
+using System.Collections.ObjectModel;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Http.Json;
+using ShardedKv.Http.Problems;
+using ShardedKv.Http.Routes;
+using ShardedKv.Node.Security;
+using ShardedKv.Node.Security.Authorization;
+using ShardedKv.Persistence;
+using ShardedKv.Persistence.Access;
+using ShardedKv.Persistence.Formats;
+using ShardedKv.Persistence.Projections;
+using static ShardedKv.Node.Data.DataCall;
+
+namespace ShardedKv.Node.Data;
+
+/// <summary>Shows and repairs one projection.</summary>
+internal sealed class ProjectionCalls(
+    DataCall call, JournalBrowser journal, ProjectionRows rows, StoredProjection stored)
+{
+    private readonly ProjectionControl _control =
+        new(rows, journal.Keys, ReadOnlyDictionary<string, StartedProjection>.Empty);
+
+    private readonly string _name = $"projection '{rows.Keys.Name}'";
+
+    private string ReadModel =>
+        $"every key, and every collection's values, under the prefix {Quoted(stored.Row.ReadModelPrefix)}";
+
+    public static async Task<ProjectionsDocument> ListAsync(DataCall call)
+    {
+        var journal = await JournalBrowser.OpenAsync(call.Store, call.JournalName()).ConfigureAwait(false);
+        var found = journal is null
+            ? []
+            : await FirstAsync(journal, call[QueryNames.After], call.Limit + 1).ConfigureAwait(false);
+        var next = found.Length > call.Limit ? found[^2].Name : null;
+        return new() { Projections = [.. found.Take(call.Limit)], Next = next };
+    }
+
+    public static ValueTask<ProjectionDocument[]> FirstAsync(JournalBrowser journal, string? after, int count) =>
+        journal.ProjectionsAsync(after).Take(count).Select(DocumentOf).ToArrayAsync();
+
+    /// <summary>Finds the projection that the request names, and hands it to one of this class's methods.</summary>
+    public static Func<DataCall, Task<T>> With<T>(Func<ProjectionCalls, Task<T>> answer) => async call =>
+    {
+        var journal = await call.JournalAsync().ConfigureAwait(false);
+        var name = KvProjection.CheckedName(call[QueryNames.Name]!);
+        var rows = new ProjectionRows(call.Store, new(journal.Keys.Name, name));
+        var stored = await rows.ReadAsync().ConfigureAwait(false)
+            ?? throw Missing($"The journal '{journal.Keys.Name}' has no projection named '{name}'.");
+        try
+        {
+            return await answer(new(call, journal, rows, stored)).ConfigureAwait(false);
+        }
+        catch (InvalidOperationException refusal)
+        {
+            throw Refused(refusal.Message);
+        }
+    };
+
+    public async Task<ProjectionDetailDocument> ShowAsync()
+    {
+        var status = await rows.StatusAsync(rows.Keys.Name, stored, journal.Keys).ConfigureAwait(false);
+        var stops = await StopsAsync().ConfigureAwait(false);
+        var skips = await new SkippedEvents(rows).ListAsync((call.NumberOf(QueryNames.From) ?? 1) - 1)
+            .Take(call.Limit + 1).ToListAsync().ConfigureAwait(false);
+        return new()
+        {
+            Status = DocumentOf(status),
+            Tag = stored.Tag,
+            ReadModelPrefix = stored.Row.ReadModelPrefix.Length > 0 ? stored.Row.ReadModelPrefix : null,
+            Version = stored.Row.Version,
+            Slices = stored.Row.Slices,
+            Stops = stops.Count == 0 && status.Error is { } error ? [new() { Error = error }] : [.. stops],
+            Skipped =
+            [
+                .. skips.Take(call.Limit).Select(skip => new FailedEventDocument
+                {
+                    Error = skip.Error,
+                    Event = DocumentOf(skip.Event),
+                    SkippedAt = PayloadText.TimeOf(skip.SkippedAt),
+                }),
+            ],
+            Next = skips.Count > call.Limit ? skips[^1].Event.Offset : null,
+        };
+    }
+
+    public Task<RepairDocument> PauseAsync() => DoneAsync(_control.PauseAsync(), $"The {_name} is paused.");
+
+    public Task<RepairDocument> ResumeAsync() => DoneAsync(_control.ResumeAsync(), $"The {_name} has been resumed.");
+
+    public Task<RepairDocument> DismissWarningAsync() =>
+        DoneAsync(_control.DismissWarningAsync(), $"The {_name} has no warning now.");
+
+    public async Task<RepairDocument> SkipAsync()
+    {
+        var offset = call.NumberOf(QueryNames.OfEvent)!.Value;
+        var stopped = (await StopsAsync().ConfigureAwait(false)).Select(stop => stop.Event).OfType<EventDocument>()
+            .ToList();
+        var failed = stopped.Find(one => one.Offset == offset) ?? throw Refused(stopped is [var other, ..]
+            ? $"The {_name} is stopped by the event at offset {other.Offset}, and not by one at {offset}."
+            : $"No event stops the {_name}.");
+        var named = $"event {failed.SequenceNr} of {Quoted(failed.PersistenceId!)}";
+        call.Confirm(
+            $"The {_name} will go on without {named}, whose effects are then missing. A rebuild tries it again.");
+        return await DoneAsync(_control.SkipAsync(offset), $"The {_name} leaves out {named}.").ConfigureAwait(false);
+    }
+
+    public async Task<RepairDocument> RebuildAsync()
+    {
+        await _control.CheckRebuildAsync(stored).ConfigureAwait(false);
+        var hasReadModel = stored.Row.ReadModelPrefix.Length > 0;
+        if (!hasReadModel && stored.Row.IsExactlyOnce)
+        {
+            throw Refused(
+                $"The {_name} has no ReadModelPrefix, so its keys are not known, and events would count twice.");
+        }
+
+        call.Confirm(
+            (hasReadModel
+                ? $"The application will delete {ReadModel}. Readers see an incomplete model meanwhile. "
+                : "")
+            + $"The {_name} will handle all events again"
+            + (stored.Row.IsExactlyOnce
+                ? ". "
+                : ", and repeat its effects outside the store unless it checks IsReplay. ")
+            + (await HasLostEventsAsync().ConfigureAwait(false)
+                ? "The journal has deleted or erased events for good, so the result may lack some of what it has now."
+                : ""));
+        return await DoneAsync(_control.RebuildAsync(), $"The {_name} is rebuilt as soon as a member runs it.")
+            .ConfigureAwait(false);
+    }
+
+    public async Task<RepairDocument> DeleteAsync()
+    {
+        var withReadModel = call.IsTrue(QueryNames.ReadModel);
+        await _control.CheckDeletionAsync(stored, withReadModel).ConfigureAwait(false);
+        var prefix = stored.Row.ReadModelPrefix;
+        foreach (var range in withReadModel
+            ? [KeyRange.Prefix(prefix), CollectionKeys.ContentsUnder(prefix)]
+            : Array.Empty<KeyRange>())
+        {
+            // The deletion would otherwise fail only after it has paused the projection.
+            if (Refusals.Of(call.Caller, Touch.OfRange(range, Access.Read | Access.Write)) is { } refusal)
+            {
+                throw new RefusalException(ReplyProblems.Of(refusal));
+            }
+        }
+
+        call.Confirm(
+            $"This deletes the {_name} with its offsets and its list of skipped events"
+            + (withReadModel ? $", and {ReadModel}. " : ". Its read model stays. ")
+            + "A member that starts it afterwards begins a new one.");
+        call.BeginStep("deleting");
+        return await DoneAsync(_control.DeleteAsync(withReadModel), $"The {_name} has been deleted.")
+            .ConfigureAwait(false);
+    }
+
+    private static async Task<RepairDocument> DoneAsync(Task change, string message)
+    {
+        await change.ConfigureAwait(false);
+        return new() { Message = message };
+    }
+
+    private static ProjectionDocument DocumentOf(KvProjectionStatus status) => new()
+    {
+        Name = status.Name,
+        Paused = status.IsPaused,
+        Offset = status.Offset,
+        LagMs = (long)Math.Ceiling(status.Lag.TotalMilliseconds),
+        Error = status.Error,
+        Warning = status.Warning,
+    };
+
+    private static EventDocument DocumentOf(EventName name) =>
+        new() { PersistenceId = name.PersistenceId, SequenceNr = name.SequenceNr, Offset = name.Offset };
+
+    /// <summary>Deleted events leave the index only when it is next cleaned, so their partitions are asked too.
+    /// </summary>
+    private async Task<bool> HasLostEventsAsync() => Array.Exists(
+        await call.Store.GetManyAsync([.. journal.Keys.Partitions.Select(partition => partition.LastDeletion)])
+            .ConfigureAwait(false),
+        mark => mark is not null);
+
+    private async Task<List<FailedEventDocument>> StopsAsync()
+    {
+        var slices = await rows.SlicesAsync(stored).ConfigureAwait(false);
+        var notes = await new ProjectionNotes(rows, stored).ListAsync().ConfigureAwait(false);
+        List<FailedEventDocument> stops = [];
+        foreach (var (error, failed) in stored.Obstacle is null ? notes.Stuck(slices) : [])
+        {
+            stops.Add(new()
+            {
+                Error = Array.Find(slices, slice => slice.Details.StartsWith(error!, StringComparison.Ordinal))?.Details
+                    ?? error!,
+                Event = failed is null ? null : await EventAtAsync(failed).ConfigureAwait(false),
+            });
+        }
+
+        return stops;
+    }
+
+    private async Task<EventDocument> EventAtAsync(EventName name)
+    {
+        var pointer = await rows.FirstAfterAsync(name.Offset - 1, stored, journal.Keys).ConfigureAwait(false);
+        return await JournalPages.EventsOfAsync(journal, pointer is null ? [] : [pointer], null)
+            .Where(one => one.Offset == name.Offset).Select(one => one.Read()).FirstOrDefaultAsync()
+            .ConfigureAwait(false)
+            ?? DocumentOf(name);
+    }
+}

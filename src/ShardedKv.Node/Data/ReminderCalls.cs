@@ -1,0 +1,168 @@
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Security;
+using ShardedKv.Core.Typed;
+using ShardedKv.Http.Json;
+using ShardedKv.Http.Routes;
+using ShardedKv.Node.Security.Authorization;
+using ShardedKv.Persistence;
+using ShardedKv.Persistence.Formats;
+using ShardedKv.Persistence.Reminders;
+using static ShardedKv.Node.Data.DataCall;
+
+namespace ShardedKv.Node.Data;
+
+/// <summary>Lists, shows, retries, runs and cancels reminders.</summary>
+internal static class ReminderCalls
+{
+    private const int ChangesAtOnce = 64;
+
+    public static async Task<ReminderQueuesDocument> ListAsync(DataCall call)
+    {
+        // A caller without a grant on any queue is refused, as by earlier releases.
+        var hasQueues = call.Caller.Rights.Grants.Any(
+            grant => grant.Rights.HasFlag(KeyRights.Read) && DataPart.Of(grant) is { Kind: DataPart.QueueKind });
+        var queues = ReminderRows.QueuesAsync(
+            hasQueues ? call.Unchecked : call.Store, call[QueryNames.Prefix] ?? "", call[QueryNames.After]);
+        var page = new ReminderQueuesDocument();
+        await foreach (var queue in queues.Where(queue => call.MayRead(DataPart.Queue(queue))).ConfigureAwait(false))
+        {
+            if (page.Queues.Length == JournalRoutes.QueuesMax)
+            {
+                page.Next = page.Queues[^1].Queue;
+                break;
+            }
+
+            page.Queues = [.. page.Queues, await QueueAsync(call, queue).ConfigureAwait(false)];
+        }
+
+        return page;
+    }
+
+    public static async Task<ReminderDetailDocument> ShowAsync(DataCall call)
+    {
+        var (keys, name) = (call.Queue(), NameIn(call));
+        var detail = new ReminderDetailDocument
+        {
+            Paused = await call.Store.GetAsync(keys.Paused).ConfigureAwait(false) is not null,
+            Waiting = await OccurrencesAsync(keys.Waiting).ConfigureAwait(false),
+            Failed = await OccurrencesAsync(keys.Failed).ConfigureAwait(false),
+        };
+        return detail is { Waiting: [], Failed: [] }
+            ? throw Missing($"The queue '{call[QueryNames.Queue]}' has no reminder named {Quoted(name)}.")
+            : detail;
+
+        ValueTask<ReminderDocument[]> OccurrencesAsync(Func<string, Key> keyOf) =>
+            RowsAsync(call, keys, KeyRange.Only(keyOf(name)))
+                .Concat(RowsAsync(call, keys, KeyRange.Prefix(keyOf(ReminderKeys.ExtraOf(name, "")))))
+                .Select(one => DocumentOf(KvReminder.Of(one.Name, one.Row), one.Row)).ToArrayAsync();
+    }
+
+    public static async Task<RepairDocument> RetryAsync(DataCall call)
+    {
+        var (keys, name) = (call.Queue(), call.TextOf(QueryNames.Name) is null ? null : NameIn(call));
+        call.BeginStep("retrying");
+        var count = await RetryAsync(call.View, keys, name, call.Cancellation).ConfigureAwait(false);
+        return count > 0
+            ? new() { Count = count, Message = $"{Counted(count, "reminder")} will be delivered again." }
+            : throw Missing($"The queue '{call[QueryNames.Queue]}' has no failed "
+                + $"reminder{(name is null ? "" : $" named {Quoted(name)}")}.");
+    }
+
+    /// <param name="name">Null for all failed reminders.</param>
+    /// <returns>The number of those that had failed.</returns>
+    public static async Task<long> RetryAsync(
+        IKvStore store, ReminderKeys keys, string? name, CancellationToken cancellation)
+    {
+        var failed = new Scan(KeyRange.Prefix(keys.Failed(""))) { Content = ScanContent.Keys };
+        var names = name is not null
+            ? AsyncEnumerable.Repeat(name, 1)
+            : KvStore.Of(store).RowsAsync(failed, cancellation)
+                .Select(row => ReminderKeys.OwnerOf(keys.NameOfRow(row.Key))).Distinct();
+        var count = 0L;
+        await foreach (var some in names.Chunk(ChangesAtOnce).ConfigureAwait(false))
+        {
+            var changes = some.Select(one =>
+                store.TransactAsync(attempt => new ReminderChange(attempt, keys, one).RetryAsync(), cancellation));
+            count += (await Task.WhenAll(changes).ConfigureAwait(false)).Count(isChanged => isChanged);
+        }
+
+        return count;
+    }
+
+    public static async Task<RepairDocument> RunAsync(DataCall call)
+    {
+        var (detail, name) = (await ShowAsync(call).ConfigureAwait(false), Quoted(NameIn(call)));
+        var next = detail.Waiting.FirstOrDefault()
+            ?? throw Refused($"The reminder {name} has failed, and nothing of it waits. Retry it instead.");
+        var when = detail.Paused ? "as soon as its queue is resumed" : "now";
+        call.Confirm(next is { Repeats: not null, Failures: 0 } && next.DueAt > DateTimeOffset.UtcNow
+            ? $"The reminder {name} will be delivered {when}, and again at {next.DueAt:u} as planned."
+            : $"The reminder {name}, which is due at {next.DueAt:u}, will be delivered {when} instead.");
+        await ChangeAsync(call, change => change.RunNowAsync(DateTime.UtcNow.Ticks)).ConfigureAwait(false);
+        return new() { Count = 1, Message = $"The reminder {name} will be delivered {when}." };
+    }
+
+    public static async Task<RepairDocument> CancelAsync(DataCall call)
+    {
+        var (detail, name) = (await ShowAsync(call).ConfigureAwait(false), Quoted(NameIn(call)));
+        call.Confirm(
+            $"This deletes the reminder {name} with its message. "
+            + (detail.Waiting is [var next, ..] ? $"It is due at {next.DueAt:u}. " : "")
+            + (detail.Waiting is [{ Repeats: { } repeats }, ..] ? $"It repeats: {repeats}. " : "")
+            + (detail.Failed is [] ? "" : $"It has {Counted(detail.Failed.Length, "failed occurrence")}."));
+        return await ChangeAsync(call, change => change.CancelAsync(searches: true)).ConfigureAwait(false)
+            ? new() { Count = 1, Message = $"The reminder {name} has been deleted." }
+            : throw Missing($"The reminder {name} has just been delivered or cancelled.");
+    }
+
+    private static string NameIn(DataCall call)
+    {
+        var name = call.TextOf(QueryNames.Name)!;
+        _ = JournalKeys.BytesOf(name, ReminderKeys.NameBytesMax, "reminder's name");
+        return name;
+    }
+
+    private static Task<bool> ChangeAsync(DataCall call, Func<ReminderChange, Task<bool>> change) =>
+        call.View.TransactAsync(attempt => change(new(attempt, call.Queue(), NameIn(call))), call.Cancellation);
+
+    private static IAsyncEnumerable<(string Name, ReminderRow Row)> RowsAsync(
+        DataCall call, ReminderKeys keys, KeyRange range) => call.Store.PagesAsync(
+            new Scan(range) { Limit = call.Limit })
+        .SelectMany(
+            rows => rows.Select(row => (keys.NameOfRow(row.Key), ReminderRow.Parser.ParseFrom(row.Value.Span))));
+
+    private static async Task<ReminderQueueDocument> QueueAsync(DataCall call, string queue)
+    {
+        var keys = new ReminderKeys(queue);
+        var rows = new ReminderRows(call.Store, keys);
+        var (_, overdue, failed, isPaused) = await rows.MeasureAsync(DateTime.UtcNow.Ticks).ConfigureAwait(false);
+        return new ReminderQueueDocument
+        {
+            Queue = queue,
+            OverdueMs = (long)overdue.TotalMilliseconds,
+            FailedCount = failed,
+            Paused = isPaused ? true : null,
+            Waiting = await FirstAsync(areFailed: false).ConfigureAwait(false),
+            Failed = await FirstAsync(areFailed: true).ConfigureAwait(false),
+        };
+
+        ValueTask<ReminderDocument[]> FirstAsync(bool areFailed) => (call[QueryNames.Name] is { } start
+                ? RowsAsync(call, keys, KeyRange.Prefix(areFailed ? keys.Failed(start) : keys.Waiting(start)))
+                    .Select(one => KvReminder.Of(one.Name, one.Row))
+                : rows.ListAsync(areFailed))
+            .Take(call.Limit).Select(one => DocumentOf(one, null)).ToArrayAsync();
+    }
+
+    private static ReminderDocument DocumentOf(KvReminder reminder, ReminderRow? row) => new()
+    {
+        Name = reminder.Name,
+        DueAt = reminder.DueAt,
+        Repeats = reminder.Repeats,
+        Failures = reminder.Failures,
+        Error = reminder.Error,
+        Message = row is null
+            ? null
+            : PayloadText.Fill(new PayloadDocument(), row.Payload.Memory, KvReminders.MessageBytesMax, row.Type),
+    };
+}

@@ -1,0 +1,129 @@
+using ShardedKv.Core.Requests;
+using ShardedKv.Persistence.Access;
+using ShardedKv.Persistence.Formats;
+
+namespace ShardedKv.Persistence.Projections;
+
+/// <summary>Pauses, resumes, rebuilds and deletes one projection, for <see cref="KvProjections"/> and for the HTTP API.
+/// It only changes the stored rows, which the members then obey.</summary>
+/// <param name="started">The projections that this process has started, by name. A tool has none.</param>
+internal sealed class ProjectionControl(
+    ProjectionRows rows, JournalKeys journal, IReadOnlyDictionary<string, StartedProjection> started)
+{
+    private readonly string _name = rows.Keys.Name;
+
+    public ProjectionRows Rows => rows;
+
+    private KvProjection? Own => started.GetValueOrDefault(_name)?.Definition;
+
+    public static bool Overlap(ProjectionRow one, ProjectionRow other) =>
+        Math.Min(one.ReadModelPrefix.Length, other.ReadModelPrefix.Length) is > 0 and var shorter
+        && one.ReadModelPrefix[..shorter] == other.ReadModelPrefix[..shorter];
+
+    public static async Task<SortedSet<string>> NamesAsync(
+        StoreCalls store, JournalKeys journal, IReadOnlyDictionary<string, StartedProjection> started)
+    {
+        var stored = await ProjectionRows.NamesAsync(store, journal.Name).ToListAsync().ConfigureAwait(false);
+        return new(stored.Concat(started.Keys), StringComparer.Ordinal);
+    }
+
+    public async Task<StoredProjection> FindAsync() =>
+        await (started.GetValueOrDefault(_name)?.ReadAsync(rows) ?? rows.ReadAsync()).ConfigureAwait(false)
+        ?? throw new KvPersistenceException($"No member has started a projection '{_name}'.");
+
+    public Task PauseAsync() => ChangeAsync(stored => rows.ReplaceAsync(stored, new(stored.Row) { IsPaused = true }));
+
+    public Task ResumeAsync() =>
+        ChangeAsync(stored => rows.ReplaceAsync(stored, new(stored.Row) { IsPaused = false, FoundKeys = false }));
+
+    public Task SkipAsync(long offset) => ChangeAsync(stored => new SkippedEvents(rows).AddAsync(stored, offset));
+
+    public Task DismissWarningAsync() => ChangeAsync(stored => new ProjectionNotes(rows, stored).DismissAsync(journal));
+
+    public Task RebuildAsync() => ChangeAsync(async stored =>
+    {
+        var own = Own;
+        await CheckRebuildAsync(stored).ConfigureAwait(false);
+        var start = own is { StartsAtEnd: true } ? stored.Row.StartOffset : (own?.ToRow() ?? stored.Row).StartOffset;
+        var notes = await ProjectionNotes.AtBeginningAsync(rows, journal, start).ConfigureAwait(false);
+        return await rows.ChangeAsync(stored, state => ProjectionChanges.Rebuilt(_name, state, own), notes)
+            .ConfigureAwait(false);
+    });
+
+    /// <exception cref="InvalidOperationException">A rebuild is refused.</exception>
+    public async Task CheckRebuildAsync(StoredProjection stored)
+    {
+        var own = Own;
+        if (own?.Version < stored.Row.Version && await rows.IsPresentAsync(stored.Row.Version).ConfigureAwait(false))
+        {
+            throw new InvalidOperationException(
+                $"This member has version {own.Version} of the projection '{_name}', but members with version "
+                + $"{stored.Row.Version} run. Call this on one of them, or when they have all stopped.");
+        }
+
+        await CheckPrefixAsync(own?.ToRow() ?? stored.Row, "A rebuild").ConfigureAwait(false);
+    }
+
+    /// <exception cref="InvalidOperationException">A deletion is refused.</exception>
+    public async Task CheckDeletionAsync(StoredProjection stored, bool withReadModel)
+    {
+        if (!stored.Row.IsPaused && (Own is not null
+            || await rows.IsPresentAsync(stored.Row.Version).ConfigureAwait(false)
+            || await rows.IsTakenAsync(rows.Keys.Lock(slice: 0, version: 0)).ConfigureAwait(false)))
+        {
+            throw new InvalidOperationException(
+                $"A member still has the projection '{_name}', and would handle all events again at its next start. "
+                + "Remove it from the application first, or pause it to delete it anyway.");
+        }
+
+        if (withReadModel)
+        {
+            _ = stored.Row.ReadModelPrefix.Length > 0 ? 0 : throw new InvalidOperationException(
+                $"The projection '{_name}' has no ReadModelPrefix, so its keys are not known.");
+            await CheckPrefixAsync(stored.Row, "A deletion").ConfigureAwait(false);
+        }
+    }
+
+    public async Task DeleteAsync(bool withReadModel)
+    {
+        await CheckDeletionAsync(await FindAsync().ConfigureAwait(false), withReadModel).ConfigureAwait(false);
+        await PauseAsync().ConfigureAwait(false);
+        var retries = new RetryLoop(RetryPolicy.Default);
+        while (await rows.ReadAsync().ConfigureAwait(false) is { } left)
+        {
+            _ = left.Row.IsPaused ? 0 : throw new KvPersistenceException($"Another caller has resumed '{_name}'.");
+            _ = (!withReadModel || await rows.ClearAsync(left).ConfigureAwait(false))
+                && await rows.DeleteAsync(left).ConfigureAwait(false);
+            await retries.PauseAsync(null, rows.Store.Cancellation).ConfigureAwait(false);
+        }
+
+        started.GetValueOrDefault(_name)?.End();
+    }
+
+    private async Task CheckPrefixAsync(ProjectionRow own, string action)
+    {
+        var names = await NamesAsync(rows.Store, journal, started).ConfigureAwait(false);
+        foreach (var other in names.Where(other => other != _name))
+        {
+            var rival = await new ProjectionControl(rows with { Keys = new(journal.Name, other) }, journal, started)
+                .FindAsync().ConfigureAwait(false);
+            if (!rival.Row.IsPaused && Overlap(own, rival.Row))
+            {
+                throw new InvalidOperationException(
+                    $"{action} of '{_name}' would delete keys of the projection '{other}', because their prefixes "
+                    + $"overlap. If you no longer use '{other}', pause it first.");
+            }
+        }
+    }
+
+    private async Task ChangeAsync(Func<StoredProjection, Task<bool>> tryChange)
+    {
+        var retries = new RetryLoop(RetryPolicy.Default, rows.Store.Timeout);
+        while (!await tryChange(await FindAsync().ConfigureAwait(false)).ConfigureAwait(false))
+        {
+            var pause = retries.NextPause()
+                ?? throw new KvPersistenceException($"Other callers keep changing the projection '{_name}'.");
+            await Task.Delay(pause, rows.Store.Cancellation).ConfigureAwait(false);
+        }
+    }
+}

@@ -1,0 +1,135 @@
+namespace ShardedKv.Persistence.Tests.Repairs;
+
+[Trait("Category", "Long"), Collection(nameof(RepairedNode))]
+public sealed class CollectionRepairTests(RepairedNode node)
+{
+    private static readonly KvIndex<User, string> ByMail = new("mail", user => user.Mail) { IsUnique = true };
+    private static readonly KvIndex<User, (string, int)> ByAge = new("age", user => (user.Town, user.Age));
+    private static readonly KvMultiIndex<User, string> ByWord = new("words", user => user.Town.Split(' '));
+
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task Values_are_found_by_their_IDs_and_fields_in_either_layout(bool isLocal)
+    {
+        var users = await FillAsync($"found-{isLocal}", new LevelStore(node.Client, isLocal));
+
+        Assert.Equal("0 1 2 3 4 5 6 7 8 9", await IdsAsync(users, ""));
+        Assert.Equal("5 4 3", await IdsAsync(users, "from=3&to=5&order=descending"));
+        Assert.Equal("7", await IdsAsync(users, "index=mail&is=7%40x"));
+        Assert.Equal("", await IdsAsync(users, "index=mail&is=7"));
+        Assert.Equal("7", await IdsAsync(users, "index=mail&prefix=7"));
+        Assert.Equal("9 7 5 3 1", await IdsAsync(users, "index=age&is=New%20Norcia&order=descending"));
+        Assert.Equal("3 5", await IdsAsync(users, """index=age&from=["New Norcia",3]&to=["New Norcia",5]"""));
+        Assert.Equal("1 3 5 7 9", await IdsAsync(users, "index=words&prefix=N"));
+        Assert.Contains("is not a whole number", await node.SkvAsync(3, "collection", "find", users.Name, "age", """["Rome","x"]"""), StringComparison.Ordinal);
+        Assert.Contains("'mail', 'age' and 'words'",
+            await node.SkvAsync(1, "collection", "find", users.Name, "nothing"), StringComparison.Ordinal);
+        await node.PostAsync(isLocal ? 200 : 409, $"values/put?collection={users.Name}&id=1&confirm=true", """{"mail":"m","town":"t"}""");
+        await node.PostAsync(200, $"values/delete?collection={users.Name}&id=7&confirm=true");
+        await users.PutAsync(node.Client, "new", new("7@x", "Rome", 1));
+    }
+
+    [Fact]
+    public async Task An_edited_value_keeps_its_unique_field_until_the_application_has_indexed_it()
+    {
+        var users = await FillAsync("edited", node.Client);
+        const string put = "values/put?collection=edited&id=1";
+        var revision = (long)(await node.GetAsync("values?collection=edited&is=1"))["values"]![0]!["revision"]!;
+
+        Assert.Contains("not: see line 1", await node.PostAsync(400, $"{put}&confirm=true", "{\"mail\":"),
+            StringComparison.Ordinal);
+        var plan = await node.PostAsync(409, put, """{"mail":"1@x","town":"Oslo","age":"1"}""");
+        Assert.EndsWith("\n- age is a string instead of a number. The application may fail on that.\n- town: \"New "
+            + "Norcia\" becomes \"Oslo\"", plan, StringComparison.Ordinal);
+        await node.PostAsync(200, $"{put}&confirm=true&revision={revision}", "\uFEFF" + """{"mail":"new@x","town":"Oslo","age":1}""");
+        await node.PostAsync(409, $"{put}&confirm=true&revision={revision}", "{}");
+
+        Assert.Equal(
+            "1", $"{(await node.GetAsync("values?collection=edited&index=mail&is=new%40x"))["unindexed"]![0]}");
+        await Assert.ThrowsAsync<KvIndexException>(() => users.PutAsync(node.Client, "twin", new("1@x", "Rome", 1)));
+        Assert.Equal("1", (await users.FindAsync(node.Client, ByWord.Is("Oslo")).SingleAsync()).Key);
+        await users.BuildIndexesAsync(node.Client);
+        await users.PutAsync(node.Client, "twin", new("1@x", "Rome", 1));
+        await Assert.ThrowsAsync<KvIndexException>(() => users.PutAsync(node.Client, "third", new("new@x", "Rome", 1)));
+    }
+
+    [Fact]
+    public async Task A_restore_mends_a_serving_collection_as_far_as_its_mode_says()
+    {
+        var users = await FillAsync("mended", node.Client);
+        var before = await AllAsync(users);
+        await node.SkvAsync(0, "backups", "take");
+        await users.DeleteAsync(node.Client, "1");
+        await users.DeleteAsync(node.Client, "2");
+        await users.PutAsync(node.Client, "3", new("3@x", "Oslo", 3));
+        await users.PutAsync(node.Client, "newer", new("2@x", "Oslo", 3));
+
+        var plan = await node.SkvAsync(0, "collection", "restore", "mended", "--dry-run");
+        Assert.Matches(
+            "added: 2 .*\n- Different, and left .*: 1 \\('3'\\).\n- Only in the store, and left .*: 1", plan);
+        Assert.Contains("unique field: 1 ('2')", await node.SkvAsync(3, "collection", "restore", "mended", "--yes"),
+            StringComparison.Ordinal);
+        Assert.Equal(("1", "3 newer"),
+            (await IdsAsync(users, "index=mail&is=1%40x"), await IdsAsync(users, "index=words&is=Oslo")));
+        await node.SkvAsync(0, "collection", "restore", "mended", "--yes", "--mode", "replace");
+        Assert.Equal(before, await AllAsync(users));
+
+        await node.SkvAsync(0, "collection", "drop", "mended", "--yes");
+        await node.SkvAsync(0, "collection", "restore", "mended", "--yes", "--from", node.Folder.Sub("backups"));
+        Assert.Equal(before, await AllAsync(users));
+        await Assert.ThrowsAsync<KvIndexException>(() => users.PutAsync(node.Client, "twin", new("1@x", "Rome", 1)));
+    }
+
+    [Fact]
+    public async Task An_import_takes_the_fields_of_untouched_lines_and_deletes_nothing_for_a_cut_file()
+    {
+        await FillAsync("original", node.Client);
+        var export = await node.TextAsync("collections/export?collection=original");
+        var copy = new KvCollection<User>("copy", ByMail, ByAge, ByWord);
+
+        var edited = export.Replace("4@x", "=four@x", StringComparison.Ordinal);
+        Assert.Contains("lacking for 1 value", await node.PostAsync(200,
+            "collections/import?collection=copy&confirm=true", edited), StringComparison.Ordinal);
+
+        Assert.Equal("4", (await copy.FindAsync(node.Client, ByMail.Is("=four@x")).SingleAsync()).Key);
+        Assert.Empty(await copy.FindAsync(node.Client, ByMail.Is("4@x")).ToListAsync());
+        await node.PostAsync(400, "collections/import?collection=copy&confirm=true&mode=replace",
+            string.Join('\n', export.Split('\n')[..3]));
+        Assert.Equal(10, await copy.CountAsync(node.Client));
+        await copy.PutAsync(node.Client, "=1+1\u001b", new("m", "t", 1));
+        Assert.Matches("\n,\".*\",PTErMRs,\n$", await node.SkvAsync(0, "collection", "list", "copy", "--csv"));
+        Assert.StartsWith("=1+1\\x1b\t{", await node.SkvAsync(0, "collection", "find", "copy", "mail", "m"),
+            StringComparison.Ordinal);
+    }
+
+    private static async Task<KvCollection<User>> FillAsync(string name, Core.Requests.IKvStore store)
+    {
+        var users = new KvCollection<User>(name, ByMail, ByAge, ByWord);
+        foreach (var number in Enumerable.Range(0, 10))
+        {
+            await users.PutAsync(
+                store, $"{number}", new($"{number}@x", number % 2 == 0 ? "Rome" : "New Norcia", number));
+        }
+
+        return users;
+    }
+
+    private ValueTask<List<(string, User)>> AllAsync(KvCollection<User> users) =>
+        users.FindAsync(node.Client, ByAge.All()).Select(entry => (entry.Key, entry.Value)).ToListAsync();
+
+    /// <summary>Reads pages of two.</summary>
+    private async Task<string> IdsAsync(KvCollection<User> users, string query)
+    {
+        var (ids, after) = (new List<string>(), "");
+        do
+        {
+            var page = await node.GetAsync($"values?collection={users.Name}&limit=2&after={after}&{query}");
+            ids.AddRange(page["values"]!.AsArray().Select(value => $"{value!["id"]}"));
+            after = (string?)page["next"];
+        }
+        while (after is not null);
+
+        return string.Join(' ', ids);
+    }
+
+    private sealed record User(string Mail, string Town, int Age);
+}
