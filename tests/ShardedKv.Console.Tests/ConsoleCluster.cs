@@ -44,9 +44,17 @@ public class ConsoleCluster : IAsyncLifetime
 
     /// <param name="node">Which serves the page, such as n1.</param>
     /// <param name="hash">The place in it, such as <c>#keys?prefix=cart/</c>.</param>
-    public async Task<ConsolePage> OpenAsync(string node, string hash = "", int width = 1280)
+    public Task<ConsolePage> OpenAsync(string node, string hash = "", int width = 1280)
     {
-        Skip.If(_browser is null, "a browser is needed (Debian's package chromium)");
+        NeedBrowser();
+        return OpenAsync(Cluster.AddressOf(node), hash, width);
+    }
+
+    public void NeedBrowser() => Skip.If(_browser is null, "a browser is needed (Debian's package chromium)");
+
+    /// <param name="store">Where an application serves the store's endpoints.</param>
+    public async Task<ConsolePage> OpenAsync(Uri store, string hash, int width = 1280)
+    {
         var options = new BrowserNewPageOptions
         {
             ViewportSize = new() { Width = width, Height = 800 },
@@ -54,7 +62,7 @@ public class ConsoleCluster : IAsyncLifetime
             // The browser does not know the authority that a secured test cluster has just created.
             IgnoreHTTPSErrors = true,
         };
-        var page = new ConsolePage(await _browser.NewPageAsync(options), Cluster.AddressOf(node));
+        var page = new ConsolePage(await _browser!.NewPageAsync(options), store);
         await page.Page.GotoAsync($"{page.Node}console/{hash}");
         return page;
     }

@@ -34,8 +34,8 @@ public sealed partial class ModuleTests
         Assert.All(_files.Keys.Where(name => name.EndsWith(".js", StringComparison.Ordinal)), name => Assert.Contains($"\"{name}\"", _files["index.html"], StringComparison.Ordinal));
 
     [Fact]
-    public void The_page_is_quick_to_load_for_it_has_less_than_175_kilobytes() =>
-        Assert.InRange(_files.Values.Sum(Encoding.UTF8.GetByteCount), 1, 175_000);
+    public void The_page_is_quick_to_load_for_it_has_less_than_200_kilobytes() =>
+        Assert.InRange(_files.Values.Sum(Encoding.UTF8.GetByteCount), 1, 200_000);
 
     /// <summary>The nodes forbid them to the browser.</summary>
     [Fact]

@@ -18,6 +18,11 @@ export class Problem extends Error {
     return this.type === 'urn:sharded-kv:problem:not-found';
   }
 
+  /** The store has no such journal, entity, collection, projection or reminder. */
+  get isNoData() {
+    return this.type === 'urn:sharded-kv:problem:no-such-data';
+  }
+
   /** Sending the same again, with its Idempotency-Key, may bring an answer. */
   get maySendAgain() {
     return [0, 429, 503, 504].includes(this.status);

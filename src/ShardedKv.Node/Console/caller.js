@@ -6,7 +6,7 @@ import { bytesOf, fieldOf, textOf } from './bytes.js';
 /** As `GET /v1/auth/me` has it. Until the node says otherwise, everything is offered. */
 export let caller = {
   loginRequired: false,
-  permissions: ['monitor', 'operate'],
+  permissions: ['monitor', 'operate', 'backup'],
   grants: [{ prefix: '', rights: ['read', 'write', 'lock'] }],
 };
 
@@ -21,12 +21,26 @@ export async function loadCaller() {
   }
 }
 
-/** @param {'monitor' | 'operate'} permission */
+/** @param {'monitor' | 'operate' | 'backup'} permission */
 export const may = permission => caller.permissions.includes(permission);
 
 /** @param {'read' | 'write' | 'lock'} right @returns {Uint8Array[]} */
-export const prefixesWith = right =>
-  caller.grants.filter(grant => grant.rights.includes(right)).map(grant => fieldOf(grant, 'prefix'));
+export const prefixesWith = right => caller.grants
+  .filter(grant => grant.rights.includes(right) && !(grant.journal ?? grant.collection ?? grant.queue))
+  .map(grant => fieldOf(grant, 'prefix'));
+
+/** @typedef {'journal' | 'collection' | 'queue'} Kind */
+
+/** The names on which the user has a grant of their own. @param {'read' | 'write'} right @param {Kind} kind */
+export const namesWith = (right, kind) =>
+  caller.grants.filter(grant => grant.rights.includes(right) && grant[kind]).map(grant => grant[kind]);
+
+/** @param {'read' | 'write'} right @param {Kind} kind @param {string} [name] Without it, any of the kind will do. */
+export const mayUse = (right, kind, name) =>
+  hasRight(right, new Uint8Array()) || namesWith(right, kind).some(one => one === (name ?? one));
+
+/** The journal of a page whose address names none. */
+export const usualJournal = () => mayUse('read', 'journal', 'default') ? 'default' : namesWith('read', 'journal')[0];
 
 /** @param {'read' | 'write'} right @param {Uint8Array} key A key, or a prefix. */
 export const hasRight = (right, key) =>

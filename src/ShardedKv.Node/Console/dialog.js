@@ -9,26 +9,31 @@ import { h, show } from './dom.js';
  * @param {string} question.action On the button that does it.
  * @param {string} [question.dismissal] On the button that leaves everything as it is.
  * @param {boolean} [question.isGrave] Something is lost that cannot be had back.
+ * @param {boolean} [question.staysOpen] The action closes the dialog itself, if it wants to.
  * @param {(form: HTMLFormElement, say: (text: string) => void) => Promise<void>} question.act Closes the dialog when it ends; what it throws is shown, and the dialog stays.
  * @param {() => void} [question.closed] Called when the dialog has gone, whatever the answer was.
  */
-export function openDialog({ title, content, action, dismissal = 'Cancel', isGrave, act, closed }) {
+export function openDialog({ title, content, action, dismissal = 'Cancel', isGrave, staysOpen, act, closed }) {
+  const id = `question-${document.querySelectorAll('dialog').length}`;
   const message = h('div', { role: 'alert' });
   const submit = h('button', { type: 'submit', class: isGrave ? 'grave' : 'main' }, action);
   const form = h('form', null,
-    h('h2', { id: 'question' }, title),
+    h('h2', { id }, title),
     content,
     message,
     h('p', { class: 'buttons' }, submit, ' ',
       h('button', { type: 'button', onclick: () => dialog.close() }, dismissal)));
-  const dialog = h('dialog', { 'aria-labelledby': 'question' }, form);
+  const dialog = h('dialog', { 'aria-labelledby': id }, form);
   form.onsubmit = async event => {
     event.preventDefault();
     submit.disabled = true;
     show(message, h('p', null, 'Waiting for the response …'));
     try {
       await act(form, text => show(message, h('p', null, text)));
-      dialog.close();
+      show(message);
+      if (!staysOpen) {
+        dialog.close();
+      }
     } catch (problem) {
       show(message, problemOf(problem));
     } finally {

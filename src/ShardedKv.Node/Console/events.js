@@ -1,37 +1,63 @@
-/** What persistent actors have written: the persistence IDs of a journal, and the events of one of them. */
+/** What persistent actors have written: a journal's persistence IDs, its newest events, and one entity's history. */
 
 import { read } from './api.js';
-import { fieldOf } from './bytes.js';
+import { mayUse, usualJournal } from './caller.js';
 import { h, show } from './dom.js';
-import { hint, searchForm, table } from './parts.js';
+import { actions, button, hint, searchForm, table } from './parts.js';
+import { eventOf } from './payload.js';
 import { drawRemote, remote } from './remote.js';
+import { repairNews, startRepair } from './repairs.js';
 import { goTo, hashOf } from './route.js';
-import { formsOf } from './value.js';
-import { visibleBlock, visibleName } from './visible.js';
-import { dateTime, size } from './words.js';
+import { exportLink, importButton, restoreButton } from './transfers.js';
+import { visibleName } from './visible.js';
 
 const idRows = 50;
 const eventRows = 25;
 const refreshMs = 10_000;
-const usualJournal = 'default';
+
+/** What the parts of a page have in common. @param {URLSearchParams} query */
+function placeOf(query) {
+  const journal = query.get('journal') || usualJournal();
+  return {
+    journal,
+    mayWrite: mayUse('write', 'journal', journal),
+    link: (values, words, view = 'events') => h('a', { href: hashOf(view, { journal, ...values }) }, words),
+    fetched: (path, values) =>
+      remote(path, `${query}`, () => read(path, { journal, timeout: '3s', ...values }), refreshMs),
+  };
+}
 
 /** @param {Element} target @param {URLSearchParams} query */
 export function showEvents(target, query) {
-  const journal = query.get('journal') || usualJournal;
-  const link = (values, words) => h('a', { href: hashOf('events', { journal, ...values }) }, words);
-  const fetched = (path, values) =>
-    remote('page', `${path} ${query}`, () => read(path, { journal, timeout: '3s', ...values }), refreshMs);
-  show(target, query.get('id') ? eventsOf(query, link, fetched) : idsOf(query, link, fetched, journal));
+  show(target, (query.get('id') ? eventsOf : idsOf)(query, placeOf(query)));
 }
 
-function idsOf(query, link, fetched, journal) {
+/** @param {Element} target @param {URLSearchParams} query */
+export function showNewest(target, query) {
+  const [{ journal, link, fetched }, tag, before] = [placeOf(query), query.get('tag') ?? '', query.get('before')];
+  show(target,
+    h('div', { key: 'head', class: 'title' }, h('h1', null, 'Newest events'), link({}, 'All persistence IDs')),
+    searchForm([['Tag', 'tag', tag], ['Journal', 'journal', journal]], values => goTo(hashOf('newest', values))),
+    drawRemote(fetched('newest-events', { tag, before, limit: eventRows }), 'The events', ({ events, next }) => [
+      events.length > 0 ? events.map(event => eventOf(journal, event))
+        : hint(next ? 'The events of this page have been deleted.' : 'No such event was found.'),
+      h('p', { key: 'pages', class: 'pages' },
+        before && link({ tag }, 'Newest', 'newest'), next && link({ tag, before: next }, 'Older', 'newest')),
+    ]));
+}
+
+function idsOf(query, { journal, mayWrite, link, fetched }) {
   const [prefix, after] = [query.get('prefix') ?? '', query.get('after')];
   const page = fetched('persistence-ids', { prefix, after, limit: idRows });
   return [
-    h('h1', { key: 'title' }, 'Events'),
+    h('div', { key: 'title', class: 'title' }, h('h1', null, 'Events'), link({}, 'Newest events', 'newest')),
     hint('These are the persistent actors that keep their events here through Akka.Persistence.'),
     searchForm([['Persistence ID begins with', 'prefix', prefix], ['Journal', 'journal', journal]],
       values => goTo(hashOf('events', values))),
+    mayWrite && actions(
+      importButton('entity', 'Import an entity'),
+      restoreButton('entity', 'Restore an entity', { journal }, [['Persistence ID', 'id']])),
+    repairNews(),
     drawRemote(page, 'The persistence IDs', ({ journalExists, ids, next }) => [
       !journalExists ? h('p', null, 'The store has no journal named "', visibleName(journal), '". ',
         'An application creates it when it first uses the package ShardedKv.Persistence.')
@@ -46,13 +72,19 @@ function idsOf(query, link, fetched, journal) {
   ];
 }
 
-function eventsOf(query, link, fetched) {
+function eventsOf(query, { journal, mayWrite, link, fetched }) {
   const [id, from] = [query.get('id'), Number(query.get('from')) || 1];
   const page = fetched('events', { id, from, limit: eventRows });
   const at = (first, words) => link({ id, from: Math.max(1, first) }, words);
   return [
     h('div', { key: 'head', class: 'title' },
       h('h1', null, 'Events of ', visibleName(id)), link({}, 'All persistence IDs')),
+    actions(
+      page.value?.highestSequenceNr !== undefined && exportLink('entity', { journal, id }, id),
+      mayWrite && restoreButton('entity', 'Restore from a backup', { journal, id }),
+      mayWrite && button('Erase…', () => startRepair(
+        { title: 'Erase this persistence ID?', action: 'Erase', path: 'entities/erase', values: { journal, id } }))),
+    repairNews(),
     drawRemote(page, 'The events', ({ highestSequenceNr: highest, events, next }) => {
       if (highest === undefined) {
         return h('p', null, 'The journal does not know this persistence ID.');
@@ -63,8 +95,14 @@ function eventsOf(query, link, fetched) {
         next && [at(next, 'Newer'), at(Math.max(next, highest - eventRows + 1), 'Newest')]);
       return [
         hint(summaryOf(events, from, highest)),
+        h('div', { key: 'snapshots' }, drawRemote(
+          fetched('snapshots', { id, before: query.get('before') }), 'The snapshots', ({ snapshots, next: before }) =>
+            snapshots.length > 0 && h('details', { open: from === 1 && events[0]?.sequenceNr !== 1 },
+              h('summary', null, `Snapshots: ${snapshots.map(one => one.sequenceNr).join(', ')}`),
+              snapshots.map(one => eventOf(journal, one, 'Snapshot ')),
+              before && h('p', null, link({ id, from, before }, 'Older snapshots'))))),
         pages('above'),
-        events.map(eventOf),
+        events.map(event => eventOf(journal, event)),
         events.length > 0 && pages('below'),
       ];
     }),
@@ -81,23 +119,4 @@ function summaryOf(events, from, highest) {
   const [first, last] = [events[0], events.at(-1)];
   const deleted = first.sequenceNr > from && !first.large ? ' Earlier ones have been deleted.' : '';
   return `Events ${first.sequenceNr} to ${last.sequenceNr} of ${highest}, as they are stored.${deleted}`;
-}
-
-function eventOf(event) {
-  const number = h('h2', null, `#${event.sequenceNr}`);
-  if (event.large) {
-    return h('article', { key: event.sequenceNr, class: 'event' }, number,
-      hint('The write that ends with this event is too large to show here. Use ', h('code', null, 'skv events'), '.'));
-  }
-
-  const bytes = fieldOf(event, 'payload');
-  const isWhole = bytes.length === event.payloadBytes;
-  const { forms, best } = formsOf(bytes, isWhole);
-  return h('article', { key: event.sequenceNr, class: 'event' }, number,
-    h('p', { class: 'facts' },
-      event.manifest && h('span', null, visibleName(event.manifest)), ' ',
-      h('span', null, dateTime(event.timestamp)), ' ',
-      h('span', null, isWhole ? size(bytes.length) : `the first ${size(bytes.length)} of ${size(event.payloadBytes)}`),
-      event.tags.map(tag => [' ', h('span', null, 'tag ', visibleName(tag))])),
-    bytes.length > 0 && h('pre', { class: best }, best === 'bytes' ? forms.bytes : visibleBlock(forms[best])));
 }

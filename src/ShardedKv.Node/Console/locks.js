@@ -5,7 +5,7 @@ import { fieldOf, textOf } from './bytes.js';
 import { may, prefixesWith } from './caller.js';
 import { openDialog } from './dialog.js';
 import { h, show } from './dom.js';
-import { hint, searchForm, table } from './parts.js';
+import { column, hint, searchForm, table } from './parts.js';
 import { drawRemote, readAgain, remote } from './remote.js';
 import { goTo, hashOf } from './route.js';
 import { signOf } from './signs.js';
@@ -61,8 +61,6 @@ const labelOf = client => client.holder ? visibleName(client.holder) : h('span',
 function tableOf(locks, isStale) {
   const breaking = lock => h('button', { type: 'button', disabled: isStale, onclick: () => askToBreak(lock) },
     'Break…');
-  const named = (title, content) => [h('span', { class: 'label' }, `${title} `), content];
-  const column = (title, cell, classes) => [title, lock => named(title, cell(lock)), classes];
   return h('div', { class: 'stacked' }, table(locks, lock => lock.token, [
     ['Lock', lock => visibleName(fieldOf(lock, 'lock')), 'text'],
     column('Holder', lock => [labelOf(lock), lock.broken && [' ', signOf('warning'), ' broken']], 'text'),

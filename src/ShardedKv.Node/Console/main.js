@@ -1,10 +1,12 @@
 /** Shows the view that the hash names, and says how the node is. */
 
 import { showBackups } from './backups.js';
-import { caller, loadCaller, may, mayList, mustSignIn, prefixesWith } from './caller.js';
+import { caller, loadCaller, may, mayUse, mustSignIn, prefixesWith } from './caller.js';
 import { cluster, poll, watch } from './cluster.js';
+import { showCollection } from './collection.js';
+import { showData } from './data.js';
 import { h, show } from './dom.js';
-import { showEvents } from './events.js';
+import { showEvents, showNewest } from './events.js';
 import { showJobs } from './jobs.js';
 import { healthOf } from './judge.js';
 import { showKeys } from './keys.js';
@@ -13,6 +15,8 @@ import { showLocks } from './locks.js';
 import { showNode } from './node.js';
 import { showOperations } from './operations.js';
 import { showOverview } from './overview.js';
+import { showProjection } from './projection.js';
+import { showReminder } from './reminder.js';
 import { forgetRemotes } from './remote.js';
 import { here } from './route.js';
 import { showShard } from './shard.js';
@@ -25,6 +29,7 @@ const content = document.getElementById('content');
 
 const ofStatus = { isOfStatus: true, isAllowed: () => may('monitor') };
 const ofKeys = { isAllowed: () => prefixesWith('read').length > 0 };
+const ofData = (...kinds) => ({ isAllowed: () => kinds.some(kind => mayUse('read', kind)) });
 
 /** A view that is not of the status looks for what is new itself. `under` names the link that stands for it. */
 const views = {
@@ -35,8 +40,13 @@ const views = {
   keys: { ...ofKeys, draw: showKeys },
   top: { ...ofKeys, draw: showTop, under: 'keys' },
   locks: { draw: showLocks, isAllowed: () => prefixesWith('lock').length > 0 },
-  events: { draw: showEvents, isAllowed: () => mayList('') },
-  jobs: { draw: showJobs, isAllowed: () => mayList('') },
+  data: { ...ofData('journal', 'collection', 'queue'), draw: showData },
+  collection: { ...ofData('collection'), draw: showCollection, under: 'data' },
+  events: { ...ofData('journal'), draw: showEvents },
+  newest: { ...ofData('journal'), draw: showNewest, under: 'events' },
+  jobs: { ...ofData('journal', 'queue'), draw: showJobs },
+  projection: { ...ofData('journal'), draw: showProjection, under: 'jobs' },
+  reminder: { ...ofData('queue'), draw: showReminder, under: 'jobs' },
   backups: { draw: showBackups, isAllowed: () => may('monitor') },
   operations: { ...ofStatus, draw: showOperations },
 };
@@ -61,7 +71,7 @@ function drawView() {
   }
 
   const { view: name, query } = here();
-  const allowed = [name, 'overview', 'keys', 'locks'].find(one => views[one]?.isAllowed?.());
+  const allowed = [name, 'overview', 'keys', 'data', 'locks'].find(one => views[one]?.isAllowed?.());
   const view = views[allowed] ?? noView;
   drawRefusal(name, allowed);
   if (allowed !== name && allowed) {

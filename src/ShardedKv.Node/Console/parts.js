@@ -24,7 +24,7 @@ export const facts = pairs => h('dl', { class: 'pairs' },
   pairs.map(([name, value]) => h('div', null, h('dt', null, name), h('dd', null, value))));
 
 /**
- * @param {[label: string, name: string, value: string][]} fields
+ * @param {[label: string, name: string, value: string, options?: [string, string][]][]} fields
  * @param {(values: Record<string, string>) => void} find
  */
 export function searchForm(fields, find, action = 'Find') {
@@ -36,7 +36,21 @@ export function searchForm(fields, find, action = 'Find') {
   // What was typed stays in a field whatever its attribute says, so other values get another form.
   const key = JSON.stringify(fields);
   return h('form', { key, class: 'search', role: 'search', onsubmit },
-    fields.map(([label, name, value]) => h('label', null, label,
+    fields.map(
+      ([label, name, value, options]) => options ? choice(label, name, options, value) : h('label', null, label,
       h('input', { name, value, autocomplete: 'off', autocapitalize: 'none', spellcheck: 'false' }))),
     h('button', { type: 'submit', class: 'main' }, action));
 }
+
+/** A column of a table that is stacked on a narrow screen, where each cell needs its own label. */
+export const column = (title, cell, classes) =>
+  [title, row => [h('span', { class: 'label' }, `${title} `), cell(row)], classes];
+
+export const button = (words, onclick, classes) => h('button', { type: 'button', class: classes, onclick }, words);
+
+/** A row of buttons and links. Those that are false are left out. */
+export const actions = (...items) => h('p', { key: 'actions', class: 'actions' }, items);
+
+/** @param {string} label @param {string} name @param {[value: string, words: string][]} options @param {string} [chosen] */
+export const choice = (label, name, options, chosen) => h('label', null, label,
+  h('select', { name }, options.map(([value, words]) => h('option', { value, selected: value === chosen }, words))));

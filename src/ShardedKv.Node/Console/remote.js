@@ -15,6 +15,12 @@ export function forgetRemotes() {
   remotes.clear();
 }
 
+/** After a change, whatever the view shows may be out of date. */
+export function readAllAgain() {
+  remotes.forEach(one => void (one.isDue = true));
+  redraw();
+}
+
 /** @param {string} name */
 export function readAgain(name) {
   if (remotes.has(name)) {
@@ -28,7 +34,7 @@ export function readAgain(name) {
  * @param {string} name
  * @param {string} question When it changes, the last answer is forgotten.
  * @param {() => Promise<unknown>} read
- * @param {number} everyMs
+ * @param {number | ((value: any) => number)} everyMs The time until the next read, which may depend on the answer.
  * @returns {Remote} Its value is null until the first answer.
  */
 export function remote(name, question, read, everyMs) {
@@ -56,7 +62,7 @@ async function load(name, one, read, everyMs) {
 
   one.isBusy = false;
   if (remotes.get(name) === one) {
-    one.timer = setTimeout(() => readAgain(name), everyMs);
+    one.timer = setTimeout(() => readAgain(name), typeof everyMs === 'number' ? everyMs : everyMs(one.value));
     redraw();
   }
 }

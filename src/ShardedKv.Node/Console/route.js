@@ -9,9 +9,13 @@ export function here() {
 /** @param {string} hash */
 export const goTo = hash => void (location.hash = hash);
 
-/** @param {Record<string, unknown>} values Those that are null or empty are left out. */
+/**
+ * A node takes a plus sign for itself, so a space is written as %20.
+ * @param {Record<string, unknown>} values Those that are null or empty are left out.
+ */
 export const queryOf = values =>
-  String(new URLSearchParams(Object.entries(values).filter(([, value]) => value != null && value !== '')));
+  String(new URLSearchParams(Object.entries(values).filter(([, value]) => value != null && value !== '')))
+    .replaceAll('+', '%20');
 
 /** @param {string} view @param {Record<string, unknown>} [values] */
 export const hashOf = (view, values = {}) => `#${view}?${queryOf(values)}`.replace(/\?$/, '');

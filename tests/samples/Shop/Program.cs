@@ -3,6 +3,7 @@ using Akka.Hosting;
 using Akka.Remote.Hosting;
 using ShardedKv.Cluster;
 using ShardedKv.Hosting;
+using ShardedKv.Node;
 using ShardedKv.Persistence;
 using Shop;
 using Shop.Carts;
@@ -42,4 +43,11 @@ app.MapCarts();
 app.MapOrders();
 app.MapHealthChecks("/health");
 app.MapHealthChecks("/health/live", new() { Predicate = check => check.Tags.Contains("live") });
+
+// The shop has no logins, so this opens all of its data to everyone who can reach it.
+if (settings.GetValue("Console", false))
+{
+    app.MapGroup("/store").MapShardedKv();
+}
+
 await app.RunAsync();

@@ -25,6 +25,9 @@ internal static class ThreeShops
             $"--Urls=http://127.0.0.1:{port}",
             $"--Remote:Port={port + 3}",
             $"--Store:DataDirectory=shop-data/{port}",
+            $"--Store:Settings:node.http-address=127.0.0.1:{port}",
+            $"--Store:Settings:backup.target={Path.GetFullPath("shop-data/backups")}",
+            "--Console=true",
             .. all.Select((other, number) => $"--Cluster:SeedNodes:{number}=akka.tcp://shop@127.0.0.1:{other + 3}"),
         ];
         return Process.Start(Environment.ProcessPath!, settings);

@@ -1,0 +1,111 @@
+/** The values of a collection: finding them, and reading, changing and deleting one. */
+
+import { read } from './api.js';
+import { mayUse } from './caller.js';
+import { h } from './dom.js';
+import { actions, button, column, facts, hint, searchForm, table } from './parts.js';
+import { payloadOf, sizeOf } from './payload.js';
+import { drawRemote, remote } from './remote.js';
+import { repairNews, startRepair } from './repairs.js';
+import { goTo, hashOf } from './route.js';
+import { editable, formattedJson } from './value.js';
+import { visibleLine, visibleName } from './visible.js';
+import { size } from './words.js';
+
+const pageRows = 25;
+const refreshMs = 10_000;
+const excerptLetters = 300;
+
+/** How a search is made into the parameters of a request. */
+const matches =
+  [['is', 'is'], ['prefix', 'begins with'], ['from', 'is at least'], ['to', 'is at most, greatest first']];
+
+const linkTo = (name, id) => h('a', { href: hashOf('collection', { name, id }) }, visibleName(id));
+
+/** @param {string} name @param {{name: string}[]} indexes @param {URLSearchParams} query */
+export function valuesOf(name, indexes, query) {
+  const search = { index: query.get('index') ?? '', match: query.get('match') ?? 'is', text: query.get('text') ?? '' };
+  const [after, match] = [query.get('after'), matches.find(([one]) => one === search.match)?.[0] ?? 'is'];
+  const page = remote('values', `${query}`, () => read('values', {
+    collection: name, index: search.index, [match]: search.text, order: match === 'to' ? 'descending' : null,
+    after, limit: pageRows, timeout: '3s',
+  }), refreshMs);
+  const shown = indexes.slice(0, 3);
+  return [
+    searchForm([
+      ['Find by', 'index', search.index, [['', 'ID'], ...indexes.map(index => [index.name, index.name])]],
+      ['Comparison', 'match', match, matches],
+      ['Search for', 'text', search.text],
+    ], values => goTo(hashOf('collection', { name, ...values }))),
+    drawRemote(page, 'The values', ({ values, unindexed, next }) => [
+      unindexed && h('p', { key: 'unindexed', class: 'caution' },
+        'The application has yet to index these values, which may match too:',
+        unindexed.map(id => [' ', linkTo(name, id)])),
+      values.length === 0 ? hint(next ? 'This page has no value.' : 'No such value was found.')
+        : h('div', { class: 'stacked' }, table(values, value => value.id, [
+          ['ID', value => linkTo(name, value.id), 'text'],
+          ...shown.map(index => column(index.name, value => fieldsOf(value.indexed[index.name]), 'text')),
+          column('Value', excerptOf, 'text'),
+        ])),
+      h('p', { key: 'pages', class: 'pages' },
+        after && h('a', { href: hashOf('collection', { name, ...search }) }, 'First page'),
+        next && h('a', { href: hashOf('collection', { name, ...search, after: next }) }, 'Next page')),
+    ]),
+  ];
+}
+
+const fieldsOf = fields => !fields ? 'not indexed yet' : fields.length === 0 ? 'none' : visibleName(fields.join(', '));
+
+function excerptOf(value) {
+  const text = value.protobuf?.replace(/\n\s*/g, ' ') ?? value.payload;
+  return text === undefined ? size(value.payloadBytes)
+    : h('span', { class: 'excerpt name' }, visibleLine(text.slice(0, excerptLetters).toWellFormed()));
+}
+
+/** The page of one value. @param {string} collection @param {string} id */
+export function valueOf(collection, id) {
+  const page = remote('value', JSON.stringify([collection, id]),
+    () => read('values', { collection, is: id, whole: true, timeout: '3s' }), refreshMs);
+  const deleting = ({ revision }) => button('Delete…', () => startRepair(
+    { title: 'Delete this value?', action: 'Delete', path: 'values/delete', values: { collection, id, revision } }));
+  return [
+    h('div', { key: 'own', class: 'title' }, h('h1', null, 'Value ', visibleName(id)),
+      h('a', { href: hashOf('collection', { name: collection }) }, 'Collection ', visibleName(collection))),
+    repairNews(),
+    drawRemote(page, 'The value', ({ values: [value] }) => !value ? hint('The collection has no such value.') : [
+      facts([
+        ['Revision', value.revision],
+        ['Size', sizeOf(value)],
+        ...Object.entries(value.indexed).map(([index, fields]) => [`Index ${index}`, fieldsOf(fields)]),
+      ]),
+      mayUse('write', 'collection', collection)
+        && actions(
+          !value.protobuf && editable(value.payload) && editButton('Edit…', collection, value), deleting(value)),
+      payloadOf(value),
+    ]),
+  ];
+}
+
+/** @param {object} [value] Without it, a new one is added. Its revision keeps the edit from overwriting a newer one. */
+export const editButton = (words, collection, value) => button(words, () => {
+  const { text, back } = editable(value?.payload ?? '');
+  const formatted = formattedJson(text);
+  startRepair({
+    title: value ? 'Change this value' : 'Add a value',
+    action: 'Save',
+    path: 'values/put',
+    values: { collection, id: value?.id, revision: value?.revision },
+    fields: [
+      !value && h('label', null, 'ID', h('input', { name: 'id', required: true, autocomplete: 'off' })),
+      h('label', null, 'Value', h('textarea', { class: 'long', rows: 16, spellcheck: 'false' }, formatted ?? text)),
+    ],
+    body: form => {
+      const edited = form.querySelector('textarea').value;
+      return formatted === null ? back(edited) : edited === formatted ? value.payload : compacted(edited);
+    },
+  });
+});
+
+/** Removes the white space between the tokens of JSON. Other text stays, so that the node can say where it is wrong. */
+const compacted = text => formattedJson(text) === null ? text
+  : text.replace(/("(?:[^"\\]|\\.)*")|\s+/g, (_, string) => string ?? '');
