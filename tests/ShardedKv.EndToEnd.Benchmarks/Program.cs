@@ -126,6 +126,13 @@ switch (args)
             return 0;
         }
 
+    case ["data-pages", .. var rest] when Count(rest, otherwise: 1_000_000, max: 100_000_000) is >= 1_000 and var count:
+        {
+            using var folder = new TestFolder(Environment.CurrentDirectory);
+            await DataPagesMeasurement.RunAsync(count, folder, Console.Out);
+            return 0;
+        }
+
     case ["idle-watchers", .. var rest] when Count(rest, otherwise: 5, max: 100) is { } rounds:
         {
             using var folder = new TestFolder(Environment.CurrentDirectory);
@@ -298,7 +305,8 @@ switch (args)
             ReplacementsRun.Usage, JournalComparison.Usage, JournalGrowth.Usage, JobsMeasurement.Usage, JobsRun.Usage,
             RemindersMeasurement.Usage, RequestIdsMeasurement.Usage, InstancesRun.Usage, KubernetesRun.Usage,
             CutsMeasurement.Usage, BackupsMeasurement.Usage, SecurityMeasurement.Usage, PeersOptions.Usage,
-            BalanceMeasurement.Usage, TopKeysMeasurement.Usage, NetworkOptions.Usage, SoakOptions.Usage));
+            BalanceMeasurement.Usage, TopKeysMeasurement.Usage, NetworkOptions.Usage, SoakOptions.Usage,
+            DataPagesMeasurement.Usage));
         return 1;
 }
 
