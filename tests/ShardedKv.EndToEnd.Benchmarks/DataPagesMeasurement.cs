@@ -75,6 +75,7 @@ internal static class DataPagesMeasurement
         await Parallel.ForAsync(
             0, count, parallel, async (number, _) => await Orders.PutAsync(client, $"{number}", OrderOf(number)));
         var setup = BootstrapSetup.Create().WithConfig("""
+            akka.loglevel = WARNING
             akka.extensions = ["ShardedKv.Persistence.ShardedKvPersistenceProvider, ShardedKv.Persistence"]
             akka.persistence.journal.plugin = "akka.persistence.journal.sharded-kv"
             """);
