@@ -98,6 +98,48 @@ public sealed class ShopRepairTests(BackedUpCluster console)
         await shop.UntilAsync("GET orders/43", "\"expiredAt\":\"2");
     }
 
+    [SkippableFact]
+    public async Task A_slip_or_a_newer_write_loses_nothing_and_an_erased_order_is_restored()
+    {
+        console.NeedBrowser();
+        using var shop = new RunningShop();
+        await OrderAsync(shop);
+        await shop.UntilAsync("POST store/v1/restore-points");
+        await using var page = await console.OpenAsync(shop.Store, "#data");
+        await page.Link("{billing}/orders").ClickAsync();
+
+        await page.Button("Drop the collection…").PressAsync("Enter");
+        await Expect(page.Dialog).ToContainTextAsync("3 values");
+        await page.Page.Keyboard.PressAsync("Enter");
+        await Expect(page.Dialog).ToHaveCountAsync(0);
+
+        await page.Button("Add a value…").ClickAsync();
+        await page.Dialog.Locator("textarea").FillAsync("""{"payBy":"tomorrow"}""");
+        await page.Page.Keyboard.PressAsync("Escape");
+        await page.Button("Add a value…").ClickAsync();
+        await page.Dialog.GetByLabel("ID", new() { Exact = true }).FillAsync("80");
+        await page.Button("Continue").ClickAsync();
+        await Expect(page.Dialog.Last).ToContainTextAsync("payBy is a string instead of a date");
+        await shop.UntilAsync("PUT orders/80/1/book");
+        await shop.UntilAsync("POST orders/80/checkout/eve");
+        await shop.UntilAsync("GET customers/eve/orders", "80");
+        await page.Button("Save").ClickAsync();
+        await Expect(page.Dialog.Last).ToContainTextAsync("has been added meanwhile");
+        await page.Page.GoBackAsync();
+        await Expect(page.Dialog).ToHaveCountAsync(0);
+        await shop.UntilAsync("GET customers/erin/orders", "43");
+
+        await page.Link("default").ClickAsync();
+        await page.Link("order-42").ClickAsync();
+        await page.Button("Erase…").ClickAsync();
+        await ConfirmAsync(page, "up to number 13", "Erase");
+        await page.SaysAsync("does not know this persistence ID");
+        await page.Button("Restore from a backup…").ClickAsync();
+        await page.Button("Continue").ClickAsync();
+        await ConfirmAsync(page, "adds 3 events and 1 snapshot", "Restore");
+        await page.SaysAsync("Events 11 to 13 of 13");
+    }
+
     private static async Task OrderAsync(RunningShop shop)
     {
         await shop.UntilAsync("GET health", "Healthy");

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Globalization;
 using System.Text;
 using ShardedKv.Cli.Credentials;
 using ShardedKv.Cli.Options;
@@ -70,7 +71,11 @@ internal sealed class DataRepairVerb
                     "Not confirmed, so nothing was changed. In a script, use --yes.", ExitCode.Refused);
             }
 
-            var confirmed = targetOf([.. always, (QueryNames.Confirm, "true"), (QueryNames.At, plan.At)]);
+            var confirmed = targetOf(
+            [
+                .. always, (QueryNames.Confirm, "true"), (QueryNames.At, plan.At),
+                (QueryNames.Revision, plan.Revision?.ToString(CultureInfo.InvariantCulture)),
+            ]);
             outcome = await client.RepairAsync(confirmed, body, cancellation).ConfigureAwait(false);
         }
 

@@ -29,7 +29,9 @@ internal sealed class ErrorDocument
     [Field("The key's bytes in base64url.")]
     public Base64Bytes? Key64 { get; set; }
 
-    [Field("The current revision, if a condition failed and the key exists.")]
+    [Field(
+        "The current revision, if a condition failed and the key exists. With `unconfirmed`, that of the value which "
+        + "the plan is about, or 0. Pass it as `revision` together with `confirm`.")]
     public long? Revision { get; set; }
 
     [Field("The current value, up to 4 KiB, if the condition of a write failed.")]

@@ -37,6 +37,10 @@ internal sealed record Problem(ProblemType Type, string Detail)
     /// <summary>Set when a restore is not confirmed yet: the id of the point that its plan is about.</summary>
     public string? At { get; init; }
 
+    /// <summary>Set when the repair of a value is not confirmed yet: the revision that its plan is about, or 0 if the
+    /// value is absent.</summary>
+    public long? PlannedRevision { get; init; }
+
     /// <summary>Set with 507 only, if the cause is the node's setting and not a full disk.</summary>
     public bool NodeRefusesWrites { get; init; }
 
@@ -82,7 +86,7 @@ internal sealed record Problem(ProblemType Type, string Detail)
             Count = Count,
             At = At,
             NodeRefusesWrites = NodeRefusesWrites ? true : null,
-            Revision = Current?.Revision.Value,
+            Revision = Current?.Revision.Value ?? PlannedRevision,
             Value64 = Current?.Value is { } value ? new Base64Bytes(value) : null,
         };
         if (Key is { } key)

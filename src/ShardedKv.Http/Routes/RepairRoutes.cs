@@ -44,8 +44,9 @@ internal static class RepairRoutes
         + "deletes all others.",
         Add, Overwrite, Replace);
 
-    private static readonly Parameter Revision =
-        Number(QueryNames.Revision, "Refuse the change unless the value still has this revision.");
+    private static readonly Parameter Revision = new(
+        Place.Query, QueryNames.Revision, ValueForms.Int64 with { Minimum = 0 },
+        "Refuse the change unless the value still has this revision, or with 0, unless it is absent.");
 
     private static readonly Content Lines = new(LinesType, ValueForms.Bytes)
     {

@@ -37,6 +37,8 @@ export function showCollection(target, query) {
       : [
         facts([['Values', countOf(item.count)], ['Size', size(item.bytes)], ['Layout', item.layout]]),
         item.problem && h('p', { key: 'problem', class: 'caution' }, visibleLine(item.problem)),
+        item.indexes.some(index => index.problem) && h('p', { key: 'indexes', class: 'caution' },
+          "An index has a problem, so the application's lookups may fail. The list of indexes below says why."),
         actions(
           mayWrite && editButton('Add a value…', collection),
           exportLink('collection', { collection }, collection),

@@ -2,7 +2,7 @@
 
 import { caller } from './caller.js';
 
-/** @type {Map<string, {user: string | undefined, edit: object}>} By the key in base64url. */
+/** @type {Map<string, {user: string | undefined, edit: object}>} By the key in base64url, or by a value's place. */
 const drafts = new Map();
 
 /** @param {string} key64 @param {object} edit */

@@ -3,7 +3,7 @@
 import { read } from './api.js';
 import { mayUse, usualJournal } from './caller.js';
 import { h, show } from './dom.js';
-import { actions, button, choice, column, facts, section, table } from './parts.js';
+import { actions, button, choice, column, facts, hint, section, table } from './parts.js';
 import { entityLink, eventOf } from './payload.js';
 import { drawRemote, remote } from './remote.js';
 import { repairNews, startRepair } from './repairs.js';
@@ -17,14 +17,15 @@ const refreshMs = 2000;
 export function showProjection(target, query) {
   const values = { journal: query.get('journal') || usualJournal(), name: query.get('name') ?? '' };
   const page = remote('projection', `${query}`,
-    () => read('projection', { ...values, from: query.get('from'), timeout: '3s' }), refreshMs);
+    () => read('projection', { ...values, from: query.get('from'), timeout: '3s' })
+      .catch(problem => problem.isNoData ? {} : Promise.reject(problem)), refreshMs);
   const repair = (words, path, question = {}) => mayUse('write', 'journal', values.journal) && button(words,
     () => startRepair({ ...question, path: `projections/${path}`, values: { ...values, ...question.values } }));
   show(target,
     h('div', { key: 'head', class: 'title' }, h('h1', null, 'Projection ', visibleName(values.name)),
       h('a', { href: hashOf('jobs', { journal: values.journal }) }, 'All jobs')),
     repairNews(),
-    drawRemote(page, 'The projection', detail => [
+    drawRemote(page, 'The projection', detail => !detail.status ? hint('The journal has no such projection.') : [
       factsOf(values.journal, detail),
       repairsOf(detail, repair),
       detail.status.warning && h('p', { key: 'warning', class: 'caution' }, visibleLine(detail.status.warning)),
@@ -57,12 +58,13 @@ const repairsOf = ({ status, readModelPrefix }, repair) => actions(
   }));
 
 const stopOf = (journal, { error, event }, place, repair) => section(`stop-${place}`, 'What stops it',
-  h('pre', null, visibleBlock(error)),
+  h('p', null, visibleLine(error.split('\n')[0])),
   event && [
     eventOf(journal, event),
     actions(repair('Skip this event…', 'skip',
       { title: 'Skip this event?', action: 'Skip', values: { 'event-offset': event.offset } })),
-  ]);
+  ],
+  error.includes('\n') && h('pre', null, visibleBlock(error)));
 
 const skippedOf = (values, { skipped, next }) => section('skipped', 'Skipped events',
   h('div', { class: 'stacked' }, table(skipped, row => row.event.offset, [

@@ -26,6 +26,7 @@ export const repairNews = () => h('div', { key: 'news', role: 'status' },
  * @param {Record<string, unknown>} repair.values
  * @param {unknown[]} [repair.fields] Asked for first. The named ones are added to the values.
  * @param {(form: HTMLFormElement) => Blob | string} [repair.body]
+ * @param {() => void} [repair.done]
  */
 export async function startRepair(repair) {
   const { title, fields, body } = repair;
@@ -41,9 +42,9 @@ export async function startRepair(repair) {
 
     // The form stays open behind the question, so that nothing typed is lost if the answer is no.
     staysOpen: true,
-    act: (form, say) => attempt(
+    act: (form, say, gone) => attempt(
       repair, { ...repair.values, ...Object.fromEntries(new FormData(form)) }, body?.(form), say,
-      form.closest('dialog')),
+      form.closest('dialog'), gone),
   });
 }
 
@@ -52,21 +53,28 @@ function tell(outcome) {
   redraw();
 }
 
-/** @param {HTMLDialogElement} [form] It is closed once the repair is done. */
-async function attempt(repair, values, body, say, form) {
+/**
+ * @param {HTMLDialogElement} [form] It is closed once the repair is done.
+ * @param {AbortSignal} [gone] Closing the dialog stops the repair.
+ */
+async function attempt(repair, values, body, say, form, gone) {
   try {
-    const { message } = await send(repair.path, values, body, say);
+    const { message } = await send(repair.path, values, body, say, gone);
     form?.close();
+    repair.done?.();
     news = message;
     readAllAgain();
   } catch (problem) {
     if (problem.type === unconfirmed) {
       tell(null);
-      confirm(repair, { ...values, confirm: true, at: problem.at ?? values.at }, body, problem.detail, form);
-    } else if (form?.open === false) {
-      tell(problem);
-    } else {
+      const planned = { at: problem.at ?? values.at, revision: problem.revision };
+      confirm(repair, { ...values, ...planned, confirm: true }, body, problem.detail, form);
+    } else if (!gone?.aborted) {
       throw problem;
+    } else if (values.confirm) {
+      news = 'You have stopped the repair. What it had done stays, and it may have been complete. Repeat it to be '
+        + 'sure.';
+      readAllAgain();
     }
   }
 }
@@ -76,15 +84,14 @@ const confirm = (repair, values, body, plan, form) => openDialog({
   content: h('p', { class: 'plan' }, visibleBlock(plan)),
   action: repair.action,
   isGrave: true,
-  act: async (own, say) => {
-    // A repair goes on if its dialog is closed, and the page then shows its progress.
-    await attempt(repair, values, body, words => own.isConnected ? say(words) : tell(words), own.closest('dialog'));
+  act: async (own, say, gone) => {
+    await attempt(repair, values, body, say, own.closest('dialog'), gone);
     form?.close();
   },
 });
 
 /** Unlike fetch, this tells how much of a file has been sent. */
-const send = (path, values, body, say) => new Promise((resolve, reject) => {
+const send = (path, values, body, say, gone) => new Promise((resolve, reject) => {
   const request = new XMLHttpRequest();
   const lastLine = () => {
     try {
@@ -112,8 +119,9 @@ const send = (path, values, body, say) => new Promise((resolve, reject) => {
       dispatchEvent(new Event('denied'));
     }
 
-    reject(Object.assign(new Problem(problem), { at: problem.at }));
+    reject(Object.assign(new Problem(problem), { at: problem.at, revision: problem.revision }));
   };
+  gone?.addEventListener('abort', () => request.abort());
   request.send(body);
 });
 

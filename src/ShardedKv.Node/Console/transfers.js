@@ -6,22 +6,21 @@ import { h } from './dom.js';
 import { button, choice, hint } from './parts.js';
 import { startRepair } from './repairs.js';
 import { queryOf } from './route.js';
-import { dateTime } from './words.js';
 
 const kinds = {
   entity: {
     path: 'entities',
     target: 'journal',
-    modes: [['add', 'Refuse, unless it is the beginning of the new history'], ['replace', 'Erase it first']],
+    modes: [['add', 'Add: refuse, unless its history begins the new one'], ['replace', 'Replace: erase it first']],
     question: 'If the entity exists',
   },
   collection: {
     path: 'collections',
     target: 'collection',
     modes: [
-      ['add', 'Only add the missing values'],
-      ['overwrite', 'Also overwrite the values that differ'],
-      ['replace', 'Also delete all other values'],
+      ['add', 'Add: only add the missing values'],
+      ['overwrite', 'Overwrite: also change the values that differ'],
+      ['replace', 'Replace: also delete all other values'],
     ],
     question: 'If the collection has values',
   },
@@ -68,7 +67,8 @@ export const restoreButton = (kind, words, values, asked = []) => may('backup') 
     fields: [
       asked.map(([label, name]) => textField(label, name, true)),
       h('label', null, 'Restore point', h('input', { name: 'at', list: 'points', autocomplete: 'off' })),
-      h('datalist', { id: 'points' }, points.map(point => h('option', { value: point.id }, dateTime(point.time)))),
+      h('datalist', { id: 'points' },
+        points.map(point => h('option', { value: point.id }, new Date(point.time).toUTCString()))),
       hint('Choose one from before the loss, or give a time in UTC such as 2027-01-31T14:05. Empty means the newest.'),
       choice(question, 'mode', modes),
     ],

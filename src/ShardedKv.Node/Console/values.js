@@ -3,6 +3,7 @@
 import { read } from './api.js';
 import { mayUse } from './caller.js';
 import { h } from './dom.js';
+import { draftOf, dropDraft, keepDraft } from './drafts.js';
 import { actions, button, column, facts, hint, searchForm, table } from './parts.js';
 import { payloadOf, sizeOf } from './payload.js';
 import { drawRemote, remote } from './remote.js';
@@ -90,6 +91,15 @@ export function valueOf(collection, id) {
 export const editButton = (words, collection, value) => button(words, () => {
   const { text, back } = editable(value?.payload ?? '');
   const formatted = formattedJson(text);
+  const draft = JSON.stringify([collection, value?.id]);
+  const editor = h(
+    'textarea', { class: 'long', rows: 16, spellcheck: 'false' }, draftOf(draft)?.text ?? formatted ?? text);
+  editor.addEventListener('input', () => keepDraft(draft, { text: editor.value }));
+  const kept = draftOf(draft) && h('p', null, 'This is your unsaved edit. ', button('Discard it', () => {
+    dropDraft(draft);
+    editor.value = formatted ?? text;
+    kept.remove();
+  }));
   startRepair({
     title: value ? 'Change this value' : 'Add a value',
     action: 'Save',
@@ -97,10 +107,12 @@ export const editButton = (words, collection, value) => button(words, () => {
     values: { collection, id: value?.id, revision: value?.revision },
     fields: [
       !value && h('label', null, 'ID', h('input', { name: 'id', required: true, autocomplete: 'off' })),
-      h('label', null, 'Value', h('textarea', { class: 'long', rows: 16, spellcheck: 'false' }, formatted ?? text)),
+      h('label', null, 'Value', editor),
+      kept,
     ],
-    body: form => {
-      const edited = form.querySelector('textarea').value;
+    done: () => dropDraft(draft),
+    body: () => {
+      const edited = editor.value;
       return formatted === null ? back(edited) : edited === formatted ? value.payload : compacted(edited);
     },
   });

@@ -61,7 +61,7 @@ internal sealed class BackupExports(
 
     public async IAsyncEnumerable<ExportLine> OfEntityAsync(string name, string id)
     {
-        var store = new StoreCalls(this, TimeSpan.MaxValue, cancellation) { PageOf = PageOf };
+        var store = new StoreCalls(this, TimeSpan.MaxValue, cancellation);
         var index = new JournalKeys(name, 0).Index;
         await HoldAsync(ShardsOf(index.Layout), key => key == index.Layout || key == index.Separate)
             .ConfigureAwait(false);
@@ -93,10 +93,12 @@ internal sealed class BackupExports(
     /// <summary>Serves the rows that are held, so that the code which exports from a cluster can read them.</summary>
     public Task<KvReply> AskAsync(
         KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default) =>
-        request.Type is { IsOperation: true, Gives: ReplyShape.Value } && !request.IsWrite
-            ? Task.FromResult<KvReply>(
-                _held.TryGetValue(request.Key, out var value) ? new Found(value, default) : new NotFound())
-            : throw new InvalidOperationException($"A backup cannot answer a {request.Type.Name} request.");
+        Task.FromResult<KvReply>(request switch
+        {
+            Scan scan => PageOf(scan),
+            Get => _held.TryGetValue(request.Key, out var value) ? new Found(value, default) : new NotFound(),
+            _ => throw new InvalidOperationException($"A backup cannot answer a {request.Type.Name} request."),
+        });
 
     private RoutingKey ShardKeyOf(Key key) => RoutingKey.Of(key.Span, backup.Configuration.Limits.Hashing);
 

@@ -91,6 +91,16 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
         var all = isNew ? 0 : await CollectionRepairs.CountAsync(call, store).ConfigureAwait(false);
         var hasOthers = !(all <= _values - _missing.Count);
         var others = all is null ? "all others" : $"{all - (_values - _missing.Count):n0}";
+        if (Replaces && !isNew)
+        {
+            await foreach (var id in OthersAsync().ConfigureAwait(false))
+            {
+                _others.Add(TextKeys.TextOf(id));
+            }
+
+            (hasOthers, others) = (_others.Count > 0, $"{_others}");
+        }
+
         var changes = _mode != RepairRoutes.Add;
         var summary = $"{source} has {Counted(_values, "value")} for the collection {Quoted(store.Name)}"
             + (isNew ? ", which does not exist and is created." : ".")
@@ -103,8 +113,9 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
                 : $"\n- Only in the store, and left unless you choose the mode 'replace': {others}.");
         if (isNew || _missing.Count > 0 || (changes && _different.Count > 0) || (Replaces && hasOthers))
         {
-            call.Confirm(
-                $"{summary}\n{Unindexed(definition)}{await CollectionRepairs.ReadModelNoteAsync(call, store.Name).ConfigureAwait(false)}");
+            var note = await CollectionRepairs.ReadModelNoteAsync(call, store.Name).ConfigureAwait(false);
+            var later = Replaces ? "Values that the application adds before this has ended are deleted too. " : "";
+            call.Confirm($"{summary}\n{later}{Unindexed(definition)}{note}");
         }
 
         return new() { Count = 0, Message = $"Nothing needs to be changed. {summary}" };
@@ -187,7 +198,7 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
         var stored = store.GetManyAsync(values.Keys.Select(id => store.Keys.Value(id.Span)), call.Cancellation);
         await foreach (var ((id, value), found) in values.ToAsyncEnumerable().Zip(stored).ConfigureAwait(false))
         {
-            if (Replaces && call.IsConfirmed)
+            if (Replaces)
             {
                 _imported.Add(FingerprintOf(id));
             }
@@ -261,14 +272,18 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
         }
     }
 
+    /// <summary>The IDs of the stored values that the export does not have.</summary>
+    private IAsyncEnumerable<Key> OthersAsync()
+    {
+        var start = new KeyPrefix(store.Keys.Value([]));
+        return store.Whole.RowsAsync(new Scan(store.Keys.Values) { Content = ScanContent.Keys }, call.Cancellation)
+            .Select(row => start.Remove(row.Key)).Where(id => !_imported.Contains(FingerprintOf(id)));
+    }
+
     private async Task DeleteOthersAsync()
     {
         call.BeginStep("deleting the other values");
-        var start = new KeyPrefix(store.Keys.Value([]));
-        var others = store.Whole.RowsAsync(
-            new Scan(store.Keys.Values) { Content = ScanContent.Keys }, call.Cancellation)
-            .Select(row => start.Remove(row.Key)).Where(id => !_imported.Contains(FingerprintOf(id)));
-        await foreach (var some in others.Chunk(ValuesAtOnce).ConfigureAwait(false))
+        await foreach (var some in OthersAsync().Chunk(ValuesAtOnce).ConfigureAwait(false))
         {
             await Task.WhenAll(some.Select(id =>
                 CollectionRepairs.TransactAsync(store, (writer, _, _) => writer.DeleteAsync(id), call.Cancellation)))

@@ -13,12 +13,15 @@ namespace ShardedKv.Node.Data;
 /// <summary>Changes and deletes single values of a collection, and drops and migrates it.</summary>
 internal static class CollectionRepairs
 {
+    private const string LookupsMayFail =
+        "If it cannot deserialize the value, all its lookups in this collection fail until you correct that. ";
+
     public static async Task<RepairDocument> PutAsync(DataCall call, ReadOnlyMemory<byte> payload)
     {
         var (store, definition) = await call.CollectionAsync().ConfigureAwait(false);
         var (id, named) = (CollectionPages.IdOf(call[QueryNames.Id]!), NameOfValue(call, store));
         CheckPut(store, definition, payload.Length, known: 0);
-        var before = await ReadAsync(call, store, id).ConfigureAwait(false);
+        var (before, revision) = await ReadAsync(call, store, id).ConfigureAwait(false);
 
         // Another value shows what the collection's values are like.
         var model = before?.Payload
@@ -40,7 +43,9 @@ internal static class CollectionRepairs
 
         call.Confirm(
             $"This {(before is null ? "adds" : "replaces")} {named}. {WhenIndexed(definition)}"
-            + $"{await ReadModelNoteAsync(call, store.Name).ConfigureAwait(false)}".TrimEnd() + changes);
+            + (definition.Indexes.IsEmpty ? "" : LookupsMayFail)
+            + $"{await ReadModelNoteAsync(call, store.Name).ConfigureAwait(false)}".TrimEnd() + changes,
+            revision);
         await WriteAsync(call, store, id, async (writer, current) =>
         {
             CheckPut(store, current, payload.Length, known: 0);
@@ -53,14 +58,16 @@ internal static class CollectionRepairs
     {
         var (store, _) = await call.CollectionAsync().ConfigureAwait(false);
         var (id, named) = (CollectionPages.IdOf(call[QueryNames.Id]!), NameOfValue(call, store));
-        var before = await ReadAsync(call, store, id).ConfigureAwait(false)
+        var (stored, revision) = await ReadAsync(call, store, id).ConfigureAwait(false);
+        var before = stored
             ?? throw Missing($"The collection {Quoted(store.Name)} has no value {Quoted(call[QueryNames.Id]!)}.");
         var shown = PayloadText.IsText(before.Payload.Span)
             ? $"\n{QuotedText.Excerpt(Encoding.UTF8.GetString(before.Payload.Span), QuotedText.QuotationCharactersMax)}"
             : "";
         call.Confirm(
             $"This deletes {named} for good. {await ReadModelNoteAsync(call, store.Name).ConfigureAwait(false)}".TrimEnd()
-            + shown);
+            + shown,
+            revision);
         await WriteAsync(call, store, id, (writer, _) => writer.DeleteAsync(id)).ConfigureAwait(false);
         return new() { Count = 1, Message = $"Deleted {named}." };
     }
@@ -135,7 +142,7 @@ internal static class CollectionRepairs
 
     /// <summary>A sentence about values that were stored without their fields, or nothing.</summary>
     public static string WhenIndexed(StoredCollection definition) => definition.Indexes.IsEmpty ? ""
-        : "The application updates the indexes within 30 s while it runs, and its lookups are right at once. "
+        : "The application updates the indexes within 30 s while it runs, and its lookups see the change at once. "
         + (definition.Indexes.Any(index => index.IsUnique)
             ? "Only then is a changed unique field checked, and health warns if it is repeated. "
             : "");
@@ -193,15 +200,25 @@ internal static class CollectionRepairs
         _ => text,
     };
 
-    private static async Task<StoredValue?> ReadAsync(DataCall call, CollectionStore store, Key id) =>
-        Checked(call, await call.Store.GetAsync(store.Keys.Value(id.Span)).ConfigureAwait(false));
+    /// <returns>The revision is 0 if the value is absent.</returns>
+    private static async Task<(StoredValue? Value, long Revision)> ReadAsync(
+        DataCall call, CollectionStore store, Key id)
+    {
+        var found = await call.Store.GetAsync(store.Keys.Value(id.Span)).ConfigureAwait(false);
+        CheckRevision(call, found);
+        return (StoredValue.Decode(found?.Value), found?.Revision.Value ?? 0);
+    }
 
-    private static StoredValue? Checked(DataCall call, Found? found) =>
-        call.NumberOf(QueryNames.Revision) is { } expected && found?.Revision.Value != expected
-            ? throw Refused(
-                $"The value has {(found is null ? "been deleted" : "changed")} since revision {expected}. Read it "
-                + "again.")
-            : StoredValue.Decode(found?.Value);
+    private static void CheckRevision(DataCall call, Found? found)
+    {
+        if (call.NumberOf(QueryNames.Revision) is { } expected && (found?.Revision.Value ?? 0) != expected)
+        {
+            throw Refused(expected == 0
+                ? "A value with this ID has been added meanwhile. Read it first."
+                : $"The value has {(found is null ? "been deleted" : "changed")} since revision {expected}. Read it "
+                    + "again.");
+        }
+    }
 
     private static Task WriteAsync(
         DataCall call, CollectionStore store, Key id, Func<CollectionWriter, StoredCollection, Task> write) =>
@@ -209,7 +226,7 @@ internal static class CollectionRepairs
             store,
             async (writer, current, transaction) =>
             {
-                Checked(call, await transaction.ReadAsync(store.Keys.Value(id.Span)).ConfigureAwait(false));
+                CheckRevision(call, await transaction.ReadAsync(store.Keys.Value(id.Span)).ConfigureAwait(false));
                 await write(writer, current).ConfigureAwait(false);
             },
             call.Cancellation);

@@ -77,11 +77,13 @@ internal sealed class DataCall(RequestQuery query, Caller caller, KeyRights need
     public bool MayRead(DataPart part) => caller.Rights.On(part).HasFlag(KeyRights.Read);
 
     /// <summary>Ends the call with what it would do, unless the caller has confirmed that.</summary>
-    public void Confirm(string plan)
+    /// <param name="revision">That of the value which the plan is about. The confirmation passes it back.</param>
+    public void Confirm(string plan, long? revision = null)
     {
         if (!IsConfirmed)
         {
-            throw new RefusalException(new(ProblemTypes.Unconfirmed, plan.Trim()) { At = Point });
+            throw new RefusalException(
+                new(ProblemTypes.Unconfirmed, plan.Trim()) { At = Point, PlannedRevision = revision });
         }
     }
 

@@ -126,7 +126,27 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
                 : $"These projections get the events as new ones: {QuotedText.Listed(projections)}. "
                 + "Rebuild those that have handled them before, or they count twice."));
         await FinishAsync().ConfigureAwait(false);
-        return new() { Count = _events, Message = $"Added {Amount} to {Named}." };
+        var isIndexed = _events == 0 || await TryIndexAsync().ConfigureAwait(false);
+        var note = isIndexed ? "" : " They get their offsets once an application uses the journal.";
+        return new() { Count = _events, Message = $"Added {Amount} to {Named}.{note}" };
+    }
+
+    /// <summary>A cluster that only receives copies has no application that gives the events their offsets.</summary>
+    /// <returns>False if that has not ended in time.</returns>
+    private async Task<bool> TryIndexAsync()
+    {
+        call.BeginStep("assigning offsets");
+        try
+        {
+            await Indexer.StandInDuringAsync(
+                _store, keys, () => IndexProgress.CurrentAsync(_store, keys, new IndexInterest(_store, keys.Index)))
+                .ConfigureAwait(false);
+            return true;
+        }
+        catch (KvPersistenceException)
+        {
+            return false;
+        }
     }
 
     private async Task ReadAsync(IAsyncEnumerator<ExportLine> lines)

@@ -9,6 +9,8 @@ internal static class JsonChanges
 {
     private const int NamedMax = 12;
 
+    private const string AnyString = "a string";
+
     private static readonly JsonDocumentOptions Options = new() { MaxDepth = 256 };
 
     /// <returns>Why the bytes are not JSON; null if they are.</returns>
@@ -48,7 +50,8 @@ internal static class JsonChanges
         }
 
         var named = path.Length == 0 ? "the value" : QuotedText.Excerpt(path);
-        var changesType = TypeOf(old) is { } type && TypeOf(next) != type;
+        var changesType = TypeOf(old) is { } type && TypeOf(next) != type
+            && !(type == AnyString && next?.ValueKind == JsonValueKind.String);
         return old is { } was && next is { } now && JsonElement.DeepEquals(was, now) ? [] :
         [
             changesType
@@ -68,7 +71,9 @@ internal static class JsonChanges
     {
         JsonValueKind.Object => "an object",
         JsonValueKind.Array => "a list",
-        JsonValueKind.String => "a string",
+        JsonValueKind.String when json.Value.TryGetDateTimeOffset(out _) => "a date",
+        JsonValueKind.String when json.Value.TryGetGuid(out _) => "a GUID",
+        JsonValueKind.String => AnyString,
         JsonValueKind.Number => "a number",
         JsonValueKind.True or JsonValueKind.False => "a bool",
         _ => null,

@@ -50,14 +50,14 @@ internal sealed record JobSurvey(
     [
         .. About(
             "projection-failing", Warning, "an error stops these projections",
-            NamesOf(status => status.Error is not null), "'skv projections' shows the errors."),
+            NamesOf(status => status.Error is not null), "'skv projections' and the console's Jobs show the errors."),
         .. About(
             "projection-incomplete", Warning, "the read models of these projections may be incomplete",
             NamesOf(status => status.Warning is not null), "'skv projections' says why."),
         .. About(
             "reminders-failed", Warning, "reminders have used up their attempts in these queues",
             Queues.Where(one => one.Failed > 0).Select(one => $"{one.Queue} ({one.Failed})"),
-            "'skv reminders' shows the errors. Remove the cause, and run 'skv retry-reminders'."),
+            "'skv reminders' shows the errors. Remove the cause, and run 'skv reminder retry'."),
         .. About(
             "reminders-overdue", Warning, "reminders are overdue in these queues",
             Queues.Where(one => one.Overdue > OverdueMax)

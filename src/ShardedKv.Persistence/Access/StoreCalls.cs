@@ -24,9 +24,6 @@ internal sealed record StoreCalls(IKvStore Store, TimeSpan Timeout, Cancellation
     /// <summary>If false, a write fails at once while the disks are full.</summary>
     public bool WaitsForSpace { get; init; } = true;
 
-    /// <summary>Gives the pages of listings in place of the store, for rows that are in memory.</summary>
-    public Func<Scan, Scanned>? PageOf { get; init; }
-
     public StoreCalls WithoutTimeout => this with { Timeout = TimeSpan.MaxValue };
 
     /// <summary>A write whose time has run out in a queue still gets one attempt of a millisecond.</summary>
@@ -80,7 +77,7 @@ internal sealed record StoreCalls(IKvStore Store, TimeSpan Timeout, Cancellation
         do
         {
             cancellation.ThrowIfCancellationRequested();
-            var page = PageOf?.Invoke(scan) ?? await ExpectAsync<Scanned>(scan).ConfigureAwait(false);
+            var page = await ExpectAsync<Scanned>(scan).ConfigureAwait(false);
             yield return page.Rows;
             scan = scan with { After = page.Next };
         }

@@ -70,7 +70,10 @@ public sealed class CollectionRepairTests(RepairedNode node)
             StringComparison.Ordinal);
         Assert.Equal(("1", "3 newer"),
             (await IdsAsync(users, "index=mail&is=1%40x"), await IdsAsync(users, "index=words&is=Oslo")));
-        await node.SkvAsync(0, "collection", "restore", "mended", "--yes", "--mode", "replace");
+        Assert.Contains(
+            "deleted for good: 1 ('newer')",
+            await node.SkvAsync(0, "collection", "restore", "mended", "--yes", "--mode", "replace"),
+            StringComparison.Ordinal);
         Assert.Equal(before, await AllAsync(users));
 
         await node.SkvAsync(0, "collection", "drop", "mended", "--yes");
