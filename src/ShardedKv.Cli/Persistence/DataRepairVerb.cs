@@ -25,9 +25,11 @@ internal sealed class DataRepairVerb
     public DataRepairVerb(string name, HttpRoute route)
     {
         Verb = new(name, route);
-        foreach (var option in route.Parameters.Contains(RepairRoutes.Confirm)
-            ? [_yes, _dryRun, _json]
-            : new[] { _json })
+
+        // A script may pass --yes to every repair, also to those that ask nothing.
+        var asks = route.Parameters.Contains(RepairRoutes.Confirm);
+        _yes.Hidden = !asks;
+        foreach (var option in asks ? [_yes, _dryRun, _json] : new[] { _yes, _json })
         {
             Verb.Command.Options.Add(option);
         }
@@ -76,7 +78,16 @@ internal sealed class DataRepairVerb
                 .. always, (QueryNames.Confirm, "true"), (QueryNames.At, plan.At),
                 (QueryNames.Revision, plan.Revision?.ToString(CultureInfo.InvariantCulture)),
             ]);
-            outcome = await client.RepairAsync(confirmed, body, cancellation).ConfigureAwait(false);
+            try
+            {
+                outcome = await client.RepairAsync(confirmed, body, cancellation).ConfigureAwait(false);
+            }
+            catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+            {
+                await ErrorOutput.LineAsync("Interrupted. What the repair has done stays. Run it again to finish it.")
+                    .ConfigureAwait(false);
+                throw;
+            }
         }
 
         return outcome.Problem is { } problem

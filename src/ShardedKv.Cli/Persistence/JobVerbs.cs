@@ -160,7 +160,7 @@ internal static class JobVerbs
     ];
 
     private static string TablesOf(ReminderQueuesDocument all) => all.Queues.Length == 0
-        ? "No waiting or failed reminders were found." + Environment.NewLine
+        ? "No waiting or failed reminders were found in the queues that you may read." + Environment.NewLine
         : string.Join(Environment.NewLine, all.Queues.Select(queue =>
             $"Queue {MessageText.Cell(queue.Queue)}: {queue.FailedCount} failed, "
             + (queue.Paused == true ? "paused"

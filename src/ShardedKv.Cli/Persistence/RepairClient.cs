@@ -14,6 +14,10 @@ namespace ShardedKv.Cli.Persistence;
 /// itself.</summary>
 internal sealed class RepairClient(KvClientOptions connection, TimeSpan patience) : IDisposable
 {
+    public const string EarlierRelease = "The node runs an earlier release, which does not have this command. Upgrade "
+        + "it first. Until then, use 'skv events', 'skv projections', 'skv reminders', 'skv retry-reminders' and "
+        + "'skv cancel-reminder'.";
+
     /// <summary>A node sends no progress until it has read a whole import, which can wait for a long erasure.</summary>
     private static readonly TimeSpan UploadSilenceMax = TimeSpan.FromMinutes(30);
 
@@ -23,11 +27,12 @@ internal sealed class RepairClient(KvClientOptions connection, TimeSpan patience
 
     public static UsageException FailureOf(ErrorDocument problem) => new(
         problem.Type == ProblemTypes.NoSuchResource.Uri
-            ? "The node runs an earlier release, which does not have this command. Upgrade it first."
+            ? EarlierRelease
             : problem.Detail,
         problem.Status switch
         {
             404 when problem.Type != ProblemTypes.NoSuchResource.Uri => ExitCode.Failed,
+            400 => ExitCode.Usage,
             504 => ExitCode.OutcomeUnknown,
             408 or 429 or 500 or 502 or 503 or 507 => ExitCode.Unavailable,
             _ => ExitCode.Refused,

@@ -157,7 +157,8 @@ internal sealed class TransferVerbs(
             await ProgressView.ForConsole().ShowAsync("reading the backup", 0, "rows", async read =>
             {
                 var backup = new BackupExports(stored, read, _ => default, cancellation);
-                await Console.Error.WriteLineAsync(MessageText.Line($"The export comes from the {backup.Name}."))
+                await Console.Error.WriteLineAsync(
+                    MessageText.Line($"This reads the {backup.Name} as an export, and imports that."))
                     .ConfigureAwait(false);
                 await foreach (var text in ExportFile.WriteAsync(ofBackup(backup, given)).ConfigureAwait(false))
                 {

@@ -33,7 +33,7 @@ internal sealed class BackupExports(
     public string? Point => backup.Point;
 
     /// <summary>As a message names it after "the".</summary>
-    public string Name => $"{(Point is null ? "backup " : "")}{backup.Name} of {PointChoice.Text(backup.Taken)}";
+    public string Name => $"{backup.Name} of {PointChoice.Text(backup.Taken)}";
 
     private int[] AllShards => [.. backup.Shards.Keys.Order()];
 
@@ -107,7 +107,7 @@ internal sealed class BackupExports(
         : [];
 
     private Security.RefusalException Lacks(string what) =>
-        DataCall.Missing($"The {Name} has no {what}. Choose an earlier one.");
+        DataCall.Missing($"The {Name} has no {what}. Check the name, or choose another backup.");
 
     /// <summary>Each shard is read to its end, where its checksum is.</summary>
     private IAsyncEnumerable<BackupRow> RowsAsync(int[] shards, Func<Key, bool> isWanted) => shards.ToAsyncEnumerable()

@@ -14,7 +14,8 @@ namespace ShardedKv.Node.Data;
 internal static class CollectionRepairs
 {
     private const string LookupsMayFail =
-        "If it cannot deserialize the value, all its lookups in this collection fail until you correct that. ";
+        "If the application cannot deserialize the value, all its lookups in this collection fail until you correct "
+        + "that. ";
 
     public static async Task<RepairDocument> PutAsync(DataCall call, ReadOnlyMemory<byte> payload)
     {
@@ -129,7 +130,8 @@ internal static class CollectionRepairs
         var refusal = definition.IsDropped ? "is being dropped. If that was interrupted, drop it again to finish"
             : known == definition.Indexes.Length ? null
             : definition.Layout != CollectionLayout.Local
-                ? "has global indexes, whose entries only the application can write. Migrate it first"
+                ? "has global indexes, whose entries only the application can write. Migrate it first, which needs "
+                    + "feature level 52"
             : bytes > StoredValue.UncoveredBytesMax
                 ? $"takes at most {StoredValue.UncoveredBytesMax} bytes of a value that the application has yet to "
                     + "index"
@@ -142,7 +144,8 @@ internal static class CollectionRepairs
 
     /// <summary>A sentence about values that were stored without their fields, or nothing.</summary>
     public static string WhenIndexed(StoredCollection definition) => definition.Indexes.IsEmpty ? ""
-        : "The application updates the indexes within 30 s while it runs, and its lookups see the change at once. "
+        : "The application's lookups see the change at once. WithCollection updates the indexes within 30 s; a "
+        + "program without it must call BuildIndexesAsync. "
         + (definition.Indexes.Any(index => index.IsUnique)
             ? "Only then is a changed unique field checked, and health warns if it is repeated. "
             : "");

@@ -123,11 +123,19 @@ internal sealed class DataCall(RequestQuery query, Caller caller, KeyRights need
 
     public ReminderKeys Queue() => new(Allowed(DataPart.Queue(this[QueryNames.Queue]!)));
 
+    /// <summary>Ends the call unless the caller has the rights that it needs on this part.</summary>
+    public void Demand(DataPart part)
+    {
+        if (Refusals.Of(caller, part, needed) is { } refusal)
+        {
+            throw new RefusalException(ReplyProblems.Of(refusal));
+        }
+    }
+
     private string Allowed(DataPart part)
     {
         Audited[part.Kind] = part.Name;
-        return Refusals.Of(caller, part, needed) is { } refusal
-            ? throw new RefusalException(ReplyProblems.Of(refusal))
-            : part.Name;
+        Demand(part);
+        return part.Name;
     }
 }

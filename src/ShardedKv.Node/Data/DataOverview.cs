@@ -23,6 +23,19 @@ internal sealed class DataOverview(DataCall call, DataSizes sizes)
     public static IAsyncEnumerable<string> JournalsAsync(StoreCalls store) =>
         JobSurvey.SpacesAsync(store, ReadTier.Linearizable).Where(JournalSettings.IsName);
 
+    public static IAsyncEnumerable<string> CollectionsAsync(StoreCalls store, string prefix, string? after)
+    {
+        byte[] start = [.. CollectionKeys.AllDefinitions.From!.Value.Span, .. Encoding.UTF8.GetBytes(prefix)];
+        var scan = new Scan(KeyRange.Prefix(Key.Of(start)))
+        {
+            After = after is null ? null : new CollectionKeys(TextKeys.Of(after)).Definition(byte.MaxValue),
+        };
+        return store.PagesAsync(scan).SelectMany(rows => rows)
+            .DistinctBy(row => CollectionKeys.NameInDefinition(row.Key))
+            .Where(row => StoredCollection.Decode(row.Value)!.Layout != CollectionLayout.Dropped)
+            .Select(row => CollectionKeys.NameInDefinition(row.Key)!);
+    }
+
     public async Task<DataDocument> ReadAsync()
     {
         var (first, after) = call[QueryNames.After]?.Split('/', 2) switch
@@ -53,21 +66,8 @@ internal sealed class DataOverview(DataCall call, DataSizes sizes)
             .Where(name => name.StartsWith(_prefix, StringComparison.Ordinal) && string.CompareOrdinal(name, after) > 0)
             .Select(DataPart.Journal),
         DataPart.QueueKind => ReminderRows.QueuesAsync(_store, _prefix, after).Select(DataPart.Queue),
-        _ => CollectionsAsync(after).Select(DataPart.Collection),
+        _ => CollectionsAsync(_store, _prefix, after).Select(DataPart.Collection),
     };
-
-    private IAsyncEnumerable<string> CollectionsAsync(string? after)
-    {
-        byte[] start = [.. CollectionKeys.AllDefinitions.From!.Value.Span, .. Encoding.UTF8.GetBytes(_prefix)];
-        var scan = new Scan(KeyRange.Prefix(Key.Of(start)))
-        {
-            After = after is null ? null : new CollectionKeys(TextKeys.Of(after)).Definition(byte.MaxValue),
-        };
-        return _store.PagesAsync(scan).SelectMany(rows => rows)
-            .DistinctBy(row => CollectionKeys.NameInDefinition(row.Key))
-            .Where(row => StoredCollection.Decode(row.Value)!.Layout != CollectionLayout.Dropped)
-            .Select(row => CollectionKeys.NameInDefinition(row.Key)!);
-    }
 
     private async ValueTask<DataItemDocument> ItemOfAsync(DataPart part)
     {
@@ -88,6 +88,22 @@ internal sealed class DataOverview(DataCall call, DataSizes sizes)
         return item;
     }
 
+    /// <summary>Every lookup also returns the values that its index lacks, and fails if they are many.</summary>
+    private async Task<bool> HasWaitingValuesAsync(CollectionStore store, StoredCollection definition)
+    {
+        foreach (var index in definition.Indexes.Where(index => index.IsComplete))
+        {
+            var pages = new IndexPages(store, definition, index, from: [], to: null);
+            if (await pages.ReadAsync(null, descending: false, rows: 1, call.Cancellation).ConfigureAwait(false)
+                is not { Uncovered: [] })
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
     private async Task AddIndexesAsync(DataItemDocument item)
     {
         _notes ??= await CollectionNotes.AllAsync(_store.Store, ReadTier.Linearizable, call.Cancellation)
@@ -103,6 +119,8 @@ internal sealed class DataOverview(DataCall call, DataSizes sizes)
         {
             CollectionLayout.Migrating => ["Unless it is still running, repeat 'skv collection migrate'."],
             CollectionLayout.Dropping => ["Unless it is still running, repeat 'skv collection drop'."],
+            CollectionLayout.Local when await HasWaitingValuesAsync(store, definition).ConfigureAwait(false) =>
+                ["Some values wait to be indexed by a program with WithCollection or BuildIndexesAsync."],
             _ => [],
         };
         item.Layout = definition.Layout.ToString().ToLowerInvariant();

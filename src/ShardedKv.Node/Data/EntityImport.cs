@@ -31,6 +31,7 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
 
     /// <summary>The highest sequence number in the journal; null while it does not know the entity.</summary>
     private long? _head;
+    private long? _firstGap;
 
     private string Named => $"{Quoted(_entity.Id)} in the journal '{keys.Name}'";
 
@@ -65,7 +66,13 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
                 + $"{await StoredAsync(call.Store, entity, highest.Value).ConfigureAwait(false)}. Stop its actor "
                 + "first. Read models, reminders and earlier backups keep what they have of it.");
         await EraseAsync(call, journal.Keys, entity).ConfigureAwait(false);
-        return new() { Message = $"The journal '{journal.Keys.Name}' no longer has anything of {Quoted(id)}." };
+
+        // A script must not take a mistyped ID for an erased one.
+        return highest is null
+            ? throw Missing(
+                $"The journal '{journal.Keys.Name}' has no persistence ID {Quoted(id)}. If an earlier erasure of it "
+                + $"was interrupted, that is now complete.")
+            : new() { Message = $"The journal '{journal.Keys.Name}' no longer has anything of {Quoted(id)}." };
     }
 
     private static Task EraseAsync(DataCall call, JournalKeys keys, EntityKeys entity)
@@ -107,6 +114,9 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
                 .ConfigureAwait(false);
         }
 
+        // An actor's write succeeds while the highest number is the one that the actor knows. So a replacement must not
+        // end at a number that the old history had, or a running actor would go on from its old state.
+        var last = replaces && _head >= header.HighestSequenceNr ? _head.Value + 1 : header.HighestSequenceNr;
         _head = replaces ? null : _head;
         call.BeginStep(call.IsConfirmed ? "importing" : "checking", header.HighestSequenceNr, countsWrites: false);
         await ReadAsync(lines).ConfigureAwait(false);
@@ -120,12 +130,13 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
             $"{source} adds {Amount} to {Named}. "
             + (isNewJournal ? "The store has no such journal yet, so it is created. " : "")
             + (erased is null ? "" : $"What is stored of it now is erased first: {erased}. ")
+            + (_firstGap is { } gap ? $"Event {gap} is missing, and no snapshot covers it. " : "")
             + "Its actor must not run meanwhile, and one that has run must be started anew. "
             + (_events == 0 || projections is []
                 ? ""
                 : $"These projections get the events as new ones: {QuotedText.Listed(projections)}. "
                 + "Rebuild those that have handled them before, or they count twice."));
-        await FinishAsync().ConfigureAwait(false);
+        await FinishAsync(last).ConfigureAwait(false);
         var isIndexed = _events == 0 || await TryIndexAsync().ConfigureAwait(false);
         var note = isIndexed ? "" : " They get their offsets once an application uses the journal.";
         return new() { Count = _events, Message = $"Added {Amount} to {Named}.{note}" };
@@ -162,11 +173,14 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
             .GetAsyncEnumerator();
         await using var disposing = stored.ConfigureAwait(false);
         var hasStored = await stored.MoveNextAsync().ConfigureAwait(false);
+        var reached = 0L;
         for (ExportLine? previous = null; await lines.MoveNextAsync().ConfigureAwait(false)
             && lines.Current.End != true;)
         {
             var line = previous = Checked(lines.Current, previous);
             call.Advance(1);
+            _firstGap ??= line.Event?.SequenceNr > reached + 1 ? reached + 1 : null;
+            reached = Math.Max(reached, (line.Event ?? line.Snapshot)!.SequenceNr);
             if (hasStored)
             {
                 hasStored = AreSame(line.Event, stored.Current.Event) && AreSame(line.Snapshot, stored.Current.Snapshot)
@@ -183,6 +197,7 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
             }
         }
 
+        _firstGap ??= reached < header.HighestSequenceNr ? reached + 1 : null;
         if (hasStored)
         {
             throw Different($"it also has {NameOf(stored.Current)}");
@@ -273,7 +288,8 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
 
     /// <summary>The actor must go on after its deleted events, so the highest number is stored even without them.
     /// </summary>
-    private async Task FinishAsync()
+    /// <param name="last">The highest sequence number that the entity is to have.</param>
+    private async Task FinishAsync(long last)
     {
         await (_batch.Count > 0 ? WriteAsync(_batch) : Task.CompletedTask).ConfigureAwait(false);
         if (_head is null)
@@ -283,14 +299,14 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
             await _store.ExpectAsync<TransactionDone>(creation.Build()).ConfigureAwait(false);
         }
 
-        if (header.HighestSequenceNr > (_head ??= 0))
+        if (last > (_head ??= 0))
         {
             await _store.CommitAsync(
                 [new(_entity.Head, new IfValue(JournalKeys.BytesOf(_head.Value)))],
-                [new Put(_entity.Head, JournalKeys.BytesOf(header.HighestSequenceNr))]).ConfigureAwait(false);
+                [new Put(_entity.Head, JournalKeys.BytesOf(last))]).ConfigureAwait(false);
         }
 
-        if (await _store.GetNumberAsync(_entity.Head).ConfigureAwait(false) != header.HighestSequenceNr)
+        if (await _store.GetNumberAsync(_entity.Head).ConfigureAwait(false) != last)
         {
             throw Refused(
                 $"An actor has written to {Named} during the import. Stop it, and import with the mode 'replace'.");

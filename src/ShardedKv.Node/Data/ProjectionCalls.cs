@@ -115,6 +115,11 @@ internal sealed class ProjectionCalls(
                 $"The {_name} has no ReadModelPrefix, so its keys are not known, and events would count twice.");
         }
 
+        if (hasReadModel)
+        {
+            await DemandReadModelAsync().ConfigureAwait(false);
+        }
+
         call.Confirm(
             (hasReadModel
                 ? $"The application will delete {ReadModel}. Readers see an incomplete model meanwhile. "
@@ -134,16 +139,11 @@ internal sealed class ProjectionCalls(
     {
         var withReadModel = call.IsTrue(QueryNames.ReadModel);
         await _control.CheckDeletionAsync(stored, withReadModel).ConfigureAwait(false);
-        var prefix = stored.Row.ReadModelPrefix;
-        foreach (var range in withReadModel
-            ? [KeyRange.Prefix(prefix), CollectionKeys.ContentsUnder(prefix)]
-            : Array.Empty<KeyRange>())
+        if (withReadModel)
         {
             // The deletion would otherwise fail only after it has paused the projection.
-            if (Refusals.Of(call.Caller, Touch.OfRange(range, Access.Read | Access.Write)) is { } refusal)
-            {
-                throw new RefusalException(ReplyProblems.Of(refusal));
-            }
+            Demand(KeyRange.Prefix(stored.Row.ReadModelPrefix));
+            Demand(CollectionKeys.ContentsUnder(stored.Row.ReadModelPrefix));
         }
 
         call.Confirm(
@@ -153,6 +153,25 @@ internal sealed class ProjectionCalls(
         call.BeginStep("deleting");
         return await DoneAsync(_control.DeleteAsync(withReadModel), $"The {_name} has been deleted.")
             .ConfigureAwait(false);
+    }
+
+    /// <summary>The application deletes the read model with its own rights, so the caller's are checked here.</summary>
+    private async Task DemandReadModelAsync()
+    {
+        var prefix = stored.Row.ReadModelPrefix;
+        Demand(KeyRange.Prefix(prefix));
+        await foreach (var name in DataOverview.CollectionsAsync(call.Unchecked, prefix, null).ConfigureAwait(false))
+        {
+            call.Demand(DataPart.Collection(name));
+        }
+    }
+
+    private void Demand(KeyRange range)
+    {
+        if (Refusals.Of(call.Caller, Touch.OfRange(range, Access.Read | Access.Write)) is { } refusal)
+        {
+            throw new RefusalException(ReplyProblems.Of(refusal));
+        }
     }
 
     private static async Task<RepairDocument> DoneAsync(Task change, string message)

@@ -1,6 +1,9 @@
 using System.Text;
+using Google.Protobuf;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Persistence.Access;
+using ShardedKv.Persistence.Formats;
 
 namespace ShardedKv.Node.Tests.Security;
 
@@ -76,9 +79,34 @@ public sealed class DataRightsTests(SecuredNodes nodes)
         await nodes.AdministerAsync("roles/change", new { name = "queue-reader", removeGrants = new[] { grant } });
 
         Assert.Equal(403, (await nodes.SendAsync(token, "GET /v1/reminder?queue=q&name=a")).Status);
-        var both = new { name = "queue-reader",
-            addGrants = new[] { new { queue = "q", prefix = "", rights = new[] { "read" } } } };
+        var ambiguous = new { queue = "q", prefix = "", rights = new[] { "read" } };
+        var both = new { name = "queue-reader", addGrants = new[] { ambiguous } };
         Assert.Equal(400, (await nodes.SendAsync(nodes.Admin, "POST /v1/auth/roles/change", both)).Status);
+    }
+
+    [Fact]
+    public async Task A_rebuild_needs_rights_on_the_read_model_that_it_deletes()
+    {
+        string[] rights = ["read", "write"];
+        var token = await UserAsync("rebuilder", new { journal = "models", rights });
+        using var admin = nodes.Client(nodes.Admin);
+        var store = new StoreCalls(admin.Store, TimeSpan.FromMinutes(1), CancellationToken.None);
+        await JournalLayout.PrepareAsync(store, new JournalKeys("models", 2), false);
+        var row = new ProjectionRow { Slices = 1, ReadModelPrefix = "sums/" };
+        await store.CommitAsync([], [new Put(new ProjectionKeys("models", "sums").Control, row.ToByteArray())]);
+        await new KvCollection<string>("sums/all").PutAsync(admin, "a", "1");
+
+        foreach (var lacking in new object[] { new { prefix = "sums/", rights },
+            new { collection = "sums/all", rights } })
+        {
+            Assert.Equal(403, await RebuildAsync());
+            await nodes.AdministerAsync("roles/change", new { name = "rebuilder", addGrants = new[] { lacking } });
+        }
+
+        Assert.Equal(200, await RebuildAsync());
+
+        async Task<int> RebuildAsync() =>
+            (await nodes.SendAsync(token, "POST /v1/projections/rebuild?journal=models&name=sums&confirm=true")).Status;
     }
 
     private async Task<string> UserAsync(string name, object grant)

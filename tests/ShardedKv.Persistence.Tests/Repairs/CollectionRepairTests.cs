@@ -47,7 +47,10 @@ public sealed class CollectionRepairTests(RepairedNode node)
             "1", $"{(await node.GetAsync("values?collection=edited&index=mail&is=new%40x"))["unindexed"]![0]}");
         await Assert.ThrowsAsync<KvIndexException>(() => users.PutAsync(node.Client, "twin", new("1@x", "Rome", 1)));
         Assert.Equal("1", (await users.FindAsync(node.Client, ByWord.Is("Oslo")).SingleAsync()).Key);
+        await node.PostAsync(200, $"{put}&confirm=true", """{"mail":"new@x","town":"Oslo","age":2}""");
+        Assert.Contains("wait to be indexed", await node.TextAsync("data?name=edited"), StringComparison.Ordinal);
         await users.BuildIndexesAsync(node.Client);
+        Assert.DoesNotContain("problem", await node.TextAsync("data?name=edited"), StringComparison.Ordinal);
         await users.PutAsync(node.Client, "twin", new("1@x", "Rome", 1));
         await Assert.ThrowsAsync<KvIndexException>(() => users.PutAsync(node.Client, "third", new("new@x", "Rome", 1)));
     }

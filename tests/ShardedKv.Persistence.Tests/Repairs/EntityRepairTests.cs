@@ -70,7 +70,12 @@ public sealed class EntityRepairTests(RepairedNode node)
         Assert.Equal(Export(3, "1 2 3"), await node.TextAsync("entities/export?journal=mix&id=a"));
         Assert.Contains("erased first", await ImportAsync(409, "mode=replace", 3, "s3"), StringComparison.Ordinal);
         await ImportAsync(200, "mode=replace&confirm=true", 3, "s3");
-        Assert.Equal(Export(3, "s3"), await node.TextAsync("entities/export?journal=mix&id=a"));
+
+        // The number has moved on, so that an actor which still runs cannot write.
+        Assert.Equal(Export(4, "s3"), await node.TextAsync("entities/export?journal=mix&id=a"));
+        Assert.Contains(
+            "Event 2 is missing", await ImportAsync(409, "mode=replace", 3, "1 3"), StringComparison.Ordinal);
+        await node.SkvAsync(1, "entity", "erase", "mistyped", "--journal", "mix", "--yes");
 
         Task<string> ImportAsync(int status, string query, int highest, string records) =>
             node.PostAsync(status, $"entities/import?{query}", Export(highest, records));
