@@ -73,7 +73,8 @@ internal static class DataPagesMeasurement
         using var client = new KvClient(new KvClientOptions(cluster.Addresses) { Timeout = TimeSpan.FromMinutes(1) });
         var parallel = new ParallelOptions { MaxDegreeOfParallelism = 256 };
         await Parallel.ForAsync(
-            0, count, parallel, async (number, _) => await Orders.PutAsync(client, $"{number}", OrderOf(number)));
+            0, count, parallel,
+            async (number, stop) => await Orders.PutAsync(client, $"{number}", OrderOf(number), cancellation: stop));
         var setup = BootstrapSetup.Create().WithConfig("""
             akka.loglevel = WARNING
             akka.extensions = ["ShardedKv.Persistence.ShardedKvPersistenceProvider, ShardedKv.Persistence"]

@@ -158,7 +158,7 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
     }
 
     /// <summary>Of two lines with the same ID, the later one counts.</summary>
-    private async Task<(Dictionary<Key, ExportedValue> Values, bool IsLast)> NextValuesAsync(
+    private static async Task<(Dictionary<Key, ExportedValue> Values, bool IsLast)> NextValuesAsync(
         IAsyncEnumerator<ExportLine> lines)
     {
         var (values, bytes) = (new Dictionary<Key, ExportedValue>(), 0);

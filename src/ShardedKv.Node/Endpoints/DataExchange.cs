@@ -65,7 +65,11 @@ internal sealed class DataExchange(
     /// <param name="isMetered">The call sends one request at a time, so each reply can be charged as it comes.</param>
     public async Task PageAsync<T>(Func<DataCall, Task<T>> read, bool isMetered)
     {
-        await (isMetered ? default : ReserveAsync(0)).ConfigureAwait(false);
+        if (!isMetered)
+        {
+            await ReserveAsync(0).ConfigureAwait(false);
+        }
+
         var store = isMetered ? new MeteredStore(exchange.Store, exchange.Memory, settings.Deadline) : exchange.Store;
         await AnswerAsync(await read(Begin(new(store, whole), KeyRights.Read)).ConfigureAwait(false))
             .ConfigureAwait(false);
@@ -144,8 +148,8 @@ internal sealed class DataExchange(
         ? default
         : exchange.Memory.ReserveBodyAsync(_reserved = UsualBytes + bytes);
 
-    private Task AnswerAsync<T>(T document) =>
-        exchange.ContentAsync(ContractJson.Line(document, TypeOf<T>()), "application/json").AsTask();
+    private async Task AnswerAsync<T>(T document) =>
+        await exchange.ContentAsync(ContractJson.Line(document, TypeOf<T>()), "application/json").ConfigureAwait(false);
 
     private static JsonTypeInfo<T> TypeOf<T>() => (JsonTypeInfo<T>)ContractJson.Types.GetTypeInfo(typeof(T))!;
 
