@@ -15,18 +15,19 @@ using ShardedKv.Storage;
 
 namespace ShardedKv.Actors.Regions;
 
-/// <summary>Answers a collection's linearizable lookups from this node's own replicas, if it has one of every group.
-/// Thread-safe.</summary>
+/// <summary>Answers a collection's linearizable lookups from this node's own replicas, if it has a replica of every
+/// group. The class is thread-safe.</summary>
 /// <remarks>
-/// <para>To send a lookup to each leader, and the values back, costs more than to read them. Here, all lookups that
-/// arrive during one round share the next, in which each replica confirms with its leader that it is current. They are
-/// then read without a message.</para>
+/// <para>Sending a lookup to each leader, and the values back, costs more than reading them here. All lookups that
+/// arrive during one confirmation round share the next round, in which each replica confirms with its leader that it is
+/// current. The lookups are then read locally. A lookup is served only by a round that began after it arrived.</para>
 /// <para>Everything unusual is left to the region: refusals, locked keys, moving shards and slow replicas. After a slow
 /// round, no lookup waits here until a round is fast again.</para>
 /// </remarks>
 internal sealed class DirectLookups(DirectReads direct, RequestInstruments instruments)
 {
-    /// <summary>With more groups, a cluster has more nodes than replicas, or its rounds are long.</summary>
+    /// <summary>The most groups for which this path is used. A cluster with more has more nodes than replicas, or its
+    /// rounds are long.</summary>
     private const int GroupsMax = 16;
 
     private const int WaitingMax = 1_024;
@@ -34,7 +35,7 @@ internal sealed class DirectLookups(DirectReads direct, RequestInstruments instr
 
     private static readonly TimeSpan WaitMax = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>A replica that stops never answers.</summary>
+    /// <summary>A round is abandoned after this time, because a replica that stops never answers.</summary>
     private static readonly TimeSpan RoundIsLostAfter = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
@@ -43,7 +44,8 @@ internal sealed class DirectLookups(DirectReads direct, RequestInstruments instr
     private int _waiting;
     private volatile bool _isFast;
 
-    /// <param name="viaRegion">Sends the request with the time that is left.</param>
+    /// <param name="viaRegion">The fallback, which sends the lookup through the region with the time that is
+    /// left.</param>
     /// <returns>Null if the request has to go to the region.</returns>
     public Task<KvReply>? TryAsk(
         Scan lookup, TimeSpan deadline, RequestDoor door, Func<TimeSpan, Task<KvReply>> viaRegion,
@@ -84,8 +86,9 @@ internal sealed class DirectLookups(DirectReads direct, RequestInstruments instr
         return await viaRegion(left > WaitMax ? left : WaitMax).ConfigureAwait(false);
     }
 
-    /// <summary>A round that is running began before the lookup, so it cannot vouch for it.</summary>
-    /// <param name="waiting">Null only finds out how fast a round is.</param>
+    /// <summary>Queues a lookup for the next round, and starts that round if none is running. A running round began
+    /// before the lookup arrived, so it cannot confirm it.</summary>
+    /// <param name="waiting">Null to run a round only to measure how fast it is.</param>
     private void Join(Waiting? waiting)
     {
         Round? begun;
@@ -109,7 +112,8 @@ internal sealed class DirectLookups(DirectReads direct, RequestInstruments instr
         begun?.Ask();
     }
 
-    /// <returns>Null if this node lacks a replica.</returns>
+    /// <summary>Creates the next round for the queued lookups. The caller holds the lock.</summary>
+    /// <returns>Null if this node lacks an open replica of some group. The lookups then go to the region.</returns>
     private Round? Begin()
     {
         var (lookups, routes) = (_gathered, direct.Routes);
@@ -126,8 +130,9 @@ internal sealed class DirectLookups(DirectReads direct, RequestInstruments instr
         return _running = new Round(this, routes!, ports!, lookups);
     }
 
-    /// <summary>The next round waits until the last of these lookups is being read. An earlier one would cost as many
-    /// messages for fewer lookups, and they would then wait for the threads anyway.</summary>
+    /// <summary>Ends a round, and reads its lookups if it was confirmed. The next round waits until the last of these
+    /// lookups is being read. An earlier round would cost as many messages for fewer lookups, which would then wait for
+    /// threads anyway.</summary>
     private void End(Round round, bool isConfirmed)
     {
         lock (_gate)
@@ -166,6 +171,7 @@ internal sealed class DirectLookups(DirectReads direct, RequestInstruments instr
         }
     }
 
+    /// <summary>Retires a round that has ended, and starts the next one if lookups are queued.</summary>
     private void Follow(Round ended)
     {
         Round? next = null;
@@ -181,13 +187,14 @@ internal sealed class DirectLookups(DirectReads direct, RequestInstruments instr
         next?.Ask();
     }
 
+    /// <summary>Completes the lookups with null, which sends them to the region.</summary>
     private void GiveUp(List<Waiting> lookups)
     {
         Interlocked.Add(ref _waiting, -lookups.Count);
         lookups.ForEach(one => one.SetResult(null));
     }
 
-    /// <summary>The lookups share one snapshot of each group.</summary>
+    /// <summary>Reads a batch of lookups from one snapshot of each group.</summary>
     private void Read(Waiting[] lookups, Round round)
     {
         List<HeldStore> stores = new(round.Ports.Length);
@@ -214,13 +221,15 @@ internal sealed class DirectLookups(DirectReads direct, RequestInstruments instr
         }
     }
 
+    /// <summary>Holds a lookup that waits for a round. Its result is null if it has to go to the region.</summary>
     private sealed class Waiting(Scan lookup)
         : TaskCompletionSource<KvReply?>(TaskCreationOptions.RunContinuationsAsynchronously)
     {
         public Scan Lookup => lookup;
     }
 
-    /// <summary>The same question goes to every replica.</summary>
+    /// <summary>Asks every replica to confirm that it is current, and counts the confirmations. All replicas get this
+    /// same instance.</summary>
     private sealed record Round(DirectLookups Owner, RoutingView Routes, ReadPort[] Ports, List<Waiting> Lookups)
         : StateQuestion(ReadMode.Forwarded), INoSerializationVerificationNeeded, IDeadLetterSuppression
     {
@@ -231,8 +240,8 @@ internal sealed class DirectLookups(DirectReads direct, RequestInstruments instr
 
         public TimeSpan Age => Stopwatch.GetElapsedTime(_beganAt);
 
-        /// <summary>The replicas take their turns on this thread, so their messages to a node leave in one frame.
-        /// </summary>
+        /// <summary>Sends the question to the replicas. They run on this thread, so their messages to one node leave in
+        /// one frame.</summary>
         public void Ask()
         {
             using var stretch = RequestThreads.Begin();

@@ -16,17 +16,18 @@ using ShardedKv.Raft;
 namespace ShardedKv.Actors.Regions;
 
 /// <summary>Answers a get on the caller's thread, if a replica on this node may serve it without confirmation and has
-/// the key in memory. Thread-safe.</summary>
-/// <remarks>It answers only <see cref="Found"/> and <see cref="NotFound"/>, and only with small values. It holds no
-/// memory and no place in a queue. Every other case, refusals included, is left to the region.</remarks>
+/// the key in memory. The class is thread-safe.</summary>
+/// <remarks>It answers only with <see cref="Found"/> and <see cref="NotFound"/>, and only with small values. Such a
+/// read is not charged to the memory budget and enters no queue. Every other case, refusals included, is left to the
+/// region.</remarks>
 internal sealed class DirectReads(NodeGate gate, RequestInstruments instruments)
 {
-    /// <summary>A thread reads the clock after every so many completed tasks.</summary>
+    /// <summary>A thread checks its time slice once in this many completed reads, to save reading the clock.</summary>
     private const int TasksPerLook = 128;
 
-    /// <summary>After this time, the thread gets a task that is not complete. Without a limit, a loop that polls a key
-    /// would never give its thread back to the pool. A shorter one would delay a noticeable share of fast reads.
-    /// </summary>
+    /// <summary>The time slice of a thread that reads in a loop. After it, the thread gets an incomplete task and has
+    /// to yield. Without a limit, a loop that polls a key would never give its thread back to the pool. A shorter slice
+    /// would delay a noticeable share of fast reads.</summary>
     private static readonly TimeSpan Stretch = TimeSpan.FromMicroseconds(250);
 
     [ThreadStatic]
@@ -50,10 +51,11 @@ internal sealed class DirectReads(NodeGate gate, RequestInstruments instruments)
     public bool MayUseAll(Configuration configuration) =>
         gate.Refusal is null && (MayUse is not { } mayUse || configuration.Shards.All(one => mayUse(one.Shard)));
 
-    /// <param name="routes">Must not change any more.</param>
+    /// <summary>Publishes a new view of the cluster to the readers.</summary>
+    /// <param name="routes">A copy that is never changed afterwards.</param>
     public void Follow(RoutingView routes) => _routes = routes.IsOpen ? routes : null;
 
-    /// <summary>The port takes the place of that of the group's previous replica.</summary>
+    /// <summary>Registers a replica's port, replacing that of the group's previous replica.</summary>
     public void Add(ReadPort port) => _ports[port.Group] = port;
 
     public ReadPort? PortOf(GroupId group) => _ports.GetValueOrDefault(group);
@@ -68,9 +70,8 @@ internal sealed class DirectReads(NodeGate gate, RequestInstruments instruments)
     /// when a membership lease lapses, or when a drained node loses its last peer.</summary>
     public bool MayBeInterrupted => MayUse is not null || gate.IsDrained;
 
-    /// <summary>Like <see cref="TryAsk"/>, for a caller that completes its own task.</summary>
-    /// <returns>Null if the caller has to use <see cref="TryAsk"/>, which alone can make it give its thread back.
-    /// </returns>
+    /// <summary>Works like <see cref="TryAsk"/>, for a caller that completes its own task.</summary>
+    /// <returns>Null if the caller has to use <see cref="TryAsk"/>, which alone can make it yield its thread.</returns>
     public KvReply? TryReadAtOnce(Get request)
     {
         var isTimeToLook = (_completedTasks + 1) % TasksPerLook == 0;
@@ -130,8 +131,8 @@ internal sealed class DirectReads(NodeGate gate, RequestInstruments instruments)
         return true;
     }
 
-    /// <summary>The reserve thread completes the task if the pool is starved, but must not go on with the caller.
-    /// </summary>
+    /// <summary>Returns a task that completes on another thread, which makes the caller yield. If the pool is starved,
+    /// the reserve thread completes the task, and it must not run the caller's continuation.</summary>
     private static Task<KvReply> LaterAsync(KvReply reply)
     {
         var later = new TaskCompletionSource<KvReply>(TaskCreationOptions.RunContinuationsAsynchronously);

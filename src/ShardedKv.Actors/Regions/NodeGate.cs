@@ -3,7 +3,8 @@ using ShardedKv.Engine.Admission;
 
 namespace ShardedKv.Actors.Regions;
 
-/// <summary>Whether a node serves, and how many exports and operator calls wait for its actor. Thread-safe.</summary>
+/// <summary>Records whether a node serves requests, and limits the exports and operator calls that wait for its actor.
+/// The class is thread-safe.</summary>
 /// <remarks>A node that refuses requests still answers operators, who need to find out why. Health checks and metrics
 /// are not counted, because they must be answered when everything else is refused.</remarks>
 internal sealed class NodeGate(SharedFence fence)
@@ -34,7 +35,7 @@ internal sealed class NodeGate(SharedFence fence)
         set => _isDrained = value;
     }
 
-    /// <summary>Null unless the store has declared this member dead.</summary>
+    /// <summary>Why the store has declared this member dead; null if it has not.</summary>
     public string? Death
     {
         get => _death;
@@ -67,5 +68,6 @@ internal sealed class NodeGate(SharedFence fence)
     }
 }
 
-/// <summary>Its base type is the exception that callers already expect from a node that does not answer.</summary>
+/// <summary>Reports that too many calls are waiting at a node. Its base type is the exception that callers already
+/// expect from a node that does not answer.</summary>
 internal sealed class CallRefusedException(string reason) : AskTimeoutException(reason);

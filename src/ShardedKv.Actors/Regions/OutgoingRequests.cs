@@ -3,11 +3,12 @@ using ShardedKv.Actors.Peers;
 
 namespace ShardedKv.Actors.Regions;
 
-/// <summary>Gathers what the region sends to the replicas on its own node, so that each of them gets one message and
-/// makes one log entry of it. For the region's actor alone.</summary>
+/// <summary>Batches the requests that the region sends to the replicas on its own node, so that each replica gets one
+/// message and makes one log entry of it. Only the region's actor uses it.</summary>
 internal sealed class OutgoingRequests
 {
-    /// <summary>While the region has more to do, requests wait for at most so many of its messages.</summary>
+    /// <summary>While the region has more to do, requests are held back for at most this many of its
+    /// messages.</summary>
     private const int MessagesMax = 32;
 
     private Bundles<IActorRef, ReplicaRequest> _bundles;
@@ -16,11 +17,13 @@ internal sealed class OutgoingRequests
 
     public void Add(IActorRef replica, in ReplicaRequest request) => _bundles.Add(replica, request);
 
-    /// <summary>A read waits there for a round, which leaves with the requests.</summary>
+    /// <summary>Notes that a read is waiting in <paramref name="reads"/>, so that its confirmation round is sent with
+    /// the batch.</summary>
     public void Add(SharedReads reads) => _reads = reads;
 
-    /// <summary>To be called after each of the region's messages.</summary>
-    /// <param name="hasMore">Another message is waiting, so there will be another call soon.</param>
+    /// <summary>Sends the batch if the region is idle or the batch has waited long enough. Call this after each of the
+    /// region's messages.</summary>
+    /// <param name="hasMore">Whether another message is waiting, so that there will be another call soon.</param>
     public void SendWhenDue(IActorRef region, bool hasMore)
     {
         if (!hasMore || ++_messages >= MessagesMax)

@@ -25,10 +25,16 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Regions;
 
-/// <summary>
-/// One of the <see cref="RegionPartitions"/> of a node: takes each request to its group's leader, here or on another
-/// node, and answers it once. All decisions are the <see cref="Router{TClient}"/>'s.
-/// </summary>
+/// <summary>Runs one of a node's <see cref="RegionPartitions"/>. It sends each request to its group's leader, on this
+/// or another node, and answers it once. The <see cref="Router{TClient}"/> makes all routing decisions.</summary>
+/// <remarks>
+/// <para>The actor is the only user of its router, and never blocks. After every message it carries out the router's
+/// effects, continues the requests that admission has released, and sends the batch for local replicas if that is
+/// due.</para>
+/// <para>The first partition receives the node's metadata and the links' replies, and forwards them to the other
+/// partitions. It also maintains the node's fence, and the routes of <see cref="DirectReads"/>. Requests that an actor
+/// sends with Tell stay in the first partition, which keeps them in order.</para>
+/// </remarks>
 internal sealed class RegionActor : UntypedActor, IWithTimers
 {
     public const string ActorName = "sharded-kv-region";
@@ -46,7 +52,8 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
     private readonly OutgoingRequests _outgoing = new();
     private readonly List<RegionAsk> _asks = [];
     private IReadOnlyDictionary<NodeName, IActorRef> _links = new Dictionary<NodeName, IActorRef>();
-    private HostedReplicas _hosted = new(System.Collections.Immutable.ImmutableSortedDictionary<GroupId, HostedReplicaRef>.Empty);
+    private HostedReplicas _hosted =
+        new(System.Collections.Immutable.ImmutableSortedDictionary<GroupId, HostedReplicaRef>.Empty);
     private SharedLinkMap? _network;
     private BackupTicks? _backupTicks;
     private bool _hasAnsweredHttp;
@@ -83,7 +90,8 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
 
         if (_place == 0)
         {
-            // Published at each attempt to connect that the other side refuses, so one from before this subscription is not missed for long.
+            // Akka.Remote publishes this at each refused attempt to connect, so a quarantine that began before this
+            // subscription is noticed soon.
             Context.System.EventStream.Subscribe(Self, typeof(ThisActorSystemQuarantinedEvent));
         }
     }
@@ -102,9 +110,10 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
 
     protected override void OnReceive(object message)
     {
-        // One request can go to thousands of shards.
+        // Handling a message can take long, because one request can go to thousands of shards.
         using var turn = RequestThreads.BeginLongTurn();
-        if (_place == 0 && _partitions.Count > 1 && message is LeaderIs or MetaState or HostedReplicas or PeerLinks or PeerLost)
+        if (_place == 0 && _partitions.Count > 1
+            && message is LeaderIs or MetaState or HostedReplicas or PeerLinks or PeerLost)
         {
             _partitions.TellOthers(message);
         }
@@ -127,7 +136,8 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
                 break;
             case RegionRequest request:
                 AcceptOfActor(
-                    request.Request, request.Deadline, new RegionClient(Sender, request.Door, Stopwatch.GetTimestamp()));
+                    request.Request, request.Deadline,
+                    new RegionClient(Sender, request.Door, Stopwatch.GetTimestamp()));
                 break;
             case TaggedRequest tagged:
                 AcceptMessage(tagged.Request, tagged.Deadline, tagged.Tag);
@@ -289,7 +299,8 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
         }
     }
 
-    /// <summary>Links bring all replies to the first partition.</summary>
+    /// <summary>Distributes replies to the partitions that sent their requests. Links deliver all replies to the first
+    /// partition.</summary>
     private void Sort(Replies replies)
     {
         var sorted = default(Bundles<int, RequestReply>);
@@ -357,21 +368,27 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
         }
     }
 
-    /// <param name="way">Null: it was refused before it went anywhere.</param>
-    private void Answer(KvRequest request, in RegionClient client, KvReply reply, PendingRequest<RegionClient>? way = null)
+    /// <param name="way">The router's record of the request; null if the request ended before it reached the
+    /// router.</param>
+    private void Answer(
+        KvRequest request, in RegionClient client, KvReply reply, PendingRequest<RegionClient>? way = null)
     {
-        _instruments.Answered(request, client.Door, client.ArrivedAt, reply, way is { Attempts: > 0 } ? way.Shard : null);
+        _instruments.Answered(
+            request, client.Door, client.ArrivedAt, reply, way is { Attempts: > 0 } ? way.Shard : null);
         RequestSpan.End(client, reply, way);
         _hasAnsweredHttp |= client.Door == RequestDoor.Http;
 
-        // A refusal has its reason already.
+        // While the node starts, failures say what it is waiting for. A refusal by the gate already has its own reason.
         var isStarting = _gate.Start.Reason is not null && _gate.Refusal is null;
         client.Answer(isStarting ? _gate.Start.Explain(reply, _partitions.Direct.Routes is not null) : reply);
     }
 
     private void Send(PendingRequest<RegionClient> pending, NodeName target)
     {
-        var request = new ReplicaRequest(pending.Correlation, !pending.IsWrite, pending.Bytes) { Parent = pending.Client.Span.Parent() };
+        var request = new ReplicaRequest(pending.Correlation, !pending.IsWrite, pending.Bytes)
+        {
+            Parent = pending.Client.Span.Parent()
+        };
         if (target == _self && _hosted.Groups.TryGetValue(pending.Group, out var hosted))
         {
             if (_partitions.Shared?.TryTake(pending.Group, request, Self, hosted.Actor) == true)

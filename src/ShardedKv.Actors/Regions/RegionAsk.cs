@@ -6,32 +6,31 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Actors.Regions;
 
-/// <summary>A request to the region whose answer comes as a task.</summary>
+/// <summary>Holds a request to the region, and completes a task with its reply.</summary>
 /// <param name="deadline">As in <see cref="RegionRequest"/>.</param>
-/// <param name="continuations">
-/// Without RunContinuationsAsynchronously, the caller goes on as one more turn of the thread that brought the answer,
-/// and must not wait there.
-/// </param>
+/// <param name="continuations">Without RunContinuationsAsynchronously, the caller's continuation may run on the thread
+/// that delivered the reply, and must not block that thread.</param>
 internal sealed class RegionAsk(
     RegionInbox inbox, KvRequest request, TimeSpan deadline, RequestDoor door, TaskCreationOptions continuations)
     : TaskCompletionSource<KvReply>(continuations), ICallerTurn
 {
     private KvReply? _reply;
 
-    /// <summary>A watch is copied: the region finds it by its identity, and callers may share one object.</summary>
+    /// <summary>The request. A watch is copied, because the region finds it by reference and callers may share one
+    /// instance.</summary>
     public KvRequest Request { get; } = request.ResumesFrom is null ? request : request with { };
 
-    /// <summary>The caller's span; null: nobody follows it.</summary>
+    /// <summary>The caller's trace span; null if the request is not traced.</summary>
     public string? Parent { get; } = Spans.Current;
 
     public TimeSpan Deadline => deadline;
 
     public RequestDoor Door => door;
 
-    /// <summary>Its place in the inbox's <see cref="UnansweredAsks"/>.</summary>
+    /// <summary>The ask's index in the inbox's <see cref="UnansweredAsks"/>.</summary>
     public int Slot { get; set; }
 
-    /// <summary>To be called once.</summary>
+    /// <summary>Delivers the region's reply. Call this only once.</summary>
     public void Answer(KvReply reply)
     {
         inbox.Forget(this);
@@ -46,18 +45,20 @@ internal sealed class RegionAsk(
         }
     }
 
-    /// <summary>The region has been silent for too long.</summary>
+    /// <summary>Fails the request because the region has not answered in time.</summary>
     public void GiveUp() => TrySetResult(ReplyAfterSilence(Request));
 
     public static KvReply ReplyAfterSilence(KvRequest request) => request.IsWrite
         ? new OutcomeUnknown("the region did not answer the write").FinalFor(request)
         : new Unavailable("the region did not answer");
 
-    /// <summary>On the thread of whoever brought the answer: a second one must not be a failure of theirs.</summary>
+    /// <summary>Completes the task. This runs on the thread that delivered the reply, so it must not throw if the task
+    /// is already complete.</summary>
     public void Run() => TrySetResult(_reply!);
 
     public void Execute() => Run();
 }
 
-/// <summary>To the region: the caller of this very watch waits no longer.</summary>
+/// <summary>Tells the region that the caller of this watch, which is compared by reference, has stopped
+/// waiting.</summary>
 internal sealed record CancelWatch(KvRequest Watch) : IDeadLetterSuppression, INoSerializationVerificationNeeded;

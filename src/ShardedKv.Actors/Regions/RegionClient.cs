@@ -6,20 +6,21 @@ using ShardedKv.Engine.Admission;
 
 namespace ShardedKv.Actors.Regions;
 
-/// <summary>Who waits for a request's answer.</summary>
-/// <param name="ArrivedAt">As <see cref="System.Diagnostics.Stopwatch"/> counts.</param>
+/// <summary>Identifies the actor or task that waits for a request's reply.</summary>
+/// <param name="ArrivedAt">The request's arrival, as a timestamp of <see cref="System.Diagnostics.Stopwatch"/>.</param>
 internal readonly record struct RegionClient(IActorRef Actor, RequestDoor Door, long ArrivedAt)
 {
-    /// <summary>Set when somebody follows the request.</summary>
+    /// <summary>The request's trace span; null if the request is not traced.</summary>
     public Activity? Span { get; init; }
 
-    /// <summary>Set when the client waits for a task, and not as an actor.</summary>
+    /// <summary>Set if the client waits for a task instead of a message.</summary>
     public RegionAsk? Ask { get; init; }
 
-    /// <summary>The tag of a <see cref="TaggedRequest"/>; null for any other.</summary>
+    /// <summary>The tag of a <see cref="TaggedRequest"/>; null for any other request.</summary>
     public object? Tag { get; init; }
 
-    /// <summary>A task, or the temporary sender of an Ask, has no other request to be kept in order with.</summary>
+    /// <summary>Whether the client is a task or the temporary sender of an Ask. Such a client has no other request that
+    /// this one must stay in order with.</summary>
     public bool SendsOnce => Ask is not null || LocalActors.IsAsk(Actor);
 
     /// <param name="refusal">The <see cref="NodeGate.Refusal"/> at this moment.</param>

@@ -9,7 +9,8 @@ namespace ShardedKv.Actors.Regions;
 /// log says whether requests are served.</summary>
 internal sealed class RegionFencing(NodeGate gate, ILoggingAdapter log)
 {
-    /// <returns>The fence that follows from this news of the membership lease.</returns>
+    /// <summary>Records and logs a change of the membership lease.</summary>
+    /// <returns>The resulting fence, to be passed to <see cref="ChangeTo"/>.</returns>
     public ApplicationFence After(LeaseIs lease)
     {
         gate.Death = lease.IsDead ? lease.Lapse : null;
@@ -24,7 +25,9 @@ internal sealed class RegionFencing(NodeGate gate, ILoggingAdapter log)
         return fence;
     }
 
-    /// <returns>Why the requests in progress have to end; null if they go on, or nothing has changed.</returns>
+    /// <summary>Publishes a new fence, and logs a new fault or refusal.</summary>
+    /// <returns>Why the requests in progress have to end; null if they may continue or the fence has not
+    /// changed.</returns>
     public string? ChangeTo(ApplicationFence fence)
     {
         var before = gate.Fence.Now;

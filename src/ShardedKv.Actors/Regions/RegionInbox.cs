@@ -5,21 +5,26 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Actors.Regions;
 
-/// <summary>Brings requests that are answered with a task to the region. Thread-safe.</summary>
-/// <remarks>The inbox is itself the message: the region gets it once for all requests that have gathered. One timer
-/// watches over all of them, in case the region stops or restarts without answering.</remarks>
+/// <summary>Batches the requests of callers that wait for a task, and delivers them to one partition of the region. The
+/// class is thread-safe.</summary>
+/// <remarks>The inbox is itself the message. The caller that finds the queue empty sends the inbox to the region, which
+/// then calls <see cref="Take"/> for a batch of requests. One timer checks all unanswered requests, so that their tasks
+/// complete even if the region stops or restarts without answering.</remarks>
 internal sealed class RegionInbox(IActorRef region, TimeProvider time)
     : IDeadLetterSuppression, INoSerializationVerificationNeeded
 {
-    /// <summary>So many requests take the region about a millisecond. Replies and ticks do not wait longer.</summary>
+    /// <summary>The most requests in one batch. They take the region about a millisecond, so replies and ticks wait no
+    /// longer than that.</summary>
     public const int BatchMax = 256;
 
-    /// <summary>The region answers by the deadline. Silence for this much longer means that it is gone.</summary>
+    /// <summary>The region answers by a request's deadline. If it is silent for this much longer, the request is given
+    /// up.</summary>
     public static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>How long a cancelled watch waits for its last token. A region that runs gives it at once.</summary>
+    /// <summary>How long a cancelled watch waits for its last session token. A running region replies at
+    /// once.</summary>
     private static readonly TimeSpan LastAnswerTimeMax = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
@@ -53,7 +58,7 @@ internal sealed class RegionInbox(IActorRef region, TimeProvider time)
 
         if (isWatch)
         {
-            // A message of its own, which its cancellation cannot overtake.
+            // A watch is sent as its own message, so that its cancellation cannot overtake it.
             Send(ask);
             return WaitForChangesAsync(ask, cancellation);
         }
@@ -66,7 +71,8 @@ internal sealed class RegionInbox(IActorRef region, TimeProvider time)
         return ask.Task.WaitAsync(cancellation);
     }
 
-    /// <summary>For the region. If requests are left, the region gets the inbox again.</summary>
+    /// <summary>Moves the next requests into the region's batch. If some are left, the inbox sends itself to the region
+    /// again.</summary>
     public void Take(List<RegionAsk> batch)
     {
         lock (_gate)
@@ -85,7 +91,8 @@ internal sealed class RegionInbox(IActorRef region, TimeProvider time)
         region.Tell(this, ActorRefs.NoSender);
     }
 
-    /// <summary>The region has stopped for good. Requests are given up now, and later ones at the next check.</summary>
+    /// <summary>Fails all unanswered requests, because the region has stopped permanently. Requests that arrive later
+    /// fail at the next check.</summary>
     public void GiveUpAll()
     {
         _isRegionGone = true;
@@ -100,8 +107,8 @@ internal sealed class RegionInbox(IActorRef region, TimeProvider time)
         }
     }
 
-    /// <summary>An idle node runs the region on this thread. On a busy one the region waits behind the pool's work,
-    /// which brings more requests for the same batch.</summary>
+    /// <summary>Sends a message to the region. An idle node runs the region on this thread. On a busy node the region
+    /// waits behind the pool's work, which adds more requests to the same batch.</summary>
     private void Send(object message)
     {
         using var stretch = ThreadPool.PendingWorkItemCount == 0 ? RequestThreads.Begin() : default;
@@ -111,7 +118,8 @@ internal sealed class RegionInbox(IActorRef region, TimeProvider time)
     private ITimer StartChecks()
     {
         // The timer must not keep the first caller's async-local values alive.
-        using var flow = ExecutionContext.IsFlowSuppressed() ? default(AsyncFlowControl?) : ExecutionContext.SuppressFlow();
+        using var flow =
+            ExecutionContext.IsFlowSuppressed() ? default(AsyncFlowControl?) : ExecutionContext.SuppressFlow();
         return time.CreateTimer(_ => GiveUpOverdue(), null, CheckInterval, CheckInterval);
     }
 

@@ -14,17 +14,15 @@ using ShardedKv.Engine.Routing;
 
 namespace ShardedKv.Actors.Regions;
 
-/// <summary>The actors that make up a node's region, and the way to them for callers who wait for a task. Thread-safe.
-/// </summary>
-/// <remarks>
-/// Each partition routes the requests for some of the groups, so a group's limits stay in one place, and a partition
-/// has less to do than the replicas behind it. The first partition is the actor that users and the rest of the node
-/// know. It passes on what concerns the others, and keeps what spans groups: scans, watches, locks, and the requests
-/// that an actor sends with Tell, which have to stay in order.
-/// </remarks>
+/// <summary>Holds the actors that make up a node's region, and routes to them the requests of callers that wait for a
+/// task. The class is thread-safe.</summary>
+/// <remarks>Each partition routes the requests for some of the groups, so one actor enforces a group's limits, and a
+/// partition has less to do than the replicas behind it. The first partition is the actor that users and the rest of
+/// the node know. It forwards what concerns the others, and keeps what spans groups: scans, watches, locks, and the
+/// requests that an actor sends with Tell, which have to stay in order.</remarks>
 internal sealed class RegionPartitions
 {
-    /// <summary>A request's number has its partition above these bits.</summary>
+    /// <summary>The bits of a correlation number above this many hold the index of its partition.</summary>
     private const int NumberBits = 49;
 
     /// <summary>The request dispatcher, with <see cref="DirectReads.TryAnswerAsk"/> before the mailbox.</summary>
@@ -41,7 +39,7 @@ internal sealed class RegionPartitions
         Shared = clock is null ? null : new SharedReads(direct, clock);
         (Direct, _actors, _inboxes, _waiting) = (direct, new IActorRef[count], new RegionInbox[count], new int[count]);
 
-        // The first one is last, because it uses the others.
+        // The first partition is started last, because it uses the others.
         for (var place = count - 1; place >= 0; place--)
         {
             _actors[place] = start(this, place);
@@ -58,12 +56,13 @@ internal sealed class RegionPartitions
     /// <summary>Null if the partitions were created without a clock. Every read then goes to its replica.</summary>
     public SharedReads? Shared { get; }
 
-    /// <summary>The first partition passes on to it what it learns of the cluster.</summary>
+    /// <summary>The failover actor, to which the first partition forwards what it learns of the cluster; null if there
+    /// is none.</summary>
     public IActorRef? Failover { get; private set; }
 
     public IActorRef this[int place] => _actors[place];
 
-    /// <summary>Starts the regions, and the actor that keeps the lease under which they serve.</summary>
+    /// <summary>Starts the partitions, and the actor that keeps the membership lease under which they serve.</summary>
     public static RegionPartitions Start(
         ExtendedActorSystem system, ShardedKvSettings settings, NodeClock clock, RequestInstruments instruments,
         NodeGate gate)
@@ -96,14 +95,17 @@ internal sealed class RegionPartitions
         return regions;
     }
 
-    /// <summary>It is random, so that late replies to an earlier process are not taken for answers.</summary>
+    /// <summary>Returns the number above which a partition numbers its requests. It is random, so that late replies to
+    /// an earlier process are not mistaken for replies to new requests.</summary>
     public static long FirstNumberOf(int place) =>
         ((long)place << NumberBits) + Random.Shared.NextInt64(1L << (NumberBits - 1));
 
-    /// <summary>The partition that has sent the request with this number.</summary>
-    public int PlaceOf(Correlation number) => (int)((ulong)number.Value >> NumberBits) is var place && place < Count ? place : 0;
+    /// <summary>Returns the index of the partition that sent the request with this number.</summary>
+    public int PlaceOf(Correlation number) =>
+        (int)((ulong)number.Value >> NumberBits) is var place && place < Count ? place : 0;
 
-    /// <summary>Any partition can route any request, so it does no harm if this changes when a shard moves.</summary>
+    /// <summary>Returns the index of the partition that should route a request. Any partition can route any request, so
+    /// it does no harm if the result changes when a shard moves.</summary>
     public int PlaceOf(KvRequest request) =>
         Count > 1 && request.Type.Subject is Subject.Key or Subject.Operations && Direct.Routes is { } routes
             ? routes.ShardOf(request).Group.Value % Count

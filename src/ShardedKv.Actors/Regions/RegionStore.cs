@@ -5,8 +5,8 @@ using ShardedKv.Core.Typed;
 
 namespace ShardedKv.Actors.Regions;
 
-/// <summary>A region as a typed door, for whoever uses the store in its process.</summary>
-/// <param name="usual">The deadline of requests that bring none.</param>
+/// <summary>Implements the store's interface on top of a region, for callers in the same process.</summary>
+/// <param name="usual">The default deadline, for requests that specify none.</param>
 /// <param name="readiness">Null for a region without a node, which is always ready.</param>
 internal sealed class RegionStore(
     RegionPartitions region, ActorSystem system, TimeSpan usual, ITellsTime clock, IReportsReadiness? readiness = null)
@@ -37,7 +37,8 @@ internal sealed class RegionStore(
     public KvReply? TryReadAtOnce(Get request) =>
         system.WhenTerminated.IsCompleted ? null : region.Direct.TryReadAtOnce(request);
 
-    public Task<KvReply> AskAsync(KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default)
+    public Task<KvReply> AskAsync(
+        KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default)
     {
         ArgumentNullException.ThrowIfNull(request);
         var within = deadline ?? usual;
@@ -50,13 +51,13 @@ internal sealed class RegionStore(
             : AnsweredAsync(request, within, cancellation);
     }
 
-    // What callers do next may take long or wait for another request, so it must not run on a request thread.
+    // A caller's continuation may take long or wait for another request, so it must not run on a request thread.
     private Task<KvReply> AnsweredAsync(KvRequest request, TimeSpan within, CancellationToken cancellation) =>
         region.AskAsync(
             request, within, RequestDoor.Actor, TaskCreationOptions.RunContinuationsAsynchronously, cancellation);
 
-    /// <summary>The inbox needs the thread pool for cancellation and for its check on a silent region, so the caller's
-    /// thread does both.</summary>
+    /// <summary>Runs a request for a caller that blocks its thread. The inbox needs the thread pool for cancellation
+    /// and for its timeout, so the caller's thread handles both itself.</summary>
     private async Task<KvReply> AnsweredInAsync(
         BlockingCall call, KvRequest request, TimeSpan within, CancellationToken cancellation)
     {

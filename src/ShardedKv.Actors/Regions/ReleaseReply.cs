@@ -4,11 +4,12 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Actors.Regions;
 
-/// <summary>Stops counting a large reply that the region has passed on.</summary>
+/// <summary>Releases the memory that is charged for a large reply, once the region has passed the reply on.</summary>
 internal sealed class ReleaseReply(RepliesInTransit replies, KvReply reply) : ICallerTurn
 {
-    /// <param name="awaitsHttp">HTTP callers charge the value to their own responses in their turns, so it is released
-    /// after those. Nothing else waits for that, because such turns need the thread pool.</param>
+    /// <param name="awaitsHttp">Whether HTTP callers were just answered. Their continuations charge the value to their
+    /// own responses, so the release is queued behind them. Other replies are released at once, because those
+    /// continuations need the thread pool.</param>
     public static void Of(KvReply reply, RepliesInTransit replies, bool awaitsHttp)
     {
         if (!RepliesInTransit.IsCounted(reply))

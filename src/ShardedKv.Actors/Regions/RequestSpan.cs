@@ -7,13 +7,15 @@ using ShardedKv.Core.Routing;
 
 namespace ShardedKv.Actors.Regions;
 
-/// <summary>The span of a request in the region: from its arrival to its answer, named by its kind.</summary>
+/// <summary>Records a request's trace span in the region. The span lasts from the request's arrival to its reply, and
+/// is named after the request's type.</summary>
 internal static class RequestSpan
 {
     public static RegionClient Traced(this in RegionClient client, KvRequest request, string? parent) =>
         Spans.AreWanted ? client with { Span = Spans.Begin(request.Type.Name, parent, KindOf(client.Door)) } : client;
 
-    /// <summary>A read on the caller's thread takes microseconds, so its span is made when it has succeeded.</summary>
+    /// <summary>Records the span of a read that bypassed the router. Such a read takes microseconds, so its span is
+    /// created only after it has succeeded.</summary>
     public static void OfDirectRead(
         KvRequest request, RequestDoor door, string? parent, KvReply reply, ShardAssignment? place)
     {
@@ -25,7 +27,8 @@ internal static class RequestSpan
         }
     }
 
-    /// <param name="way">Null: the request was refused before it went anywhere.</param>
+    /// <param name="way">The router's record of the request; null if the request ended before it reached the
+    /// router.</param>
     public static void End(in RegionClient client, KvReply reply, PendingRequest<RegionClient>? way)
     {
         if (client.Span is not { } span)
@@ -37,7 +40,8 @@ internal static class RequestSpan
         span.SetTag("shardedkv.outcome", outcome);
         if (way is { Attempts: > 0 })
         {
-            span.SetTag("shardedkv.shard", way.Shard.Value).SetTag("shardedkv.group", way.Group.ToString()).SetTag("shardedkv.attempts", way.Attempts);
+            span.SetTag("shardedkv.shard", way.Shard.Value).SetTag("shardedkv.group", way.Group.ToString())
+                .SetTag("shardedkv.attempts", way.Attempts);
         }
 
         if (RequestWords.IsFailure(outcome))

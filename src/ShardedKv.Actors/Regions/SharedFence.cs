@@ -2,7 +2,8 @@ using ShardedKv.Engine.Routing;
 
 namespace ShardedKv.Actors.Regions;
 
-/// <summary>The node's fence as it is now. The region alone writes it, because it waits for no disk; the node's status and health read it, from any thread.</summary>
+/// <summary>Publishes the node's current <see cref="ApplicationFence"/> to all threads, for requests, status and health
+/// checks. Once the node has started, only the region writes it, because the region never waits for a disk.</summary>
 internal sealed class SharedFence(ApplicationFence fence)
 {
     private volatile ApplicationFence _now = fence;

@@ -12,8 +12,12 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Regions;
 
-/// <summary>Serves the linearizable gets of all groups that this node leads from memory, and has them confirmed in
-/// <see cref="SharedRounds{TRead}"/>. It also answers other nodes' rounds. Thread-safe.</summary>
+/// <summary>Serves the linearizable gets of all groups that this node leads from memory, and confirms its leadership
+/// for them in <see cref="SharedRounds{TRead}"/>. It also answers other nodes' rounds. The class is
+/// thread-safe.</summary>
+/// <remarks>The region and the links call <see cref="TryTake"/> for each read, and <see cref="Flush"/> after a batch.
+/// The value is read first, and its reply is held back until the leadership is confirmed. <see cref="Tick"/> hands a
+/// read that is not confirmed in time to its replica.</remarks>
 internal sealed class SharedReads(DirectReads direct, NodeClock clock) : ISharedReads
 {
     private readonly Lock _gate = new();
@@ -107,6 +111,7 @@ internal sealed class SharedReads(DirectReads direct, NodeClock clock) : IShared
         Flush();
     }
 
+    /// <summary>Sends the replies of confirmed reads to their callers.</summary>
     private static void Show(List<WaitingRead> confirmed)
     {
         var callers = default(CallerReplies);

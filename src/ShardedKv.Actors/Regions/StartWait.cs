@@ -3,15 +3,16 @@ using ShardedKv.Core.Typed;
 
 namespace ShardedKv.Actors.Regions;
 
-/// <summary>What a node waits for before it first serves requests, for the failures of its callers. Thread-safe.
-/// </summary>
+/// <summary>Records what a node is waiting for before it first serves requests, so that failures can name the cause.
+/// The class is thread-safe.</summary>
 internal sealed class StartWait
 {
     private volatile string? _reason;
     private volatile bool _isOver;
     private volatile bool _isRestoring;
 
-    /// <summary>As the node's health check last said it. Null once the wait is over.</summary>
+    /// <summary>What the node is waiting for, as its health check last reported. It is null once the wait is
+    /// over.</summary>
     public string? Reason
     {
         get => _isOver ? null : _reason;
@@ -25,14 +26,16 @@ internal sealed class StartWait
         set => _isRestoring = value;
     }
 
-    /// <summary>For good: the failures of a node that has served have other causes.</summary>
+    /// <summary>Ends the wait permanently, because the failures of a node that has served have other causes.</summary>
     public void End() => _isOver = true;
 
     /// <summary>Puts the cause before a failure's own text, which names only the symptom.</summary>
     public string Explain(string failure) =>
         Reason is { } reason ? $"this node is not ready: {reason}; {failure}" : failure;
 
-    /// <param name="knowsShards">Until a node does, its queues are full from waiting and not from overload.</param>
+    /// <summary>Adds the cause to a failure reply while the node is starting.</summary>
+    /// <param name="knowsShards">Whether the node has the shard map. Until it does, its queues are full because
+    /// requests wait for the map, and not because of overload.</param>
     public KvReply Explain(KvReply reply, bool knowsShards) => reply switch
     {
         Unavailable unavailable when Reason is not null => new Unavailable(Explain(unavailable.Reason)),

@@ -1,6 +1,7 @@
 namespace ShardedKv.Actors.Regions;
 
-/// <summary>The asks that wait for an answer, each with the time at which it is given up. Not thread-safe.</summary>
+/// <summary>Holds the asks that wait for a reply, each with the time at which it is given up. The class is not
+/// thread-safe.</summary>
 internal sealed class UnansweredAsks
 {
     private readonly List<(RegionAsk Ask, long End)> _asks = [];
@@ -26,7 +27,7 @@ internal sealed class UnansweredAsks
         }
     }
 
-    /// <summary>Removes the asks whose time has come.</summary>
+    /// <summary>Removes and returns the asks that have timed out.</summary>
     public List<RegionAsk> TakeOverdue(long now)
     {
         List<RegionAsk> overdue = [.. _asks.Where(waiting => waiting.End <= now).Select(waiting => waiting.Ask)];

@@ -4,24 +4,28 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Admission;
 
-/// <summary>Counts the admitted requests of one lane of an <see cref="AdmissionQueue{TClient}"/>.</summary>
-/// <remarks>
-/// A lock renewal waits behind everything that the lane has admitted, so the lane finds its limits as TCP does: they
-/// start low, grow while answers come quickly, and shrink when answers are slow. Equal bounds fix a limit.
-/// </remarks>
+/// <summary>Counts and limits the admitted requests of one lane of an <see cref="AdmissionQueue{TClient}"/>. A lane is
+/// a class of requests that share a concurrency limit, such as the reads of one group.</summary>
+/// <remarks>A lock renewal waits behind everything that the lane has admitted, so the lane adapts its limits as TCP
+/// adapts its window: they start low, grow while replies come quickly, and shrink when replies are slow. A limit whose
+/// minimum equals its maximum is fixed.</remarks>
 internal sealed class AdmissionLane(int requestsMin, int requestsMax, long bytesMin, long bytesMax)
 {
+    /// <summary>A reply that takes this long counts as slow. The threshold grows between distant nodes.</summary>
     public const long SlowMilliseconds = 250;
 
-    /// <summary>A request takes up to three without waiting in any queue.</summary>
+    /// <summary>A request can take up to three round trips without waiting in any queue, so four count as
+    /// slow.</summary>
     private const int SlowRoundTrips = 4;
 
-    /// <summary>After a pause the next requests may be of another kind.</summary>
+    /// <summary>After this long without requests the limits return to their minimums, because the next requests may be
+    /// of another kind.</summary>
     private const long IdleMilliseconds = 1_000;
 
     private const int RepliesAveraged = 8;
 
-    /// <summary>Assumed until replies have come, so that a burst of reads begins with about 128 of them.</summary>
+    /// <summary>The reply size that is assumed until replies have come, so that a burst of reads begins with about 128
+    /// in flight.</summary>
     private const long UnknownReplyBytes = 16 << 10;
 
     private int _limit;
@@ -31,11 +35,11 @@ internal sealed class AdmissionLane(int requestsMin, int requestsMax, long bytes
     private long _replyBytes;
     private MonotonicTime? _leftAt;
 
-    /// <summary>Set for reads, which are small but may return a megabyte each. They count with the size of their
-    /// recent replies.</summary>
+    /// <summary>Whether each request is also charged the average size of recent replies. This is set for reads, which
+    /// are small but may return a megabyte each.</summary>
     public bool CountsReplies { get; init; }
 
-    /// <summary>An empty lane takes a request of any size.</summary>
+    /// <summary>Admits a request if it is within the limits. An empty lane admits a request of any size.</summary>
     public bool TryEnter(long bytes, MonotonicTime now)
     {
         if (_requests == 0)
@@ -55,8 +59,9 @@ internal sealed class AdmissionLane(int requestsMin, int requestsMax, long bytes
         return true;
     }
 
-    /// <param name="replyBytes">The size of the request's reply; null if it failed, which says nothing about values.
-    /// </param>
+    /// <summary>Releases an answered request's share, and adapts the limits to how long it took.</summary>
+    /// <param name="replyBytes">The size of the reply; null if the request failed, which says nothing about the size of
+    /// values.</param>
     public void Leave(in AdmissionPlace place, MonotonicTime now, long? replyBytes, LinkMap links)
     {
         var moved = place.Bytes;
@@ -75,6 +80,7 @@ internal sealed class AdmissionLane(int requestsMin, int requestsMax, long bytes
     }
 }
 
-/// <summary>What an admitted request takes of its lane.</summary>
-/// <param name="Lane">Null if the request needs none.</param>
+/// <summary>Records the share of a lane that an admitted request holds.</summary>
+/// <param name="Lane">Null if the request is exempt from the lanes.</param>
+/// <param name="Since">When the request was admitted.</param>
 internal readonly record struct AdmissionPlace(AdmissionLane? Lane, long Bytes, MonotonicTime Since = default);

@@ -6,27 +6,35 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Admission;
 
-/// <summary>Lets only as many requests into the router as the groups can answer in good time; the others wait here.
-/// </summary>
+/// <summary>Admits only as many requests into the router as the groups can answer promptly, and queues the
+/// others.</summary>
 /// <remarks>
-/// Without it, an overloaded group would take longer than an attempt may, and the repeated attempts would add to its
-/// load. A request that waits here has not been sent, so it can be answered <see cref="Busy"/>. Each group has lanes
-/// of its own, so that a group without a leader holds up nobody else. Pure: time comes in with each call.
+/// <para>Without this limit, an overloaded group would take longer than the attempt timeout, and the retries would add
+/// to its load. A queued request has not been sent, so it can safely be answered with <see cref="Busy"/>. Each group
+/// has its own lanes, so that a group without a leader blocks no other. Each lane admits in the order of
+/// arrival.</para>
+/// <para><c>RequestAdmission</c> makes all calls, on the router's thread, and passes in the time. Every admitted
+/// request must be passed to <see cref="Leave"/> once. Every queued request comes out of <see cref="TryNextTurn"/>
+/// once, either admitted or refused.</para>
 /// </remarks>
-/// <param name="groupOf">The group of a request's first key; null while that is not known.</param>
+/// <param name="groupOf">Returns the group of a request's first key, or null while that is not known.</param>
 /// <param name="hasReadOnlyReplica">The eventual reads of such a group have a lane of their own, so that they do not
 /// wait behind reads that need the voters while this node is cut off.</param>
 internal sealed class AdmissionQueue<TClient>(
     LaneLimits limits, Func<KvRequest, GroupId?> groupOf, Func<GroupId, bool>? hasReadOnlyReplica = null)
 {
-    /// <summary>What each operation of a request weighs beside its bytes, for the time that it takes.</summary>
+    /// <summary>The bytes that each operation of a request is charged beyond its size, to account for its processing
+    /// time.</summary>
     private const long OperationBytes = 512;
 
     private const long RewriteOperationBytes = LaneLimits.UsualBytesMax / Batch.OperationsMax;
 
+    /// <summary>The lane of all requests that collect replies from many shards, such as scans.</summary>
     private readonly AdmissionLane _gathered =
         new(limits.RequestsMax, limits.RequestsMax, limits.GatheredBytesMax, limits.GatheredBytesMax);
 
+    /// <summary>The lane of requests that arrive before the shard map is known. Later requests join it while it has
+    /// waiters.</summary>
     private readonly AdmissionLane _unplaced =
         new(limits.RequestsMax, limits.RequestsMax, limits.BytesMax, limits.BytesMax);
 
@@ -37,10 +45,10 @@ internal sealed class AdmissionQueue<TClient>(
 
     public LinkMap Links { get; set; } = FittedWaits.Unmeasured;
 
-    /// <summary>Requests that wait for their turn.</summary>
+    /// <summary>The number of queued requests.</summary>
     public int Waiting { get; private set; }
 
-    /// <summary>Requests that have a place in a lane.</summary>
+    /// <summary>The number of requests that hold a share of a lane.</summary>
     public int Admitted { get; private set; }
 
     /// <summary>Admits a request, or queues it. A queued one comes out of <see cref="TryNextTurn"/> later.</summary>
@@ -65,7 +73,8 @@ internal sealed class AdmissionQueue<TClient>(
             _waiting.Add(lane, waiters = []);
         }
 
-        // A request that got its turn with little time left would end with an unknown outcome instead of a refusal.
+        // A request is refused after half of its time. If it were admitted with little time left, it would end with an
+        // unknown outcome instead of a refusal.
         var end = now.Milliseconds + (long)deadline.TotalMilliseconds;
         var refusedAt = now.Milliseconds + (long)(deadline.TotalMilliseconds / 2);
         waiters.AddLast(new Waiter(client, request, place, refusedAt, end));
@@ -74,7 +83,7 @@ internal sealed class AdmissionQueue<TClient>(
         return false;
     }
 
-    /// <summary>An admitted request is answered.</summary>
+    /// <summary>Releases the share of an answered request, and admits the waiters that now fit.</summary>
     /// <param name="replyBytes">The reply's <see cref="PayloadSize"/>; null for a failure.</param>
     public void Leave(AdmissionPlace place, MonotonicTime now, long? replyBytes = null)
     {
@@ -100,6 +109,7 @@ internal sealed class AdmissionQueue<TClient>(
 
     public bool TryNextTurn(out AdmissionTurn<TClient> turn) => _turns.TryDequeue(out turn);
 
+    /// <summary>Whether the request has a write that must load the key's present value, such as an append.</summary>
     /// <param name="request">Need not be valid.</param>
     private static bool Rewrites(KvRequest? request) => request is not null && (request.Type.IsOperation
         ? request.IsWrite && request.Type.LoadsValue
@@ -107,7 +117,7 @@ internal sealed class AdmissionQueue<TClient>(
 
     private AdmissionPlace PlaceOf(KvRequest request, long bytes)
     {
-        // These wait by design, or end what others wait for.
+        // These requests bypass the lanes, because they wait by design or release what other requests wait for.
         if (request.Type.Has(RequestTraits.Waits | RequestTraits.Urgent) || request.FillsNewCluster)
         {
             return default;
@@ -210,8 +220,8 @@ internal sealed class AdmissionQueue<TClient>(
         TClient Client, KvRequest Request, AdmissionPlace Place, long RefusedAt, long End);
 }
 
-/// <summary>The end of a request's wait.</summary>
+/// <summary>Reports that a queued request has been admitted or refused.</summary>
 /// <param name="Place">Null if the request is refused.</param>
-/// <param name="Deadline">The time that it has left.</param>
+/// <param name="Deadline">The time that the request has left.</param>
 internal readonly record struct AdmissionTurn<TClient>(
     TClient Client, KvRequest Request, AdmissionPlace? Place, TimeSpan Deadline);

@@ -2,19 +2,20 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Admission;
 
-/// <summary>Decides who gets the clients' memory, and who waits for it. Pure; one caller at a time.</summary>
-/// <remarks>Four uses own a tenth each. The other six tenths go to whoever comes first.</remarks>
+/// <summary>Divides the memory budget for clients among its uses, and queues those who wait for memory.</summary>
+/// <remarks>Each <see cref="MemoryUse"/> except <see cref="MemoryUse.Arriving"/> has a tenth of the budget reserved.
+/// The other six tenths are shared, first come, first served. The class reads no clock and is not thread-safe;
+/// <c>ClientMemory</c> adds the clock and the lock.</remarks>
 internal sealed class MemoryShares(long bytesMax)
 {
     public const long SmallBytesMax = 128 * 1024;
 
-    /// <summary>
-    /// Once the first waiter has waited this long, the newest goes first: the old ones are then likely part of a burst
-    /// that the node cannot take, and would only make later clients miss their deadlines too.
-    /// </summary>
+    /// <summary>Once the oldest waiter has waited this long, the newest is served first. The old waiters are then
+    /// probably part of a burst that the node cannot handle, and would only make later clients miss their deadlines
+    /// too.</summary>
     private const long OverdueMilliseconds = 500;
 
-    /// <summary>Each release tries so many waiters that do not fit before it gives up.</summary>
+    /// <summary>A release stops looking for waiters after this many have not fit.</summary>
     private const int MissesMax = 8;
 
     private readonly long[] _held = new long[Enum.GetValues<MemoryUse>().Length];
@@ -26,6 +27,7 @@ internal sealed class MemoryShares(long bytesMax)
 
     public long Held(MemoryUse use) => _held[(int)use];
 
+    /// <summary>Charges memory even if that exceeds the budget.</summary>
     public void Take(MemoryUse use, long bytes) => _held[(int)use] += bytes;
 
     public bool TryTake(MemoryUse use, long bytes)
@@ -35,10 +37,11 @@ internal sealed class MemoryShares(long bytesMax)
         return fits;
     }
 
-    /// <returns>The place to give to <see cref="EndWait"/>.</returns>
+    /// <returns>The waiter's node in the queue, to be passed to <see cref="EndWait"/>.</returns>
     public LinkedListNode<MemoryWaiter> Wait(MemoryWaiter waiter) => _waiters.AddLast(waiter);
 
-    /// <returns>Whether the waiter has got its memory.</returns>
+    /// <summary>Removes a waiter from the queue if it is still waiting.</summary>
+    /// <returns>True if the waiter has already been granted its memory.</returns>
     public bool EndWait(LinkedListNode<MemoryWaiter> place)
     {
         if (place.List is null)
@@ -93,15 +96,18 @@ internal sealed class MemoryShares(long bytesMax)
     private long Owned(MemoryUse use) => use == MemoryUse.Arriving ? 0 : bytesMax / 10;
 }
 
-/// <param name="Granted">Is called when the waiter has its memory. It must not use the shares.</param>
+/// <summary>Describes a caller that waits for memory.</summary>
+/// <param name="Granted">Is called when the memory has been charged to the waiter. It must not call back into
+/// <see cref="MemoryShares"/>.</param>
 internal readonly record struct MemoryWaiter(MemoryUse Use, long Bytes, MonotonicTime Since, Action Granted);
 
-/// <summary>A node's <see cref="MemoryShares"/>, behind the lock and the clock that its shell adds.</summary>
+/// <summary>Gives thread-safe access to a node's <see cref="MemoryShares"/>.</summary>
 internal interface IClientMemory
 {
     bool TryTake(MemoryUse use, long bytes);
 
-    /// <summary>For memory that is in use already, or whose user cannot be refused. Others get so much less.</summary>
+    /// <summary>Charges memory even beyond the budget, which leaves less for others. Use this for memory that is
+    /// already in use, or whose user cannot be refused.</summary>
     void Take(MemoryUse use, long bytes);
 
     void Release(MemoryUse use, long bytes);

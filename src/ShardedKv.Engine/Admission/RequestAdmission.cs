@@ -9,23 +9,23 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Admission;
 
-/// <summary>The first steps of admission, which keep no state, so that any thread may ask.</summary>
-/// <remarks>
-/// This file has the reasons why a node delays or refuses a request, numbered in the order in which a request meets
-/// them. Only HTTP requests take the first two steps. After the last step, <see cref="ShardCaller{TClient}"/> sends the
-/// request, for which it needs a leader, this member's lease, and room in the node's session.
-/// </remarks>
+/// <summary>Holds the first steps of admission. They keep no state, so any thread may call them.</summary>
+/// <remarks>This file lists the reasons why a node delays or refuses a request, numbered in the order in which a
+/// request meets them. Only HTTP requests take the first two steps. After the last step,
+/// <see cref="ShardCaller{TClient}"/> sends the request. For that it needs a leader, this member's lease, and a free
+/// sequence number in the node's session.</remarks>
 internal static class RequestAdmission
 {
-    /// <summary>Longer than a client may stall, so that slow clients are disconnected in time to make room.</summary>
+    /// <summary>This is longer than a client may stall, so that slow clients are disconnected in time to free memory
+    /// for the waiters.</summary>
     private static readonly TimeSpan MemoryWaitMax = TimeSpan.FromSeconds(3);
 
-    /// <summary>Step 1. A request is refused if the server has no room for its connection or stream. Health checks and
-    /// metrics are answered when nothing else is.</summary>
+    /// <summary>Step 1. A request is refused if the server has no capacity for its connection or stream. Health checks
+    /// and metrics are answered even then.</summary>
     public static bool MayBegin(bool hasRoom, bool isProbe) => hasRoom || isProbe;
 
-    /// <summary>Step 2. A request waits until <see cref="MemoryShares"/> has room for its body and its reply. It is
-    /// refused after this time, which is zero on a connection beyond the node's limit.</summary>
+    /// <summary>Step 2. A request waits until <see cref="MemoryShares"/> has memory for its body and its reply. It is
+    /// refused after the returned timeout, which is zero on a connection beyond the node's limit.</summary>
     public static TimeSpan PatienceForMemory(TimeSpan deadline, bool isOnSpareConnection) =>
         isOnSpareConnection ? TimeSpan.Zero : deadline / 2 < MemoryWaitMax ? deadline / 2 : MemoryWaitMax;
 
@@ -38,9 +38,15 @@ internal static class RequestAdmission
     public static string? Refusal(ApplicationFence fence, string? closed) => fence.Refusal ?? closed;
 }
 
-/// <summary>The steps of admission that a request takes in its region. Pure; one caller at a time.</summary>
-/// <remarks>The shell offers each request to <see cref="Accept"/>, and reports each of the router's answers to
-/// <see cref="Answered"/>. Whenever the router has no more effects, it calls <see cref="TakeTurn"/>.</remarks>
+/// <summary>Runs the steps of admission that a request takes in its region, from step 3 on.</summary>
+/// <remarks>
+/// <para>The router's host offers each request to <see cref="Accept"/>, and reports each of the router's replies to
+/// <see cref="Answered"/>. Whenever the router has no more effects, the host calls <see cref="TakeTurn"/> until it
+/// returns false. It also calls <see cref="Tick"/> periodically. The class does no I/O and is not thread-safe.</para>
+/// <para>A request that <see cref="Accept"/> takes gets one reply: as an effect of the router, or as an
+/// <see cref="UnsentAnswer{TClient}"/> if it ends in a queue. Until then it holds its memory, its position in its
+/// sender's order and its share of a lane.</para>
+/// </remarks>
 internal sealed class RequestAdmission<TClient>(
     RouterOptions options,
     RoutingView routes,
@@ -50,7 +56,7 @@ internal sealed class RequestAdmission<TClient>(
     CoordinatorRunner<TClient> coordinators,
     WatchTable<TClient> watches)
 {
-    /// <summary>The tasks, timers and table entries of one request.</summary>
+    /// <summary>The memory that is charged for the tasks, timers and table entries of one request.</summary>
     private const int RequestBytes = 768;
 
     private readonly SenderOrder<TClient> _order = new();
@@ -71,23 +77,23 @@ internal sealed class RequestAdmission<TClient>(
         set => _queue.Links = value;
     }
 
-    /// <summary>The requests that wait at step 6 or 7.</summary>
+    /// <summary>The number of requests that wait at step 6 or 7.</summary>
     public int Waiting => _queue.Waiting + _order.Waiting;
 
-    /// <summary>The requests that have a place in a lane.</summary>
+    /// <summary>The number of requests that hold a share of a lane.</summary>
     public int Admitted => _queue.Admitted;
 
-    /// <summary>The requests at the node's other partitions, as of their last ticks.</summary>
+    /// <summary>The number of requests in the region's other partitions, as of their last ticks.</summary>
     public int InOtherPartitions { get; set; }
 
     /// <summary>Whether a new request of this actor might have to wait for an earlier one.</summary>
     public bool HasRequestsOf(object sender) => _order.HasRequestsOf(sender);
 
-    /// <returns>The refusal; null if the request is taken, and will be answered later.</returns>
+    /// <returns>The refusal, or null if the request is accepted and will be answered later.</returns>
     public KvReply? Accept(
         in TClient client, KvRequest request, TimeSpan deadline, in ArrivalFacts facts, MonotonicTime now)
     {
-        // Step 3, as above.
+        // Step 3. The host has evaluated it with RequestAdmission.Refusal.
         if (facts.Refusal is { } reason)
         {
             return new Unavailable(reason);
@@ -142,7 +148,7 @@ internal sealed class RequestAdmission<TClient>(
         }
     }
 
-    /// <summary>Gives a request to the router. A program that uses the router alone begins here.</summary>
+    /// <summary>Gives a request to the router. A program that uses the router without the queues enters here.</summary>
     /// <param name="after">An unanswered write of the same key that it must not overtake; null if there is none.
     /// </param>
     public PendingRequest<TClient> Route(
@@ -179,8 +185,8 @@ internal sealed class RequestAdmission<TClient>(
         return pending;
     }
 
-    /// <summary>Starts a request of the router's table, or pauses it. The router tries again until its deadline.
-    /// </summary>
+    /// <summary>Starts a request that is in the router's table, or makes it back off. The router calls this again until
+    /// the request starts or its deadline passes.</summary>
     public void TryStart(PendingRequest<TClient> pending, MonotonicTime now)
     {
         if (routes.IsKnown)
@@ -202,7 +208,8 @@ internal sealed class RequestAdmission<TClient>(
         else if (pending.Predecessor is { } earlier
             && (!caller.CanFollow(earlier, now) || coordinators.CoordinatorOf(request) is not null))
         {
-            // Step 12. It waits for an earlier write of its sender that it cannot name to the shard.
+            // Step 12. It waits for an earlier write of its sender, if it cannot ask the shard to keep the two in
+            // order.
             Pause(pending, now);
         }
         else if (request.ResumesFrom is not null)
@@ -226,8 +233,8 @@ internal sealed class RequestAdmission<TClient>(
     }
 
     /// <summary>Continues one request whose wait at step 6 or 7 has ended.</summary>
-    /// <param name="answer">Set if the request ends without being sent. The shell delivers it.</param>
-    /// <returns>False if it is nobody's turn.</returns>
+    /// <param name="answer">Set if the request ends without being sent. The host must deliver it.</param>
+    /// <returns>False if no request is ready to continue.</returns>
     public bool TakeTurn(MonotonicTime now, out UnsentAnswer<TClient>? answer)
     {
         answer = null;
@@ -263,7 +270,7 @@ internal sealed class RequestAdmission<TClient>(
         return true;
     }
 
-    /// <summary>Releases what a request holds, which can give others their turn.</summary>
+    /// <summary>Releases what an answered request holds, which may let queued requests continue.</summary>
     public void Answered(in AdmissionHold<TClient> hold, KvReply reply, MonotonicTime now)
     {
         var wasRead = hold.Place.Lane is { CountsReplies: true } && reply is Found or NotFound;
@@ -285,7 +292,7 @@ internal sealed class RequestAdmission<TClient>(
         _queue.Tick(now);
     }
 
-    /// <summary>Ends the requests that wait for their turn. To be called before the router's are ended.</summary>
+    /// <summary>Ends the queued requests, and returns their replies. Call this before closing the router.</summary>
     public List<UnsentAnswer<TClient>> Close(string reason, MonotonicTime now)
     {
         _closed = new Unavailable(reason);
@@ -313,7 +320,8 @@ internal sealed class RequestAdmission<TClient>(
 
     private Rejected? FaultOf(KvRequest request) => RequestRules.Refusal(request, routes.Limits);
 
-    /// <summary>A request that can never succeed is told so, because its client would repeat it after a Busy.</summary>
+    /// <summary>Returns the reply for a request that is shed. An invalid request gets its rejection instead of
+    /// <see cref="Busy"/>, which its client would retry in vain.</summary>
     private KvReply Overloaded(KvRequest request) => FaultOf(request) ?? _closed ?? _busy;
 
     private void Pause(PendingRequest<TClient> request, MonotonicTime now) =>

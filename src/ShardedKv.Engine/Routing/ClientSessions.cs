@@ -3,16 +3,19 @@ using ShardedKv.Core.Sessions;
 
 namespace ShardedKv.Engine.Routing;
 
-/// <summary>When the sessions of clients that number their writes were opened, each shard by its own time. A client that comes from another node has them already: what the
-/// shard says then is kept here, too.</summary>
+/// <summary>Caches, for each client that numbers its writes and each shard, when the client's session was opened in
+/// that shard's time. A client that has written through another node already has a session; the shard then reports its
+/// opening time, which is cached here too.</summary>
 internal sealed class ClientSessions
 {
-    /// <summary>With so many all are forgotten; each is told again by one refusal.</summary>
+    /// <summary>The cache is cleared when it reaches this size. Each lost entry costs one refused write, whose reply
+    /// has the opening time.</summary>
     private const int SessionsMax = 65_536;
 
     private readonly Dictionary<(Guid Client, ShardId Shard), LogTime> _opened = [];
 
-    public LogTime? Of(Guid client, ShardId shard) => _opened.TryGetValue((client, shard), out var opened) ? opened : null;
+    public LogTime? Of(Guid client, ShardId shard) =>
+        _opened.TryGetValue((client, shard), out var opened) ? opened : null;
 
     public void Learn(Guid client, ShardId shard, LogTime opened)
     {

@@ -10,54 +10,66 @@ namespace ShardedKv.Engine.Routing;
 
 /// <summary>Decides the steps of a request that involves several shards or several rounds, and combines their
 /// replies. The router sends and retries each step.</summary>
+/// <remarks><see cref="CoordinatorRunner{TClient}"/> makes all calls, on the router's thread. It calls
+/// <see cref="Begin"/> once, and then <see cref="Take"/> for each reply. After a reply it sends the request that
+/// <see cref="Take"/> returned. If there is none, it ends the whole request if <see cref="Answer"/> is set, and
+/// otherwise sends the <see cref="Asks"/>. Parts that are still unanswered when the whole request ends are
+/// dropped.</remarks>
 internal abstract class Coordinator
 {
-    /// <summary>One of those that <see cref="RouterOptions.ScansMax"/> counts.</summary>
+    /// <summary>Whether the request counts against <see cref="RouterOptions.ScansMax"/>.</summary>
     public virtual bool IsScan => true;
 
-    /// <summary>The router's links. It sets them before it calls <see cref="Begin"/>.</summary>
+    /// <summary>The measured links between the nodes. The router sets this before it calls
+    /// <see cref="Begin"/>.</summary>
     public LinkMap Links { get; set; } = FittedWaits.Unmeasured;
 
-    /// <summary>The time from <see cref="Begin"/> to the deadline. The router sets it too.</summary>
+    /// <summary>The time from <see cref="Begin"/> to the deadline. The router sets this before it calls
+    /// <see cref="Begin"/>.</summary>
     public TimeSpan TimeAllowed { get; set; }
 
-    /// <summary>All parts, numbered by their places.</summary>
+    /// <summary>Returns the first request of each part. A request's index in the list is the number of its
+    /// part.</summary>
     /// <param name="hashing">Which part of a key decides its shard.</param>
     public abstract IReadOnlyList<KvRequest> Begin(Configuration configuration, KeyHashing hashing);
 
-    /// <summary>The final answer to a part; comes once for each request.</summary>
-    /// <returns>What the part asks next; null: it is done.</returns>
+    /// <summary>Handles the final reply to a part's request. It is called once for each request.</summary>
+    /// <returns>The part's next request, or null if the part is finished.</returns>
     public abstract KvRequest? Take(int part, KvReply reply);
 
-    /// <summary>How long the part that is asked next may take; null: until the deadline.</summary>
+    /// <summary>The timeout of the next request that is sent. If it is null, the request may take until the
+    /// deadline.</summary>
     public virtual TimeSpan? StepTimeout => null;
 
-    /// <summary>After so many attempts a part is answered that its key is locked; null: it waits until the key is free.</summary>
+    /// <summary>After this many attempts on a locked key, a part gets the <c>KeyLocked</c> reply. If it is null, the
+    /// part is retried until the key is free.</summary>
     public virtual int? LockedAttemptsMax => null;
 
-    /// <summary>Whether a part is told at once that its key is locked, if none of its attempts can be applied.
-    /// </summary>
+    /// <summary>Whether a part gets a <c>KeyLocked</c> reply at once instead of being retried, provided that none of
+    /// its earlier attempts can still be applied.</summary>
     public bool GivesWay { get; protected set; }
 
-    /// <summary>Of the part that is asked next.</summary>
-    /// <param name="whole">That of the whole.</param>
-    public long DeadlineOf(long whole, MonotonicTime now) => StepTimeout is { } timeout ? Math.Min(whole, now.Milliseconds + (long)timeout.TotalMilliseconds) : whole;
+    /// <summary>Returns the deadline of the next request that is sent, in monotonic milliseconds.</summary>
+    /// <param name="whole">The deadline of the whole request.</param>
+    public long DeadlineOf(long whole, MonotonicTime now) => StepTimeout is { } timeout
+        ? Math.Min(whole, now.Milliseconds + (long)timeout.TotalMilliseconds)
+        : whole;
 
-    /// <summary>More that <see cref="Take"/> has to ask, each as a part of its own.</summary>
+    /// <summary>Further requests that <see cref="Take"/> wants sent, each with the number of its part.</summary>
     public Queue<(int Part, KvRequest Request)> Asks { get; } = new();
 
     /// <summary>Background requests that no client waits for. The router starts them after each reply.</summary>
     public Queue<KvRequest> CleanUps { get; } = new();
 
-    /// <summary>Names the first group that left a part without an answer, and its nodes. The router sets it before it
-    /// calls <see cref="Take"/>. It is null while there is none.</summary>
+    /// <summary>Names the first group that left a part unanswered, and its nodes; null while there is no such group.
+    /// The router sets it before it calls <see cref="Take"/>.</summary>
     public string? SilentGroup { get; set; }
 
-    /// <summary>Null while parts are missing.</summary>
+    /// <summary>The reply to the whole request; null while parts are still outstanding.</summary>
     public abstract KvReply? Answer { get; }
 
-    /// <summary>Hands a reply to a coordinator that works for this one, and takes over what that one asks next.</summary>
-    /// <returns>As <see cref="Take"/>.</returns>
+    /// <summary>Passes a reply to a nested coordinator, and takes over its further requests and clean-ups.</summary>
+    /// <returns>The result of the nested coordinator's <see cref="Take"/>.</returns>
     protected KvRequest? Delegate(Coordinator inner, int part, KvReply reply)
     {
         inner.SilentGroup = SilentGroup;
@@ -72,7 +84,7 @@ internal abstract class Coordinator
         return next;
     }
 
-    /// <summary>Adds to <see cref="CleanUps"/>.</summary>
+    /// <summary>Queues requests in <see cref="CleanUps"/>.</summary>
     protected void Leave(params IEnumerable<KvRequest> requests)
     {
         foreach (var request in requests)

@@ -7,7 +7,7 @@ namespace ShardedKv.Engine.Routing;
 
 /// <summary>Runs the requests that take several steps: sends what each <see cref="Coordinator"/> asks for, and gives it
 /// the replies.</summary>
-/// <param name="newId">Gives identifiers that are unique in the cluster.</param>
+/// <param name="newId">Generates identifiers that are unique in the cluster.</param>
 internal sealed class CoordinatorRunner<TClient>(
     RouterOptions options,
     RoutingView routes,
@@ -27,8 +27,8 @@ internal sealed class CoordinatorRunner<TClient>(
     public bool HasRoomFor(Coordinator coordinator) =>
         !coordinator.IsScan || _scans < options.ScansMaxOver(routes.Configuration.Shards.Length);
 
-    /// <summary>From now on the request's parts are in the table instead of the request. Each part gets a reply of its
-    /// own, also at the deadline.</summary>
+    /// <summary>Starts a coordinated request. Its parts replace it in the request table, and each part gets its own
+    /// reply, even if the deadline passes.</summary>
     public void Start(PendingRequest<TClient> whole, Coordinator coordinator, MonotonicTime now)
     {
         _scans += coordinator.IsScan ? 1 : 0;
@@ -37,7 +37,7 @@ internal sealed class CoordinatorRunner<TClient>(
         coordinator.Links = caller.Links;
         coordinator.TimeAllowed = TimeSpan.FromMilliseconds(Math.Min(whole.Deadline - now.Milliseconds, int.MaxValue));
 
-        // A part whose time is over is answered at once, and that can answer the whole request.
+        // A part whose deadline has passed is answered at once, and that can end the whole request.
         var parts = coordinator.Begin(routes.Configuration, routes.Meta.Limits.Hashing);
         foreach (var (place, part) in parts.Index().TakeWhile(_ => coordinator.Answer is null))
         {
@@ -81,6 +81,7 @@ internal sealed class CoordinatorRunner<TClient>(
         caller.Call(pending, now);
     }
 
+    /// <summary>Passes a part's reply to the coordinator, and carries out what the coordinator decides.</summary>
     /// <param name="now">Null if the router is closing, and nothing more may be sent.</param>
     private void Replied(PendingRequest<TClient> whole, int place, KvReply reply, MonotonicTime? now)
     {
@@ -95,7 +96,7 @@ internal sealed class CoordinatorRunner<TClient>(
         }
         else
         {
-            // The first of these can answer the whole request, if its time is over.
+            // The first of these requests can end the whole request, if its deadline has passed.
             while (now is { } at && coordinator.Answer is null && coordinator.Asks.TryDequeue(out var more))
             {
                 Call(whole, more.Part, more.Request, at);

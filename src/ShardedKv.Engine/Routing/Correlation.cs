@@ -1,6 +1,7 @@
 namespace ShardedKv.Core.Routing;
 
-/// <summary>Names one request of one region for as long as the process lives; every attempt of it carries the same one.</summary>
+/// <summary>Identifies one request of one region within the lifetime of the process. Replies carry it, and retries
+/// reuse it.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Correlation(long Value)
 {

@@ -5,25 +5,28 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Routing;
 
-/// <summary>When a replica's reply is the answer to a request, and when the request is asked again.</summary>
+/// <summary>Decides whether a replica's reply ends a request, or the request is retried.</summary>
 internal static class FinalReply
 {
-    /// <returns>What the client is told; null: nothing yet.</returns>
+    /// <returns>The final reply, or null if the request is to be retried.</returns>
     public static KvReply? Of<TClient>(PendingRequest<TClient> request, KvReply reply, MonotonicTime now) => reply switch
     {
-        // No other attempt is open. What only an operator can change is said at once, not at the deadline.
+        // No earlier attempt can still be applied. Only an operator can end this condition, so it is reported at once
+        // instead of at the deadline.
         ReadOnly when !request.MayBeDone => reply,
 
-        // There will be no room by then, and at the deadline it could not be said that nothing was done.
+        // The suggested retry would come after the deadline. Ending now lets the client know that nothing was done,
+        // which might be unknown at the deadline.
         Busy busy when IsTooLate(request, busy.RetryAfter, now) => reply,
         KeyLocked when IsTooLate(request, KeyLocked.RetryAfter, now) => reply,
 
-        // The request that this is a part of does not wait for a locked key: it goes on as a transaction.
+        // The coordinator of this part does not wait for a locked key, and decides itself how to go on.
         KeyLocked when request.Attempts >= request.Whole?.Coordinator!.LockedAttemptsMax => reply,
         KeyLocked when request is { MayBeDone: false, Whole.Coordinator.GivesWay: true } => reply,
 
-        // An attempt before may have been applied and its answer lost; the session that would say so is gone.
-        Rejected { Reason: RejectReason.SessionExpired or RejectReason.SessionWindow or RejectReason.SessionInFuture } refused when request.MayBeDone =>
+        // An earlier attempt may have been applied and its reply lost, and the session that could tell is gone.
+        Rejected { Reason: RejectReason.SessionExpired or RejectReason.SessionWindow
+            or RejectReason.SessionInFuture } refused when request.MayBeDone =>
             new OutcomeUnknown($"an earlier attempt may have been applied, and now {refused.Detail}"),
         _ => reply.MaySendAgain ? null : reply,
     };

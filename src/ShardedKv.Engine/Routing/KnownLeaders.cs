@@ -3,8 +3,9 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Routing;
 
-/// <summary>Where groups' leaders are, as far as a router has heard.</summary>
-/// <param name="local">The node whose replicas are the nearest; null: none is.</param>
+/// <summary>Caches the leader of each group, and chooses the node for a request's next attempt. An entry is only a hint
+/// and may be stale.</summary>
+/// <param name="local">The node on which the router runs; null if there is none.</param>
 internal sealed class KnownLeaders(NodeName? local)
 {
     private readonly Dictionary<GroupId, NodeName> _leaders = [];
@@ -15,7 +16,7 @@ internal sealed class KnownLeaders(NodeName? local)
 
     public NodeName? Of(GroupId group) => _leaders.TryGetValue(group, out var leader) ? leader : null;
 
-    /// <returns>False when it was known.</returns>
+    /// <returns>False if this leader was already known.</returns>
     public bool Learn(GroupId group, NodeName leader)
     {
         var news = Of(group) != leader;
@@ -23,7 +24,8 @@ internal sealed class KnownLeaders(NodeName? local)
         return news;
     }
 
-    /// <summary>A node does not lead, or does not answer.</summary>
+    /// <summary>Drops the cached leader if it is the given node, which has stopped leading or does not
+    /// answer.</summary>
     public void Forget(GroupId group, NodeName? leader)
     {
         if (Of(group) == leader)
@@ -32,6 +34,7 @@ internal sealed class KnownLeaders(NodeName? local)
         }
     }
 
+    /// <summary>Drops every entry that names an unreachable node.</summary>
     public void Lost(NodeName node)
     {
         foreach (var group in _leaders.Where(l => l.Value == node).Select(l => l.Key).ToArray())
@@ -40,8 +43,10 @@ internal sealed class KnownLeaders(NodeName? local)
         }
     }
 
-    /// <summary>For what any replica may serve the node's own, once and where there is one; else the leader, or else the group's nodes one
-    /// after the other.</summary>
+    /// <summary>Chooses the node for an attempt. The first attempt of a read that any replica may serve goes to this
+    /// node, if it has a replica. Other attempts go to the cached leader or, if none is known, to the group's nodes in
+    /// round-robin order.</summary>
+    /// <returns>Null if neither a leader nor any replica is known.</returns>
     public NodeName? Candidate(GroupId group, Placement? placement, bool anyReplica, int attempts)
     {
         if (anyReplica && attempts == 0 && local is { } nearest && HasReplicaOn(placement, nearest))
@@ -49,7 +54,10 @@ internal sealed class KnownLeaders(NodeName? local)
             return nearest;
         }
 
-        return Of(group) ?? (placement is { Replicas.IsEmpty: false } ? placement.Replicas[attempts % placement.Replicas.Length].Node : null);
+        return Of(group)
+            ?? (placement is { Replicas.IsEmpty: false }
+                ? placement.Replicas[attempts % placement.Replicas.Length].Node
+                : null);
     }
 
     private static bool Hosts(Placement placement, NodeName node) =>

@@ -3,8 +3,9 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Engine.Routing;
 
-/// <summary>Only an upload makes a key's value an <see cref="ObjectHead"/>. The parts belong to the key that they were uploaded for: a copy of its head could be read for an hour, and
-/// then lose them.</summary>
+/// <summary>Ensures that only an upload stores an <see cref="ObjectHead"/> as a key's value. A large value's parts
+/// belong to the key for which they were uploaded, so a copy of its head under another key would be readable for an
+/// hour and then lose them.</summary>
 internal static class ObjectRules
 {
     public static readonly Rejected Copied = new(
@@ -12,10 +13,11 @@ internal static class ObjectRules
         "the value is only the placeholder of a large value, and cannot be copied; nothing was changed. "
         + "Copy a large value by its content: GET and PUT, skv get and put, or OpenObjectAsync and PutObjectAsync");
 
-    /// <returns>Null: it copies no head.</returns>
-    public static Rejected? Refusal(KvRequest request) => CopiesHead(request) && UploadEndedBy(request) is null ? Copied : null;
+    /// <returns>Null if the request does not copy the head of a large value.</returns>
+    public static Rejected? Refusal(KvRequest request) =>
+        CopiesHead(request) && UploadEndedBy(request) is null ? Copied : null;
 
-    /// <returns>Null: the request is not the last write of an upload (<see cref="UploadCommit"/>).</returns>
+    /// <returns>Null unless the request is the last write of an upload (<see cref="UploadCommit"/>).</returns>
     public static (ObjectHead Head, bool IsRepeated)? UploadEndedBy(KvRequest request) =>
         request.Type.Has(RequestTraits.SetsValue) ? ObjectHead.OfUploadEnd(request.Operands.Value) : null;
 

@@ -4,11 +4,9 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Routing;
 
-/// <summary>The attempts of a read that a read-only node may serve from its own replicas.</summary>
-/// <remarks>
-/// Such a node has to serve while it reaches no voter. The attempts therefore alternate between its own replica and
-/// the voters, where other nodes ask their own replica only once.
-/// </remarks>
+/// <summary>Tracks the attempts of a read that a read-only node may serve from its own replicas.</summary>
+/// <remarks>A read-only node must keep serving while it reaches no voter. Its attempts therefore alternate between its
+/// own replica and the voters, whereas other nodes ask their own replica only once.</remarks>
 internal sealed class OwnCopyRead(NodeName self, ReadTier tier)
 {
     /// <summary>How many other groups on this node are asked for a shard that is moving.</summary>
@@ -19,10 +17,12 @@ internal sealed class OwnCopyRead(NodeName self, ReadTier tier)
 
     public NodeName Self => self;
 
-    /// <summary>The attempts that went to other nodes. The voters take turns by this number.</summary>
+    /// <summary>The number of attempts that went to other nodes. It selects the next voter in round-robin
+    /// order.</summary>
     public int VoterAttempts { get; private set; }
 
-    /// <summary>If no replica serves the read, then the reason is that this node's copy is too old for it.</summary>
+    /// <summary>Whether the read's tier limits staleness. If no replica serves such a read, it fails as too
+    /// stale.</summary>
     public bool NeedsRecentData => tier is not ReadTier.EventualTier;
 
     public bool IsOwnTurn(NodeName? lastTarget, int redirects) => lastTarget != self && redirects == 0;
@@ -44,7 +44,7 @@ internal sealed class OwnCopyRead(NodeName self, ReadTier tier)
         }
     }
 
-    /// <summary>The last known leader and each of the voters have failed to answer.</summary>
+    /// <summary>Whether the last known leader and each of the voters have failed to answer.</summary>
     public bool IsCutOff(Placement? placement) => _unansweredAttempts > placement?.Replicas.Length;
 
     /// <summary>

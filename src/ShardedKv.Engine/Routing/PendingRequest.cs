@@ -10,8 +10,9 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Routing;
 
-/// <summary>One request between its arrival at the region and its answer. Owned and changed by the router alone.</summary>
-/// <typeparam name="TClient">Whom the shell answers.</typeparam>
+/// <summary>Holds the state of one request from its arrival at the router until its reply. Only the router changes
+/// it.</summary>
+/// <typeparam name="TClient">The handle by which the router's host delivers a reply.</typeparam>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PendingRequest<TClient>
 {
@@ -23,14 +24,15 @@ public sealed class PendingRequest<TClient>
         Deadline = deadline;
     }
 
-    /// <summary>Another one once its session is opened again.</summary>
+    /// <summary>Matches replies to this request. It changes when the request's session is reopened.</summary>
     public Correlation Correlation { get; internal set; }
 
     public TClient Client { get; }
 
     public KvRequest Request { get; internal set; }
 
-    /// <summary>What travels, encoded once: a stamped command for a write, the request itself for a read.</summary>
+    /// <summary>The encoded message that the attempts send: a stamped command for a write, or the request itself for a
+    /// read.</summary>
     public ReadOnlyMemory<byte> Bytes { get; internal set; }
 
     /// <summary>The group that was asked last; meaningless before the first attempt.</summary>
@@ -39,49 +41,55 @@ public sealed class PendingRequest<TClient>
     /// <summary>The key's shard; set with the first attempt.</summary>
     internal ShardId Shard { get; set; }
 
-    /// <summary>The time that the session of a sent write names.</summary>
+    /// <summary>The opening time of the session that the encoded write names.</summary>
     internal LogTime OpenedAt { get; set; }
 
-    /// <summary>Of a sent write whose session is that of its client.</summary>
+    /// <summary>The client's own number for the write; null unless the write is sent under the client's
+    /// session.</summary>
     internal WriteNumber? Number { get; set; }
 
     public bool IsWrite => Request.IsWrite;
 
-    /// <summary>A read that need not go to the leader.</summary>
+    /// <summary>Whether this is a read that need not go to the leader.</summary>
     internal bool AnyReplica => !Request.MayBeHeld && Request.ReadAt is { AnyReplica: true };
 
-    /// <summary>The shell gives it back to admission when it delivers the answer.</summary>
+    /// <summary>The resources that the request holds. The router's host returns them to admission when it delivers the
+    /// reply.</summary>
     internal AdmissionHold<TClient> Hold { get; init; }
 
-    /// <summary>It has passed admission, and the <see cref="ShardCaller{TClient}"/> has it.</summary>
+    /// <summary>Whether the request has passed admission, and is now with the
+    /// <see cref="ShardCaller{TClient}"/>.</summary>
     internal bool IsStarted { get; set; }
 
-    /// <summary>The request that this one is a part of; null if it is no part.</summary>
+    /// <summary>The coordinated request that this one is a part of; null if it is not a part.</summary>
     internal PendingRequest<TClient>? Whole { get; init; }
 
-    /// <summary>Gets the final reply in place of a client. The time is null if the router is closing.</summary>
+    /// <summary>If set, this callback gets the final reply instead of the client. Its time is null if the router is
+    /// closing.</summary>
     internal Action<KvReply, MonotonicTime?>? OnReply { get; init; }
 
     /// <summary>Set once a request that takes several steps has started.</summary>
     internal Coordinator? Coordinator { get; set; }
 
-    /// <summary>A replica that was asked was not as new as the read asks for.</summary>
+    /// <summary>Whether a replica has refused the read because its data was older than the read allows.</summary>
     internal bool WasTooStale { get; set; }
 
     /// <summary>Null unless this node is read-only, and may serve the read itself.</summary>
     internal OwnCopyRead? OwnCopy { get; set; }
 
-    /// <summary>The shard's leader has been asked whether the read's session token can be valid.</summary>
+    /// <summary>Whether the shard's leader has been asked if the read's session token can be valid.</summary>
     internal bool IsTokenQuestioned { get; set; }
 
-    /// <summary>The last reply, if it said that the replica or its node has too much to do.</summary>
+    /// <summary>The last reply, if it reported an overloaded replica or node; otherwise null.</summary>
     private Busy? Overloaded { get; set; }
 
-    /// <summary>The last reply said that the group does not serve the shard.</summary>
+    /// <summary>Whether the last reply said that the group does not serve the shard.</summary>
     private bool IsShardMoving { get; set; }
 
+    /// <summary>The deadline, in the milliseconds of <see cref="MonotonicTime"/>.</summary>
     internal long Deadline { get; }
 
+    /// <summary>The write's sequence number in the region's session; null if it does not use that session.</summary>
     internal SessionTicket? Ticket { get; set; }
 
     /// <summary>The nearest unanswered write that this one must not overtake; null if there is none.</summary>
@@ -99,13 +107,15 @@ public sealed class PendingRequest<TClient>
         set;
     }
 
-    /// <summary>The write that a shard has refused because it arrived before this one.</summary>
+    /// <summary>A later write that the shard refused because it arrived before this one. It is resent right after this
+    /// write's next attempt.</summary>
     internal PendingRequest<TClient>? Follower { get; set; }
 
     /// <summary>The <see cref="Command.After"/> that <see cref="Bytes"/> contains.</summary>
     internal long After { get; set; }
 
-    /// <summary>It keeps its session and sequence until it is answered, so a later write can name it.</summary>
+    /// <summary>Whether the write keeps its session and sequence number until it is answered, so that a later write can
+    /// name it as its predecessor.</summary>
     internal bool CanBeFollowed { get; set; }
 
     internal bool IsAnswered { get; private set; }
@@ -114,13 +124,16 @@ public sealed class PendingRequest<TClient>
 
     internal int Attempts { get; set; }
 
-    /// <summary>An attempt at a write was given up, or answered in a way that leaves it open. It may have been applied, or may be yet.</summary>
+    /// <summary>Whether an attempt of the write was abandoned, or got a reply that leaves its outcome unknown. The
+    /// write may then have been applied, or may still be. Once set, this stays set.</summary>
     internal bool MayBeDone { get; private set; }
 
-    /// <summary>A session of a time that is not known yet is taken by no shard.</summary>
+    /// <summary>Whether a shard could apply the request. Every shard refuses a session whose opening time is
+    /// unknown.</summary>
     private bool CanBeDone => IsWrite && OpenedAt != SessionStamp.Unknown;
 
-    /// <summary>No shard has taken the write under the session's time that it names, nor will any take a copy that is still on its way; with another it can be sent again.</summary>
+    /// <summary>Whether the write can safely be resent with another opening time for its session. That requires that no
+    /// shard has applied it under the present time, and that none will apply a copy that is still in transit.</summary>
     internal bool MayOpenAnew(KvReply reply) => reply is Rejected { ShardTime: not null } refused && refused.Reason switch
     {
         RejectReason.SessionInFuture => OpenedAt == SessionStamp.Unknown || Number is not null,
@@ -128,24 +141,27 @@ public sealed class PendingRequest<TClient>
         _ => false,
     };
 
-    /// <summary>Its last attempt was held back by <see cref="MemberStanding.MayUse"/>.</summary>
+    /// <summary>Whether the last attempt was held back by <see cref="MemberStanding.MayUse"/>.</summary>
     internal bool WaitsForLease { get; set; }
 
-    /// <summary>Redirects followed since the last pause: a redirect costs no pause, a circle of them does.</summary>
+    /// <summary>The redirects followed since the last backoff. They are followed at once, and counted so that a cycle
+    /// of them ends in a backoff.</summary>
     internal int Redirects { get; set; }
 
+    /// <summary>Whether an attempt has been sent, and its reply is still awaited.</summary>
     internal bool InFlight { get; set; }
 
-    /// <summary>When a read's <see cref="Bytes"/> were made, which is when the times in its turn were true.</summary>
+    /// <summary>When a read's <see cref="Bytes"/> were encoded. The durations in its <c>ReadTurn</c> count from this
+    /// moment.</summary>
     internal long EncodedAt { get; set; }
 
-    /// <summary>When the newest attempt went out.</summary>
+    /// <summary>When the newest attempt was sent, in monotonic milliseconds.</summary>
     internal long SentAt { get; set; }
 
-    /// <summary>In flight: when to give the attempt up. Otherwise: when to try next.</summary>
+    /// <summary>When the attempt in flight times out or, if there is none, when the next attempt is due.</summary>
     internal long WakeAt { get; set; }
 
-    /// <summary>The answer when there is no time left.</summary>
+    /// <summary>Returns the reply for a request whose deadline has passed.</summary>
     internal KvReply AtDeadline(RoutingView routes) => this switch
     {
         { MayBeDone: true } => new OutcomeUnknown(
@@ -168,7 +184,8 @@ public sealed class PendingRequest<TClient>
         ? $"{GroupIn(routes)} did not serve the moving shard {Shard} before the deadline"
         : $"no leader answered for {GroupIn(routes)} before the deadline";
 
-    /// <param name="first">Of the pauses, which double with each attempt.</param>
+    /// <summary>Abandons the attempt in flight, if any, and schedules the next one with exponential backoff.</summary>
+    /// <param name="first">The base delay, which doubles with each attempt.</param>
     internal void Pause(MonotonicTime now, TimeSpan first, TimeSpan max)
     {
         GiveUp();
@@ -181,14 +198,15 @@ public sealed class PendingRequest<TClient>
     /// </summary>
     internal void MarkAnswered() => (IsAnswered, Predecessor, Follower) = (true, Predecessor, null);
 
-    /// <summary>No answer to the attempt that is out is waited for any more.</summary>
+    /// <summary>Stops waiting for the attempt in flight. The outcome of a write is unknown from then on.</summary>
     internal void GiveUp()
     {
         MayBeDone |= InFlight && CanBeDone;
         InFlight = false;
     }
 
-    /// <summary>An answer that ends an attempt and not yet the request.</summary>
+    /// <summary>Records that a reply has ended the current attempt. It is called for every reply, including a
+    /// successful one, and does not end the request.</summary>
     internal void Refused(KvReply reply)
     {
         MayBeDone |= CanBeDone && reply is OutcomeUnknown or NotLeader { NothingDone: false };

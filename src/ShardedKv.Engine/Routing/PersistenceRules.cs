@@ -4,8 +4,8 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Engine.Routing;
 
-/// <summary>Protects the data of Akka.Persistence from puts and deletes. Its plugin writes only by transactions.
-/// </summary>
+/// <summary>Protects the data of Akka.Persistence from plain puts and deletes. The plugin itself writes only through
+/// transactions.</summary>
 internal static class PersistenceRules
 {
     private static readonly Rejected Protected = new(

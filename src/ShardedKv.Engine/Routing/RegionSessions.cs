@@ -10,16 +10,20 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Routing;
 
-/// <summary>The sessions under which a region writes, one for each shard, and the bytes that its requests travel as.</summary>
+/// <summary>Keeps the sessions under which a region writes, one for each shard, and encodes its requests.</summary>
+/// <remarks><see cref="ShardCaller{TClient}"/> calls <see cref="TryEncode"/> before a request's first attempt, and
+/// <see cref="Heard"/> for every reply. A write keeps its session and sequence number across retries, which lets the
+/// shard apply it at most once. Only <see cref="GiveUp"/> takes them away.</remarks>
 internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newSession)
 {
     private readonly Dictionary<ShardId, ShardSession> _sessions = [];
     private readonly ClientSessions _clients = new();
     private readonly ShardTimes _times = new(options.SessionLifetime / 2);
 
-    /// <summary>Once for all attempts, except after <see cref="GiveUp"/>.</summary>
+    /// <summary>Encodes a request into its <c>Bytes</c>. A write is stamped once for all its attempts, unless
+    /// <see cref="GiveUp"/> is called.</summary>
     /// <param name="level">The cluster's feature level.</param>
-    /// <returns>False: too many writes to the shard are not answered yet.</returns>
+    /// <returns>False if too many writes to the shard are unanswered.</returns>
     public bool TryEncode<TClient>(PendingRequest<TClient> request, int level, MonotonicTime now)
     {
         if (!request.IsWrite)
@@ -47,11 +51,12 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
 
         if (request.Request is KvWrite { Id: { } id } write)
         {
-            // Of no session of this region's: another region must be able to ask the same.
+            // A write with an ID does not use this region's session, because it may be retried through another region.
             if (request.Bytes.IsEmpty)
             {
                 request.Number = level >= FeatureLevels.WriteNumbers ? write.Number : null;
-                request.OpenedAt = (request.Number is { } known ? _clients.Of(known.Client, request.Shard) : null) ?? _times.Of(request.Shard, now);
+                request.OpenedAt = (request.Number is { } known ? _clients.Of(known.Client, request.Shard) : null)
+                    ?? _times.Of(request.Shard, now);
                 request.Bytes = Encode(SessionStamp.Of(id, request.Number, write, request.OpenedAt), write, level);
                 if (request.Number is { } number && request.OpenedAt != SessionStamp.Unknown)
                 {
@@ -90,8 +95,8 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
     public bool IsInCurrentSession<TClient>(PendingRequest<TClient> write, MonotonicTime now) =>
         write.Ticket is { } ticket && ticket.Session == CurrentOf(write.Shard, now);
 
-    /// <summary>Makes a write name its nearest unanswered predecessor. It must not wait for one that has ended without
-    /// being applied.</summary>
+    /// <summary>Makes a write name its nearest unanswered predecessor, so that it does not wait for one that has ended
+    /// without being applied.</summary>
     public static void UpdateOrder<TClient>(PendingRequest<TClient> write)
     {
         if (write.After != 0 && write.After != AfterOf(write))
@@ -102,8 +107,8 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
         }
     }
 
-    /// <summary>Makes a write say which replies have arrived since it was encoded. A shard that has refused it for lack
-    /// of room can then forget them.</summary>
+    /// <summary>Updates the low-water mark in an encoded write. A shard that refused the write because the session was
+    /// full can then discard the replies that have arrived since.</summary>
     private static void UpdateLowWater<TClient>(PendingRequest<TClient> write, SessionTicket ticket)
     {
         var (sent, stamp) = (CommandCodec.Decode(write.Bytes), ticket.Session.Stamp(ticket));
@@ -113,12 +118,14 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
         }
     }
 
-    /// <summary>A shard's answer tells its time; or, where it refuses that of a client's session, the right one.</summary>
+    /// <summary>Learns from a shard's reply, which carries the shard's time. If the shard refused the opening time of a
+    /// client's session, the reply carries the correct one instead. The request is encoded again if its retry has to
+    /// say something new.</summary>
     public void Heard<TClient>(PendingRequest<TClient> request, KvReply reply, MonotonicTime now)
     {
         if (reply is KeyLocked { ShardTime: { } lockedAt } && !request.IsWrite)
         {
-            // This is the time of the newest entry, which may be long ago: no session is opened by it.
+            // This is the time of the newest log entry, which may be old, so it is not used to open sessions.
             var isFirst = FoundLockedField.Of(request.Bytes) is null;
             request.Bytes = isFirst ? FoundLockedField.AddTo(request.Bytes.Span, lockedAt) : request.Bytes;
             return;
@@ -138,7 +145,8 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
         }
 
         var shard = request.Shard;
-        if (reply is Rejected { Reason: RejectReason.SessionInFuture, ShardTime: { } opened } && request.Number is { } number)
+        if (reply is Rejected { Reason: RejectReason.SessionInFuture, ShardTime: { } opened }
+            && request.Number is { } number)
         {
             _clients.Learn(number.Client, shard, opened);
             return;
@@ -151,7 +159,7 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
 
         if (reply is Rejected { Reason: RejectReason.SessionExpired })
         {
-            // This machine stood still, and its clock with it. The next write opens another by the time that is known now.
+            // This machine and its clock were paused. The next write opens a new session with the time just learned.
             _sessions.Remove(shard);
             if (request.Number is { } over)
             {
@@ -160,7 +168,8 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
         }
     }
 
-    /// <summary>No shard takes the request's session: it is encoded again, under another.</summary>
+    /// <summary>Discards the request's encoding and its session, which the shard refuses. The next attempt encodes it
+    /// again under a new session.</summary>
     public void GiveUp<TClient>(PendingRequest<TClient> request)
     {
         request.Bytes = default;

@@ -14,10 +14,10 @@ using ShardedKv.Engine.Watches;
 
 namespace ShardedKv.Engine.Routing;
 
-/// <summary>What a router does with each kind of request: how it checks it, and what coordinates it.</summary>
+/// <summary>Maps each kind of request to its validation and to its coordinator.</summary>
 internal static class RequestPlans
 {
-    /// <summary>The checks that need only the request.</summary>
+    /// <summary>Runs the checks that need only the request. Returns null if it passes.</summary>
     public static Rejected? Refusal(KvRequest request) => request switch
     {
         Batch batch => BatchRules.Refusal(batch),
@@ -27,7 +27,7 @@ internal static class RequestPlans
         _ => null,
     };
 
-    /// <summary>The checks that need to know which shard has which keys.</summary>
+    /// <summary>Runs the checks that need the shard map. Returns null if the request passes.</summary>
     public static Rejected? Refusal(KvRequest request, RoutingView routes) => request is Batch batch
         ? BatchRules.Refusal(batch, routes.Configuration, routes.ShardOf(batch), routes.Meta.Limits.Hashing)
         : null;
@@ -38,7 +38,7 @@ internal static class RequestPlans
             ? new ConditionalPutsCoordinator(transaction)
             : null;
 
-    /// <param name="newId">Gives identifiers that are unique in the cluster.</param>
+    /// <param name="newId">Generates identifiers that are unique in the cluster.</param>
     /// <param name="level">The cluster's feature level.</param>
     /// <param name="inTwoRounds">As <see cref="TransactionCoordinator.MayCommitInParallel"/>.</param>
     /// <returns>Null if one shard answers the request in one step.</returns>
@@ -62,11 +62,12 @@ internal static class RequestPlans
             _ => null,
         };
 
-    /// <summary>Whether a clean-up holds nobody up. A confirmation only lets a shard forget a decision.</summary>
+    /// <summary>Whether a clean-up can be delayed without blocking any request. A confirmation only lets a shard forget
+    /// a decision.</summary>
     public static bool MayBeDeferred(KvRequest cleanUp) => cleanUp is TransactionStep { Kind: StepKind.Confirm };
 
     /// <summary>Identifies background work that must not run twice at once. A leader reports an unfinished transaction
-    /// each time it looks, and more of the same requests would keep a busy shard busy.</summary>
+    /// at each of its checks, and duplicate requests would keep a busy shard busy.</summary>
     /// <returns>Null for other requests.</returns>
     public static (Guid Transaction, Key Key)? JobOf(KvRequest request) =>
         request is UnfinishedTransaction left ? (left.Transaction, left.Key) : null;

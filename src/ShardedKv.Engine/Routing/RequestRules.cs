@@ -6,7 +6,8 @@ using ShardedKv.Engine.Sessions;
 
 namespace ShardedKv.Engine.Routing;
 
-/// <summary>What a region refuses by itself: requests that no shard would take.</summary>
+/// <summary>Validates requests in the region, so that those which no shard would accept are never sent. Each
+/// <c>Refusal</c> returns null for a request that passes.</summary>
 internal static class RequestRules
 {
     public static readonly ReadOnly WritesRefused = new(
@@ -22,8 +23,8 @@ internal static class RequestRules
     public static bool ChangesKeysOrLocks(KvRequest? request) => request is { IsWrite: true, IsInternalWrite: false }
         && (request.Type.Subject != Subject.Operations || request.Parts.Any(ChangesKeysOrLocks));
 
-    /// <summary>As soon as it comes.</summary>
-    /// <param name="limits">Null: the cluster's are not known yet, and replicas judge by them.</param>
+    /// <summary>Runs the checks that are possible as soon as the request arrives.</summary>
+    /// <param name="limits">Null if the cluster's limits are not known yet. The replicas then enforce them.</param>
     public static Rejected? Refusal(KvRequest request, StoreLimits? limits) =>
         RequestPlans.Refusal(request)
         ?? LockRequestRules.Refusal(request)
@@ -31,11 +32,11 @@ internal static class RequestRules
         ?? PersistenceRules.Refusal(request)
         ?? (limits is null ? null : Bounds(request, limits));
 
-    /// <summary>Once the cluster is known.</summary>
+    /// <summary>Runs the checks that need the cluster's metadata.</summary>
     public static Rejected? Refusal(KvRequest request, RoutingView routes) =>
         Refusal(request, routes.Meta) is { } reason ? Rejections.Of(reason) : RequestPlans.Refusal(request, routes);
 
-    /// <summary>The checks that also apply to the requests which a router makes itself.</summary>
+    /// <summary>Runs the checks that also apply to the router's internal requests.</summary>
     public static RejectReason? Refusal(KvRequest request, MetaState meta) =>
         CommandLevel.Of(request) > meta.FeatureLevel ? RejectReason.FeatureLevel
         : TokenOf(request)?.Cluster is { } cluster && cluster != meta.Cluster ? RejectReason.OtherCluster
@@ -69,6 +70,7 @@ internal static class RequestRules
         .FirstOrDefault(refused => refused is not null);
 
     private static Rejected? Bounds(Key key, StoreLimits limits) => key.Memory.Length > limits.KeyBytesMax
-        ? new(RejectReason.KeyBounds, $"the key has {key.Memory.Length} bytes, at most {limits.KeyBytesMax} are allowed")
+        ? new(
+            RejectReason.KeyBounds, $"the key has {key.Memory.Length} bytes, at most {limits.KeyBytesMax} are allowed")
         : null;
 }

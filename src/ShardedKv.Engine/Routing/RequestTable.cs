@@ -5,8 +5,8 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Routing;
 
-/// <summary>The requests of a router that wait, each under a number of its own.</summary>
-/// <param name="last">The numbers that come are above it.</param>
+/// <summary>Holds a router's unanswered requests, each under its own correlation number.</summary>
+/// <param name="last">Numbers are issued in ascending order, beginning above this one.</param>
 internal sealed class RequestTable<TClient>(long last)
 {
     private readonly Dictionary<Correlation, PendingRequest<TClient>> requests = [];
@@ -19,13 +19,13 @@ internal sealed class RequestTable<TClient>(long last)
 
     public void Add(PendingRequest<TClient> request) => requests.Add(request.Correlation, request);
 
-    /// <returns>False: it waited no more.</returns>
+    /// <returns>False if the request was not in the table.</returns>
     public bool Remove(PendingRequest<TClient> request) => requests.Remove(request.Correlation);
 
-    /// <returns>Null: it is answered.</returns>
+    /// <returns>Null if no request is waiting under this number, usually because it has been answered.</returns>
     public PendingRequest<TClient>? Find(Correlation correlation) => requests.GetValueOrDefault(correlation);
 
-    /// <summary>Creates a request of the router's own, which has no client. It is not added yet.</summary>
+    /// <summary>Creates an internal request, which has no client. The caller has to add it to the table.</summary>
     public PendingRequest<TClient> NewInternal(
         KvRequest request, long deadline, Action<KvReply, MonotonicTime?> onReply) =>
         new(NextNumber(), default!, request, deadline) { OnReply = onReply };
@@ -33,7 +33,8 @@ internal sealed class RequestTable<TClient>(long last)
     /// <returns>False if the same job is running already (<see cref="RequestPlans.JobOf"/>).</returns>
     public bool TryBegin(KvRequest request) => RequestPlans.JobOf(request) is not { } job || finishing.Add(job);
 
-    /// <summary>The request is answered.</summary>
+    /// <summary>Marks the job of an answered request as finished, so that <see cref="TryBegin"/> accepts it
+    /// again.</summary>
     public void End(KvRequest request)
     {
         if (RequestPlans.JobOf(request) is { } job)
@@ -42,7 +43,7 @@ internal sealed class RequestTable<TClient>(long last)
         }
     }
 
-    /// <summary>What answers the attempts before is not about those that come.</summary>
+    /// <summary>Gives the request a new number, so that late replies to its earlier attempts are ignored.</summary>
     public void Renumber(PendingRequest<TClient> request)
     {
         Remove(request);
@@ -50,7 +51,8 @@ internal sealed class RequestTable<TClient>(long last)
         Add(request);
     }
 
-    /// <summary>Requests go out in the order of their arrival, whatever the order of the table.</summary>
+    /// <summary>Returns a copy of the requests in the order of their numbers, so that they are sent in the order of
+    /// arrival and not in that of the hash table.</summary>
     public PendingRequest<TClient>[] InOrder()
     {
         var ordered = new PendingRequest<TClient>[requests.Count];
@@ -59,7 +61,7 @@ internal sealed class RequestTable<TClient>(long last)
         return ordered;
     }
 
-    /// <summary>Nobody waits for the others: the whole request is answered.</summary>
+    /// <summary>Drops the unanswered parts of a request that has ended, and releases their sequence numbers.</summary>
     public void RemovePartsOf(PendingRequest<TClient> whole)
     {
         foreach (var part in requests.Values.Where(part => part.Whole == whole))

@@ -13,8 +13,17 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Routing;
 
-/// <summary>Takes each request to the groups that have its keys, and answers it exactly once.</summary>
-/// <remarks>Pure: time comes in with each call, effects are taken with <see cref="TryNextEffect"/>. One caller at a time.</remarks>
+/// <summary>Routes each request to the groups that hold its keys, and answers it exactly once.</summary>
+/// <remarks>
+/// <para>The router does no I/O and reads no clock. Its host, which is the region's actor or the simulator, passes the
+/// time with each call, and afterwards drains <see cref="TryNextEffect"/> and carries out the effects in order. The
+/// router is not thread-safe.</para>
+/// <para>The host reports metadata with <c>Configure</c>, requests with <c>Accept</c> and replicas' replies with
+/// <c>Replied</c>, and calls <c>Tick</c> periodically. The router has no timers, so the ticks drive its deadlines and
+/// retries. Requests wait until <c>Configure</c> has supplied a shard map.</para>
+/// <para>If a write's deadline passes or the router closes while an attempt may have been applied, the write's outcome
+/// is reported as unknown.</para>
+/// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Router<TClient>
 {
@@ -26,11 +35,12 @@ public sealed class Router<TClient>
     private readonly ShardCaller<TClient> _caller;
     private readonly CoordinatorRunner<TClient> _coordinators;
 
-    /// <param name="options">Bounds and times.</param>
-    /// <param name="newSession">Gives identifiers that no other session anywhere has.</param>
-    /// <param name="local">The node whose replicas are the nearest; null: none is.</param>
-    /// <param name="firstNumber">Requests are numbered from there on. To be far from those of the node's earlier processes: what these have sent may be answered yet, to
-    /// this one, which would take it for the answer to a request of its own.</param>
+    /// <param name="options">The limits and timeouts.</param>
+    /// <param name="newSession">Generates session IDs that are unique in the cluster.</param>
+    /// <param name="local">The node whose replicas are tried first for reads that any replica may serve; null if there
+    /// is none.</param>
+    /// <param name="firstNumber">Requests are numbered above this value. It must be far from the numbers of the node's
+    /// earlier processes, or a late reply to one of their requests could be mistaken for a reply to a new one.</param>
     public Router(RouterOptions options, Func<SessionId> newSession, NodeName? local = null, long firstNumber = 0)
     {
         _table = new(firstNumber);
@@ -41,7 +51,8 @@ public sealed class Router<TClient>
         Admission = new(options, _routes, _table, _outbox, _caller, _coordinators, Watches) { Local = local };
     }
 
-    /// <summary>Where a node offers its requests, so that all of its limits apply.</summary>
+    /// <summary>The entry point for a node's requests. Unlike <c>Accept</c>, it applies all of the node's
+    /// limits.</summary>
     internal RequestAdmission<TClient> Admission { get; }
 
     /// <summary>The clients that wait for changes.</summary>
@@ -49,7 +60,7 @@ public sealed class Router<TClient>
 
     internal RoutingView Routes => _routes;
 
-    /// <summary>The node's links, to which the router fits its waits.</summary>
+    /// <summary>The node's measured links. The router scales its timeouts to their round trips.</summary>
     internal LinkMap Links
     {
         get => _caller.Links;
@@ -62,7 +73,8 @@ public sealed class Router<TClient>
 
     public bool TryNextEffect(out RoutingEffect<TClient> effect) => _outbox.TryNext(out effect);
 
-    /// <summary>Takes over a newer state of the meta group; requests that waited for a route go out.</summary>
+    /// <summary>Applies a newer state of the meta group, and sends the requests that were waiting for a route. An older
+    /// state is ignored.</summary>
     public void Configure(MetaState meta, MonotonicTime now)
     {
         if (_routes.Update(meta))
@@ -74,11 +86,13 @@ public sealed class Router<TClient>
         }
     }
 
-    /// <summary>Sends what waits for a group to its new leader at once.</summary>
+    /// <summary>Records a group's leader. If it is new, the group's outstanding requests are resent to it at
+    /// once.</summary>
     public void LeaderKnown(GroupId group, NodeName leader, MonotonicTime now) =>
         _caller.LeaderKnown(group, leader, now);
 
-    /// <summary>A node's connection is gone. What was sent there is retried without waiting for a timeout.</summary>
+    /// <summary>Handles the loss of the connection to a node. Requests that were sent to it are retried without waiting
+    /// for their timeouts.</summary>
     public void NodeLost(NodeName node, MonotonicTime now)
     {
         _caller.NodeLost(node, now);
@@ -88,8 +102,7 @@ public sealed class Router<TClient>
     public void Accept(TClient client, KvRequest request, TimeSpan deadline, MonotonicTime now) =>
         Admission.Route(client, request, deadline, now);
 
-    /// <summary>Accepts a request whose turn has come in its sender's order (<see cref="SenderOrder{TClient}"/>).
-    /// </summary>
+    /// <summary>Accepts a request that <see cref="SenderOrder{TClient}"/> has released for sending.</summary>
     /// <param name="after">An unanswered write of the same key that it must not overtake; null if there is
     /// none.</param>
     internal PendingRequest<TClient> AcceptAfter(
@@ -127,8 +140,9 @@ public sealed class Router<TClient>
         }
     }
 
-    /// <summary>Ends every request that waits, because the region takes none any more.</summary>
-    /// <param name="reason">Why, in words.</param>
+    /// <summary>Ends every outstanding request, because the region has stopped serving. The router can accept new
+    /// requests afterwards.</summary>
+    /// <param name="reason">The explanation that the replies give.</param>
     public void Close(string reason)
     {
         Watches.Close(new Unavailable(reason));

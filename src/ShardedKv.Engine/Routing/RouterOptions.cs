@@ -6,7 +6,8 @@ using ShardedKv.Engine.Transactions;
 
 namespace ShardedKv.Core.Routing;
 
-/// <summary>Bounds and times of a router. All of them are local to the node and change no outcome of a command.</summary>
+/// <summary>Holds a router's limits and timeouts. All of them are local to the node, and none changes the outcome of a
+/// command.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RouterOptions
 {
@@ -17,31 +18,32 @@ public sealed record RouterOptions
     /// and waits for the entry before it to be committed, and then for its own.</summary>
     private const int AttemptRoundTrips = 8;
 
-    /// <summary>Between nearer nodes, the round that a parallel commit saves is worth less than its further log entries
-    /// cost.</summary>
+    /// <summary>The shortest round trip at which parallel commits are used. Between closer nodes, their extra log
+    /// entries cost more than the saved round is worth.</summary>
     private static readonly TimeSpan ParallelCommitRoundTripMin = TimeSpan.FromMilliseconds(3);
 
-    /// <summary>Reads the current standing of this process's membership lease. Null without failover.</summary>
+    /// <summary>Returns the current state of this process's membership lease. It is null without failover.</summary>
     internal Func<MemberStanding>? Standing { get; init; }
 
     /// <summary>The memory that requests are charged to. Null if they are not charged.</summary>
     internal IClientMemory? Memory { get; init; }
 
-    /// <summary>The node is read-only, and does not pass writes on to the voters.</summary>
+    /// <summary>Whether the node is read-only and does not forward writes to the voters.</summary>
     internal bool RefusesWrites { get; init; }
 
     internal LaneLimits Lanes { get; init; } = new();
 
-    /// <summary>Requests that may wait at once; the next one is answered Busy.</summary>
+    /// <summary>The most requests that may be outstanding at once. Further requests are answered with
+    /// <see cref="Busy"/>.</summary>
     public int RequestsMax { get; init; } = 65_536;
 
-    /// <summary>
-    /// How far a session's newest sequence may be ahead of its oldest unanswered one; beyond it the shard would have to
-    /// keep more replies than it promises, so the next write is answered Busy.
-    /// </summary>
+    /// <summary>How far a session's newest sequence number may be ahead of its oldest unanswered one. Beyond that, the
+    /// shard would have to keep more replies than it promises to, so the next write is answered with
+    /// <see cref="Busy"/>.</summary>
     public int SessionSpanMax { get; init; } = 2_048;
 
-    /// <summary>A replica that has not answered for this long is passed over and another one of the group is asked.</summary>
+    /// <summary>How long an attempt waits for a replica's reply before the request is retried, possibly at another
+    /// replica of the group.</summary>
     public TimeSpan AttemptTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>Whether <see cref="AttemptTimeout"/> grows with the round trips between the nodes.</summary>
@@ -50,37 +52,43 @@ public sealed record RouterOptions
     internal TimeSpan AttemptTimeoutOn(LinkMap links) =>
         FitsAttemptTimeout ? links.Fit(AttemptTimeout, AttemptRoundTrips) : AttemptTimeout;
 
-    /// <summary>Whether transactions over several shards try a parallel commit; null leaves it to the round trips.
-    /// </summary>
+    /// <summary>Whether transactions over several shards try a parallel commit. If it is null, the measured round trips
+    /// decide.</summary>
     internal bool? ParallelCommits { get; init; }
 
     internal bool CommitsInParallel(LinkMap links) =>
         ParallelCommits ?? links.LongestRoundTrip >= ParallelCommitRoundTripMin;
 
-    /// <summary>Scans under way at once, each a request to every group or shard; the next one waits. What they show is
-    /// in memory until it is answered.</summary>
+    /// <summary>The most scans that run at once; further scans wait. Each sends a request to every group or shard, and
+    /// holds the returned rows in memory until it is answered.</summary>
     public int ScansMax { get; init; } = 16;
 
-    /// <summary>With more than 256 shards fewer scans run at once, so that their parts do not flood the replicas.</summary>
+    /// <summary>Returns the limit on scans for this many shards. With more than 256 shards fewer scans run at once, so
+    /// that their parts do not flood the replicas.</summary>
     internal int ScansMaxOver(int shards) => (int)Math.Min(ScansMax, Math.Max(2, 256L * ScansMax / shards));
 
-    /// <summary>As <see cref="AttemptTimeout"/>, for a part of a scan, or one of many keys: it may wait for others, and asked again it would only be done twice.</summary>
+    /// <summary>Replaces <see cref="AttemptTimeout"/> for a part of a scan or of a read of many keys. Such a read may
+    /// be queued behind others, and an early retry would only run it twice.</summary>
     public TimeSpan ScanTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Watches that may wait at once for changes; the next one is answered Busy.</summary>
+    /// <summary>The most watches that may wait for changes at once. Further watches are answered with
+    /// <see cref="Busy"/>.</summary>
     public int WatchesMax { get; init; } = 65_536;
 
-    /// <summary>As <see cref="AttemptTimeout"/>, for a question that is answered when something has changed: after it the same is asked again.</summary>
+    /// <summary>Replaces <see cref="AttemptTimeout"/> for a long poll, which is answered only when something changes.
+    /// The poll is sent again after this time.</summary>
     public TimeSpan WatchTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>The first pause after an answer that may be retried; it doubles up to <see cref="RetryPauseMax"/>.</summary>
+    /// <summary>The base delay of the backoff after a retryable reply. It doubles with each attempt, up to
+    /// <see cref="RetryPauseMax"/>.</summary>
     public TimeSpan RetryPause { get; init; } = TimeSpan.FromMilliseconds(10);
 
     public TimeSpan RetryPauseMax { get; init; } = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>The last step of a shard's move takes some tens of milliseconds, and a transaction locks its keys for
-    /// about as long. A longer pause would only add to the wait.</summary>
-    /// <param name="attempts">So far.</param>
+    /// <summary>Returns the longest backoff after a reply. The last step of a shard's move takes some tens of
+    /// milliseconds, and a transaction locks its keys for about as long, so a longer backoff would only add
+    /// latency.</summary>
+    /// <param name="attempts">The number of attempts so far.</param>
     internal TimeSpan PauseMaxAfter(KvReply reply, int attempts)
     {
         var pause = reply switch
@@ -93,17 +101,19 @@ public sealed record RouterOptions
         return pause < RetryPauseMax ? pause : RetryPauseMax;
     }
 
-    /// <summary>Shards remember for a limited time that they have given a transaction up, so none goes on for longer than a session lives.</summary>
+    /// <summary>Caps the time allowed for a request that may lock keys at <see cref="SessionLifetime"/>, because shards
+    /// remember an aborted transaction only for a limited time.</summary>
     internal TimeSpan DeadlineOf(KvRequest request, TimeSpan wanted) =>
         request.Type.Has(RequestTraits.MayLockKeys) && wanted > SessionLifetime ? SessionLifetime : wanted;
 
-    /// <summary>A large request takes longer, and sending it again would add to the load that has delayed it. So an
-    /// attempt gets another <see cref="AttemptTimeout"/> for each half mebibyte, and three of them at most.</summary>
+    /// <summary>Returns the timeout of one attempt. A large request takes longer, and resending it would add to the
+    /// load that delayed it. So an attempt gets another <see cref="AttemptTimeout"/> for each half mebibyte, up to
+    /// three in all.</summary>
     /// <param name="bytes">The size of the encoded request.</param>
     /// <param name="attempt">The number of the attempt, from 1.</param>
     internal TimeSpan TimeoutOf(KvRequest request, int bytes, int attempt, LinkMap links) => request switch
     {
-        // Copies at a fixed rate would keep a slow group busy for good.
+        // Each retry of these is logged, so retries at a fixed rate would keep a slow group busy forever.
         _ when request.Type.Has(RequestTraits.LoggedPerCopy) || request.RevokedWriter is not null =>
             AttemptTimeoutOn(links) * (1 << Math.Min(attempt - 1, DoublingsMax)),
         { IsLongRead: true } => ScanTimeout,
@@ -111,6 +121,7 @@ public sealed record RouterOptions
         _ => AttemptTimeoutOn(links) * Math.Min(1 + (bytes >> 19), 3),
     };
 
-    /// <summary>How long shards keep a session; the router opens a new one at half of it, so that no request of its own meets an expired one.</summary>
+    /// <summary>How long shards keep a session. The router opens a new session after half of this time, so that its
+    /// writes do not meet an expired one.</summary>
     public TimeSpan SessionLifetime { get; init; } = TimeSpan.FromHours(1);
 }

@@ -7,7 +7,8 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Routing;
 
-/// <summary>Ends a router's requests, and queues what its shell has to send.</summary>
+/// <summary>Completes a router's requests, and queues the sends and replies that the router's host has to carry
+/// out.</summary>
 internal sealed class RouterOutbox<TClient>(RequestTable<TClient> table, RoutingView routes)
 {
     private readonly Queue<RoutingEffect<TClient>> _effects = new();

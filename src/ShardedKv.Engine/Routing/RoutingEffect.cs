@@ -3,9 +3,10 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Core.Routing;
 
-/// <summary>What the region has to do next, in order: send the request to a node, or answer its client.</summary>
-/// <param name="Request">The request in question.</param>
-/// <param name="Target">The node to send to; null when <paramref name="Reply"/> is there.</param>
-/// <param name="Reply">The final answer; null when <paramref name="Target"/> is there.</param>
+/// <summary>Tells the region either to send a request to a node or to answer its client. Effects must be carried out in
+/// order.</summary>
+/// <param name="Request">The request to send or answer.</param>
+/// <param name="Target">The node to send to; null if <paramref name="Reply"/> is set.</param>
+/// <param name="Reply">The final reply; null if <paramref name="Target"/> is set.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct RoutingEffect<TClient>(PendingRequest<TClient> Request, NodeName? Target, KvReply? Reply);

@@ -6,7 +6,7 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Routing;
 
-/// <summary>What a router knows of the cluster: its limits, its feature level and which group has which keys.</summary>
+/// <summary>Holds what a router knows of the cluster: its limits, its feature level and the shard map.</summary>
 internal sealed class RoutingView
 {
     private MetaState? _meta;
@@ -14,7 +14,7 @@ internal sealed class RoutingView
     /// <summary>No request can be sent until this is true.</summary>
     public bool IsKnown => Configuration.Number.Value != 0;
 
-    /// <summary>The cluster is known, and does not wait for the restore that it was founded for.</summary>
+    /// <summary>Whether the cluster is known, and is not waiting for the restore for which it was founded.</summary>
     public bool IsOpen => IsKnown && !Meta.Origin.IsRestoring;
 
     public MetaState Meta => _meta ?? throw new InvalidOperationException("The cluster is not known yet.");
@@ -24,11 +24,12 @@ internal sealed class RoutingView
 
     public Configuration Configuration { get; private set; } = Configuration.Empty;
 
-    /// <summary>Whether a request may be sent now. A revocation may during a restore, because it writes no key, and
-    /// because the restore's own requests would wait for it.</summary>
+    /// <summary>Whether a request may be sent now. A revocation is allowed during a restore, because it writes no key
+    /// and the restore's own requests would wait for it.</summary>
     public bool Admits(KvRequest request) =>
         IsOpen || (IsKnown && (request.FillsNewCluster || request.RevokedWriter is not null));
 
+    /// <summary>Applies a state of the meta group, unless it is no newer than the present one.</summary>
     /// <returns>True if the state has a newer configuration, or ends the restore at the cluster's start.</returns>
     public bool Update(MetaState meta)
     {
@@ -54,7 +55,7 @@ internal sealed class RoutingView
     public bool IsPromoted(NodeName? node) => node is { } name && _meta is { Recovery: { } recovery }
         && _meta.Nodes.TryGetValue(name, out var record) && recovery.HasPromoted(record);
 
-    /// <summary>A view that later updates do not change, for other threads.</summary>
+    /// <summary>Returns a copy that later updates do not change, for use on other threads.</summary>
     public RoutingView Copy() => (RoutingView)MemberwiseClone();
 
     /// <summary>The shard that a request goes to. The cluster must be known.</summary>
@@ -76,8 +77,9 @@ internal sealed class RoutingView
         ? $"{group} (on {string.Join(", ", placement.Replicas.Select(replica => replica.Node).Distinct().Order())})"
         : $"{group}";
 
-    /// <summary>Replicas leave the cluster out of their marks; clients get it.</summary>
-    public KvReply WithCluster(KvReply reply) => reply.Mark is { } mark && _meta is not null && mark.Cluster != _meta.Cluster
+    /// <summary>Adds the cluster's ID to a reply's mark. Replicas leave it out, but clients need it.</summary>
+    public KvReply WithCluster(KvReply reply) => reply.Mark is { } mark && _meta is not null
+        && mark.Cluster != _meta.Cluster
         ? reply with { Mark = mark with { Cluster = _meta.Cluster } }
         : reply;
 }

@@ -8,17 +8,18 @@ namespace ShardedKv.Engine.Routing;
 /// <summary>Makes the requests that one sender sends for one key take effect in the order of their arrival.</summary>
 /// <remarks>
 /// <para>A request waits here until the earlier ones for its keys have been answered. That alone would allow an actor
-/// only one request per round trip on a key, so two common runs are faster. Writes of one key are sent behind each
-/// other, and their shard keeps the order (<see cref="Command.After"/>). Equal reads that wait together share one
-/// answer.</para>
-/// <para>A write with an id is not sent early. It may have been applied long ago, so the shard's record of it says
+/// only one request per round trip on a key, so two common cases are faster. Writes of one key are pipelined, and their
+/// shard keeps the order (<see cref="Command.After"/>). Equal reads that wait together share one reply.</para>
+/// <para>A write with an ID is not pipelined. It may have been applied long ago, so the shard's record of it says
 /// nothing about the writes before it.</para>
-/// <para>This is pure: time comes in with each call, and turns are taken with <see cref="TryNextTurn"/>.</para>
+/// <para><c>RequestAdmission</c> makes all calls, on the router's thread, and passes in the time. It calls
+/// <see cref="Add"/> for a new request, gets it back from <see cref="TryNextTurn"/>, calls <see cref="Sent"/> when the
+/// router has it, and calls <see cref="Answered"/> with its reply.</para>
 /// </remarks>
 internal sealed class SenderOrder<TClient>
 {
-    /// <summary>The unanswered writes of one sender and key that are sent at a time. If the first must be repeated, all
-    /// of them are.</summary>
+    /// <summary>The most unanswered writes of one sender and key that are in flight at once. If the first must be
+    /// resent, all of them are.</summary>
     public const int WritesAheadMax = 256;
 
     /// <summary>Roughly the memory of a queue with one entry.</summary>
@@ -33,10 +34,11 @@ internal sealed class SenderOrder<TClient>
     private long _numbers;
     private long _nextDeadline = long.MaxValue;
 
-    /// <summary>The requests whose turn has not come.</summary>
+    /// <summary>The number of requests that have not been released yet.</summary>
     public int Waiting { get; private set; }
 
-    /// <summary>Watches and waits for locks are exempt, because they can last for any time.</summary>
+    /// <summary>Whether a request is kept in order. Watches and waits for locks are exempt, because they can last
+    /// indefinitely.</summary>
     public static bool AppliesTo(KvRequest request) =>
         !request.Type.Has(RequestTraits.Waits) && request.Type.Subject != Subject.Shard;
 
@@ -47,7 +49,7 @@ internal sealed class SenderOrder<TClient>
     /// <summary>Whether the sender has requests that are not answered yet.</summary>
     public bool HasRequestsOf(object sender) => _senders.ContainsKey(sender);
 
-    /// <summary>The request comes out of <see cref="TryNextTurn"/> exactly once, now or later.</summary>
+    /// <summary>Queues a request. <see cref="TryNextTurn"/> returns it exactly once, now or later.</summary>
     /// <param name="request">A valid request that <see cref="AppliesTo"/> accepts.</param>
     public void Add(
         object sender, TClient client, KvRequest request, TimeSpan deadline, MonotonicTime now, long charged = 0)
@@ -69,7 +71,8 @@ internal sealed class SenderOrder<TClient>
     /// </summary>
     public bool TryNextTurn(out OrderedRequest<TClient> turn) => _turns.TryDequeue(out turn!);
 
-    /// <summary>The router has accepted the request, so the next write of its key may be able to follow it.</summary>
+    /// <summary>Records that the router has accepted the request, which may let the next write of its key be pipelined
+    /// behind it.</summary>
     public void Sent(OrderedRequest<TClient> request, PendingRequest<TClient> pending, MonotonicTime now)
     {
         (request.Pending, request.After) = (pending, null);
@@ -80,7 +83,8 @@ internal sealed class SenderOrder<TClient>
         }
     }
 
-    /// <summary>To be called with the answer to every turn.</summary>
+    /// <summary>Removes an answered request, and releases those that waited for it. Call this for every request that
+    /// <see cref="TryNextTurn"/> returned.</summary>
     public void Answered(OrderedRequest<TClient> request, KvReply reply, MonotonicTime now)
     {
         if (request.Place is null)
@@ -122,8 +126,8 @@ internal sealed class SenderOrder<TClient>
             ? earlier
             : null;
 
-    /// <summary>Only reads that arrived before this one was sent may get its answer. For later ones it could be stale.
-    /// </summary>
+    /// <summary>Gives a read's reply to the equal reads that are queued right behind it. Only reads that arrived before
+    /// it was released may share the reply, which could be stale for later ones.</summary>
     private void ShareAnswer(OrderedRequest<TClient> read, KvReply reply)
     {
         while (!read.Queues.HasRanges && read.Places[0].Place.Next?.Value is { } next

@@ -3,7 +3,8 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Engine.Routing;
 
-/// <summary>The unanswered requests of one sender: a queue for each key and lock, and one for all ranges.</summary>
+/// <summary>Holds the unanswered requests of one sender, in a queue for each key and lock and one queue for all
+/// ranges.</summary>
 internal sealed class SenderQueues<TClient>(object sender)
 {
     /// <summary>A request is compared with this many earlier ranges. If there are more, it waits as if one of them had
@@ -17,7 +18,7 @@ internal sealed class SenderQueues<TClient>(object sender)
 
     public object Sender => sender;
 
-    /// <summary>In the order of arrival.</summary>
+    /// <summary>All of the sender's unanswered requests, in the order of arrival.</summary>
     public LinkedList<OrderedRequest<TClient>> All { get; } = [];
 
     public bool HasRanges => _ranges > 0;
@@ -40,7 +41,7 @@ internal sealed class SenderQueues<TClient>(object sender)
         _ranges += request.Range is null ? 0 : 1;
     }
 
-    /// <param name="candidates">Receives the requests whose turn may have come.</param>
+    /// <param name="candidates">Receives the requests that may be ready to start now.</param>
     public void Remove(OrderedRequest<TClient> request, List<OrderedRequest<TClient>> candidates)
     {
         All.Remove(request.Place!);
@@ -71,8 +72,8 @@ internal sealed class SenderQueues<TClient>(object sender)
         }
     }
 
-    /// <summary>Finds an earlier request that a range connects with this one: a range that contains one of its keys, or
-    /// a request with a key in its range.</summary>
+    /// <summary>Finds an earlier request that overlaps this one through a range: either a range that contains one of
+    /// this request's keys, or a request with a key in this request's range.</summary>
     public OrderedRequest<TClient>? EarlierOverlapOf(OrderedRequest<TClient> request)
     {
         if (request.Range is { } range)

@@ -13,9 +13,15 @@ namespace ShardedKv.Engine.Routing;
 /// <summary>Sends a request to the group that has its shard, and retries it until it is answered or its deadline has
 /// passed.</summary>
 /// <remarks>
-/// Every attempt of a write has the same session and sequence number, so a retry is always safe. A read that any
-/// replica may serve goes to this node's replica first, and to the leader if that one cannot serve it. On a
-/// read-only node it goes on as <see cref="OwnCopyRead"/> says.
+/// <para>Every attempt of a write has the same session and sequence number, so a retry is always safe. A write gets a
+/// new session only after the shard has refused the session's opening time and no earlier attempt can be
+/// applied.</para>
+/// <para>A read that any replica may serve goes to this node's replica first, and to the leader if that replica cannot
+/// serve it. On a read-only node, <see cref="OwnCopyRead"/> chooses the targets.</para>
+/// <para>All calls are made on the router's thread. Admission begins a client's request with <see cref="Start"/>, and
+/// coordinators and watches begin theirs with <c>Call</c>. The router then calls <see cref="Replied"/> for each reply,
+/// <see cref="Retry"/> when a backoff or timeout ends, and <see cref="Expire"/> at the deadline. Every request ends
+/// through the outbox.</para>
 /// </remarks>
 internal sealed class ShardCaller<TClient>(
     RouterOptions options,
@@ -25,12 +31,13 @@ internal sealed class ShardCaller<TClient>(
     RegionSessions sessions,
     KnownLeaders leaders)
 {
-    /// <summary>Far less than the time after which a shard looks after its transactions by itself.</summary>
+    /// <summary>How long a deferred write waits for another write. This is far less than the time after which a shard
+    /// starts to recover an unfinished transaction itself.</summary>
     public const long DeferredMillisecondsMax = 50;
 
     private const int RedirectsMax = 3;
 
-    /// <summary>The writes that wait for another write to their group.</summary>
+    /// <summary>The deferred writes, which wait to be sent with another write to their group.</summary>
     private readonly Dictionary<GroupId, List<PendingRequest<TClient>>> _deferred = [];
 
     public LinkMap Links { get; set; } = FittedWaits.Unmeasured;
@@ -49,7 +56,7 @@ internal sealed class ShardCaller<TClient>(
         Attempt(request, now);
     }
 
-    /// <summary>Starts a request that the router has made itself.</summary>
+    /// <summary>Starts an internal request, which skips admission.</summary>
     public void Call(PendingRequest<TClient> request, MonotonicTime now)
     {
         table.Add(request);
@@ -76,8 +83,9 @@ internal sealed class ShardCaller<TClient>(
         return pending;
     }
 
-    /// <summary>Starts a write that nobody waits for. It leaves with the next write to its group, and so shares that
-    /// one's messages, log entry and syncs. If none comes soon, it leaves by itself.</summary>
+    /// <summary>Starts a background write. It is sent with the next write to its group, and so shares that write's
+    /// messages, log entry and fsyncs. If none comes within <see cref="DeferredMillisecondsMax"/>, it is sent
+    /// alone.</summary>
     public void CallWithNextWrite(PendingRequest<TClient> write, MonotonicTime now)
     {
         table.Add(write);
@@ -122,8 +130,8 @@ internal sealed class ShardCaller<TClient>(
                 Pause(request, now);
                 break;
             case Unavailable:
-                // The node or its replica is gone. Asking it again and again would keep this node from the group's
-                // keys for as long as it is away.
+                // The node or its replica is gone. If it stayed the cached leader, this node could not reach the
+                // group's keys until it came back.
                 leaders.Forget(request.Group, request.Target);
                 Pause(request, now);
                 break;
@@ -136,7 +144,8 @@ internal sealed class ShardCaller<TClient>(
         }
     }
 
-    /// <summary>Sends what waits for a group to its new leader at once.</summary>
+    /// <summary>Records a group's leader. If it is new, the group's outstanding requests are resent to it at
+    /// once.</summary>
     public void LeaderKnown(GroupId group, NodeName leader, MonotonicTime now)
     {
         if (!leaders.Learn(group, leader))
@@ -167,7 +176,7 @@ internal sealed class ShardCaller<TClient>(
         }
     }
 
-    /// <summary>The request's pause is over, or its attempt has timed out.</summary>
+    /// <summary>Makes the next attempt, because the request's backoff has ended or its attempt has timed out.</summary>
     public void Retry(PendingRequest<TClient> request, MonotonicTime now)
     {
         if (request.InFlight && !request.Request.MayBeHeld)
@@ -181,7 +190,8 @@ internal sealed class ShardCaller<TClient>(
     /// <summary>Ends a request whose deadline has passed.</summary>
     public void Expire(PendingRequest<TClient> request, MonotonicTime now)
     {
-        // Otherwise requests with short deadlines would go to a lost leader for ever.
+        // Forget a silent leader here too. Otherwise requests whose deadlines are shorter than the attempt timeout
+        // would go to a lost leader forever.
         if (request.InFlight && !request.Request.MayBeHeld
             && now.Milliseconds - request.SentAt >= options.AttemptTimeoutOn(Links).TotalMilliseconds / 2)
         {
@@ -203,7 +213,7 @@ internal sealed class ShardCaller<TClient>(
             return;
         }
 
-        // Each shard waits by itself until the writes of a replaced member are revoked there.
+        // Each shard must wait separately until it has revoked the writes of a replaced member.
         if (request.Request is ShardQuery { SpansShards: true }
             && options.Standing?.Invoke() is { Unrevoked.IsEmpty: false })
         {
@@ -292,9 +302,11 @@ internal sealed class ShardCaller<TClient>(
         }
     }
 
-    /// <summary>A replica needs two round trips to learn how recent it is, so it can never meet a bound that is about
-    /// as short. After its second refusal such a read goes on as a linearizable one, which meets every bound.</summary>
-    /// <remarks>This does not go by the measured round trips, because they lag behind a link that slows down.</remarks>
+    /// <summary>Upgrades a read with a short staleness bound to a linearizable read, which meets every bound, after its
+    /// second refusal. A replica needs two round trips to learn how recent it is, so it can never meet a bound that is
+    /// about as short.</summary>
+    /// <remarks>The threshold does not use the measured round trips, because they lag behind a link that slows
+    /// down.</remarks>
     private void TightenBound(PendingRequest<TClient> read, MonotonicTime now)
     {
         if (read is { WasTooStale: true, Request.ReadAt: ReadTier.BoundedTier bound }
@@ -305,7 +317,8 @@ internal sealed class ShardCaller<TClient>(
         }
     }
 
-    /// <summary>The shard has refused the start time of the write's session, and has said which time to use.</summary>
+    /// <summary>Resends a write under a new stamp, after the shard has refused its session's opening time and reported
+    /// the time to use.</summary>
     private void ReopenSession(PendingRequest<TClient> request, MonotonicTime now)
     {
         table.Renumber(request);
@@ -314,7 +327,8 @@ internal sealed class ShardCaller<TClient>(
         Attempt(request, now);
     }
 
-    /// <summary>The write waits until the lock's shard has said whether the token is its holder's.</summary>
+    /// <summary>Holds a write back while the lock's shard is asked whether the fencing token is its holder's, and then
+    /// resends the write with the result.</summary>
     private void ConfirmToken(PendingRequest<TClient> write, LockToken token, MonotonicTime now)
     {
         write.WakeAt = write.Deadline;
@@ -330,8 +344,9 @@ internal sealed class ShardCaller<TClient>(
         }
     }
 
-    /// <summary>A session read that has no other replica to turn to ends at once if its token is ahead of the shard,
-    /// because no retry can serve it. It goes on with its attempts while the leader is asked.</summary>
+    /// <summary>Asks the leader whether a session read's token is ahead of the shard, once the read has no other
+    /// replica to try. If it is, the read ends at once, because no retry could serve it. The read's attempts continue
+    /// in the meantime.</summary>
     private void QuestionSessionToken(PendingRequest<TClient> read, MonotonicTime now)
     {
         if (read.InFlight || read.IsTokenQuestioned || read.Request.ReadAt is not ReadTier.SessionTier session)
@@ -339,7 +354,7 @@ internal sealed class ShardCaller<TClient>(
             return;
         }
 
-        // A read-only node that is cut off ends the read early, and its questions would pile up until their deadlines.
+        // A read-only node that is cut off ends the read early, so these checks would pile up until their deadlines.
         if (read.OwnCopy is { } own && read.Target == own.Self)
         {
             return;
@@ -364,8 +379,9 @@ internal sealed class ShardCaller<TClient>(
         }
     }
 
-    /// <summary>Lets the coordinator ask each shard by itself. A shard that has moved needs another group, the shards
-    /// may never be free of locks all at once, and a session token is questioned for one shard at a time.</summary>
+    /// <summary>Ends a read of several shards with <see cref="WrongShard"/>, which makes its coordinator ask each shard
+    /// separately. That is needed because a moved shard is in another group, the shards may never be free of locks all
+    /// at once, and a session token is checked for one shard at a time.</summary>
     private void SplitUp(PendingRequest<TClient> read, MonotonicTime now) =>
         outbox.Complete(read, new WrongShard(routes.Configuration.Number), now);
 

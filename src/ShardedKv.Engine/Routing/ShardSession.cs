@@ -3,12 +3,12 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Routing;
 
-/// <summary>
-/// The session under which a region writes to one shard. One per shard, so that a shard that is away holds back
-/// only its own low-water mark and not the reply tables of all others.
-/// </summary>
-/// <param name="openedAt">In the shard's time; <see cref="SessionStamp.Unknown"/> where that is not known here.</param>
-/// <param name="now">The region's clock.</param>
+/// <summary>Issues the sequence numbers of the session under which a region writes to one shard. Each shard has its own
+/// session, so that an unavailable shard holds back only its own low-water mark, and the others can discard their
+/// stored replies.</summary>
+/// <param name="openedAt">The opening time in the shard's time, or <see cref="SessionStamp.Unknown"/> if the region
+/// does not know the shard's time.</param>
+/// <param name="now">The opening time by the region's clock.</param>
 internal sealed class ShardSession(SessionId id, LogTime openedAt, MonotonicTime now)
 {
     private readonly LinkedList<long> _outstanding = new();
@@ -19,19 +19,22 @@ internal sealed class ShardSession(SessionId id, LogTime openedAt, MonotonicTime
     /// <summary>The session's age by the region's clock.</summary>
     public TimeSpan Age(MonotonicTime at) => TimeSpan.FromMilliseconds(at.Milliseconds - now.Milliseconds);
 
-    /// <summary>From the oldest unanswered sequence to the newest.</summary>
+    /// <summary>The count of sequence numbers from the oldest unanswered one to the newest, inclusive.</summary>
     public long Span => _outstanding.First is null ? 0 : _last - _outstanding.First.Value + 1;
 
+    /// <summary>Issues the next sequence number. It is outstanding until it is passed to
+    /// <see cref="Return"/>.</summary>
     public SessionTicket Take() => new(this, _outstanding.AddLast(++_last));
 
-    /// <summary>The stamp of a taken sequence. Everything below the oldest unanswered sequence will never be asked again.</summary>
+    /// <summary>Returns the stamp for an outstanding sequence number. Its low-water mark promises that nothing below
+    /// the oldest unanswered number will be sent again.</summary>
     public SessionStamp Stamp(SessionTicket ticket) =>
         new(id, openedAt, ticket.Sequence, _outstanding.First!.Value - 1);
 
     public void Return(SessionTicket ticket) => _outstanding.Remove(ticket.Place);
 }
 
-/// <summary>One sequence of a session, held until its request is answered for good.</summary>
+/// <summary>Holds one sequence number of a session until its request has a final reply.</summary>
 internal sealed record SessionTicket(ShardSession Session, LinkedListNode<long> Place)
 {
     public long Sequence => Place.Value;

@@ -5,20 +5,26 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Routing;
 
-/// <summary>A node leads a group in this term. A term has one leader, so it does not matter who says so.</summary>
+/// <summary>Reports that a node leads a group in a term. A term has at most one leader, so the source of the report
+/// does not matter.</summary>
 internal readonly record struct GroupLeader(GroupId Group, Term Term, NodeName Node);
 
-/// <summary>Which node leads each group, for whoever moves something to it: a leader that was there for a moment in an election is passed over.</summary>
-/// <param name="stableAfter">Who is still named after so long is stable. The first leader that is heard of is so at once: anywhere is better than nowhere.</param>
+/// <summary>Tracks the leader of each group for code that places work next to leaders. It ignores a leader that lasts
+/// only a moment during elections.</summary>
+/// <param name="stableAfter">A leader that is still reported after this time is stable. A group's first known leader
+/// counts as stable at once, because any location is better than none.</param>
 internal sealed class StableLeaders(TimeSpan stableAfter)
 {
     private readonly Dictionary<GroupId, (GroupLeader Leader, MonotonicTime Since)> _newest = [];
 
-    /// <summary>The leaders that were stable last. One that is gone stays until the next is stable. Another instance whenever something in it is another.</summary>
-    public ImmutableSortedDictionary<GroupId, NodeName> Known { get; private set; } = ImmutableSortedDictionary<GroupId, NodeName>.Empty;
+    /// <summary>The last stable leader of each group. A lost leader stays until its successor is stable. The instance
+    /// changes whenever its content does.</summary>
+    public ImmutableSortedDictionary<GroupId, NodeName> Known { get; private set; } =
+        ImmutableSortedDictionary<GroupId, NodeName>.Empty;
 
-    /// <summary>To be told again and again while it is so: silence makes nobody stable.</summary>
-    /// <returns>True: the first word of this leadership.</returns>
+    /// <summary>Records a report of a leader. Call this repeatedly while the node leads, because only a later report
+    /// makes a leader stable.</summary>
+    /// <returns>True if this is the first report of a newer term.</returns>
     public bool Hear(GroupLeader leader, MonotonicTime now)
     {
         var isNews = !_newest.TryGetValue(leader.Group, out var newest) || leader.Term > newest.Leader.Term;
@@ -27,7 +33,8 @@ internal sealed class StableLeaders(TimeSpan stableAfter)
             _newest[leader.Group] = newest = (leader, now);
         }
 
-        var isStable = now.Milliseconds - newest.Since.Milliseconds >= stableAfter.TotalMilliseconds || !Known.ContainsKey(leader.Group);
+        var isStable = now.Milliseconds - newest.Since.Milliseconds >= stableAfter.TotalMilliseconds
+            || !Known.ContainsKey(leader.Group);
         if (isStable && leader.Term == newest.Leader.Term)
         {
             Known = Known.SetItem(leader.Group, leader.Node);
@@ -36,7 +43,7 @@ internal sealed class StableLeaders(TimeSpan stableAfter)
         return isNews;
     }
 
-    /// <summary>Groups that were dissolved are forgotten.</summary>
+    /// <summary>Forgets the groups that have been dissolved.</summary>
     public void Follow(MetaState meta)
     {
         foreach (var group in _newest.Keys.Where(meta.IsDissolved).ToList())

@@ -11,14 +11,14 @@ namespace ShardedKv.Engine.Routing;
 
 /// <summary>Ends an upload: checks that its parts are kept for this key, then writes the head to the key.</summary>
 /// <remarks>
-/// <para>The last step is an ordinary write in the key's shard, so request ids, conditions and fencing tokens work
+/// <para>The last step is an ordinary write in the key's shard, so request IDs, conditions and fencing tokens work
 /// exactly as for a small value. A transaction over the key and the upload's record cannot do that: it is identified by
-/// the record, which may differ in a retry, and it shows the fencing token to the record's shard, too.</para>
-/// <para>The steps need not be atomic. <see cref="ObjectCleaner"/> waits for an hour after it has given an object
-/// up, and keeps the object if the key refers to it by then.</para>
+/// the record, which may differ in a retry, and it presents the fencing token to the record's shard too.</para>
+/// <para>The steps need not be atomic. <see cref="ObjectCleaner"/> waits for an hour after it has marked an object as
+/// abandoned, and keeps the object if the key refers to it by then.</para>
 /// </remarks>
 /// <param name="write">A <see cref="Put"/> or <see cref="CompareAndSet"/>.</param>
-/// <param name="upload">What its value says.</param>
+/// <param name="upload">The head that the write's value holds, and whether the upload repeats an earlier one.</param>
 /// <param name="level">The cluster's feature level.</param>
 internal sealed class UploadCommit(KvWrite write, (ObjectHead Head, bool IsRepeated) upload, int level) : Coordinator
 {
@@ -36,7 +36,7 @@ internal sealed class UploadCommit(KvWrite write, (ObjectHead Head, bool IsRepea
 
     public override bool IsScan => false;
 
-    /// <summary>Far less than the cleaner's hour, whatever the request's deadline is.</summary>
+    /// <summary>Each step must take far less than the cleaner's hour, whatever the request's deadline is.</summary>
     public override TimeSpan? StepTimeout => TimeSpan.FromMinutes(5);
 
     public override KvReply? Answer => answer;
@@ -69,8 +69,9 @@ internal sealed class UploadCommit(KvWrite write, (ObjectHead Head, bool IsRepea
         }
     }
 
-    /// <summary>The first attempt may have ended with a transaction, before the cluster's level rose. This step changes
-    /// nothing, and is refused if that transaction's commit has used its id.</summary>
+    /// <summary>Builds a step that detects whether the first attempt was committed as a transaction, before the
+    /// cluster's feature level rose. The step changes nothing, and is refused if that transaction's commit has used its
+    /// ID.</summary>
     private TransactionStep QuestionFor(RequestId id, Configuration configuration, KeyHashing hashing)
     {
         var alive = ObjectKeys.Alive(upload.Head.Id);

@@ -4,7 +4,8 @@ using ShardedKv.Engine.Sessions;
 
 namespace ShardedKv.Core.Requests;
 
-/// <summary>A command as a GroupCommandMessage of log.proto: exactly the bytes that stand in an entry.</summary>
+/// <summary>Encodes and decodes a command as a GroupCommandMessage of log.proto, which is its exact form in a log
+/// entry.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class CommandCodec
 {
@@ -65,7 +66,7 @@ public static class CommandCodec
     }
 
     /// <summary>The key and value of the result are slices of <paramref name="bytes"/>.</summary>
-    /// <exception cref="CoreFormatException">Not a user's command.</exception>
+    /// <exception cref="CoreFormatException">The bytes are not a client's command.</exception>
     public static Command Decode(ReadOnlyMemory<byte> bytes)
     {
         var reader = new WireReader(bytes);

@@ -8,13 +8,15 @@ using ShardedKv.Engine.Formats;
 
 namespace ShardedKv.Engine.Sessions;
 
-/// <summary>The feature level that a request or a command needs, and its field in a command's bytes.</summary>
+/// <summary>Computes the feature level that a request or command needs, and reads and writes that level in a command's
+/// bytes.</summary>
 internal static class CommandLevel
 {
-    /// <summary>Field of GroupCommandMessage and of MetaCommandMessage; absent: the first level.</summary>
+    /// <summary>The level's field in GroupCommandMessage and MetaCommandMessage. If it is absent, the level is the
+    /// first.</summary>
     private const int Field = 15;
 
-    /// <summary>What must be known before it may be sent.</summary>
+    /// <summary>Returns the level that the cluster must have reached before the request may be sent.</summary>
     public static int Of(KvRequest request)
     {
         var operands = request.Operands;
@@ -56,9 +58,11 @@ internal static class CommandLevel
         : check == TokenCheck.Trusted ? FeatureLevels.First
         : FeatureLevels.CheckedTokens;
 
-    /// <summary>Of a stamp.</summary>
+    /// <summary>Returns the level that these fields of a session stamp need.</summary>
     public static int Of(RequestDigest? digest, SessionId? name) =>
-        name is not null ? FeatureLevels.WriteNumbers : digest is not null ? FeatureLevels.RequestIds : FeatureLevels.First;
+        name is not null ? FeatureLevels.WriteNumbers
+        : digest is not null ? FeatureLevels.RequestIds
+        : FeatureLevels.First;
 
     private static int Of(in RequestView request)
     {
@@ -88,10 +92,12 @@ internal static class CommandLevel
 
     public static int SizeOf(int level) => level == FeatureLevels.First ? 0 : WireWriter.SizeOfNumber(level);
 
-    public static void Write(ref WireWriter writer, int level) => writer.Number(Field, level == FeatureLevels.First ? 0 : level);
+    public static void Write(ref WireWriter writer, int level) =>
+        writer.Number(Field, level == FeatureLevels.First ? 0 : level);
 
-    /// <summary>What a command's bytes ask for. Bytes that are no command, and levels that nobody here knows, ask for nothing: they
-    /// are refused when they are applied, and a header above what the replicas know would stop them all.</summary>
+    /// <summary>Reads the level from an encoded command. Malformed bytes and unknown levels yield the first level. Such
+    /// a command is refused when it is applied, whereas an entry header with an unknown level would stop all
+    /// replicas.</summary>
     public static int Of(ReadOnlyMemory<byte> command)
     {
         try

@@ -6,8 +6,10 @@ using ShardedKv.Engine.Store;
 
 namespace ShardedKv.Engine.Sessions;
 
-/// <summary>A command as slices of its bytes, without an object: what the apply path works on.</summary>
-internal readonly struct CommandView(SessionKey session, long sequence, long lowWater, RequestDigest? digest, SessionId? name, RequestView request)
+/// <summary>Exposes an encoded command as slices of its bytes, so that the apply path need not allocate a command
+/// object.</summary>
+internal readonly struct CommandView(
+    SessionKey session, long sequence, long lowWater, RequestDigest? digest, SessionId? name, RequestView request)
 {
     public SessionKey Session { get; } = session;
 
@@ -96,7 +98,9 @@ internal readonly struct CommandView(SessionKey session, long sequence, long low
     }
 
     public Command ToCommand() =>
-        new(new SessionStamp(Session.Session, Session.OpenedAt, Sequence, LowWater) { Digest = Digest, Name = Name }, Request.ToRequest())
+        new(
+            new SessionStamp(Session.Session, Session.OpenedAt, Sequence, LowWater) { Digest = Digest, Name = Name },
+            Request.ToRequest())
         {
             TokenCheck = TokenCheck,
             After = After,

@@ -4,17 +4,22 @@ using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Engine.Sessions;
 
-/// <summary>A reply as a session keeps it: StoredReplyMessage of store.proto.</summary>
-/// <param name="Sequence">0 in a batch.</param>
-/// <param name="Of">In a numbered session: what it answers. Null in all others.</param>
-internal readonly record struct KeptReply(long Sequence, StoredReply Reply, (SessionId Name, RequestDigest Digest)? Of = null)
+/// <summary>Holds one reply that a session stores for retries. Its format is StoredReplyMessage in
+/// store.proto.</summary>
+/// <param name="Sequence">The write's sequence number; 0 for a reply inside a batch.</param>
+/// <param name="Of">The name and digest of the write that it answers. They are stored only in a numbered
+/// session.</param>
+internal readonly record struct KeptReply(
+    long Sequence, StoredReply Reply, (SessionId Name, RequestDigest Digest)? Of = null)
 {
     private const int NameField = 6;
     private const int DigestField = 7;
 
     public int Size =>
-        WireWriter.SizeOfNumber(Sequence) + WireWriter.SizeOfNumber((long)Reply.Kind) + WireWriter.SizeOfNumber(Reply.Number)
-        + WireWriter.SizeOfBytes(Reply.Value.Length) + WireWriter.SizeOfNumber(Reply.LeftOut ? 1 : 0) + (Of is null ? 0 : 2 * WireWriter.SizeOfMessage(16));
+        WireWriter.SizeOfNumber(Sequence) + WireWriter.SizeOfNumber((long)Reply.Kind)
+        + WireWriter.SizeOfNumber(Reply.Number)
+        + WireWriter.SizeOfBytes(Reply.Value.Length) + WireWriter.SizeOfNumber(Reply.LeftOut ? 1 : 0)
+        + (Of is null ? 0 : 2 * WireWriter.SizeOfMessage(16));
 
     public void Write(ref WireWriter writer)
     {
@@ -68,6 +73,9 @@ internal readonly record struct KeptReply(long Sequence, StoredReply Reply, (Ses
             }
         }
 
-        return new KeptReply(sequence, new StoredReply((ReplyKind)kind, number, value, leftOut != 0), name is { } given ? (given, digest) : null);
+        return new KeptReply(
+            sequence,
+            new StoredReply((ReplyKind)kind, number, value, leftOut != 0),
+            name is { } given ? (given, digest) : null);
     }
 }

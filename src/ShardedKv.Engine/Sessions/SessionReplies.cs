@@ -3,10 +3,14 @@ using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Engine.Sessions;
 
-/// <summary>One session in one shard: its low-water mark and the replies above it (SessionRow of store.proto).</summary>
-/// <remarks>All of it is one row: a row for each reply would cost two more writes for each command.</remarks>
-/// <param name="digest">Of the one request that the session is; null when it is one for many.</param>
-/// <param name="isNumbered">Of a client that numbers its writes: each reply says what it answers.</param>
+/// <summary>Holds one session of one shard: its low-water mark and the replies above that mark. Its format is
+/// SessionRow in store.proto.</summary>
+/// <remarks>The whole session is one row, because a row for each reply would cost two more writes for each
+/// command.</remarks>
+/// <param name="digest">The request's digest, if the session stands for a single write with an ID; otherwise
+/// null.</param>
+/// <param name="isNumbered">Whether the session is that of a client that numbers its writes. Each reply then names the
+/// write that it answers.</param>
 internal sealed class SessionReplies(RequestDigest? digest = null, bool isNumbered = false)
 {
     private const int Format = 1;
@@ -14,8 +18,8 @@ internal sealed class SessionReplies(RequestDigest? digest = null, bool isNumber
     private const int DigestField = 4;
     private const int NumberedField = 5;
 
-    // Sorted by sequence, because the row's bytes must not depend on the order of arrival or of a hash. A list: few replies
-    // are kept at a time, and most arrive in order.
+    // Sorted by sequence number, because the row's bytes must not depend on arrival order or hash order. A list is
+    // enough, because few replies are kept at a time and most arrive in order.
     private readonly List<KeptReply> replies = new(digest is null ? 0 : 1);
 
     /// <summary>As <see cref="SessionStamp.Digest"/>.</summary>
@@ -23,21 +27,23 @@ internal sealed class SessionReplies(RequestDigest? digest = null, bool isNumber
 
     public bool IsNumbered => isNumbered;
 
-    /// <summary>Every sequence at or below it is finished at the client.</summary>
+    /// <summary>The client has finished with every sequence number at or below this one.</summary>
     public long LowWater { get; private set; }
 
     public int Count => replies.Count;
 
-    /// <summary>Bytes of the values in the replies.</summary>
+    /// <summary>The total bytes of the values in the replies.</summary>
     public long ValueBytes { get; private set; }
 
-    /// <summary>Written when the entry that touched it ends; cleared by the table.</summary>
+    /// <summary>Whether the session must be written when the current log entry ends. <see cref="SessionTable"/> sets
+    /// and clears this.</summary>
     public bool Touched { get; set; }
 
-    /// <summary>What is kept of sequences up to this one.</summary>
+    /// <summary>Returns the stored replies up to and including this sequence number.</summary>
     public IEnumerable<KeptReply> UpTo(long sequence) => replies.TakeWhile(reply => reply.Sequence <= sequence);
 
-    /// <returns>False when the mark was there already.</returns>
+    /// <summary>Raises the low-water mark, and discards the replies at or below it.</summary>
+    /// <returns>False if the mark was already at least this high.</returns>
     public bool RaiseLowWater(long lowWater)
     {
         if (lowWater <= LowWater)
@@ -65,16 +71,18 @@ internal sealed class SessionReplies(RequestDigest? digest = null, bool isNumber
         return there;
     }
 
-    /// <summary>By its name, and not by its sequence: parts of one request may go to one shard.</summary>
-    public KeptReply Find(SessionId name) => digest is { } own ? replies[0] with { Of = (name, own) } : replies.Find(reply => reply.Of?.Name == name);
+    /// <summary>Finds a reply by its write's name. The sequence number is not enough, because several parts of one
+    /// request may go to the same shard.</summary>
+    public KeptReply Find(SessionId name) =>
+        digest is { } own ? replies[0] with { Of = (name, own) } : replies.Find(reply => reply.Of?.Name == name);
 
-    /// <param name="of">In a numbered session: what is answered.</param>
+    /// <param name="of">The name and digest of the write, in a numbered session; otherwise null.</param>
     public void Add(long sequence, StoredReply reply, (SessionId Name, RequestDigest Digest)? of = null)
     {
         var at = PlaceOf(sequence);
         while (at < replies.Count && replies[at].Sequence == sequence)
         {
-            // Behind them, so that a row that is read again is the same.
+            // Insert after equal sequence numbers, so that decoding a row reproduces the same order.
             at++;
         }
 
@@ -84,7 +92,8 @@ internal sealed class SessionReplies(RequestDigest? digest = null, bool isNumber
 
     public byte[] Encode()
     {
-        var size = WireWriter.SizeOfNumber(Format) + WireWriter.SizeOfNumber(LowWater) + (digest is null ? 0 : WireWriter.SizeOfMessage(16)) + WireWriter.SizeOfNumber(isNumbered ? 1 : 0);
+        var size = WireWriter.SizeOfNumber(Format) + WireWriter.SizeOfNumber(LowWater)
+            + (digest is null ? 0 : WireWriter.SizeOfMessage(16)) + WireWriter.SizeOfNumber(isNumbered ? 1 : 0);
         foreach (var reply in replies)
         {
             size += WireWriter.SizeOfMessage(reply.Size);
@@ -149,7 +158,7 @@ internal sealed class SessionReplies(RequestDigest? digest = null, bool isNumber
         return session;
     }
 
-    /// <summary>Where the sequence stands or would stand.</summary>
+    /// <summary>Returns the index of the first reply whose sequence number is not below the given one.</summary>
     private int PlaceOf(long sequence)
     {
         if (replies.Count == 0 || replies[^1].Sequence < sequence)

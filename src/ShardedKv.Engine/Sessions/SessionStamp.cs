@@ -4,27 +4,35 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Core.Sessions;
 
-/// <summary>Makes a write at most once. A session is known by its id and opening time together.</summary>
-/// <param name="OpenedAt">In the shard's time (<see cref="Engine.Groups.ShardGeneration.TimeAt"/>), as the shard itself told the opener; or <see cref="Unknown"/>.</param>
-/// <param name="Sequence">From 1; one number for one request, whatever shard it goes to. No order among those in flight.</param>
-/// <param name="LowWater">Every sequence at or below it is finished at the client and is never sent again; below Sequence.</param>
+/// <summary>Identifies a write so that a shard applies it at most once. A session is identified by its ID and its
+/// opening time together.</summary>
+/// <param name="OpenedAt">When the session was opened, in the shard's time
+/// (<see cref="Engine.Groups.ShardGeneration.TimeAt"/>) as derived from the shard's replies; or
+/// <see cref="Unknown"/>.</param>
+/// <param name="Sequence">The write's number in the session, from 1. The numbers impose no order on writes in
+/// flight.</param>
+/// <param name="LowWater">The client has finished with every sequence number at or below this one, and never sends it
+/// again. It is below <paramref name="Sequence"/>.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SessionStamp(SessionId Session, LogTime OpenedAt, long Sequence, long LowWater)
 {
-    /// <summary>A region that does not know the shard's time yet opens a session at its end. That lies in the future of every shard, so nothing is done, and
-    /// the refusal tells the time.</summary>
+    /// <summary>The opening time that a region uses while it does not know the shard's time. It lies in every shard's
+    /// future, so the shard applies nothing, and its refusal reports its time.</summary>
     internal static readonly LogTime Unknown = new(long.MaxValue);
 
-    /// <summary>Set: the session is that of one request whose sender gave it an id. A sender that asks again does not know when the first time was, so a
-    /// shard finds the session by its id alone, and tells by this whether it is the same request.</summary>
+    /// <summary>The digest of a write that has a request ID; null for other writes. A client that retries does not know
+    /// when its first attempt was made, so the shard finds the write by its ID alone, and uses the digest to tell
+    /// whether it is the same request.</summary>
     public RequestDigest? Digest { get; init; }
 
-    /// <summary>Set, with <see cref="Digest"/>: the session is that of a client that numbers its writes (<see cref="WriteNumber"/>), and this names the request in it as a
-    /// session of its own would be named. So it is found by either.</summary>
+    /// <summary>Set, together with <see cref="Digest"/>, if the session is that of a client that numbers its writes
+    /// (<see cref="WriteNumber"/>). It is the session ID that the write would have without a number, so the shard
+    /// recognizes a retry in either form.</summary>
     internal SessionId? Name { get; init; }
 
-    /// <summary>The stamp of a write that has an id.</summary>
-    /// <param name="number">Null: the client does not number its writes, or the cluster does not know of it yet.</param>
+    /// <summary>Returns the stamp of a write that has a request ID.</summary>
+    /// <param name="number">Null if the client does not number its writes, or the cluster's feature level does not
+    /// support that yet.</param>
     /// <param name="now">The shard's time, or <see cref="Unknown"/>.</param>
     internal static SessionStamp Of(RequestId id, WriteNumber? number, KvWrite write, LogTime now)
     {
@@ -34,8 +42,8 @@ public sealed record SessionStamp(SessionId Session, LogTime OpenedAt, long Sequ
             : new(new SessionId(number.Client), now, number.Value, number.Done) { Digest = digest, Name = request };
     }
 
-    /// <summary>The name by which a shard finds the answer to a write with an id. The same id with another key is
-    /// another request, because that key's shard could not know of this one.</summary>
+    /// <summary>Returns the name under which a shard stores the reply to a write with an ID. The same ID with another
+    /// key is another request, because that key's shard could not know of this one.</summary>
     internal static SessionId NameOf(RequestId id, ReadOnlySpan<byte> key)
     {
         Span<byte> name = new byte[16 + key.Length];
@@ -44,15 +52,18 @@ public sealed record SessionStamp(SessionId Session, LogTime OpenedAt, long Sequ
         return new SessionId(Digested(name));
     }
 
-    /// <summary>Two writes under one id are the same request if this is equal.</summary>
+    /// <summary>Returns the write's digest. Two writes with one ID are the same request if their digests are
+    /// equal.</summary>
     internal static RequestDigest DigestOf(KvWrite write) =>
         new(write.RetryDigest ?? Digested(RequestCodec.Encode(ByContent(write))));
 
-    /// <summary>What names a transaction that was given an id.</summary>
-    internal static Guid TransactionId(RequestId id, Keys.Key first) => Digested([.. id.Value.ToByteArray(bigEndian: true), .. first.Span]);
+    /// <summary>Derives the ID of a transaction from its request ID and its first key.</summary>
+    internal static Guid TransactionId(RequestId id, Keys.Key first) =>
+        Digested([.. id.Value.ToByteArray(bigEndian: true), .. first.Span]);
 
-    /// <summary>The id of one step of such a transaction.</summary>
-    internal static RequestId StepId(Guid transaction, int step) => new(Digested([.. transaction.ToByteArray(bigEndian: true), (byte)step]));
+    /// <summary>Derives the request ID of one step of such a transaction.</summary>
+    internal static RequestId StepId(Guid transaction, int step) =>
+        new(Digested([.. transaction.ToByteArray(bigEndian: true), (byte)step]));
 
     /// <summary>A large value that is sent again may be stored under another object id. It is the same request if its
     /// length and SHA-256 are the same.</summary>
@@ -63,10 +74,12 @@ public sealed record SessionStamp(SessionId Session, LogTime OpenedAt, long Sequ
 
     private static byte[] WithoutId(ObjectHead head) => (head with { Id = Guid.Empty }).Encode();
 
-    private static Guid Digested(ReadOnlySpan<byte> bytes) => new(SHA256.HashData(bytes).AsSpan(0, 16), bigEndian: true);
+    private static Guid Digested(ReadOnlySpan<byte> bytes) =>
+        new(SHA256.HashData(bytes).AsSpan(0, 16), bigEndian: true);
 }
 
-/// <summary>16 bytes of the SHA-256 of a request as it is encoded: two that are equal are the same request.</summary>
+/// <summary>Holds the first 16 bytes of the SHA-256 of an encoded request. Requests with equal digests count as the
+/// same request.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct RequestDigest(Guid Value)
 {

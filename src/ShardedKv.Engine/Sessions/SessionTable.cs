@@ -10,45 +10,61 @@ using ShardedKv.Engine.Transactions;
 
 namespace ShardedKv.Engine.Sessions;
 
-/// <summary>The sessions of one shard: makes writes at most once. Loaded whole from the store at the shard's first
-/// command; each session that an entry touches is written once, when the entry ends.</summary>
-/// <remarks>A write with an ID is a session of one request, so it expires and moves like any other. Nobody says that
-/// its answer is no longer needed, so it stays for the whole lifetime. Only the first answers are held here, and the
-/// others are in <see cref="IAnswerRows"/>. Forgetting the oldest instead would let a late retry be applied twice.
-/// <para>A client that gives every write an ID, only to be able to retry it, also numbers its writes
-/// (<see cref="WriteNumber"/>). They are one session, whose answers are forgotten as soon as they have arrived.</para>
+/// <summary>Keeps the sessions of one shard, which deduplicate retries so that each write is applied at most
+/// once.</summary>
+/// <remarks>
+/// <para>There are three kinds of session. A region's session holds the replies to many writes, and discards them as
+/// its low-water mark rises. An "identified" session is a single write with a request ID, and expires and moves like
+/// any other. A "numbered" session belongs to a client that gives every write an ID only to be able to retry it, and
+/// also numbers its writes (<see cref="WriteNumber"/>). Its replies are discarded as soon as the client acknowledges
+/// them.</para>
+/// <para>No client acknowledges the reply of an identified session, so it stays for the whole session lifetime. Only a
+/// limited number of them are held here, and the others are in <see cref="IAnswerRows"/>. Evicting the oldest instead
+/// would let a late retry be applied twice.</para>
+/// <para>The table is part of the replicated state, so it must behave identically on every replica. Only the thread
+/// that applies the log uses it, and it is loaded whole from the store at first use. For each write,
+/// <c>ShardCommands</c> calls <see cref="Judge"/>, and then <see cref="Remember"/> if it has executed the write. At the
+/// end of the log entry, <see cref="Flush"/> writes each changed session once.</para>
 /// </remarks>
 internal sealed class SessionTable(byte[] prefix, IAnswerRows disk)
 {
-    /// <summary>Expired sessions removed by one entry from one shard: bounds the step, and is the same on every replica.</summary>
+    /// <summary>The most expired sessions that one log entry removes from one shard, plus one for each reply that it
+    /// put on disk. This bounds the work, and must be the same on every replica.</summary>
     internal const int ExpiredPerEntryMax = 256;
 
-    /// <summary>Value bytes in one session's kept replies, at which a new sequence is answered Busy; the last reply may pass it, by
-    /// one value. A reply with a value is the previous one's of a PutHash or a refused condition's.</summary>
-    /// <remarks>A constant of <see cref="FeatureLevels.ConditionalWrites"/> and no limit of the cluster: the first level has fixed those.</remarks>
+    /// <summary>Once a session's stored replies hold this many bytes of values, a new write is answered with
+    /// <see cref="Busy"/>. The last reply may exceed the limit by one value. Examples of such values are the previous
+    /// value of a PutHash and the value that failed a condition.</summary>
+    /// <remarks>This is a constant of <see cref="FeatureLevels.ConditionalWrites"/> and not one of the cluster's
+    /// limits, because the first feature level fixed the set of those.</remarks>
     internal const int ReplyValueBytesMax = 1 << 20;
 
-    /// <summary>The same for all requests with IDs together, below <see cref="FeatureLevels.AnswersOnDisk"/>.</summary>
+    /// <summary>The limit on stored value bytes for all identified sessions together, below
+    /// <see cref="FeatureLevels.AnswersOnDisk"/>.</summary>
     internal const int IdentifiedValueBytesMax = 16 << 20;
 
-    /// <summary>From that level on, answers go to the disk beyond this fraction of the earlier limits. That is 1,024
-    /// answers by default, so a shard with few of them never has to search its disk for an ID.</summary>
+    /// <summary>From <see cref="FeatureLevels.AnswersOnDisk"/> on, the limits for identified sessions are divided by
+    /// this number, and replies beyond them go to disk. That leaves 1,024 replies in memory by default, so a shard with
+    /// few of them never has to search its disk for an ID.</summary>
     internal const int InMemoryShare = 64;
 
-    /// <summary>The same for all clients that number their writes. Beyond it an answer is given and not kept: who asks for it again is told so.</summary>
+    /// <summary>The limit on stored value bytes for all numbered sessions together. Beyond it a reply is returned but
+    /// not stored, and a retry of that write is rejected.</summary>
     internal const int NumberedValueBytesMax = 16 << 20;
 
-    /// <summary>Answers that a numbered session keeps, at which a new write is answered Busy. A client that comes near begins another session.</summary>
+    /// <summary>Once a numbered session stores this many replies, a new write is answered with <see cref="Busy"/>. A
+    /// client that comes close to the limit begins a new session.</summary>
     internal const int NumberedRepliesMax = 4096;
 
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Where only time makes room.</summary>
+    /// <summary>The retry delay to suggest when only the expiry of sessions can free capacity.</summary>
     private static readonly TimeSpan IdentifiedRetryAfter = TimeSpan.FromMinutes(1);
 
     private readonly Dictionary<SessionKey, SessionReplies> sessions = [];
 
-    /// <summary>The newest session of each request with an id, which may be that of a client. One that has expired can still be in the table when the id comes again.</summary>
+    /// <summary>Maps the name of each write with an ID to the newest session that has its reply, which may be a
+    /// numbered one. An expired session can still be in the table when the ID is used again.</summary>
     private readonly Dictionary<SessionId, SessionKey> identified = [];
 
     /// <summary>The newest session of each client that numbers its writes.</summary>
@@ -60,13 +76,14 @@ internal sealed class SessionTable(byte[] prefix, IAnswerRows disk)
     private int numberedCount;
     private long numberedValueBytes;
 
-    /// <summary>The oldest answer that was on disk before this entry. Null if none was.</summary>
+    /// <summary>The key of the oldest reply that was on disk before the current entry; null if there was
+    /// none.</summary>
     private SessionKey? oldestOnDisk;
 
-    /// <summary>The answers that this entry has put on disk.</summary>
+    /// <summary>The keys of the replies that the current entry has put on disk.</summary>
     private readonly List<SessionKey> newOnDisk = [];
 
-    /// <summary>Set before each entry uses the table.</summary>
+    /// <summary>The replies on disk. The shard sets this before each log entry uses the table.</summary>
     public IAnswerRows Disk { get; set; } = disk;
 
     public static SessionTable Load(byte[] prefix, IStoreSnapshot snapshot, IAnswerRows disk)
@@ -82,7 +99,10 @@ internal sealed class SessionTable(byte[] prefix, IAnswerRows disk)
         return table;
     }
 
-    /// <summary>Judges a stamp. Null: the command is new and must be done, and <see cref="Remember"/> be called for it.</summary>
+    /// <summary>Checks a command's stamp for a duplicate, an invalid or expired session, and a full table. It may open
+    /// the session and raise its low-water mark.</summary>
+    /// <returns>The stored reply or a refusal. Null means that the command is new: the caller may execute it, and must
+    /// then call <see cref="Remember"/>.</returns>
     public KvReply? Judge(in CommandView command, LogTime now, StoreLimits limits, int level)
     {
         if (command.Name is { } name && JudgeNumbered(command, name, now, limits) is { } known)
@@ -150,15 +170,17 @@ internal sealed class SessionTable(byte[] prefix, IAnswerRows disk)
             : null;
     }
 
-    /// <summary>A session forgets no reply until its oldest write is answered. So that write must get through a full
-    /// session, and so must the step that unlocks a key for which it may be waiting.</summary>
+    /// <summary>Whether the session can take another reply. A session discards no reply until its oldest write is
+    /// answered. So that write must get through a full session, and so must the step that unlocks a key for which it
+    /// may be waiting.</summary>
     private static bool HasRoomForValue(in CommandView command, SessionReplies session, int level) =>
         session.ValueBytes < ReplyValueBytesMax
         || (level >= FeatureLevels.ParallelCommits
             && (command.Sequence == session.LowWater + 1 || command.Request.Step?.Kind == StepKind.Resolve));
 
-    /// <summary>What <see cref="Judge"/> would answer to a write that was applied before. Changes nothing.</summary>
-    /// <returns>Null: no answer is kept for this write.</returns>
+    /// <summary>Returns the reply that <see cref="Judge"/> would give to a write that was applied before, without
+    /// changing anything.</summary>
+    /// <returns>Null if no reply is stored for this write.</returns>
     public KvReply? KeptAnswer(in CommandView command, LogTime now, StoreLimits limits)
     {
         if (command.Digest is { } digest)
@@ -172,23 +194,25 @@ internal sealed class SessionTable(byte[] prefix, IAnswerRows disk)
             : null;
     }
 
-    /// <summary>Whether no request has this name, and there is room for its answer. An answer under a
-    /// <see cref="ReservedId"/> is kept even if the room has run out since, because its transaction may have committed.
-    /// </summary>
+    /// <summary>Whether no request has this name, and the table has capacity for its reply. A reply under a
+    /// <see cref="ReservedId"/> is stored even if the table has filled up since, because its transaction may have
+    /// committed.</summary>
     public bool CanReserve(SessionId name, LogTime now, StoreLimits limits, int level) =>
         !IsFullOfIds(limits, level) && AnswerOf(name, now, limits) is null;
 
-    /// <summary>Whether the write that this one must follow has an answer, or was given up by its sender.</summary>
+    /// <summary>Whether the write that this one must follow has been decided, or was abandoned by its sender.</summary>
     public bool IsInOrder(in CommandView command) => command.After == 0
         || (sessions.TryGetValue(command.Session, out var session)
             && (command.After <= session.LowWater || session.TryGet(command.After, out _)));
 
-    /// <summary>A revocation is remembered as a request with the writer's id. So it moves with the shard, and is
-    /// kept for as long as a session lives. No connection holds a write for that long.</summary>
+    /// <summary>Whether the command's writer has been revoked. A revocation is stored as a request with the writer's
+    /// ID, so it moves with the shard and is kept for a session's lifetime. No connection delays a write for that
+    /// long.</summary>
     public bool IsRevoked(in CommandView command) => command is { Writer: { } writer, IsRevocation: false }
         && (identified.ContainsKey(new SessionId(writer))
             || identified.ContainsKey(new SessionId(MemberId.OfWriter(writer).Value)));
 
+    /// <summary>Stores the reply to a command that <see cref="Judge"/> found to be new.</summary>
     public void Remember(in CommandView command, StoredReply reply, StoreLimits limits, int level)
     {
         if (command is { Digest: { } digest, Name: null })
@@ -226,7 +250,7 @@ internal sealed class SessionTable(byte[] prefix, IAnswerRows disk)
         Touch(command.Session, session);
     }
 
-    /// <summary>Ends an entry: forgets what has expired, then writes each touched session once.</summary>
+    /// <summary>Ends a log entry: removes expired sessions, and then writes each changed session once.</summary>
     public void Flush(LogTime now, StoreLimits limits, StoreBatch batch)
     {
         RemoveExpired(now, limits, batch);
@@ -242,8 +266,9 @@ internal sealed class SessionTable(byte[] prefix, IAnswerRows disk)
         touched.Clear();
     }
 
-    /// <summary>Sessions and answers on disk go in one order, so the oldest that is left tells the target of a move
-    /// which are gone. An entry can remove more than it has added, so the removals keep up with any load.</summary>
+    /// <summary>Removes expired sessions and replies on disk in one common order, oldest first, so the oldest that
+    /// remains tells the target of a shard move which ones are gone. An entry can remove more than it has added, so the
+    /// removals keep up with any load.</summary>
     private void RemoveExpired(LogTime now, StoreLimits limits, StoreBatch batch)
     {
         using var onDisk = (IsExpired(oldestOnDisk) ? Disk.From(oldestOnDisk).Skip(1) : []).GetEnumerator();
@@ -277,8 +302,9 @@ internal sealed class SessionTable(byte[] prefix, IAnswerRows disk)
             key is { OpenedAt: var time } && Refusal(time, now, limits) == RejectReason.SessionExpired;
     }
 
-    /// <summary>A request with an id is a session of its own, which begins when it is done first and whoever asks again names by the id alone.
-    /// Those of clients are never kept out by them: each kind has a bound.</summary>
+    /// <summary>Checks a write with an ID. It is a session of its own, which opens when the write is first applied, and
+    /// which a retry names by the ID alone. Each kind of session has its own limit, so these never crowd out the other
+    /// kinds.</summary>
     private KvReply? JudgeIdentified(
         in CommandView command, RequestDigest digest, LogTime now, StoreLimits limits, int level) =>
         Known(command.Request, command.Session.Session, digest, now, limits)
@@ -293,8 +319,8 @@ internal sealed class SessionTable(byte[] prefix, IAnswerRows disk)
         identifiedCount < limits.SessionsMax / InMemoryShare
         && identifiedValueBytes + answer.ValueBytes <= IdentifiedValueBytesMax / InMemoryShare;
 
-    /// <summary>The disk is searched at any level, because a retry may come through a node that has not heard of the
-    /// raised level yet.</summary>
+    /// <summary>Finds the stored reply to a write with an ID. The disk is searched at any feature level, because a
+    /// retry may come through a node that has not heard of the raised level yet.</summary>
     /// <returns>Null if no write of this name was answered within the lifetime.</returns>
     private KeptReply? AnswerOf(SessionId name, LogTime now, StoreLimits limits)
     {
@@ -310,16 +336,20 @@ internal sealed class SessionTable(byte[] prefix, IAnswerRows disk)
                 : null;
     }
 
-    /// <summary>A client's session is known by the client alone, as it comes from any node; the shard has one of it at a time.</summary>
-    /// <returns>Null: the command goes on to be judged as one of a session.</returns>
+    /// <summary>Checks a numbered write. Its session is found by the client's ID alone, because the client may write
+    /// through any node. A shard has one live session for each client, and answers a command that names another opening
+    /// time with the correct one.</summary>
+    /// <returns>Null if the checks for ordinary sessions are to follow.</returns>
     private KvReply? JudgeNumbered(in CommandView command, SessionId name, LogTime now, StoreLimits limits) =>
         command.Digest is not { } digest ? Rejections.Of(RejectReason.Malformed)
         : Known(command.Request, name, digest, now, limits) is { } known ? known
-        : numbered.TryGetValue(command.Session.Session, out var opened) && opened != command.Session && Refusal(opened.OpenedAt, now, limits) != RejectReason.SessionExpired
+        : numbered.TryGetValue(command.Session.Session, out var opened) && opened != command.Session
+            && Refusal(opened.OpenedAt, now, limits) != RejectReason.SessionExpired
             ? Rejections.Of(RejectReason.SessionInFuture) with { ShardTime = opened.OpenedAt }
         : null;
 
-    /// <returns>Null: no request of that name was done.</returns>
+    /// <returns>The stored reply, a rejection if the ID was used for a different request, or null if no write with this
+    /// name is known.</returns>
     private KvReply? Known(
         in RequestView request, SessionId name, RequestDigest digest, LogTime now, StoreLimits limits)
     {
@@ -347,7 +377,8 @@ internal sealed class SessionTable(byte[] prefix, IAnswerRows disk)
         && (kept is Rejected { Reason: RejectReason.LockLost }
             || (kept is StepDone done && StepResult.Of(done).Attempt is not null));
 
-    /// <summary>What a numbered session has answered up to there is known no more.</summary>
+    /// <summary>Removes a numbered session's replies up to this sequence number from the index by name and from the
+    /// byte count.</summary>
     private void Forget(SessionKey key, SessionReplies session, long sequence)
     {
         if (session.IsNumbered)
@@ -379,7 +410,7 @@ internal sealed class SessionTable(byte[] prefix, IAnswerRows disk)
         }
         else if (session.Digest is not null)
         {
-            // Loaded and added in the order of their opening: what comes later under one id is newer.
+            // Sessions are loaded and added in the order of their opening, so a later one with the same ID is newer.
             identified[key.Session] = key;
             identifiedCount++;
             identifiedValueBytes += session.ValueBytes;
@@ -410,8 +441,8 @@ internal sealed class SessionTable(byte[] prefix, IAnswerRows disk)
         }
     }
 
-    /// <summary>Time alone decides, never whether the table still holds the session: so one that was forgotten is refused, and
-    /// never taken for new.</summary>
+    /// <summary>Checks a session's opening time. Only the time decides, and never whether the table still holds the
+    /// session, so a session that was removed is refused instead of being mistaken for a new one.</summary>
     private static RejectReason? Refusal(LogTime openedAt, LogTime now, StoreLimits limits)
     {
         if (openedAt.UnixMilliseconds < 0)

@@ -9,39 +9,53 @@ using ShardedKv.Engine.Transactions;
 
 namespace ShardedKv.Engine.Sessions;
 
-/// <summary>What a shard keeps of a write's reply: only kinds that the command itself decided. Refusals of the stamp, WrongShard and
-/// Busy are judged again each time, for nothing was done.</summary>
-/// <param name="Value">Of ConditionFailed, Replaced, Counted, BatchDone and Found (only in a batch), and of Rejected where a value was the reason; empty otherwise.</param>
-/// <param name="LeftOut">The value that was there is longer than a refusal carries. Of Rejected: <paramref name="Value"/> is its beginning.</param>
-internal readonly record struct StoredReply(ReplyKind Kind, long Number, ReadOnlyMemory<byte> Value = default, bool LeftOut = false)
+/// <summary>Holds the outcome of a write in the form that a shard stores for retries. Only outcomes that the command
+/// itself decided are stored. A refused stamp, <c>WrongShard</c> and <c>Busy</c> mean that nothing was done, so a retry
+/// is checked afresh.</summary>
+/// <param name="Value">The payload of the reply, such as the value of ConditionFailed, Replaced, Counted or Found, the
+/// replies of a batch, or the value that caused a rejection. It is empty for kinds that have none.</param>
+/// <param name="LeftOut">Whether the key's value was too long to include. For a rejection, <paramref name="Value"/>
+/// then holds its beginning.</param>
+internal readonly record struct StoredReply(
+    ReplyKind Kind, long Number, ReadOnlyMemory<byte> Value = default, bool LeftOut = false)
 {
-    /// <summary>Of a value that stood in the way: enough to recognize it by.</summary>
+    /// <summary>A rejection includes this many bytes of the value that caused it, which is enough to recognize the
+    /// value.</summary>
     private const int FoundBytesMax = 32;
 
     public static StoredReply Done(Revision revision) => new(ReplyKind.Done, revision.Value);
 
-    /// <summary>Of a Get in a batch.</summary>
-    public static StoredReply Found(Revision revision, ReadOnlyMemory<byte> value) => new(ReplyKind.Found, revision.Value, value);
+    /// <summary>Creates the reply to a get inside a batch.</summary>
+    public static StoredReply Found(Revision revision, ReadOnlyMemory<byte> value) =>
+        new(ReplyKind.Found, revision.Value, value);
 
-    public static StoredReply BatchDone(List<StoredReply> replies) => new(ReplyKind.BatchDone, 0, BatchReplies.Encode(replies));
+    public static StoredReply BatchDone(List<StoredReply> replies) =>
+        new(ReplyKind.BatchDone, 0, BatchReplies.Encode(replies));
 
     public static StoredReply NotFound() => new(ReplyKind.NotFound, 0);
 
     public static StoredReply Rejected(RejectReason reason) => new(ReplyKind.Rejected, (long)reason);
 
-    /// <param name="found">The value that stood in the way.</param>
+    /// <param name="found">The value that caused the rejection.</param>
     public static StoredReply Rejected(RejectReason reason, ReadOnlySpan<byte> found) =>
-        new(ReplyKind.Rejected, (long)reason, found[..Math.Min(found.Length, FoundBytesMax)].ToArray(), found.Length > FoundBytesMax);
+        new(
+            ReplyKind.Rejected,
+            (long)reason,
+            found[..Math.Min(found.Length, FoundBytesMax)].ToArray(),
+            found.Length > FoundBytesMax);
 
-    /// <param name="sum">As a <see cref="CounterText"/>.</param>
-    public static StoredReply Counted(Revision revision, ReadOnlyMemory<byte> sum) => new(ReplyKind.Counted, revision.Value, sum);
+    /// <param name="sum">The counter's new value, encoded as a <see cref="CounterText"/>.</param>
+    public static StoredReply Counted(Revision revision, ReadOnlyMemory<byte> sum) =>
+        new(ReplyKind.Counted, revision.Value, sum);
 
     public static StoredReply Replaced(Revision revision, ReadOnlyMemory<byte> previous) =>
         new(ReplyKind.Replaced, revision.Value, previous);
 
-    public static StoredReply LockHeld(LockToken token, TimeSpan expiresIn) => new(ReplyKind.LockHeld, token.Number, LockCodec.Encode(token, expiresIn, 0));
+    public static StoredReply LockHeld(LockToken token, TimeSpan expiresIn) =>
+        new(ReplyKind.LockHeld, token.Number, LockCodec.Encode(token, expiresIn, 0));
 
-    public static StoredReply LockTaken(LockToken by, int ahead, TimeSpan expiresIn) => new(ReplyKind.LockTaken, by.Number, LockCodec.Encode(by, expiresIn, ahead));
+    public static StoredReply LockTaken(LockToken by, int ahead, TimeSpan expiresIn) =>
+        new(ReplyKind.LockTaken, by.Number, LockCodec.Encode(by, expiresIn, ahead));
 
     public static StoredReply KeysDeleted(long count, Key? next) =>
         new(ReplyKind.KeysDeleted, count, next?.Memory.ToArray());

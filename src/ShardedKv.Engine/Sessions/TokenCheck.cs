@@ -1,6 +1,7 @@
 namespace ShardedKv.Engine.Sessions;
 
-/// <summary>What a router knows about the fencing token of a write. The numbers are in the log's format.</summary>
+/// <summary>Says what a router knows about the fencing token of a write. The numeric values are part of the log's
+/// format.</summary>
 internal enum TokenCheck
 {
     /// <summary>The lock's shard has confirmed the token, or the cluster does not check tokens yet.</summary>

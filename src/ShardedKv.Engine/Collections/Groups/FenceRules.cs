@@ -6,7 +6,8 @@ using ShardedKv.Engine.Store;
 
 namespace ShardedKv.Engine.Collections;
 
-/// <summary>Which puts a shard refuses because of a <see cref="VersionFence"/>.</summary>
+/// <summary>Decides which puts a shard refuses because of a <see cref="VersionFence"/>: those that would lower the
+/// fence, and values that were indexed under another version of their collection's definition.</summary>
 internal static class FenceRules
 {
     /// <param name="stored">The key of the row that the put would write.</param>
@@ -18,7 +19,8 @@ internal static class FenceRules
             return VersionFence.VersionIn(value.Span) < VersionAt(stored, scope);
         }
 
-        // A transaction was checked when it was prepared. A build that began since then waits for its keys.
+        // A transaction's puts were checked when it was prepared. An index build that began since then waits for the
+        // transaction's keys.
         return CollectionKeys.IsValue(key, out var name, out _) && !scope.IsDecided
             && StoredValue.WithLocalEntries(key, value) is { Version: var version }
             && version != VersionAt(StoreKeys.Value(shard.ValuePrefix, VersionFence.KeyIn(shard.Range, name)), scope);

@@ -12,11 +12,12 @@ using ShardedKv.Raft;
 namespace ShardedKv.Engine.Collections;
 
 /// <summary>Answers one <see cref="LookupRange"/> from the snapshots of one or more groups.</summary>
-/// <remarks>It merges their index rows first, and so reads only the values that the page has.</remarks>
+/// <remarks>The read merges the groups' index rows first, and so loads only the values that are on the page.</remarks>
 /// <param name="bytesMax">As <see cref="ScanShard.BytesMax"/>.</param>
 internal sealed class IndexRead(Scan scan, LookupRange lookup, int bytesMax, params IndexSource[] sources)
 {
-    /// <summary>So many rows of other shards are passed over for one reply.</summary>
+    /// <summary>A reply ends after it has skipped about this many index rows of shards that the lookup does not
+    /// read.</summary>
     private const int PassedMax = 20_000;
 
     private readonly byte[] _start = IndexRows.StartOf(lookup.Keys.Name.Span);
@@ -26,8 +27,9 @@ internal sealed class IndexRead(Scan scan, LookupRange lookup, int bytesMax, par
 
     private int _bytes;
 
-    /// <param name="isCurrent">Whether the read's tier must show what others have been told already.</param>
-    /// <returns>A page without marks, or the reason why there is none.</returns>
+    /// <param name="isCurrent">Whether the read's tier must reflect what other clients have already been told. That
+    /// holds for every tier but the eventual and session tiers.</param>
+    /// <returns>A page without revision marks, or a refusal.</returns>
     public KvReply Read(KeyHashing hashing, bool isCurrent)
     {
         var definition = lookup.Keys.Definition(0);
@@ -68,7 +70,8 @@ internal sealed class IndexRead(Scan scan, LookupRange lookup, int bytesMax, par
         return null;
     }
 
-    /// <summary>Only the shard that has the definition can tell. A replica that lags need not know of it yet.</summary>
+    /// <summary>Whether the collection's definition is the one that the lookup names. Only the shard that stores the
+    /// definition can tell. A lagging replica may have an older one, unless the read must be current.</summary>
     private bool HasDefinition(Key key, OwnedShard owner, IStoreSnapshot snapshot, bool isCurrent)
     {
         var stored = StoreKeys.Value(owner.ValuePrefix, key.Span);
@@ -76,7 +79,8 @@ internal sealed class IndexRead(Scan scan, LookupRange lookup, int bytesMax, par
         return revision == lookup.Definition || (!isCurrent && revision < lookup.Definition);
     }
 
-    /// <summary>Visits each different coverage once. There is usually one, and it has the index.</summary>
+    /// <summary>Adds to the reply the values that have not been indexed for the lookup's index. It visits each distinct
+    /// <see cref="Coverage"/> once. Usually there is only one, and it includes the index.</summary>
     /// <returns>False if the uncovered values would fill half of the reply. The client then has to index them.
     /// </returns>
     private bool TryAddUncovered(IndexSource source)
@@ -121,7 +125,8 @@ internal sealed class IndexRead(Scan scan, LookupRange lookup, int bytesMax, par
         {
             if (source.OwnerOf(key.Span) is not { } shard)
             {
-                // The reply ends at a place, so it must not end before a served shard's row of the same place.
+                // The next page begins after an index position, whatever the shard. So this page must not end while a
+                // served shard's row at the same position is still to come.
                 if (++passed >= PassedMax && !IsBeforeServedRow(key))
                 {
                     return Ended(LookupKeyOf(key.Span));

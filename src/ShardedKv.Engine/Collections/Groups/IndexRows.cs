@@ -7,7 +7,8 @@ using ShardedKv.Engine.Store;
 
 namespace ShardedKv.Engine.Collections;
 
-/// <summary>The copy of a shard whose value an index row was derived from.</summary>
+/// <summary>Identifies the copy of a shard from whose value an index row was derived. It forms the end of the row's
+/// key.</summary>
 /// <param name="Restarts">As <see cref="ShardRecord.Restarts"/>.</param>
 internal readonly record struct IndexOwner(ShardId Shard, ConfigNumber Generation, int Restarts)
 {
@@ -26,14 +27,15 @@ internal readonly record struct IndexOwner(ShardId Shard, ConfigNumber Generatio
     }
 }
 
-/// <summary>Keeps one row for each local entry of each collection's value that a group stores.</summary>
+/// <summary>Maintains a group's index rows: one for each local index entry of each collection value that the group
+/// stores.</summary>
 /// <remarks>
-/// <para>The rows follow from the values alone, and change in the same batch. Moves and backups leave them out, and
-/// their targets derive them again. Every write of a value's row has to call <see cref="Change"/>.</para>
-/// <para>A key is the collection's name, the index's number, the <see cref="IndexPlace"/> and the
+/// <para>The rows are derived from the values alone, and change in the same batch. Shard moves and backups leave them
+/// out, and their targets derive them again. Every write of a value's row has to call <see cref="Change"/>.</para>
+/// <para>A row's key consists of the collection's name, the index's number, the <see cref="IndexPlace"/> and the
 /// <see cref="IndexOwner"/>. So the entries of all shards are in one order, and a lookup needs one seek for each group.
-/// Inside each shard's own keys they would leave with the shard for free, but ten results would take 64 seeks. The
-/// price is that <see cref="IndexSweep"/> has to remove them.</para>
+/// If they were stored among each shard's own keys, they would be deleted with the shard for free, but ten results
+/// would take 64 seeks. The price is that <see cref="IndexSweep"/> has to remove them.</para>
 /// <para>A row has no copy of its value. With two indexes, copies would take 2.5 times the disk space, and would speed
 /// up only the lookups of collections that are larger than the cache.</para>
 /// </remarks>
@@ -41,13 +43,13 @@ internal static class IndexRows
 {
     private static readonly byte[] Row = [1];
 
-    /// <summary>What the keys of a collection's rows begin with.</summary>
+    /// <summary>Returns the common prefix of the keys of a collection's index rows.</summary>
     public static byte[] StartOf(ReadOnlySpan<byte> name) =>
         [.. StoreKeys.IndexRowsFirst, .. name, CollectionKeys.NameEnd];
 
-    /// <summary>To be called before a value's row is written.</summary>
-    /// <param name="stored">The key of the row.</param>
-    /// <param name="row">Null if it is deleted.</param>
+    /// <summary>Updates the index rows for a change of a value. Call this before the value's row is written.</summary>
+    /// <param name="stored">The key of the value's row.</param>
+    /// <param name="row">The new row; null if the value is deleted.</param>
     public static void Change(byte[] stored, byte[]? row, IndexOwner owner, ApplyScope scope)
     {
         var key = StoreKeys.KeyOf(stored).Span;
@@ -81,7 +83,8 @@ internal static class IndexRows
         }
     }
 
-    /// <summary>Leaves out entries that no lookup could name. Clients never write any.</summary>
+    /// <summary>Returns a value's local index entries, except those that no lookup could name. Clients never write such
+    /// entries.</summary>
     public static List<Key> EntriesOf(ReadOnlySpan<byte> key, ReadOnlyMemory<byte> value)
     {
         List<Key> entries = [];

@@ -6,7 +6,7 @@ using ShardedKv.Engine.Store;
 
 namespace ShardedKv.Engine.Collections;
 
-/// <summary>One snapshot of a group's store, and the served shards for which a lookup reads it.</summary>
+/// <summary>Pairs one snapshot of a group's store with the served shards that a lookup reads from it.</summary>
 internal sealed class IndexSource(ListedShard[] shards, IStoreSnapshot snapshot, KnownCoverages coverages)
 {
     private readonly int[] _numbers = Array.ConvertAll(shards, static shard => shard.Owned.Shard.Value);
@@ -25,7 +25,8 @@ internal sealed class IndexSource(ListedShard[] shards, IStoreSnapshot snapshot,
     /// <returns>Null if none of these shards has the key.</returns>
     public OwnedShard? ShardOf(RoutingKey key) => Array.Find(shards, shard => shard.Owned.Range.Contains(key))?.Owned;
 
-    /// <returns>Null if the index row is of another shard than these, or of another copy of one.</returns>
+    /// <returns>The shard that owns the index row. It is null if the row belongs to none of these shards, or to another
+    /// copy of one of them.</returns>
     public OwnedShard? OwnerOf(ReadOnlySpan<byte> row)
     {
         var owner = IndexOwner.OfRow(row);
@@ -33,15 +34,15 @@ internal sealed class IndexSource(ListedShard[] shards, IStoreSnapshot snapshot,
         return place >= 0 && shards[place].Owned.IndexOwner == owner ? shards[place].Owned : null;
     }
 
-    /// <summary>The index rows of a range, also those that have no <see cref="OwnerOf"/>.</summary>
+    /// <summary>Returns the index rows of a range, including those for which <see cref="OwnerOf"/> is null.</summary>
     public IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> Rows(
         byte[] first, byte[] end, int rowsExpected, bool descending = false) =>
         first.AsSpan().SequenceCompareTo(end) >= 0
             ? []
             : IListsRows.List(snapshot, new(first, end), descending, int.MaxValue, rowsExpected);
 
-    /// <summary>The keys of several groups' index rows in one order.</summary>
-    /// <param name="rowsExpected">Of all groups together.</param>
+    /// <summary>Merges the keys of several groups' index rows in key order.</summary>
+    /// <param name="rowsExpected">How many rows the caller expects to read from all groups together.</param>
     public static IEnumerable<(IndexSource Source, ReadOnlyMemory<byte> Key)> Merged(
         IndexSource[] sources, byte[] first, byte[] end, int rowsExpected, bool descending)
     {

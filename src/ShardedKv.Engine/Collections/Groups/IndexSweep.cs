@@ -8,23 +8,23 @@ using ShardedKv.Engine.Groups;
 
 namespace ShardedKv.Engine.Collections;
 
-/// <summary>Removes the <see cref="IndexRows"/> of shards whose values a group has deleted. Lookups pass over them
+/// <summary>Removes the <see cref="IndexRows"/> of shards whose values a group has deleted. Lookups skip those rows
 /// until then.</summary>
-/// <remarks>A sweep goes through all index rows of the group, one command at a time, and keeps its place in the store.
-/// The leader proposes the commands at the pace of <see cref="ExpirySweep"/>. Only the applying thread uses this.
-/// </remarks>
+/// <remarks>A sweep goes through all index rows of the group, one command at a time, and keeps its cursor in the store.
+/// The leader proposes the commands at the rate of <see cref="ExpirySweep"/>. Only the thread that applies the log uses
+/// an instance.</remarks>
 internal sealed class IndexSweep(IStoreSnapshot snapshot)
 {
     public const int Field = GroupCommandMessage.SweepIndexRowsFieldNumber;
 
-    /// <summary>To look at so many rows costs about as much as to remove one expired key.</summary>
+    /// <summary>Examining this many rows costs about as much as removing one expired key.</summary>
     private const int RowsPerKey = 8;
 
     private byte[]? _next = snapshot.TryGet(StoreKeys.IndexSweep, out var row) ? row.ToArray() : null;
 
     public bool IsUnderWay => _next is not null;
 
-    /// <summary>From any thread.</summary>
+    /// <summary>Returns the encoded command for the sweep's next step. Any thread may call this.</summary>
     /// <param name="keysMax">As <see cref="FindExpired.KeysMax"/>.</param>
     /// <returns>Null if there is nothing to sweep.</returns>
     public static byte[]? NextCommand(IStoreSnapshot snapshot, int keysMax) =>
@@ -35,13 +35,14 @@ internal sealed class IndexSweep(IStoreSnapshot snapshot)
             SweepIndexRows = (uint)(keysMax * RowsPerKey),
         }.ToByteArray();
 
-    /// <summary>A group without index rows stores nothing of sweeps, so older versions can go on reading its store.
-    /// </summary>
+    /// <summary>Whether the group has any index rows. A group without them stores no sweep cursor, so older versions
+    /// can still read its store.</summary>
     public static bool HasRows(ApplyScope scope) =>
         scope.Before.Scan(StoreKeys.IndexRowsFirst, StoreKeys.IndexRowsEnd).Any()
         || scope.Batch.Any(write => write.Key.AsSpan().StartsWith(StoreKeys.IndexRowsFirst));
 
-    /// <summary>To be called when the rows of a shard have been deleted.</summary>
+    /// <summary>Starts a sweep from the first index row. Call this when the rows of a shard have been
+    /// deleted.</summary>
     public void Begin(ApplyScope scope)
     {
         if (HasRows(scope))
@@ -81,5 +82,5 @@ internal sealed class IndexSweep(IStoreSnapshot snapshot)
     }
 }
 
-/// <summary>The answer to a command of <see cref="IndexSweep"/>.</summary>
+/// <summary>Acknowledges a command of <see cref="IndexSweep"/>.</summary>
 internal sealed record IndexRowsSwept : GroupReply;

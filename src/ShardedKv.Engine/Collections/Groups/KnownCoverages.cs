@@ -5,10 +5,10 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Collections;
 
-/// <summary>Remembers which coverages a group's values have in each collection. That saves a lookup two of its three
-/// seeks. Thread-safe.</summary>
-/// <remarks>A list is that of one snapshot. It is dropped before a value with another coverage is written, so it holds
-/// for every later snapshot that was taken while the list is here.</remarks>
+/// <summary>Caches, for each collection, the distinct <see cref="Coverage"/> lists of a group's values. That saves a
+/// lookup two of its three seeks. The class is thread-safe.</summary>
+/// <remarks>A cached list was read from one snapshot. It is dropped before a value with another coverage is written, so
+/// it is valid for every later snapshot that was taken while the list is cached.</remarks>
 internal sealed class KnownCoverages
 {
     private const int CollectionsMax = 4_096;
@@ -17,10 +17,11 @@ internal sealed class KnownCoverages
     private readonly Lock _gate = new();
     private readonly ConcurrentDictionary<byte[], Listed> _known = new(StoreKeyComparer.Instance);
 
-    /// <summary>The newest entry that has written a coverage which was not listed.</summary>
+    /// <summary>The newest log entry that has written a coverage which was not cached.</summary>
     private LogIndex _changedAt;
 
-    /// <summary>To be called before an entry's batch is written.</summary>
+    /// <summary>Drops a collection's cached list unless it has this coverage. Call this before the entry's batch is
+    /// written.</summary>
     public void Adding(ReadOnlySpan<byte> name, ReadOnlySpan<byte> coverage, LogIndex entry)
     {
         lock (_gate)
@@ -39,7 +40,8 @@ internal sealed class KnownCoverages
         }
     }
 
-    /// <summary>Keeps what a reader has found, unless it may be outdated already.</summary>
+    /// <summary>Caches the coverages that a reader has found in a snapshot, unless they may already be
+    /// outdated.</summary>
     public void Found(ReadOnlySpan<byte> name, List<byte[]> coverages, LogIndex snapshot)
     {
         lock (_gate)
@@ -56,7 +58,8 @@ internal sealed class KnownCoverages
         }
     }
 
-    /// <returns>False if the snapshot has to be asked.</returns>
+    /// <returns>True if every value is known to be covered by the index. False means that the caller has to search the
+    /// snapshot.</returns>
     public bool AllHave(ReadOnlySpan<byte> name, int index, LogIndex snapshot) =>
         _known.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(name, out var known) && known.Since <= snapshot
         && known.Coverages.TrueForAll(coverage => Coverage.Has(coverage, index));

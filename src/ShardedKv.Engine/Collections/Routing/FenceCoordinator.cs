@@ -6,8 +6,8 @@ using ShardedKv.Engine.Routing;
 
 namespace ShardedKv.Engine.Collections;
 
-/// <summary>Carries out <see cref="VersionFence.RaiseAll"/>. To repeat it does no harm, so its steps have no IDs.
-/// </summary>
+/// <summary>Carries out <see cref="VersionFence.RaiseAll"/> by writing the version to every shard that can hold the
+/// collection. That is idempotent, so its steps have no request IDs.</summary>
 internal sealed class FenceCoordinator(Key name, ReadOnlyMemory<byte> version) : Coordinator
 {
     private int _missing;

@@ -10,8 +10,8 @@ namespace ShardedKv.Engine.Collections;
 /// <param name="sources">Each must hold everything that its group had committed when the lookups began.</param>
 internal sealed class LocalLookups(IndexSource[] sources, Configuration configuration, KeyHashing hashing)
 {
-    /// <summary>The snapshots are of different instants, so a shard that moves can be in none of them, or in two.
-    /// </summary>
+    /// <summary>Whether the sources hold every shard exactly once. The snapshots are of different instants, so a moving
+    /// shard can be in none of them, or in two.</summary>
     private readonly bool _hasEachShardOnce =
         sources.Sum(static source => source.Shards.Length) == configuration.Shards.Length
         && configuration.Shards.All(one => HasShard(sources, one.Shard));
@@ -41,7 +41,8 @@ internal sealed class LocalLookups(IndexSource[] sources, Configuration configur
         return false;
     }
 
-    /// <summary>A collection with a hash tag is in one group.</summary>
+    /// <summary>Returns the sources that the lookup must read. A collection with a hash tag is in a single
+    /// group.</summary>
     private IndexSource[] SourcesOf(CollectionKeys keys) =>
         keys.Name.Span.Contains((byte)'{') && RangeShards.Of(keys.Values, configuration, hashing) is [var only]
             ? Array.FindAll(sources, source => source.Has(only.Shard))

@@ -19,7 +19,7 @@ internal static class RangeDeleteCodec
         new DeleteKeysMessage { Keys = { step.Keys.Select(key => Bytes(key)) }, Next = Bytes(step.Next) }.ToByteArray();
 
     /// <param name="request">A whole RequestMessage.</param>
-    /// <exception cref="CoreFormatException">The bytes are no valid request.</exception>
+    /// <exception cref="CoreFormatException">The bytes are not a valid request.</exception>
     public static DeleteRange Decode(ReadOnlyMemory<byte> request)
     {
         try
@@ -39,7 +39,7 @@ internal static class RangeDeleteCodec
     }
 
     /// <param name="key">The key that routes the step.</param>
-    /// <returns>Null if the value is no valid step.</returns>
+    /// <returns>Null if the value is not a valid step.</returns>
     public static DeleteKeys? ReadStep(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value)
     {
         try

@@ -9,7 +9,7 @@ using ShardedKv.Engine.Sessions;
 
 namespace ShardedKv.Engine.RangeDeletes;
 
-/// <summary>What one step of a <see cref="DeleteRange"/> does to its shard.</summary>
+/// <summary>Applies one step of a <see cref="DeleteRange"/> to its shard.</summary>
 internal static class RangeDeleteRules
 {
     /// <summary>A deleted value has to be read for the state hash. A step ends once it has read this much.</summary>

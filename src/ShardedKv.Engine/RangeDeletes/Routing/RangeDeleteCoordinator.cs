@@ -8,14 +8,13 @@ using ShardedKv.Engine.Scans;
 
 namespace ShardedKv.Engine.RangeDeletes;
 
-/// <summary>Deletes a range shard by shard: lists a page of a shard's keys, deletes them in one log entry, and goes on
-/// where that entry ended.</summary>
-/// <remarks>
-/// If the request has an id, a shard's steps get ids by their numbers, and the shard keeps each step's count and end.
-/// A retry, or a first attempt that is still running at another node, therefore follows the recorded steps. It counts
-/// the same keys, and deletes nothing once the shard's last step is recorded. The ids also depend on the range and the
-/// token. Otherwise only some shards would notice that an id was used again, after the others had deleted their keys.
-/// </remarks>
+/// <summary>Deletes a range shard by shard. It lists a page of a shard's keys, deletes them in one log entry, and
+/// continues where that entry ended.</summary>
+/// <remarks>If the request has an ID, each step gets an ID derived from its number, and the shard stores the step's
+/// count and end. A retry, or a first attempt that is still running at another node, therefore follows the recorded
+/// steps. It counts the same keys, and deletes nothing once the shard's last step is recorded. The steps' IDs also
+/// depend on the range and the fencing token. Otherwise only some shards would notice that an ID was reused, after the
+/// others had deleted their keys.</remarks>
 internal sealed class RangeDeleteCoordinator(DeleteRange whole) : Coordinator
 {
     public const int StepKeysMax = 1_000;
@@ -84,7 +83,8 @@ internal sealed class RangeDeleteCoordinator(DeleteRange whole) : Coordinator
         return null;
     }
 
-    /// <summary>A scan shows the store's own keys only if its range begins among them.</summary>
+    /// <summary>Moves the range's start past the store's reserved keys, because a scan returns them if its range begins
+    /// among them.</summary>
     private static KeyRange WithoutReservedStart(KeyRange range) =>
         range.From is { } from && ReservedKeys.Contains(from.Span)
             ? range with { From = ReservedKeys.Range.To }

@@ -8,7 +8,8 @@ using ShardedKv.Engine.Formats;
 
 namespace ShardedKv.Engine.Scans;
 
-/// <summary>What a scan has beside the fields of other requests, and its rows: ScanMessage in log.proto, ScannedRowMessage in reply.proto.</summary>
+/// <summary>Encodes and decodes the fields that only scans have, and the rows of their replies. The formats are
+/// ScanMessage in log.proto and ScannedRowMessage in reply.proto.</summary>
 internal static class ScanCodec
 {
     public const int Field = 14;
@@ -16,7 +17,8 @@ internal static class ScanCodec
     private const int RowField = 1;
 
     /// <returns>A <see cref="Scan"/> or a <see cref="ScanShard"/>.</returns>
-    /// <exception cref="CoreFormatException">A scan that this program does not know.</exception>
+    /// <exception cref="CoreFormatException">The scan is malformed, or uses something that this version does not
+    /// know.</exception>
     public static KvRequest Decode(ReadOnlyMemory<byte> request)
     {
         var reader = new WireReader(request);
@@ -66,7 +68,7 @@ internal static class ScanCodec
         return bytes;
     }
 
-    /// <summary>One after the other, as they are read.</summary>
+    /// <summary>Encodes the rows one after another, in the given order.</summary>
     public static byte[] Encode(ImmutableArray<ScannedRow> rows)
     {
         var size = 0;
@@ -102,7 +104,7 @@ internal static class ScanCodec
         return rows.DrainToImmutable();
     }
 
-    /// <returns>Null: the field is absent.</returns>
+    /// <returns>Null if the field is absent.</returns>
     public static Key? KeyOf(ReadOnlyMemory<byte> bytes) => bytes.IsEmpty ? null
         : Key.TryOf(bytes, out var key) ? key
         : throw new CoreFormatException($"a scan's key has an invalid length of {bytes.Length} bytes");
@@ -110,15 +112,18 @@ internal static class ScanCodec
     private static ReadOnlySpan<byte> Bytes(Key? key) => key is { } there ? there.Span : default;
 
     private static int SizeOf(ScannedRow row) =>
-        WireWriter.SizeOfBytes(row.Key.Memory.Length) + WireWriter.SizeOfNumber(row.Revision.Value) + WireWriter.SizeOfBytes(row.Value.Length)
+        WireWriter.SizeOfBytes(row.Key.Memory.Length) + WireWriter.SizeOfNumber(row.Revision.Value)
+        + WireWriter.SizeOfBytes(row.Value.Length)
         + WireWriter.SizeOfNumber(MillisecondsLeft(row));
 
     /// <returns>0 if the key never expires.</returns>
     private static long MillisecondsLeft(ScannedRow row) => (long)Math.Ceiling(row.ExpiresIn?.TotalMilliseconds ?? 0);
 
     private static int SizeOfFields(Scan scan) =>
-        WireWriter.SizeOfBytes(Bytes(scan.Range.From).Length) + WireWriter.SizeOfBytes(Bytes(scan.Range.To).Length) + WireWriter.SizeOfBytes(Bytes(scan.After).Length)
-        + WireWriter.SizeOfNumber(scan.Limit) + WireWriter.SizeOfNumber(scan.Descending ? 1 : 0) + WireWriter.SizeOfNumber((long)scan.Content)
+        WireWriter.SizeOfBytes(Bytes(scan.Range.From).Length) + WireWriter.SizeOfBytes(Bytes(scan.Range.To).Length)
+        + WireWriter.SizeOfBytes(Bytes(scan.After).Length)
+        + WireWriter.SizeOfNumber(scan.Limit) + WireWriter.SizeOfNumber(scan.Descending ? 1 : 0)
+        + WireWriter.SizeOfNumber((long)scan.Content)
         + WireWriter.SizeOfNumber((long)scan.View) + WireWriter.SizeOfNumber(scan.ValueBytesMin);
 
     private static KvRequest Read(ReadOnlyMemory<byte> bytes, ReadTier tier)

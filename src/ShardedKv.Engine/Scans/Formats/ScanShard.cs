@@ -7,13 +7,13 @@ using ShardedKv.Engine.Formats;
 
 namespace ShardedKv.Engine.Scans;
 
-/// <summary>The part of a scan that one shard has, or several shards of one group. The reply is <see cref="Scanned"/>.
-/// </summary>
+/// <summary>Requests the part of a scan that lies in one shard, or in several shards of one group. The reply is
+/// <see cref="Scanned"/>.</summary>
 /// <param name="BytesMax">The most bytes of keys and values in the reply, apart from its first row.</param>
 internal sealed record ScanShard(Scan Scan, RoutingRange Shard, int BytesMax) : ShardQuery(default(Key))
 {
-    /// <summary>A replica holds some rows of each shard in memory. A group with more shards gets several requests.
-    /// </summary>
+    /// <summary>The most shards in one request, because a replica holds some rows of each in memory. A group with more
+    /// shards gets several requests.</summary>
     public const int ShardsMax = 256;
 
     /// <summary>Further shards after <see cref="Shard"/>, in ascending order. Only for <see cref="ScanView.Keys"/>.

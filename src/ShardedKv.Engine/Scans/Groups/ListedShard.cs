@@ -4,15 +4,15 @@ using ShardedKv.Engine.Groups;
 
 namespace ShardedKv.Engine.Scans;
 
-/// <summary>A shard as one listing finds it in a snapshot.</summary>
+/// <summary>Describes a shard as one scan finds it in a snapshot.</summary>
 /// <param name="Time">The shard's time in the snapshot. A key that has expired by then is hidden. A key that only the
 /// replica's clock calls expired is still shown.</param>
-/// <param name="Now">The shard's time by the replica's clock, from which a key's time left is counted.</param>
+/// <param name="Now">The shard's time by the replica's clock, from which a key's remaining TTL is counted.</param>
 internal sealed record ListedShard(OwnedShard Owned, Revision Revision, LogTime Time, LogTime Now)
 {
     /// <summary>Whether transactions have locked some of its keys.</summary>
     public bool HasLocks { get; init; }
 
-    /// <summary>Whether the listing has passed over an expired key of this shard.</summary>
+    /// <summary>Whether the scan has skipped an expired key of this shard.</summary>
     public bool Hides { get; set; }
 }

@@ -13,7 +13,8 @@ namespace ShardedKv.Engine.Scans;
 /// <summary>Lists a shard's locks, or the sizes of its keys, for operators.</summary>
 internal static class ShardInspection
 {
-    /// <summary>One answer looks at so many rows, or at so many bytes, however few of them it shows.</summary>
+    /// <summary>One reply examines at most this many rows, or <see cref="ExaminedBytesMax"/> bytes, however few of the
+    /// rows it returns.</summary>
     public const int ExaminedRowsMax = 4_096;
     public const int ExaminedBytesMax = 2 << 20;
 

@@ -9,17 +9,20 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Scans;
 
-/// <summary>Merges the keys of one or more shards of a group into their order, from one snapshot.</summary>
+/// <summary>Reads one page of a scan from a snapshot, merging the keys of one or more shards of a group in key
+/// order.</summary>
 internal static class ShardScan
 {
-    /// <summary>Keys that are counted at once: some tens of milliseconds. A shard that has more is counted in several parts, and not as of one moment.</summary>
+    /// <summary>The most keys that one request counts, which takes some tens of milliseconds. A larger shard is counted
+    /// in several requests, and so not as of one instant.</summary>
     public const int CountMax = 20_000;
 
-    /// <summary>Hidden keys that are passed over at once. After thousands have expired together a part can end with them, and show none.</summary>
+    /// <summary>The most expired keys that one request skips for each of its shards. After thousands of keys have
+    /// expired together, a page can therefore be empty although more pages follow.</summary>
     public const int HiddenMax = 4_096;
 
-    /// <summary>A merge reads some rows of each shard that it does not return. So rows of this size and more are looked
-    /// up only when they are returned. Shorter ones cost less to copy than to look up.</summary>
+    /// <summary>A merge reads some rows of each shard that it does not return. So rows of this size or larger are read
+    /// in full only when they are returned. Shorter rows cost less to copy than to look up.</summary>
     public const int MergedRowBytesMax = 2_048;
 
     private static readonly Comparer<Key> Ascending = Comparer<Key>.Create(static (a, b) => a.CompareTo(b));
@@ -43,9 +46,10 @@ internal static class ShardScan
         };
     }
 
-    /// <summary>The revision that the answer is marked with.</summary>
-    /// <remarks>A watch goes on behind it, so it is the one that is shown: the next may be a write of any key. Only a scan in a session is told the next where it hides keys, as a
-    /// get is, so that no replica shows them to that session again (<see cref="ExpiryRules"/>).</remarks>
+    /// <summary>Returns the revision with which the reply is marked.</summary>
+    /// <remarks>A watch can resume after the mark, so the mark is normally the revision that was read: the next
+    /// revision may be a write of any key. Only a session scan that has hidden expired keys gets the next revision, as
+    /// a get does, so that no replica shows those keys to the session again (<see cref="ExpiryRules"/>).</remarks>
     private static Revision Seen(Scan scan, Revision shown, bool hides) =>
         hides && scan.Tier is ReadTier.SessionTier ? shown.Next() : shown;
 
@@ -56,7 +60,7 @@ internal static class ShardScan
         return first.AsSpan().SequenceCompareTo(end) < 0 && snapshot.Scan(first, end).Any();
     }
 
-    /// <summary>The stored rows of an ascending scan, whole.</summary>
+    /// <summary>Returns the complete stored rows in the range of an ascending scan.</summary>
     public static IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> Stored(
         Scan scan, byte[] prefix, IStoreSnapshot snapshot)
     {
@@ -66,7 +70,8 @@ internal static class ShardScan
             : Shown(scan, prefix, first, end).SelectMany(range => snapshot.Scan(range.First, range.End));
     }
 
-    /// <summary>The range without the store's own keys, which only those see who ask for them.</summary>
+    /// <summary>Returns the ranges to read, in the scan's order. They leave out the store's reserved keys, unless the
+    /// scan begins among them.</summary>
     private static IEnumerable<(byte[] First, byte[] End)> Shown(Scan scan, byte[] prefix, byte[] first, byte[] end)
     {
         if (scan.Range.From is { } from && ReservedKeys.Contains(from.Span))
@@ -74,8 +79,10 @@ internal static class ShardScan
             return [(first, end)];
         }
 
-        var (reserved, behind) = (StoreKeys.Value(prefix, ReservedKeys.Prefix), StoreKeys.Value(prefix, ReservedKeys.Range.To!.Value.Span));
-        var ranges = new[] { (First: first, End: Least(end, reserved)), (First: Greatest(first, behind), End: end) }.Where(range => range.First.AsSpan().SequenceCompareTo(range.End) < 0);
+        var (reserved, behind) =
+            (StoreKeys.Value(prefix, ReservedKeys.Prefix), StoreKeys.Value(prefix, ReservedKeys.Range.To!.Value.Span));
+        var ranges = new[] { (First: first, End: Least(end, reserved)), (First: Greatest(first, behind), End: end) }
+            .Where(range => range.First.AsSpan().SequenceCompareTo(range.End) < 0);
         return scan.Descending ? ranges.Reverse() : ranges;
     }
 
@@ -134,8 +141,8 @@ internal static class ShardScan
     private static IEnumerable<(ListedShard Shard, Key Key, ReadOnlyMemory<byte> Row)> Merged(
         Scan scan, ListedShard[] shards, int rowBytesMax, IStoreSnapshot snapshot)
     {
-        // Few shards have more than their share and twice its deviation. One more row shows where a shard goes on.
-        // With more shards than wanted rows, the first row of most shards is already beyond the page.
+        // Few shards hold more than their share of the page plus two standard deviations. One more row shows where a
+        // shard continues. With more shards than wanted rows, the first row of most shards is already beyond the page.
         var wanted = scan.Content == ScanContent.Count ? CountMax : scan.Limit;
         var share = (double)wanted / shards.Length;
         var rowsExpected = share < 1 ? 1 : Math.Min(wanted, (int)Math.Ceiling(share + (2 * Math.Sqrt(share)))) + 1;
@@ -177,13 +184,15 @@ internal static class ShardScan
         }
     }
 
-    /// <summary>A key that is still shown has at least a millisecond left, so that a put accepts the time.</summary>
+    /// <summary>Returns a key's remaining TTL, or null if it has none. A key that is still listed has at least a
+    /// millisecond left, so that a put accepts the TTL.</summary>
     public static TimeSpan? TimeLeft(LogTime? expiry, LogTime now) => expiry is { } at
         ? TimeSpan.FromMilliseconds(
             Math.Clamp(at.UnixMilliseconds - now.UnixMilliseconds, 1, (long)ExpiryBounds.Max.TotalMilliseconds))
         : null;
 
-    /// <summary>Stored keys, the second one outside.</summary>
+    /// <summary>Returns the scan's range as keys of the store. The first is inclusive and the end is
+    /// exclusive.</summary>
     private static (byte[] First, byte[] End) Bounds(Scan scan, byte[] prefix)
     {
         var first = scan.Range.From is { } from ? StoreKeys.Value(prefix, from.Span) : prefix;
@@ -193,14 +202,16 @@ internal static class ShardScan
             return (first, end);
         }
 
-        // No key lies between one and the same with a zero behind it.
+        // Appending a zero byte gives the smallest key after a given key.
         var stored = StoreKeys.Value(prefix, after.Span);
         return scan.Descending
             ? (first, Least(stored, end))
             : (Greatest([.. stored, 0], first), end);
     }
 
-    private static byte[] Least(byte[] left, byte[] right) => left.AsSpan().SequenceCompareTo(right) <= 0 ? left : right;
+    private static byte[] Least(byte[] left, byte[] right) =>
+        left.AsSpan().SequenceCompareTo(right) <= 0 ? left : right;
 
-    private static byte[] Greatest(byte[] left, byte[] right) => left.AsSpan().SequenceCompareTo(right) >= 0 ? left : right;
+    private static byte[] Greatest(byte[] left, byte[] right) =>
+        left.AsSpan().SequenceCompareTo(right) >= 0 ? left : right;
 }

@@ -25,21 +25,22 @@ namespace ShardedKv.Engine.Scans;
 /// <param name="level">The cluster's feature level.</param>
 internal sealed class ScanCoordinator(Scan scan, int level) : Coordinator
 {
-    /// <summary>Even if there are many shards.</summary>
+    /// <summary>A part may return at least this many bytes, however many shards there are.</summary>
     private const int ShardBytesMin = 64 * 1024;
 
-    /// <summary>A scan concerns either one shard or all of them, so their parts depend only on the configuration.
-    /// </summary>
+    /// <summary>Caches the shards of each part of a scan over all shards. A scan concerns either one shard or all of
+    /// them, so this grouping depends only on the configuration.</summary>
     private static readonly ConditionalWeakTable<Configuration, ShardAssignment[][]> ShardsOfGroups = [];
 
-    private readonly Comparison<Key> order = scan.Descending ? static (a, b) => b.CompareTo(a) : static (a, b) => a.CompareTo(b);
+    private readonly Comparison<Key> order =
+        scan.Descending ? static (a, b) => b.CompareTo(a) : static (a, b) => a.CompareTo(b);
     private readonly List<ShardAssignment[]> asked = [];
     private readonly List<Scanned?> parts = [];
     private readonly List<ShardMark> marks = [];
     private readonly LookupRange? lookup = LookupRange.Of(scan);
 
-    /// <summary>The values that a lookup's index does not cover. They come before the other rows of the answer.
-    /// </summary>
+    /// <summary>The values that a lookup's index does not cover. They come before the other rows of the
+    /// reply.</summary>
     private readonly List<ScannedRow> uncovered = [];
     private int shardCount;
     private long count;
@@ -74,7 +75,7 @@ internal sealed class ScanCoordinator(Scan scan, int level) : Coordinator
 
         if (reply is not Scanned shown)
         {
-            // A scan without one shard's keys would pass for a whole one.
+            // The whole scan fails, because a page that lacks one shard's keys would look complete.
             failed ??= reply;
             return null;
         }
@@ -105,7 +106,7 @@ internal sealed class ScanCoordinator(Scan scan, int level) : Coordinator
             return RequestFor(asked[part], next);
         }
 
-        // The shards of a large count go on side by side.
+        // A large count continues with one request for each shard, so that the shards count in parallel.
         AskEachShard(part, next);
         return null;
     }
@@ -143,8 +144,8 @@ internal sealed class ScanCoordinator(Scan scan, int level) : Coordinator
     {
         var share = (double)scan.Limit * shards.Length / shardCount;
 
-        // Four times the deviation of a share: one part in some thousands has more.
-        // A lookup has a smaller margin, because each of its rows costs a read of the value.
+        // The margin is four standard deviations of a share, which only one part in some thousands exceeds. A lookup
+        // has a smaller margin, because each of its rows costs a read of the value.
         var margin = (lookup is null ? 4 : 1) * (Math.Sqrt(share) + 1);
         var limit = Math.Min(scan.Limit, (int)Math.Ceiling(share + margin));
         var bytesMax = lookup is null
@@ -159,12 +160,15 @@ internal sealed class ScanCoordinator(Scan scan, int level) : Coordinator
 
     private static long BytesOf(ScannedRow row) => row.Key.Memory.Length + row.Value.Length;
 
+    /// <summary>Bounds the memory of the replies held, by dropping the rows that cannot fit into the final
+    /// page.</summary>
     private void DropRowsBeyondAnswer()
     {
         held = 0;
         Key last = default;
         var rows = parts.OfType<Scanned>().SelectMany(part => part.Rows);
-        foreach (var row in rows.OrderBy(row => row.Key, Comparer<Key>.Create(order)).TakeWhile(_ => held < Scan.BytesMax))
+        foreach (var row in rows.OrderBy(row => row.Key, Comparer<Key>.Create(order))
+            .TakeWhile(_ => held < Scan.BytesMax))
         {
             (held, last) = (held + BytesOf(row), row.Key);
         }
@@ -186,7 +190,7 @@ internal sealed class ScanCoordinator(Scan scan, int level) : Coordinator
             return new Scanned([], count, null) { Seen = seen };
         }
 
-        // What is known of all shards reaches to the first place where one of them has ended for a bound.
+        // The merged rows are complete only up to the first key at which a part stopped because of a limit.
         Key? known = null;
         foreach (var part in parts)
         {
@@ -204,7 +208,8 @@ internal sealed class ScanCoordinator(Scan scan, int level) : Coordinator
 
         var rows = ImmutableArray.CreateBuilder<ScannedRow>(Math.Min(scan.Limit, parts.Sum(part => part!.Rows.Length)));
         var bytes = 0;
-        while (HasRoom() && heads.TryPeek(out var place, out var least) && (known is not { } last || order(least, last) <= 0))
+        while (HasRoom() && heads.TryPeek(out var place, out var least)
+            && (known is not { } last || order(least, last) <= 0))
         {
             var shown = parts[place.Part]!.Rows;
             var row = shown[place.Row];
@@ -220,7 +225,8 @@ internal sealed class ScanCoordinator(Scan scan, int level) : Coordinator
             }
         }
 
-        // With room left, all that is known is shown. That may be nothing, where a shard has passed over hidden keys only: the next answer goes on behind them.
+        // If the page is not full, it has all rows that are known to be complete. There may be none, if a shard only
+        // skipped expired keys. The next page then continues after those keys.
         var next = HasRoom() ? known : known is null && heads.Count == 0 ? null : rows[^1].Key;
         rows.InsertRange(0, [.. uncovered]);
         var taken = rows.Count;
