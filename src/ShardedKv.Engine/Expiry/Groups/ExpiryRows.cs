@@ -6,27 +6,43 @@ using ShardedKv.Engine.Store;
 
 namespace ShardedKv.Engine.Expiry;
 
-/// <summary>The values of one generation, or its locks, and beside them a row for each that expires, in the order of their times: so that those that are over are found without a search.
-/// Every such row is written through here.</summary>
-/// <remarks>The rows by time follow from the values alone. A copy of a shard leaves them out, makes them anew at its target, and has the same hash. Rejected: rows that are
-/// judged only when their time comes. They would cost a write no look at what it replaces, and a key that is renewed each second for an hour would have 3,600 of them.
-/// A shard without a key that expires is spared that look.</remarks>
-/// <param name="start">No row lies before it; null: there is none.</param>
+/// <summary>
+/// Writes the values, or the named locks, of one shard generation, and maintains their expiry index. The index has one
+/// row for each key with a TTL, ordered by expiry time, so expired keys are found without a full scan.
+/// </summary>
+/// <remarks>
+/// Every write of such a value or lock must go through this class, or the index becomes wrong. The thread that applies
+/// log entries calls <see cref="Put"/> and <see cref="Delete"/>, and then <see cref="Flush"/> at the end of each entry.
+/// <see cref="Over"/> may be called from any thread.
+/// <para>The index is derived from the values alone. A copy of a shard therefore omits it, rebuilds it at the target,
+/// and has the same hash.</para>
+/// <para>Each write reads the row that it replaces, to delete that row's index entry. A shard without expiring keys
+/// skips this read. The alternative, to leave stale entries until their time comes, would save the read, but a key that
+/// is renewed every second for an hour would then have 3,600 entries.</para>
+/// </remarks>
+/// <param name="start">A lower bound for the keys of the index rows, or null if the index is empty.</param>
 internal sealed class ExpiryRows(byte[] prefix, byte[]? start = null)
 {
     private static readonly byte[] Row = [1];
 
-    // Where the first row is. Within an entry it may be too early.
+    // The key of the first index row. While an entry is being applied, it is only a lower bound.
     private volatile byte[]? start = start;
     private bool isFirstGone;
 
-    /// <summary>When the first of them expires, in the shard's time; null: none does. Within an entry it may be too early.</summary>
+    /// <summary>
+    /// The earliest expiry time, in the shard's time, or null if no key expires. While an entry is being applied, it is
+    /// only a lower bound.
+    /// </summary>
     public LogTime? First => start is { } row ? StoreKeys.ExpiryTimeOf(row) : null;
 
-    /// <summary>To look through all of a snapshot, of which no more is known.</summary>
+    /// <summary>
+    /// Creates an instance that scans the whole index, for a snapshot whose first index row is unknown.
+    /// </summary>
     public static ExpiryRows Whole(byte[] prefix) => new(prefix, prefix);
 
-    /// <summary>For writes that may have to be undone.</summary>
+    /// <summary>
+    /// The state in memory, which a caller saves and restores around writes that it may have to undo.
+    /// </summary>
     public (byte[]? Start, bool IsFirstGone) Saved
     {
         get => (start, isFirstGone);
@@ -42,19 +58,24 @@ internal sealed class ExpiryRows(byte[] prefix, byte[]? start = null)
         }
     }
 
-    /// <summary>Keys whose time has come, in the order of their times. From any thread: it may miss one that is written meanwhile.</summary>
-    /// <param name="time">The shard's.</param>
+    /// <summary>
+    /// Lists the keys that have expired by <paramref name="time"/>, oldest first. Any thread may call it, but it can
+    /// miss a key that is written concurrently.
+    /// </summary>
+    /// <param name="time">The shard's time.</param>
     public IEnumerable<Key> Over(LogTime time, IStoreSnapshot snapshot)
     {
-        // Before the first there are thousands of deleted rows while keys are removed, and each look would pass them one by one.
+        // The scan starts at the first live row. While keys are being removed, thousands of tombstones precede that
+        // row, and every scan would otherwise step over them one by one.
         var end = StoreKeys.Expiry(prefix, time.After(1), default);
         return start is { } first && first.AsSpan().SequenceCompareTo(end) < 0
             ? snapshot.Scan(first, end).Select(row => Key.Of(StoreKeys.ExpiringKeyOf(row.Key).ToArray()))
             : [];
     }
 
-    /// <param name="stored">A value's key as it is stored.</param>
-    /// <param name="row">As <see cref="ValueRow"/>.</param>
+    /// <summary>Writes a row and updates its entry in the index.</summary>
+    /// <param name="stored">The row's key in the store.</param>
+    /// <param name="row">The row, in the format of <see cref="ValueRow"/>.</param>
     public void Put(byte[] stored, byte[] row, ApplyScope scope)
     {
         Forget(stored, scope);
@@ -74,10 +95,10 @@ internal sealed class ExpiryRows(byte[] prefix, byte[]? start = null)
         scope.Batch.Delete(stored);
     }
 
-    /// <summary>All rows of the generation are dropped.</summary>
+    /// <summary>Resets the state in memory. Call it when all rows of the generation are dropped.</summary>
     public void Clear() => (start, isFirstGone) = (null, false);
 
-    /// <summary>Ends an entry.</summary>
+    /// <summary>Finds the new first index row if the old one was deleted. Call it at the end of a log entry.</summary>
     public void Flush(ApplyScope scope)
     {
         if (isFirstGone)
@@ -98,7 +119,8 @@ internal sealed class ExpiryRows(byte[] prefix, byte[]? start = null)
         }
     }
 
-    /// <param name="from">Nothing is left before it.</param>
+    /// <summary>Finds the first index row that remains after the batch, or null if none does.</summary>
+    /// <param name="from">A key before which no index row remains.</param>
     private byte[]? FirstLeft(byte[] from, ApplyScope scope)
     {
         byte[]? first = null;
@@ -113,7 +135,8 @@ internal sealed class ExpiryRows(byte[] prefix, byte[]? start = null)
 
         foreach (var write in scope.Batch)
         {
-            if (write.Value is not null && write.Key.AsSpan().StartsWith(prefix) && (first is null || write.Key.AsSpan().SequenceCompareTo(first) < 0))
+            if (write.Value is not null && write.Key.AsSpan().StartsWith(prefix)
+                && (first is null || write.Key.AsSpan().SequenceCompareTo(first) < 0))
             {
                 first = write.Key;
             }

@@ -10,24 +10,30 @@ using ShardedKv.Engine.Transactions;
 
 namespace ShardedKv.Engine.Expiry;
 
-/// <summary>When a key that expires is there, for readers and writers.</summary>
+/// <summary>Decides whether a key with a TTL still exists, for reads and for writes.</summary>
 /// <remarks>
-/// Its time is its shard's own, which goes forward with the log and along with the shard (<see cref="ShardGeneration.TimeAt"/>): never early, whoever leads. The log says when
-/// a key is over, and no clock. From the first entry on whose time has come to the key's, nobody finds it in this state or a later one. Its row goes with a revision of its
-/// own: by <see cref="RemoveExpired"/>, which the leader logs within a tick, or just before the next write of the key.
-/// <para>In between, replicas at one revision can differ in whether the key is there. So who is told that it is gone is told the revision after it, too: whoever has that
-/// revision has that time.</para>
-/// <para>Where a clock says that the time has come and the log does not yet, nobody is told either: another leader's clock may be later, and would show the key again. The reader
-/// asks again, some milliseconds later. Only an eventual read, which promises no order, is answered by that clock.</para>
+/// Expiry uses the shard's own time, which advances with the log and moves with the shard
+/// (<see cref="ShardGeneration.TimeAt"/>). The log decides when a key expires, not a clock, so no key expires early,
+/// whichever replica leads. From the first entry whose time reaches the expiry time, no request finds the key. Deleting
+/// its row takes a revision. That happens through <see cref="RemoveExpired"/>, which the leader proposes within a tick,
+/// or just before the next write of the key.
+/// <para>Until the row is deleted, two replicas at the same revision can disagree on whether the key exists. A reply
+/// that reports the key as expired therefore carries the next revision. Any replica that has that revision has also
+/// reached the expiry time.</para>
+/// <para>If the key has expired by the replica's clock but not yet by the log, the read gets <see cref="Busy"/> and is
+/// retried some milliseconds later. Another leader's clock may be behind, and would show the key again. Only an
+/// eventual read, which promises no order, is answered by the clock.</para>
 /// </remarks>
 internal static class ExpiryRules
 {
     private static readonly TimeSpan UntilLogged = TimeSpan.FromMilliseconds(10);
 
-    /// <param name="logged">The shard's time in the state that the row is of.</param>
+    /// <summary>Answers a read of a row that has an expiry time.</summary>
+    /// <param name="logged">The shard's time in the state from which the row was read.</param>
     /// <param name="now">The shard's time by the replica's clock.</param>
-    /// <param name="revision">The shard's in that state.</param>
-    public static KvReply Read(ReadOnlyMemory<byte> row, ReadTier tier, LogTime logged, LogTime now, ShardId shard, Revision revision)
+    /// <param name="revision">The shard's revision in that state.</param>
+    public static KvReply Read(
+        ReadOnlyMemory<byte> row, ReadTier tier, LogTime logged, LogTime now, ShardId shard, Revision revision)
     {
         var expiry = ValueRow.ExpiryOf(row)!.Value;
         if (expiry <= logged)
@@ -43,7 +49,10 @@ internal static class ExpiryRules
         return Present(row, LogTime.Max(logged, now), shard, revision);
     }
 
-    /// <summary>A key that has not expired. While a transaction has locked it, its time may have passed.</summary>
+    /// <summary>
+    /// Builds the reply for a key that counts as present. While a transaction has locked the key, its expiry time may
+    /// already have passed.
+    /// </summary>
     /// <param name="now">The shard's time.</param>
     public static Found Present(ReadOnlyMemory<byte> row, LogTime now, ShardId shard, Revision revision)
     {
@@ -55,10 +64,10 @@ internal static class ExpiryRules
         };
     }
 
-    /// <summary>Before a write looks at its key.</summary>
-    /// <param name="stored">The key of its row.</param>
-    /// <param name="time">The shard's.</param>
-    /// <returns>True: its time had passed, and the row is gone.</returns>
+    /// <summary>Deletes a key's row if it has expired. Every write calls this before it reads its key.</summary>
+    /// <param name="stored">The row's key in the store.</param>
+    /// <param name="time">The shard's time.</param>
+    /// <returns>True if the row was deleted.</returns>
     public static bool Remove(byte[] stored, ShardGeneration shard, LogTime time, ApplyScope scope)
     {
         if (!(shard.Values.First <= time) || !scope.TryGet(stored, out var row) || !(ValueRow.ExpiryOf(row) <= time))
@@ -82,12 +91,13 @@ internal static class ExpiryRules
         var passed = ImmutableArray.CreateBuilder<ShardId>();
         foreach (var key in command.Keys)
         {
-            if (state.Ownership.Find(RoutingKey.Of(key.Span, state.Limits.Hashing)) is var place and >= 0 && RemoveValue(key, state.Serving[place], state, scope))
+            if (state.Ownership.Find(RoutingKey.Of(key.Span, state.Limits.Hashing)) is var place and >= 0
+                && RemoveValue(key, state.Serving[place], state, scope))
             {
                 removed.Add(key);
             }
 
-            // A lock that was only heard of lies in whichever shard has heard of it.
+            // Any shard can have a row for this lock, because a shard remembers the fencing tokens it has seen.
             foreach (var shard in state.Serving)
             {
                 var before = shard.Revision;
@@ -104,8 +114,9 @@ internal static class ExpiryRules
 
     private static bool RemoveValue(Key key, ShardGeneration shard, GroupState state, ApplyScope scope)
     {
-        // A transaction that has found it there may count on it.
-        if (shard.Transactions.IsLocked(key.Span) || !Remove(StoreKeys.Value(shard.ValuePrefix, key.Span), shard, shard.TimeAt(state.LogTime), scope))
+        // A prepared transaction that has locked the key may rely on its presence.
+        if (shard.Transactions.IsLocked(key.Span)
+            || !Remove(StoreKeys.Value(shard.ValuePrefix, key.Span), shard, shard.TimeAt(state.LogTime), scope))
         {
             return false;
         }
@@ -114,9 +125,13 @@ internal static class ExpiryRules
         return true;
     }
 
-    /// <summary>Keys and locks of these shards that are over, the oldest of each shard first; as many as one command takes.</summary>
+    /// <summary>
+    /// Lists expired keys and locks of these shards, up to the limits of one <see cref="RemoveExpired"/> command. The
+    /// keys of each shard come oldest first.
+    /// </summary>
     /// <param name="now">The group's log time.</param>
-    public static ImmutableArray<Key> Find(ImmutableArray<OwnedShard> shards, LogTime now, int keysMax, IStoreSnapshot snapshot)
+    public static ImmutableArray<Key> Find(
+        ImmutableArray<OwnedShard> shards, LogTime now, int keysMax, IStoreSnapshot snapshot)
     {
         var keys = ImmutableArray.CreateBuilder<Key>();
         var bytes = 0;
@@ -129,7 +144,9 @@ internal static class ExpiryRules
             foreach (var key in values.Concat(shard.ExpiringLocks.Over(time, snapshot)))
             {
                 bytes += key.Memory.Length;
-                if (keys.Count > 0 && (keys.Count >= keysMax || keys.Count == RemoveExpired.KeysMax || bytes > RemoveExpired.KeyBytesMax))
+                if (keys.Count > 0
+                    && (keys.Count >= keysMax || keys.Count == RemoveExpired.KeysMax
+                        || bytes > RemoveExpired.KeyBytesMax))
                 {
                     return keys.ToImmutable();
                 }

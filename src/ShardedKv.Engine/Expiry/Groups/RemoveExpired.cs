@@ -8,14 +8,17 @@ using ShardedKv.Engine.Formats;
 
 namespace ShardedKv.Engine.Expiry;
 
-/// <summary>A group's own command: these keys are to go if their time has passed, and locks of these names to pass on. It names them, so that the log itself says what an entry changed.</summary>
-/// <param name="Keys">Of any of the group's shards, each once.</param>
+/// <summary>
+/// An internal command of a group. It deletes these keys if they have expired, and passes expired locks with these
+/// names to their next waiters. It lists the keys so that the log shows what each entry changed.
+/// </summary>
+/// <param name="Keys">The keys and lock names, which may belong to any of the group's shards.</param>
 internal sealed record RemoveExpired(ImmutableArray<Key> Keys)
 {
-    /// <summary>In one command.</summary>
+    /// <summary>The most keys in one command.</summary>
     public const int KeysMax = 1_024;
 
-    /// <summary>Of the keys in one command, when there is more than one.</summary>
+    /// <summary>The limit on the total size of a command's keys. A command with a single key may exceed it.</summary>
     public const int KeyBytesMax = 64 * 1024;
 
     public const int Field = GroupCommandMessage.RemoveExpiredFieldNumber;
@@ -27,9 +30,9 @@ internal sealed record RemoveExpired(ImmutableArray<Key> Keys)
         RemoveExpired = new() { Keys = { Keys.Select(key => UnsafeByteOperations.UnsafeWrap(key.Memory)) } },
     }.ToByteArray();
 
-    /// <summary>Keys are slices of <paramref name="bytes"/>.</summary>
+    /// <summary>Decodes the command. Its keys are slices of <paramref name="bytes"/>.</summary>
     /// <param name="bytes">The nested message.</param>
-    /// <exception cref="CoreFormatException">Something in it is no key.</exception>
+    /// <exception cref="CoreFormatException">A key is empty or too long.</exception>
     public static RemoveExpired Decode(ReadOnlyMemory<byte> bytes)
     {
         var keys = ImmutableArray.CreateBuilder<Key>();
@@ -45,13 +48,16 @@ internal sealed record RemoveExpired(ImmutableArray<Key> Keys)
 }
 
 /// <summary>The answer to a <see cref="RemoveExpired"/>.</summary>
-/// <param name="Keys">Those that went, in their order; each took a revision of its shard.</param>
+/// <param name="Keys">The keys that were deleted, in order. Each deletion took a revision of its shard.</param>
 internal sealed record ExpiredRemoved(ImmutableArray<Key> Keys) : GroupReply
 {
-    /// <summary>The shard of each lock that has passed on, which took a revision of it, after those of the keys.</summary>
+    /// <summary>
+    /// The shard of each lock that passed to a waiter. Each such grant took a revision of that shard.
+    /// </summary>
     public ImmutableArray<ShardId> PassedLocks { get; init; } = [];
 
-    public bool Equals(ExpiredRemoved? other) => other is not null && Keys.SequenceEqual(other.Keys) && PassedLocks.SequenceEqual(other.PassedLocks);
+    public bool Equals(ExpiredRemoved? other) =>
+        other is not null && Keys.SequenceEqual(other.Keys) && PassedLocks.SequenceEqual(other.PassedLocks);
 
     public override int GetHashCode() => Keys.Length;
 }

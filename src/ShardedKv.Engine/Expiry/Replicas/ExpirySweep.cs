@@ -6,23 +6,39 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Expiry;
 
-/// <summary>Has a group's log say which keys have expired, at the replica that leads: looks for them once their time has come, a portion at a time, and for the next as soon as that one
-/// is applied.</summary>
-/// <remarks>Clients' writes wait behind a portion. How long it takes depends on the values' sizes, which nobody knows before, and on what else the machine does. So the first one is
-/// small, and each says how large the next may be. On a busy machine even small portions are slow, and clients would put keys faster than they go: once removals are late, they get
-/// more time.</remarks>
+/// <summary>
+/// Decides when a group's leader searches for expired keys, and how many it removes with one log entry.
+/// </summary>
+/// <remarks>
+/// <c>GroupReplica</c> owns the sweep and makes all calls. A cycle begins when <see cref="Tick"/> or <see cref="Next"/>
+/// returns a <see cref="FindExpired"/>. <see cref="Found"/> reports the search's result, and <see cref="Committed"/>
+/// and <see cref="Applied"/>, or else <see cref="Lost"/>, follow for the proposal. At most one batch of keys is in
+/// progress at a time.
+/// <para>Clients' writes wait behind a batch. Its duration depends on the sizes of the values, which are not known in
+/// advance, and on the machine's load. The first batch is therefore small, and the next one is doubled or halved
+/// according to how long the last one took. On a busy machine even small batches are slow, and clients could add keys
+/// faster than they are removed. So a batch may take longer once removals are late.</para>
+/// </remarks>
 internal sealed class ExpirySweep
 {
-    /// <summary>Keys in the first portion, and in the smallest.</summary>
+    /// <summary>The number of keys in the first batch, which is also the smallest batch size.</summary>
     public const int KeysMin = 16;
 
-    /// <summary>From the commit of a portion until it is applied. After less the next one is larger, after more it is smaller and waits for a tick.</summary>
+    /// <summary>
+    /// The target time from a batch's commit until it is applied. After a faster batch the next one is larger. After a
+    /// slower batch the next one is smaller, and waits for a tick.
+    /// </summary>
     public static readonly TimeSpan AppliedWithin = TimeSpan.FromMilliseconds(5);
 
-    /// <summary>The same while the first key has been over for <see cref="LateAfter"/>.</summary>
+    /// <summary>
+    /// Replaces <see cref="AppliedWithin"/> while the oldest key expired at least <see cref="LateAfter"/> ago.
+    /// </summary>
     public static readonly TimeSpan AppliedWithinWhenLate = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Leaves time to catch up within the second in which a key is to be removed.</summary>
+    /// <summary>
+    /// The delay at which removals count as late. It leaves time to catch up, since a key should be removed within a
+    /// second of its expiry.
+    /// </summary>
     public static readonly TimeSpan LateAfter = TimeSpan.FromMilliseconds(200);
 
     private bool isLate;
@@ -35,8 +51,8 @@ internal sealed class ExpirySweep
 
     private bool IsUnderWay => isLooking || proposed is not null || applied < awaited;
 
-    /// <param name="first">When the first key expires, as of the newest applied entry; null: none does.</param>
-    /// <returns>Null: there is nothing to look for, or not now.</returns>
+    /// <param name="first">The earliest expiry time as of the last applied entry, or null if no key expires.</param>
+    /// <returns>The search to start, or null if none is due or none can start now.</returns>
     public FindExpired? Tick(bool leads, LogTime? now, LogTime? first)
     {
         isLate = now?.UnixMilliseconds - first?.UnixMilliseconds >= LateAfter.TotalMilliseconds;
@@ -49,8 +65,10 @@ internal sealed class ExpirySweep
         return null;
     }
 
-    /// <summary>Without asking when the first key expires, which only a tick says.</summary>
-    /// <returns>Null: not now.</returns>
+    /// <summary>
+    /// Starts a search without checking the earliest expiry time, which is only passed to <see cref="Tick"/>.
+    /// </summary>
+    /// <returns>Null if this replica does not lead, a batch is in progress, or the log time is unknown.</returns>
     public FindExpired? Next(bool leads, LogTime? now)
     {
         if (!leads || IsUnderWay || now is not { } time)
@@ -62,14 +80,16 @@ internal sealed class ExpirySweep
         return new FindExpired(time, keys);
     }
 
-    /// <summary>Ends a look.</summary>
-    /// <param name="removal">What came of it and is proposed; null: nothing.</param>
+    /// <summary>Call when a search has ended.</summary>
+    /// <param name="removal">The tag of the proposed removal, or null if nothing was proposed.</param>
     public void Found(ProposalTag? removal) => (isLooking, proposed) = (false, removal);
 
-    /// <summary>It is not in the log, or its fate is not known: the next look finds what is left.</summary>
+    /// <summary>
+    /// Call when a proposal has failed or its outcome is unknown. The next search finds what is left.
+    /// </summary>
     public void Lost(ProposalTag tag) => proposed = proposed == tag ? null : proposed;
 
-    /// <summary>An entry is committed and will be applied.</summary>
+    /// <summary>Call when an entry is committed and about to be applied.</summary>
     public void Committed(ImmutableArray<ProposalTag> tags, LogIndex index, MonotonicTime now)
     {
         if (proposed is { } tag && tags.Contains(tag))
@@ -78,7 +98,8 @@ internal sealed class ExpirySweep
         }
     }
 
-    /// <returns>True: a portion is among them that took little time, and the next one need not wait for a tick.</returns>
+    /// <summary>Call when the entries up to <paramref name="index"/> have been applied.</summary>
+    /// <returns>True if they included a batch that was fast, so that the next one need not wait for a tick.</returns>
     public bool Applied(LogIndex index, MonotonicTime now)
     {
         var isPortion = applied < awaited && index >= awaited;
@@ -88,13 +109,17 @@ internal sealed class ExpirySweep
             return false;
         }
 
-        var isQuick = now.Milliseconds - committed.Milliseconds <= (isLate ? AppliedWithinWhenLate : AppliedWithin).TotalMilliseconds;
+        var isQuick = now.Milliseconds - committed.Milliseconds
+            <= (isLate ? AppliedWithinWhenLate : AppliedWithin).TotalMilliseconds;
         keys = isQuick ? Math.Min(keys * 2, RemoveExpired.KeysMax) : Math.Max(keys / 2, KeysMin);
         return isQuick;
     }
 }
 
-/// <summary>Look which keys have expired (ShardGroupMachine.FindExpired), in the store as it is now or later; then tell ExpiredFound.</summary>
+/// <summary>
+/// Asks the replica's host to search for expired keys with <c>ShardGroupMachine.FindExpired</c>, in the current state
+/// of the store or a later one. The host reports the result to <c>GroupReplica.ExpiredFound</c>.
+/// </summary>
 /// <param name="Now">The group's log time.</param>
-/// <param name="KeysMax">As many at most.</param>
+/// <param name="KeysMax">The most keys to return.</param>
 internal sealed record FindExpired(LogTime Now, int KeysMax) : LifeEffect;

@@ -3,13 +3,17 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Failover;
 
-/// <summary>Chooses whom to give up when members all reach the store, but not each other. Akka.Cluster can neither
-/// deliver their messages nor change its members until one end of each broken link is gone.</summary>
-/// <remarks>The member with the most broken links is refused its renewals, and is then declared dead like any other.
-/// One member is chosen at a time.</remarks>
+/// <summary>
+/// Chooses which member to evict when all members reach the store, but some cannot reach each other. Akka.Cluster can
+/// neither deliver their messages nor change its membership until one end of each broken link is gone.
+/// </summary>
+/// <remarks>
+/// The keeper refuses the renewals of the member with the most broken links, which is then declared dead like any other
+/// member whose lease has expired. One member is chosen at a time.
+/// </remarks>
 internal sealed class CutOffMembers
 {
-    /// <summary>If no verdict has followed by then, the member may renew again.</summary>
+    /// <summary>If the member has not been declared dead within this time, it may renew its lease again.</summary>
     private const long RefusalMillisecondsMax = FailoverTimes.TimeoutMax + 10_000;
 
     private readonly Dictionary<(MemberId From, MemberId To), (MonotonicTime First, MonotonicTime Last)> broken = [];
@@ -19,12 +23,16 @@ internal sealed class CutOffMembers
         refused is var (chosen, since) && chosen == member
             && now.Milliseconds - since.Milliseconds < RefusalMillisecondsMax;
 
-    /// <summary>A member that is dead may hear so.</summary>
+    /// <summary>Stops refusing a member once it has been declared dead, so that its next renewal tells it so.</summary>
     public void Follow(VerdictRecord record) =>
         refused = refused is var (member, _) && record.On(member) is null ? refused : null;
 
+    /// <summary>
+    /// Records the broken links that these renewals report, and chooses a member if a link has been broken for
+    /// <see cref="FailoverTimes.CutOffHearing"/>.
+    /// </summary>
     /// <param name="isHolder">Whether a member is renewing its lease.</param>
-    /// <param name="isReadOnly">Whether a member is on a read-only node. Such members are given up first.</param>
+    /// <param name="isReadOnly">Whether a member is on a read-only node. Such members are evicted first.</param>
     public void Hear(
         List<RenewalMessage> granted, Func<MemberId, bool> isHolder, Func<MemberId, bool> isReadOnly, MonotonicTime now)
     {

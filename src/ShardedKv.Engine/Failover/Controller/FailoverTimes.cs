@@ -1,41 +1,50 @@
 namespace ShardedKv.Engine.Failover;
 
-/// <summary>The times of the membership protocol, in milliseconds, that are not settings.</summary>
+/// <summary>Defines the fixed intervals and timeouts of the membership protocol, in milliseconds.</summary>
 internal static class FailoverTimes
 {
     public const long TimeoutMin = 1_000;
 
-    /// <summary>This is also the time that a member is given if its own timeout is not known.</summary>
+    /// <summary>The longest lease timeout. It is also assumed for a member whose own timeout is unknown.</summary>
     public const long TimeoutMax = 30_000;
 
     public const long RenewalInterval = 200;
 
-    /// <summary>The keeper names a member as a holder for this long after a renewal.</summary>
+    /// <summary>The keeper lists a member as a lease holder for this long after its last renewal.</summary>
     public const long Fresh = 3 * RenewalInterval;
 
-    /// <summary>If no renewal was confirmed for longer, the keeper may have been paused or without a majority. It
-    /// cannot blame the members for that time, and begins all leases anew.</summary>
+    /// <summary>
+    /// The longest gap between two confirmed reads of the keeper. After a longer gap the keeper may have been paused or
+    /// without a quorum. It cannot blame the members for that time, so it restarts all lease timeouts.
+    /// </summary>
     public const long KeeperGapMax = 700;
 
-    /// <summary>The keeper's read may have to wait for another read's round before it gets its own.</summary>
+    /// <summary>
+    /// The round trips to which <see cref="KeeperGapMax"/> is fitted on a slow network. The keeper's read may have to
+    /// wait for another read's confirmation round before its own begins.
+    /// </summary>
     public const int KeeperGapRoundTrips = 3;
 
-    /// <summary>After its own lease has run out, a member assumes for this long that the others have the same trouble.
-    /// It then suspects only those that it cannot reach itself.</summary>
+    /// <summary>
+    /// After its own lease has expired, a member assumes for this long that the others have the same problem. Meanwhile
+    /// it suspects only the members that it cannot reach itself.
+    /// </summary>
     public const long Leniency = 30_000;
 
-    /// <summary>All ends of the broken links get this long to report them, before the keeper chooses whom to give up.
-    /// </summary>
+    /// <summary>How long the keeper collects reports of broken links before it chooses a member to evict.</summary>
     public const long CutOffHearing = 2_000;
 
-    /// <summary>How much of the time without a leader counts toward a member's timeout. Two fifths of the timeout are
-    /// always left for reaching the new keeper, and all of it after an outage in which every lease has run out.
+    /// <summary>
+    /// Returns how much of the time without a leader counts toward a member's timeout. The member always keeps two
+    /// fifths of its timeout to reach the new keeper, and all of it after an outage in which every lease expired.
     /// </summary>
     public static long CountedOfGap(long gap, long timeout) =>
         gap < Validity(timeout) ? Math.Min(gap, timeout * 3 / 5) : 0;
 
-    /// <summary>The member stops a tenth early, which allows for clocks that run at different rates, and gives its
-    /// actors time to stop.</summary>
+    /// <summary>
+    /// Returns how long a member may use its lease. The member stops a tenth of the timeout early, which allows for
+    /// clock drift and gives its actors time to stop.
+    /// </summary>
     public static long Validity(long timeout) => timeout - (timeout / 10);
 
     /// <summary>The longest round trip at which a member keeps its lease. A renewal is answered after up to three round

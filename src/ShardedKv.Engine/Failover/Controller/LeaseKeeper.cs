@@ -7,27 +7,33 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Failover;
 
-/// <summary>Grants the members' leases where the meta group is led, and declares those dead whose leases have run out.
+/// <summary>
+/// Grants membership leases on the meta group's leader, and declares members dead whose leases have expired. A
+/// "verdict" is the committed decision that a member is dead.
 /// </summary>
 /// <remarks>
-/// Renewals are not logged. They are granted after a linearizable read, begun after they arrived, has shown this keeper
-/// in the <see cref="VerdictRecord"/>. A successor first writes itself into that record, and counts every lease from
-/// then on, so it outwaits all earlier grants. The time before its election, in which its predecessor could confirm no
-/// read, counts too. A verdict replaces the version that was read, so that of a deposed keeper changes nothing. The
-/// keeper does not know who the members are: they name each other as suspects.
-/// <para>The successor's write stands in for its first read (<see cref="Elected"/>), so members are answered one round
-/// trip after the election.</para>
+/// Renewals are not logged. The keeper grants a renewal only after a linearizable read, begun after the renewal
+/// arrived, has shown that the <see cref="VerdictRecord"/> names this keeper. A successor first writes itself into the
+/// record and counts every lease from then on, so all earlier grants expire before it declares anybody dead. Part of
+/// the time before its election counts too, because its predecessor could confirm no read then.
+/// <para>Every change is a compare-and-swap on the record's version, so a deposed keeper's verdict has no effect. The
+/// keeper has no list of members. It declares a member dead only if another member names it as a suspect.</para>
+/// <para><c>FailoverActor</c> makes all calls, so the class needs no locks. It passes each renewal to
+/// <see cref="Heard"/>, starts the read that <see cref="BeginRead"/> asks for, and reports the result to
+/// <see cref="Confirmed"/> or <see cref="Refused"/>. After an election it calls <see cref="Elected"/>, and passes
+/// committed records to <see cref="Committed"/>. The successor's write then replaces its first read, so members are
+/// answered one round trip after the election.</para>
 /// </remarks>
-/// <param name="self">Random for each process.</param>
+/// <param name="self">The keeper's ID, which is random for each process.</param>
 internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest)
 {
-    /// <summary>The members that a keeper knows at a time. Further ones get no lease.</summary>
+    /// <summary>The most members that a keeper tracks at a time. Further members get no lease.</summary>
     public const int MembersMax = 4_096;
 
     private readonly Dictionary<MemberId, Arrived> heard = [];
     private readonly CutOffMembers cutOff = new();
 
-    // Only a member's newest renewal waits.
+    // The newest renewal of each member waits here for the next read, and moves to "reading" when that read begins.
     private Dictionary<MemberId, (TSender Sender, RenewalMessage Renewal)> waiting = [];
     private Dictionary<MemberId, (TSender Sender, RenewalMessage Renewal)> reading = [];
     private (long Number, MonotonicTime BegunAt)? read;
@@ -63,8 +69,10 @@ internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest
         }
     }
 
-    /// <summary>This node has been elected to lead the meta group. It takes up the renewals that it had to refuse, and
-    /// proposes itself as the keeper without reading first.</summary>
+    /// <summary>
+    /// Call when this node has been elected leader of the meta group. The keeper queues the recent renewals again, and
+    /// proposes itself as the keeper without reading first.
+    /// </summary>
     /// <param name="known">The newest record at this node. If it is out of date, the proposal changes nothing.</param>
     /// <returns>A command to propose; null if there is none.</returns>
     public ReplaceVerdicts? Elected(VerdictRecord known, MonotonicTime now)
@@ -106,8 +114,8 @@ internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest
         }
     }
 
-    /// <returns>The number of a linearizable read of the meta group's state that is to begin now, at this node's
-    /// replica if that leads; null if none is needed.</returns>
+    /// <returns>The number of a linearizable read of the meta group's state, which the caller must now start at the
+    /// local replica. Null if no read is needed.</returns>
     public long? BeginRead(MonotonicTime now)
     {
         if (waiting.Count == 0 || now.Milliseconds - read?.BegunAt.Milliseconds < GapMax)
@@ -119,7 +127,7 @@ internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest
         return reads;
     }
 
-    /// <summary>This node does not lead the meta group.</summary>
+    /// <summary>Call when a read was refused, because this node does not lead the meta group.</summary>
     public void Refused(long number)
     {
         if (read?.Number == number)
@@ -128,8 +136,12 @@ internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest
         }
     }
 
+    /// <summary>
+    /// Call when a read has returned <paramref name="record"/>. If the record names this keeper, the read's renewals
+    /// are answered. Otherwise the keeper proposes to take over.
+    /// </summary>
     /// <param name="leaderGap">The <see cref="ReplicaStatus.LeaderGapMilliseconds"/> when the read began.</param>
-    /// <param name="wall">Milliseconds since 1970.</param>
+    /// <param name="wall">The wall-clock time, in milliseconds since 1970.</param>
     /// <param name="answers">Gets what is to be sent to the members.</param>
     /// <returns>A command to propose; null if there is none.</returns>
     public ReplaceVerdicts? Confirmed(
@@ -164,7 +176,7 @@ internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest
         List<RenewalMessage> granted = [];
         foreach (var (member, (sender, renewal)) in renewals)
         {
-            // A verdict that is on its way into the log may still be committed.
+            // A member whose death has been proposed gets no answer, because that proposal may still be committed.
             if (record.On(member) is not null || proposed?.Next.On(member) is null)
             {
                 var answer = Answer(member, renewal, record, holders);
@@ -198,7 +210,7 @@ internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest
         }
         else if (renewal.HasKnown && renewal.Known < record.Forgotten)
         {
-            // One of the verdicts that it has missed may have been on itself.
+            // The member has missed verdicts that are no longer kept, and one of them may have declared it dead.
             answer.IsDead = true;
         }
         else
@@ -223,7 +235,7 @@ internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest
             var countedFrom = since.Milliseconds - FailoverTimes.CountedOfGap(gapBeforeSince, timeout);
             var silence = now.Milliseconds - Math.Max(heardAt.Milliseconds, countedFrom);
 
-            // Half of the record stays, so that no live member misses a verdict.
+            // One change replaces at most half of the kept verdicts, so that no live member misses one.
             if (silence >= timeout && verdicts.All(verdict => verdict.Member != member)
                 && verdicts.Length - record.Latest.Length < VerdictRecord.VerdictsMax / 2)
             {

@@ -3,11 +3,13 @@ using ShardedKv.Engine.Formats;
 
 namespace ShardedKv.Engine.Failover;
 
-/// <summary>The meta group has declared a member dead. That is final.</summary>
-/// <param name="Number">Counts the cluster's verdicts, from 1.</param>
-/// <param name="AtMilliseconds">Since 1970, by the clock of the meta group's leader. Nothing is decided by it.</param>
-/// <param name="WasCutOff">It was refused its lease, because it and other members could not reach each other.</param>
-/// <param name="SilenceMilliseconds">For at least this long it had no renewal.</param>
+/// <summary>Records the meta group's decision that a member is dead. The decision is final.</summary>
+/// <param name="Number">The verdict's sequence number in the cluster, starting at 1.</param>
+/// <param name="AtMilliseconds">The time since 1970, by the clock of the meta group's leader. It is only
+/// informative.</param>
+/// <param name="WasCutOff">Whether the keeper refused the member's renewals, because it and other members could not
+/// reach each other.</param>
+/// <param name="SilenceMilliseconds">The member had not renewed its lease for at least this long.</param>
 internal sealed record Verdict(
     long Number, MemberId Member, string Address, long AtMilliseconds, bool WasCutOff, long SilenceMilliseconds)
 {

@@ -7,8 +7,9 @@ namespace ShardedKv.Engine.Failover;
 /// <summary>What the meta group stores for failover. The leases themselves are only in the keeper's memory.</summary>
 /// <param name="Version">The number of changes so far.</param>
 /// <param name="Keeper">The one <see cref="LeaseKeeper{TSender}"/> that may grant leases.</param>
-/// <param name="Settled">The writes of all members up to this verdict are revoked in every shard.</param>
-/// <param name="Latest">The oldest first.</param>
+/// <param name="Settled">The writes of all members that were declared dead up to this verdict number are revoked in
+/// every shard.</param>
+/// <param name="Latest">The most recent verdicts, oldest first.</param>
 internal sealed record VerdictRecord(long Version, Guid Keeper, long Settled, ImmutableArray<Verdict> Latest)
 {
     public const int VerdictsMax = 128;
@@ -37,5 +38,8 @@ internal sealed record VerdictRecord(long Version, Guid Keeper, long Settled, Im
     };
 }
 
-/// <summary>Replaces the <see cref="VerdictRecord"/> if it is the version before <paramref name="Next"/>.</summary>
+/// <summary>
+/// Replaces the <see cref="VerdictRecord"/> with <paramref name="Next"/>, but only if the stored record has the
+/// preceding version.
+/// </summary>
 internal sealed record ReplaceVerdicts(RequestId Request, VerdictRecord Next) : MetaCommand(Request);

@@ -5,12 +5,20 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Failover;
 
-/// <summary>One member's side of its membership lease, which it renews with the <see cref="LeaseKeeper{TSender}"/>.
+/// <summary>
+/// Tracks one member's membership lease, which the member renews with the <see cref="LeaseKeeper{TSender}"/>.
 /// </summary>
-/// <remarks>The member counts its lease from when it sent the renewal, and the keeper from when that arrived, so the
-/// member stops first. A lease that has run out can be renewed as long as no verdict has followed.</remarks>
-/// <param name="timeout">In milliseconds.</param>
-/// <param name="unreachableAfter">In milliseconds.</param>
+/// <remarks>
+/// The member counts its lease from when it sent the renewal, and the keeper from when the renewal arrived, so the
+/// member always stops first. An expired lease can be renewed unless the member has been declared dead. Each expiry
+/// starts a new writer generation and revokes the writes of the old one.
+/// <para>The failover actor makes all calls, through <c>MemberWork</c>. After <see cref="Tick"/> or
+/// <see cref="Answered"/> it publishes <see cref="Standing"/>, handles the events from <see cref="TryNextNews"/>, and
+/// sends the requests of <see cref="Revocations"/>.</para>
+/// </remarks>
+/// <param name="timeout">The lease timeout, in milliseconds.</param>
+/// <param name="unreachableAfter">How long another member must be unreachable before it is reported as cut off, in
+/// milliseconds.</param>
 internal sealed class MemberLease(MemberId self, long timeout, long unreachableAfter)
 {
     private readonly Queue<MemberNews> news = [];
@@ -23,7 +31,9 @@ internal sealed class MemberLease(MemberId self, long timeout, long unreachableA
 
     public WriterRevocations Revocations { get; } = new();
 
-    /// <summary>To be published before any news is acted on.</summary>
+    /// <summary>
+    /// The current state of the lease. The caller must publish it before it handles any queued event.
+    /// </summary>
     public MemberStanding Standing => new(self.Writer(generation), validUntil, Revocations.Unrevoked);
 
     /// <summary>The number of the last renewal.</summary>
@@ -37,6 +47,7 @@ internal sealed class MemberLease(MemberId self, long timeout, long unreachableA
 
     public bool TryNextNews([NotNullWhen(true)] out MemberNews? next) => news.TryDequeue(out next);
 
+    /// <summary>Builds the next renewal to send to the keeper.</summary>
     /// <returns>Null if this member is dead.</returns>
     public RenewalMessage? Renew(IReadOnlyList<FellowMember> fellows, MonotonicTime now)
     {
@@ -64,12 +75,13 @@ internal sealed class MemberLease(MemberId self, long timeout, long unreachableA
         return renewal;
     }
 
-    /// <summary>To be called often, and before each answer.</summary>
+    /// <summary>Checks whether the lease has expired. Call it often. <see cref="Answered"/> calls it too.</summary>
     public void Tick(Configuration configuration, MonotonicTime now)
     {
         if (now >= validUntil)
         {
-            // Entities start anew if the lease comes back, and their predecessors' writes may still be on their way.
+            // If the lease is granted again, entities restart while the writes of their earlier instances may still be
+            // in flight.
             Revocations.Add(self.Writer(generation++), configuration);
             validUntil = null;
             news.Enqueue(new MemberNews.Lapsed());

@@ -1,6 +1,6 @@
 namespace ShardedKv.Engine.Failover;
 
-/// <summary>What a <see cref="MemberLease"/> has to tell its process.</summary>
+/// <summary>An event that a <see cref="MemberLease"/> reports to its process.</summary>
 internal abstract record MemberNews
 {
     private MemberNews()
@@ -16,7 +16,9 @@ internal abstract record MemberNews
     /// <summary>Another member is dead, and has to be downed.</summary>
     public sealed record Declared(Verdict Verdict) : MemberNews;
 
-    /// <summary>Another member has long been reachable without ever having a lease, so it probably lacks failover.
+    /// <summary>
+    /// Another member has long been reachable without ever holding a lease, so it probably does not have failover
+    /// enabled.
     /// </summary>
     public sealed record Leaseless(string Address) : MemberNews;
 

@@ -4,16 +4,18 @@ using ShardedKv.Raft;
 namespace ShardedKv.Engine.Failover;
 
 /// <summary>Another member of Akka.Cluster, as this one sees it.</summary>
-/// <param name="IsReachable">By this member's own failure detector.</param>
+/// <param name="IsReachable">Whether this member's own failure detector considers it reachable.</param>
 internal readonly record struct FellowMember(MemberId Id, string Address, bool IsReachable);
 
-/// <summary>Decides which of the other members this one names to the keeper. The keeper may then stop renewing
-/// a suspect's lease, but it declares nobody dead before that lease has run out.</summary>
-/// <param name="unreachableAfter">In milliseconds.</param>
+/// <summary>
+/// Decides which other members this member reports to the keeper as suspects. The keeper may then stop renewing a
+/// suspect's lease, but it declares nobody dead before that lease has expired.
+/// </summary>
+/// <param name="unreachableAfter">How long a member must be unreachable before it is reported as cut off, in
+/// milliseconds.</param>
 internal sealed class MemberSuspects(long unreachableAfter, Queue<MemberNews> news)
 {
-    /// <summary>The renewals of this member, about a minute's worth, in which another one should have got a lease.
-    /// </summary>
+    /// <summary>Another member should have obtained a lease within this many of our renewals, about a minute.</summary>
     private const int LeaselessRenewalsMax = 300;
 
     private Dictionary<MemberId, (long? Timeout, MonotonicTime? UnreachableSince, int Leaseless)> known = [];
@@ -22,7 +24,8 @@ internal sealed class MemberSuspects(long unreachableAfter, Queue<MemberNews> ne
     public void HoldersAre(IEnumerable<HolderMessage> renewing) =>
         holders = renewing.ToDictionary(holder => MemberId.Read(holder.Member), holder => holder.TimeoutMs);
 
-    /// <param name="isLenient">This member has had trouble with its own lease lately.</param>
+    /// <summary>Returns the suspects for the next renewal.</summary>
+    /// <param name="isLenient">Whether this member has no lease, or recently had none.</param>
     public List<SuspectMessage> Among(IReadOnlyList<FellowMember> fellows, bool isLenient, MonotonicTime now)
     {
         var (before, suspects) = (known, new List<SuspectMessage>());

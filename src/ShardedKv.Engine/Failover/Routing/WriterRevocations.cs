@@ -5,24 +5,28 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Engine.Failover;
 
-/// <summary>A request that has a shard revoke one writer.</summary>
-/// <param name="Restarts">How often the router had been restarted before it.</param>
+/// <summary>A request that makes one shard reject all further writes of one writer.</summary>
+/// <param name="Restarts">How often the router had been restarted when the request was made.</param>
 internal sealed record Revocation(ReleaseLock Request, ShardId Shard, int Restarts);
 
-/// <summary>Has every shard refuse the writes of members that were replaced.</summary>
-/// <remarks>A lease cannot stop a write that left before a pause or a partition, and arrives after it. A revocation
-/// goes through the shard's log, so each such write is either applied before it or rejected. Every member revokes for
-/// itself, and uses a shard again as soon as that one has answered, so a group without a majority holds up no other.
+/// <summary>Makes every shard reject the writes of dead members, and of this member's expired leases.</summary>
+/// <remarks>
+/// A lease cannot stop a write that was sent before a pause or a partition and arrives after it. A revocation goes
+/// through the shard's log, so each such write is either applied before it or rejected. Every member sends its own
+/// revocations, and uses a shard again as soon as that shard has answered. A group without a quorum therefore delays no
+/// other group.
 /// </remarks>
 internal sealed class WriterRevocations
 {
-    /// <summary>The deadline of a request. It is long, because the router waits longer after each attempt, and copies
-    /// at a fixed rate could keep a slow group from ever answering.</summary>
+    /// <summary>
+    /// The deadline of a revocation. It is long so that the router's backoff takes effect. Retries at a fixed rate
+    /// could keep a slow group from ever answering.
+    /// </summary>
     public static readonly TimeSpan Deadline = TimeSpan.FromMinutes(1);
 
     private readonly Dictionary<Guid, int> shardsLeft = [];
 
-    // Each shard has one request at a time, for the first of its writers.
+    // The writers that each shard has yet to revoke. A shard has one request at a time, for the first of them.
     private readonly Dictionary<ShardId, Queue<Guid>> writers = [];
     private readonly Queue<ShardId> due = [];
     private Dictionary<ShardId, Key> keys = [];
@@ -33,8 +37,9 @@ internal sealed class WriterRevocations
 
     public bool IsPending(Guid writer) => shardsLeft.ContainsKey(writer);
 
+    /// <summary>Queues the revocation of a writer in all shards.</summary>
     /// <param name="writer">A member's id, or one generation of it.</param>
-    /// <param name="configuration">Any; the shards' ranges never change.</param>
+    /// <param name="configuration">Any configuration of the cluster, since the shards' ranges never change.</param>
     public void Add(Guid writer, Configuration configuration)
     {
         keys = keys.Count == 0 ? KeysOf(configuration) : keys;
@@ -59,7 +64,7 @@ internal sealed class WriterRevocations
         ? new(new(keys[shard], new LockHolder(writers[shard].Peek())) { RevokesWriter = true }, shard, restarts)
         : null;
 
-    /// <summary>A router that was restarted has forgotten its requests, so all of them are sent again.</summary>
+    /// <summary>Call when the router has restarted. It has lost its requests, so all of them are sent again.</summary>
     public void RouterRestarted()
     {
         restarts++;
@@ -94,7 +99,7 @@ internal sealed class WriterRevocations
         }
     }
 
-    /// <summary>Finds a key of each shard. They only route the requests.</summary>
+    /// <summary>Finds one key in each shard. The keys serve only to route the revocations.</summary>
     private static Dictionary<ShardId, Key> KeysOf(Configuration configuration)
     {
         var keys = new Dictionary<ShardId, Key>();

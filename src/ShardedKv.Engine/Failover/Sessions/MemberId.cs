@@ -6,9 +6,11 @@ using ShardedKv.Engine.Formats;
 
 namespace ShardedKv.Engine.Failover;
 
-/// <summary>One process as a member of Akka.Cluster. A restart at the same address is another member.</summary>
-/// <remarks>The last four bytes are zero. A member's writes carry its id with a <i>generation</i> in those bytes, which
-/// rises each time that its lease runs out. So one generation can be revoked, or all of them.</remarks>
+/// <summary>Identifies one process as a member of Akka.Cluster. A restart at the same address gets a new ID.</summary>
+/// <remarks>
+/// The last four bytes are zero. A member's writes carry its id with a <i>generation</i> in those bytes, which rises
+/// each time that its lease runs out. So one generation can be revoked, or all of them.
+/// </remarks>
 internal readonly record struct MemberId(Guid Value)
 {
     private const int GenerationAt = 12;
@@ -23,7 +25,8 @@ internal readonly record struct MemberId(Guid Value)
 
     public ByteString Write() => Ids.Write(Value);
 
-    /// <param name="generation">From 1.</param>
+    /// <summary>Returns the writer ID for one generation of this member.</summary>
+    /// <param name="generation">The generation, starting at 1.</param>
     public Guid Writer(int generation) => With(Value, generation);
 
     private static Guid With(Guid id, int generation)

@@ -7,21 +7,24 @@ using ShardedKv.Engine.Expiry;
 
 namespace ShardedKv.Engine.Locks;
 
-/// <summary>What requests and replies say of locks: LockTokenMessage of log.proto and LockReplyMessage of reply.proto.</summary>
+/// <summary>
+/// Encodes and decodes the lock fields of requests and replies: LockTokenMessage of log.proto and LockReplyMessage of
+/// reply.proto.
+/// </summary>
 internal static class LockCodec
 {
-    /// <summary>Of RequestMessage.</summary>
+    /// <summary>The number of the fencing token's field in RequestMessage.</summary>
     public const int HoldingField = 13;
 
-    /// <summary>Of RequestMessage.</summary>
+    /// <summary>The number of the holder label's field in RequestMessage.</summary>
     public const int LabelField = 10;
 
     private const int HolderBytes = 16;
 
-    /// <summary>In the place of a request's value.</summary>
+    /// <summary>Encodes a holder, which a lock request carries in its value field.</summary>
     public static byte[] HolderOf(LockHolder holder) => holder.Value.ToByteArray(bigEndian: true);
 
-    /// <summary>In the place of the value of a <see cref="GetLock"/>.</summary>
+    /// <summary>Encodes an owner, which a <see cref="GetLock"/> carries in its value field.</summary>
     public static byte[] OwnerOf(long owner)
     {
         var bytes = new byte[sizeof(long)];
@@ -29,13 +32,13 @@ internal static class LockCodec
         return bytes;
     }
 
-    /// <exception cref="CoreFormatException">Not the bytes of a holder.</exception>
+    /// <exception cref="CoreFormatException">The value does not have the length of a holder.</exception>
     public static LockHolder ReadHolder(ReadOnlyMemory<byte> value) => value.Length == HolderBytes
         ? new LockHolder(new Guid(value.Span, bigEndian: true))
         : throw new CoreFormatException($"a lock's holder has an invalid length of {value.Length} bytes");
 
     /// <summary>Reads a <see cref="GetLock"/> or an <see cref="AwaitLock"/>, which are never in a log.</summary>
-    /// <exception cref="CoreFormatException">One whose name or holder is none.</exception>
+    /// <exception cref="CoreFormatException">The lock's name or the holder has an invalid length.</exception>
     public static KvRequest Decode(ReadOnlyMemory<byte> request)
     {
         var reader = new WireReader(request);
@@ -83,7 +86,8 @@ internal static class LockCodec
         }
     }
 
-    public static int SizeOf(LockToken? holding) => holding is { } token ? WireWriter.SizeOfMessage(InnerSize(token)) : 0;
+    public static int SizeOf(LockToken? holding) =>
+        holding is { } token ? WireWriter.SizeOfMessage(InnerSize(token)) : 0;
 
     public static void Write(ref WireWriter writer, LockToken? holding)
     {
@@ -95,9 +99,9 @@ internal static class LockCodec
         }
     }
 
-    /// <summary>The name is a slice of <paramref name="bytes"/>.</summary>
-    /// <param name="bytes">The nested message; empty: there is none.</param>
-    /// <exception cref="CoreFormatException">Not a token.</exception>
+    /// <summary>Decodes a fencing token. The lock's name is a slice of <paramref name="bytes"/>.</summary>
+    /// <param name="bytes">The nested message, which is empty if the request has no token.</param>
+    /// <exception cref="CoreFormatException">The token's name or number is invalid.</exception>
     public static LockToken? ReadToken(ReadOnlyMemory<byte> bytes)
     {
         if (bytes.IsEmpty)
@@ -111,11 +115,12 @@ internal static class LockCodec
             : throw new CoreFormatException($"a lock token has the invalid number {number}");
     }
 
-    /// <summary>In the place of a reply's value; the token's number is the reply's.</summary>
+    /// <summary>Encodes the value field of a lock reply. The token's number goes in the reply's number field.</summary>
     public static byte[] Encode(LockToken token, TimeSpan expiresIn, int ahead)
     {
         var milliseconds = (long)expiresIn.TotalMilliseconds;
-        var bytes = new byte[WireWriter.SizeOfBytes(token.Lock.Memory.Length) + WireWriter.SizeOfNumber(milliseconds) + WireWriter.SizeOfNumber(ahead)];
+        var bytes = new byte[WireWriter.SizeOfBytes(token.Lock.Memory.Length)
+            + WireWriter.SizeOfNumber(milliseconds) + WireWriter.SizeOfNumber(ahead)];
         var writer = new WireWriter(bytes);
         writer.Bytes(1, token.Lock.Span);
         writer.Number(3, milliseconds);
@@ -123,8 +128,9 @@ internal static class LockCodec
         return bytes;
     }
 
-    /// <param name="isHeld">By the one who asked.</param>
-    /// <exception cref="CoreFormatException">Not what <see cref="Encode"/> makes.</exception>
+    /// <param name="isHeld">Whether the client that sent the request holds the lock.</param>
+    /// <exception cref="CoreFormatException">The value is not in the format that <see cref="Encode"/>
+    /// writes.</exception>
     public static KvReply ReadReply(bool isHeld, long number, ReadOnlyMemory<byte> value)
     {
         var (name, _, milliseconds, ahead) = Read(value, number);
@@ -133,7 +139,8 @@ internal static class LockCodec
         return isHeld ? new LockHeld(token, expiresIn) : new LockTaken(token, (int)ahead, expiresIn);
     }
 
-    private static int InnerSize(LockToken token) => WireWriter.SizeOfBytes(token.Lock.Memory.Length) + WireWriter.SizeOfNumber(token.Number);
+    private static int InnerSize(LockToken token) =>
+        WireWriter.SizeOfBytes(token.Lock.Memory.Length) + WireWriter.SizeOfNumber(token.Number);
 
     private static (Key Name, long Number, long Milliseconds, long Ahead) Read(ReadOnlyMemory<byte> bytes, long number)
     {

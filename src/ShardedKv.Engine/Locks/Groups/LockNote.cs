@@ -3,8 +3,10 @@ using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Engine.Locks;
 
-/// <summary>What operators see of a lock's holder or waiter: LockNoteMessage of store.proto.</summary>
-/// <param name="Since">In the shard's time: when the client got the lock, or began to wait.</param>
+/// <summary>
+/// Describes a lock's holder or waiter for operators. It is stored as LockNoteMessage of store.proto.
+/// </summary>
+/// <param name="Since">When the client got the lock or began to wait, in the shard's time.</param>
 internal sealed record LockNote(ReadOnlyMemory<byte> Label, LogTime Since)
 {
     private int Size => WireWriter.SizeOfBytes(Label.Length) + WireWriter.SizeOfNumber(Since.UnixMilliseconds);

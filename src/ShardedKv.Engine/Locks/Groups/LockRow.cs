@@ -7,22 +7,31 @@ using ShardedKv.Engine.Store;
 
 namespace ShardedKv.Engine.Locks;
 
-/// <summary>A lock as its own shard has it; or, without a holder, what a shard remembers of one whose token a request carried. Stored as a value's row is: the token in the place of the
-/// revision, <paramref name="Due"/> in that of the expiry, and a LockMessage of store.proto in that of the value.</summary>
-/// <param name="Token">The newest: the revision of its own shard that getting it took.</param>
-/// <param name="Due">In the shard's time: when the lock goes to the next, or nothing has to be remembered any more.</param>
+/// <summary>
+/// The stored state of a named lock. In the lock's own shard the row has a holder. In other shards it has none, and
+/// only records the highest fencing token that the shard has seen for the lock.
+/// </summary>
+/// <remarks>
+/// The row has the format of a <see cref="ValueRow"/>. The token is stored as the revision, <see cref="Due"/> as the
+/// expiry time, and a LockMessage of store.proto as the value.
+/// </remarks>
+/// <param name="Token">The newest fencing token, which is the revision of the lock's shard at which the lock was
+/// granted.</param>
+/// <param name="Due">When the lock expires, or when another shard may forget the token, in the shard's time.</param>
 internal sealed record LockRow(long Token, LogTime Due)
 {
     public LockHolder? Holder { get; init; }
 
-    /// <summary>Null if the holder asked below the feature level of labels.</summary>
+    /// <summary>Null if the lock was requested before the cluster's feature level supported labels.</summary>
     public LockNote? Note { get; init; }
 
-    /// <summary>The holder cannot renew the lock. It keeps it until it releases it, or until <see cref="Due"/>.
+    /// <summary>
+    /// Whether the holder is barred from renewing the lock. It keeps the lock until it releases it, or until
+    /// <see cref="Due"/>.
     /// </summary>
     public bool IsRevoked { get; init; }
 
-    /// <summary>In the order of their arrival.</summary>
+    /// <summary>The queue of waiters, in order of arrival.</summary>
     public ImmutableList<LockWaiter> Line { get; init; } = [];
 
     public byte[] Encode()
@@ -89,8 +98,9 @@ internal sealed record LockRow(long Token, LogTime Due)
     }
 }
 
-/// <param name="For">How long it asks for the lock.</param>
-/// <param name="Until">In the shard's time: how long the place is kept.</param>
+/// <summary>A client that waits in a lock's queue.</summary>
+/// <param name="For">The TTL for which the client has requested the lock.</param>
+/// <param name="Until">When the client drops out of the queue unless it asks again, in the shard's time.</param>
 internal sealed record LockWaiter(LockHolder Holder, TimeSpan For, LogTime Until)
 {
     public LockNote? Note { get; init; }

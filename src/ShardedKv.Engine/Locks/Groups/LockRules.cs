@@ -11,18 +11,23 @@ using ShardedKv.Engine.Store;
 
 namespace ShardedKv.Engine.Locks;
 
-/// <summary>Who gets a lock, and whether a request that carries its token comes too late.</summary>
+/// <summary>Decides who holds a named lock, and whether a request's fencing token is stale.</summary>
 /// <remarks>
-/// <para>A lock lies in the shard of its name. Getting it takes a revision of that shard, which is the token: so its numbers rise, wherever the shard goes and however often the lock is forgotten
-/// in between. It passes on in its shard's time, which keys expire by, too (<see cref="ExpiryRules"/>).</para>
-/// <para>Other shards know a lock only from requests that carry its token, and refuse lower ones from then on; for a day, which is the longest time that a request may take.</para>
+/// A lock is stored in the shard of its name. Each grant takes a revision of that shard, and that revision is the
+/// fencing token. Tokens therefore always increase, even if the shard moves or the lock's row is deleted in between.
+/// Locks expire in the shard's time, as keys do (<see cref="ExpiryRules"/>). Waiters get the lock in order of arrival.
+/// <para>Other shards know a lock only from requests that carry its token, and reject lower tokens from then on. They
+/// remember a token for up to a day, which is the longest time that a request may take.</para>
+/// <para>The methods that take an <see cref="ApplyScope"/> run on every replica while it applies a log entry, so they
+/// must be deterministic. <see cref="Read"/> changes nothing.</para>
 /// </remarks>
 internal static class LockRules
 {
-    /// <summary>How long a shard remembers a lock of another one.</summary>
+    /// <summary>How long a shard remembers the token of a lock that belongs to another shard.</summary>
     private static readonly TimeSpan Remembered = TimeSpan.FromDays(1);
 
-    /// <param name="time">The shard's.</param>
+    /// <summary>Applies a request that acquires, renews, releases, revokes or breaks a lock.</summary>
+    /// <param name="time">The shard's time.</param>
     public static StoredReply Apply(in RequestView request, ShardGeneration shard, LogTime time, ApplyScope scope)
     {
         var stored = StoreKeys.Value(shard.LocksPrefix, request.Key.Span);
@@ -53,7 +58,8 @@ internal static class LockRules
                     Note = place < 0 ? note : row!.Line[place].Note,
                 };
                 Keep(row! with { Line = place < 0 ? row.Line.Add(waiter) : row.Line.SetItem(place, waiter) });
-                return StoredReply.LockTaken(TokenOf(row!), (place < 0 ? row!.Line.Count : place) + 1, row!.Due.Since(time));
+                return StoredReply.LockTaken(
+                    TokenOf(row!), (place < 0 ? row!.Line.Count : place) + 1, row!.Due.Since(time));
             case RequestKind.ReleaseLock when row?.Holder == holder:
                 // The holder of a revoked lock can also be in its queue.
                 Pass(place < 0 ? row : row with { Line = row.Line.RemoveAt(place) }, stored, shard, time, scope);
@@ -83,9 +89,13 @@ internal static class LockRules
         && !(scope.TryGet(StoreKeys.Value(shard.LocksPrefix, holding.Lock.Span), out var row)
             && LockRow.Decode(row).Token >= holding.Number);
 
-    /// <summary>Whether a request carries the token of a lock that somebody else has got since. What it says is remembered.</summary>
-    /// <param name="time">The shard's.</param>
-    public static bool IsLate(LockToken holding, ShardGeneration shard, LogTime time, KeyHashing hashing, ApplyScope scope)
+    /// <summary>
+    /// Returns whether a fencing token is stale. In the lock's own shard, it must equal the stored token. Another shard
+    /// accepts any token that is at least the highest that it has seen, and remembers it.
+    /// </summary>
+    /// <param name="time">The shard's time.</param>
+    public static bool IsLate(
+        LockToken holding, ShardGeneration shard, LogTime time, KeyHashing hashing, ApplyScope scope)
     {
         var stored = StoreKeys.Value(shard.LocksPrefix, holding.Lock.Span);
         var known = scope.TryGet(stored, out var row) ? LockRow.Decode(row) : null;
@@ -99,17 +109,18 @@ internal static class LockRules
             return true;
         }
 
-        // Not each time: the row would be written with each request.
+        // The row is refreshed only after half of its lifetime, so that it is not rewritten by every request.
         if (known is null || known.Token < holding.Number || known.Due.Since(time) < Remembered / 2)
         {
-            shard.Locks.Put(stored, new LockRow(holding.Number, time.After((long)Remembered.TotalMilliseconds)).Encode(), scope);
+            shard.Locks.Put(
+                stored, new LockRow(holding.Number, time.After((long)Remembered.TotalMilliseconds)).Encode(), scope);
         }
 
         return false;
     }
 
-    /// <summary>A lock's time may have come.</summary>
-    /// <returns>False: it has not, and nothing is changed.</returns>
+    /// <summary>If the lock's row has expired, passes the lock to the next waiter or deletes the row.</summary>
+    /// <returns>False if the row is missing or has not expired. Nothing is changed then.</returns>
     public static bool Settle(ReadOnlyMemory<byte> name, ShardGeneration shard, LogTime time, ApplyScope scope)
     {
         if (!(shard.Locks.First <= time))
@@ -125,8 +136,8 @@ internal static class LockRules
 
     /// <summary>Answers a <see cref="GetLock"/> or an <see cref="AwaitLock"/> from a snapshot.</summary>
     /// <param name="waiter">The holder that waits; null for a <see cref="GetLock"/>.</param>
-    /// <param name="owner">As <see cref="GetLock.Owner"/>.</param>
-    /// <param name="known">Null: there is no such lock.</param>
+    /// <param name="owner">The value of <see cref="GetLock.Owner"/>.</param>
+    /// <param name="known">The lock's row, or null if it has none.</param>
     /// <param name="logged">The shard's time in the snapshot.</param>
     /// <param name="now">The shard's time by the replica's clock.</param>
     public static KvReply Read(Key name, LockHolder? waiter, long? owner, LockRow? known, LogTime logged, LogTime now)
@@ -143,7 +154,8 @@ internal static class LockRules
         }
 
         return holder == turn && !known.IsRevoked ? new LockHeld(token, left)
-            : known.Line.FindIndex(other => other.Holder == turn) is var place and >= 0 ? new LockTaken(token, place + 1, left)
+            : known.Line.FindIndex(other => other.Holder == turn) is var place and >= 0
+                ? new LockTaken(token, place + 1, left)
             : new LockLost();
     }
 
@@ -166,8 +178,11 @@ internal static class LockRules
         return StoredReply.LockTaken(token, row.Line.Count + 1, row.Due.Since(time));
     }
 
-    /// <summary>As it is now, with its time and those of the places in its line.</summary>
-    /// <returns>Null: nobody has it.</returns>
+    /// <summary>
+    /// Loads the lock as of <paramref name="time"/>. An expired lock is passed on first, and expired waiters are left
+    /// out.
+    /// </summary>
+    /// <returns>Null if nobody holds the lock.</returns>
     private static LockRow? Current(byte[] stored, ShardGeneration shard, LogTime time, ApplyScope scope)
     {
         if (!scope.TryGet(stored, out var bytes))
@@ -184,8 +199,10 @@ internal static class LockRules
         return row.Holder is null ? null : row with { Line = row.Line.RemoveAll(waiter => waiter.Until <= time) };
     }
 
-    /// <summary>To the first in the line who still waits.</summary>
-    /// <returns>Null: nobody does.</returns>
+    /// <summary>
+    /// Grants the lock to the first waiter that has not expired, or deletes its row if there is none.
+    /// </summary>
+    /// <returns>The new row, or null if the row was deleted.</returns>
     private static LockRow? Pass(LockRow row, byte[] stored, ShardGeneration shard, LogTime time, ApplyScope scope)
     {
         var line = row.Line.RemoveAll(waiter => waiter.Until <= time);
@@ -195,7 +212,8 @@ internal static class LockRules
             return null;
         }
 
-        // Whoever has died in the line is found out soon. The others ask again, and have it for as long as they want.
+        // The first grant is short, so that a waiter that has died does not block the lock for long. A live waiter asks
+        // again, and then gets the full TTL that it requested.
         var lasts = next.For < AcquireLock.PlaceLasts ? next.For : AcquireLock.PlaceLasts;
         var passed = Given(next.Holder, lasts, stored, shard, time, scope) with
         {
@@ -207,9 +225,11 @@ internal static class LockRules
         return passed;
     }
 
-    private static LockRow Given(LockHolder holder, TimeSpan lasts, byte[] stored, ShardGeneration shard, LogTime time, ApplyScope scope) =>
-        new(shard.TakeLockToken(StoreKeys.KeyOf(stored)), time.After((long)lasts.TotalMilliseconds)) { Holder = holder };
+    private static LockRow Given(
+        LockHolder holder, TimeSpan lasts, byte[] stored, ShardGeneration shard, LogTime time, ApplyScope scope) =>
+        new(shard.TakeLockToken(StoreKeys.KeyOf(stored)), time.After((long)lasts.TotalMilliseconds))
+            { Holder = holder };
 
-    /// <summary>Copied: the row's key may be a buffer of the batch.</summary>
+    /// <summary>Returns a copy of the lock's name, because the stored key may be a buffer of the batch.</summary>
     private static byte[] KeyOf(byte[] stored) => StoreKeys.KeyOf(stored).ToArray();
 }

@@ -7,11 +7,17 @@ using ShardedKv.Raft;
 namespace ShardedKv.Engine.Locks;
 
 /// <summary>Holds the requests that wait for locks, and wakes only the waiter that a log entry names.</summary>
-/// <remarks>A question comes from a reader who saw the store some entries ago. So what has passed lately is kept, and answers it at once.</remarks>
+/// <remarks>
+/// A request is held after a reader has found the lock taken, in a snapshot that may be some entries old. Recent grants
+/// are therefore remembered, so that a request that is held after its grant is woken at once.
+/// </remarks>
 internal sealed class HeldLockWaits<TOrigin>
     where TOrigin : notnull
 {
-    /// <summary>Longer than a question can be on its way, and than who waits leaves it with one replica.</summary>
+    /// <summary>
+    /// How long grants and held requests are kept. It is longer than a request can be in flight, and longer than a
+    /// waiter leaves its request with one replica.
+    /// </summary>
     private static readonly TimeSpan Kept = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<(Key Lock, LockHolder Holder), (KeyRead<TOrigin> Read, MonotonicTime At)> held = [];
@@ -22,7 +28,10 @@ internal sealed class HeldLockWaits<TOrigin>
     public void Hold(TOrigin origin, AwaitLock turn, MonotonicTime now) =>
         held[(turn.Key, turn.Holder)] = (new KeyRead<TOrigin>(origin, turn), now);
 
-    /// <summary>As in <see cref="HeldReads{TOrigin}"/>.</summary>
+    /// <summary>
+    /// Moves the requests that should be read again to <paramref name="ready"/>. <see cref="HeldReads{TOrigin}"/> calls
+    /// it after each entry and each hold.
+    /// </summary>
     public void Take(ShardGroupMachine machine, MonotonicTime now, ICollection<KeyRead<TOrigin>> ready)
     {
         foreach (var turn in machine.TakePassedLocks())
@@ -32,14 +41,14 @@ internal sealed class HeldLockWaits<TOrigin>
 
         if (held.Count + passed.Count == 0)
         {
-            // As after most entries.
+            // This is the usual case: no request is held, and no lock was passed on recently.
             configuration = machine.ConfigurationAt;
             return;
         }
 
         if (held.Count > 0 && machine.ConfigurationAt != configuration)
         {
-            // Their shards may be elsewhere.
+            // The configuration has changed, so the locks' shards may have moved. All requests are read again.
             foreach (var (read, _) in held.Values)
             {
                 ready.Add(read);
@@ -49,7 +58,9 @@ internal sealed class HeldLockWaits<TOrigin>
         }
 
         configuration = machine.ConfigurationAt;
-        foreach (var turn in held.Count < passed.Count ? held.Keys.Where(passed.ContainsKey).ToList() : passed.Keys.Where(held.ContainsKey).ToList())
+        foreach (var turn in held.Count < passed.Count
+            ? held.Keys.Where(passed.ContainsKey).ToList()
+            : passed.Keys.Where(held.ContainsKey).ToList())
         {
             held.Remove(turn, out var waits);
             passed.Remove(turn);
@@ -64,9 +75,11 @@ internal sealed class HeldLockWaits<TOrigin>
         }
     }
 
-    private static void Forget<T>(Dictionary<(Key Lock, LockHolder Holder), T> known, Func<T, MonotonicTime> at, MonotonicTime now)
+    private static void Forget<T>(
+        Dictionary<(Key Lock, LockHolder Holder), T> known, Func<T, MonotonicTime> at, MonotonicTime now)
     {
-        foreach (var (turn, _) in known.Where(one => now.Milliseconds - at(one.Value).Milliseconds > Kept.TotalMilliseconds).ToList())
+        foreach (var (turn, _) in known.Where(
+            one => now.Milliseconds - at(one.Value).Milliseconds > Kept.TotalMilliseconds).ToList())
         {
             known.Remove(turn);
         }

@@ -5,7 +5,10 @@ using ShardedKv.Engine.Routing;
 
 namespace ShardedKv.Engine.Locks;
 
-/// <summary>Reads a key for the holder of a lock. The key's shard has to remember the lock from then on, so the read goes through its log.</summary>
+/// <summary>
+/// Runs a get that carries a fencing token. The key's shard must remember the token from then on, so the get is sent as
+/// a batch, which goes through the shard's log.
+/// </summary>
 internal sealed class FencedReadCoordinator(Get whole) : Coordinator
 {
     private KvReply? answer;
@@ -14,7 +17,8 @@ internal sealed class FencedReadCoordinator(Get whole) : Coordinator
 
     public override KvReply? Answer => answer;
 
-    public override IReadOnlyList<KvRequest> Begin(Configuration configuration, KeyHashing hashing) => [new Batch([new Get(whole.Key)]) { Holding = whole.Holding }];
+    public override IReadOnlyList<KvRequest> Begin(Configuration configuration, KeyHashing hashing) =>
+        [new Batch([new Get(whole.Key)]) { Holding = whole.Holding }];
 
     public override KvRequest? Take(int part, KvReply reply)
     {

@@ -4,17 +4,18 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Engine.Locks;
 
-/// <summary>What a request about a lock, or with a lock's token, must be for the door to take it.</summary>
+/// <summary>Validates lock requests, and requests that carry a fencing token, before they are routed.</summary>
 internal static class LockRequestRules
 {
-    /// <returns>Null: nothing is wrong with it, as far as it shows by itself.</returns>
+    /// <returns>The reply that rejects a malformed request, or null if the request is well-formed.</returns>
     public static Rejected? Refusal(KvRequest request) => request switch
     {
         { Holding: null, Type.Subject: not Subject.Lock } => null,
         { Holding: not null, Type.Subject: Subject.Lock } => Malformed("a lock request cannot have a lock token"),
         _ when request.Type.Has(OperandKinds.Holder) && request.Operands.Holder == default => NoHolder,
         { Key.Memory.IsEmpty: true, Type.Subject: Subject.Lock } => Malformed("the lock has no name"),
-        { Holding: { } token } when token.Number <= 0 || token.Lock.Memory.IsEmpty => Malformed("the request's lock token has no name, or a number below 1"),
+        { Holding: { } token } when token.Number <= 0 || token.Lock.Memory.IsEmpty => Malformed(
+            "the request's lock token has no name, or a number below 1"),
         { Type.Subject: Subject.ManyKeys } or { Type.Subject: Subject.Range, IsWrite: false } => Malformed(
             $"a {request.GetType().Name} cannot have a lock token; use a batch or a transaction of gets and puts"),
         _ => null,

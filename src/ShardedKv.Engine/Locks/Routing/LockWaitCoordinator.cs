@@ -5,10 +5,15 @@ using ShardedKv.Engine.Routing;
 
 namespace ShardedKv.Engine.Locks;
 
-/// <summary>Waits for a lock: takes a place in its line, hears when the lock has come, and says now and then that it still waits.</summary>
+/// <summary>
+/// Runs an <see cref="AcquireLock"/> that may have to wait. It joins the lock's queue, waits for the grant with an
+/// <see cref="AwaitLock"/>, and repeats the request periodically to stay in the queue.
+/// </summary>
 internal sealed class LockWaitCoordinator(AcquireLock whole) : Coordinator
 {
-    /// <summary>The keep-alive interval. A waiter keeps its place if one message is lost.</summary>
+    /// <summary>
+    /// The keep-alive interval. It is short enough for a waiter to stay in the queue if one message is lost.
+    /// </summary>
     private static readonly TimeSpan AskAgain = AcquireLock.PlaceLasts / 3;
 
     private readonly AwaitLock turn = new(whole.Key, whole.Holder);
@@ -33,14 +38,15 @@ internal sealed class LockWaitCoordinator(AcquireLock whole) : Coordinator
             return turn;
         }
 
-        // A lock that comes to somebody who waits is theirs for no longer than a place is, until they ask again.
+        // Repeating the request keeps the waiter in the queue. It also extends a lock that was granted from the queue,
+        // which lasts no longer than PlaceLasts at first.
         if (isWaiting && !(reply is LockHeld && whole.For <= AcquireLock.PlaceLasts))
         {
             isWaiting = false;
             return whole;
         }
 
-        // Whoever has a place and no answer in time is told who was before them.
+        // If a queued client's request gets no definite answer in time, the client is told who held the lock.
         answer = reply.MaySendAgain && taken is not null ? taken : reply;
         return null;
     }

@@ -4,14 +4,17 @@ using ShardedKv.Engine.Sessions;
 namespace ShardedKv.Engine.Locks;
 
 /// <summary>Confirms a fencing token that a key's shard has not seen before (<see cref="TokenUnknown"/>).</summary>
-/// <remarks>A refuted write goes back to its shard, too. Otherwise a delayed copy of it could still be applied after
-/// the caller was told that nothing was done.</remarks>
+/// <remarks>
+/// A write whose token is refuted is sent back to its shard too. Otherwise a delayed copy of the write could still be
+/// applied after the caller was told that nothing was done.
+/// </remarks>
 internal static class TokenConfirmation
 {
-    /// <summary>The read that the lock's shard is asked.</summary>
+    /// <summary>Returns the read that is sent to the lock's own shard.</summary>
     public static GetLock Question(LockToken token) => new(token.Lock);
 
-    /// <returns>Null: the lock's shard did not answer.</returns>
+    /// <summary>Decides from the reply of the lock's shard whether the token is the current one.</summary>
+    /// <returns>Null if the lock's shard did not answer.</returns>
     public static TokenCheck? Verdict(LockToken token, KvReply answer) => answer switch
     {
         LockTaken taken when taken.By.Number == token.Number => TokenCheck.Trusted,
@@ -19,7 +22,8 @@ internal static class TokenConfirmation
         _ => TokenCheck.Refuted,
     };
 
-    /// <summary>The same write under the same session stamp, with the verdict.</summary>
+    /// <summary>Encodes the same write, with the same session stamp, and adds the result of the check.</summary>
     public static byte[] With(ReadOnlyMemory<byte> command, TokenCheck verdict) =>
-        CommandCodec.Encode(CommandCodec.Decode(command) with { TokenCheck = verdict, Level = CommandLevel.Of(command) });
+        CommandCodec.Encode(
+            CommandCodec.Decode(command) with { TokenCheck = verdict, Level = CommandLevel.Of(command) });
 }

@@ -6,26 +6,31 @@ using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Engine.Watches;
 
-/// <summary>A change as its shard keeps it.</summary>
-/// <param name="Value">Null: the key is gone, or its value is too long to be kept.</param>
+/// <summary>One change of a key, as its shard stores it in the change history.</summary>
+/// <param name="Value">Null if the key was removed, or if its value is not kept in the history.</param>
 internal readonly record struct ShardChange(ChangeKind Kind, ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte>? Value);
 
-/// <summary>Changes of keys: ChangesRow in store.proto as a shard keeps them, KeyChangeMessage in reply.proto as they are told.</summary>
+/// <summary>
+/// Encodes and decodes changes of keys. Shards store them as ChangesRow of store.proto, and replies carry them as
+/// KeyChangeMessage of reply.proto.
+/// </summary>
 internal static class ChangesCodec
 {
-    /// <summary>Stored only: a lock was given to somebody, which took a revision. No watcher hears of it.</summary>
+    /// <summary>
+    /// Records the grant of a lock, which takes a revision. It is only stored, and never sent to a watcher.
+    /// </summary>
     public const ChangeKind LockGiven = (ChangeKind)5;
 
     private const int Format = 1;
     private const int ChangesField = 3;
 
-    /// <summary>Of a put whose value is left out.</summary>
+    /// <summary>The encoded kind of a put whose value is left out.</summary>
     private const long PutWithoutValue = 4;
 
-    /// <summary>What a change adds to a row.</summary>
+    /// <summary>Returns the number of bytes that a change adds to a row.</summary>
     public static int SizeInRow(in ShardChange change) => WireWriter.SizeOfMessage(SizeOf(change));
 
-    /// <param name="first">The revision of the first.</param>
+    /// <param name="first">The revision of the first change. The others follow without gaps.</param>
     public static byte[] EncodeRow(Revision first, ReadOnlySpan<ShardChange> changes)
     {
         var size = WireWriter.SizeOfNumber(Format) + WireWriter.SizeOfNumber(first.Value);
@@ -47,8 +52,8 @@ internal static class ChangesCodec
         return bytes;
     }
 
-    /// <summary>Keys and values are slices of <paramref name="row"/>.</summary>
-    /// <exception cref="CoreFormatException">No such row.</exception>
+    /// <summary>Decodes a stored row. The keys and values are slices of <paramref name="row"/>.</summary>
+    /// <exception cref="CoreFormatException">The row is malformed.</exception>
     public static (Revision First, List<ShardChange> Changes) DecodeRow(ReadOnlyMemory<byte> row)
     {
         var first = 0L;
@@ -78,7 +83,7 @@ internal static class ChangesCodec
             : throw new CoreFormatException("a stored row of changes has no revision");
     }
 
-    /// <summary>As a <see cref="Watched"/> has them.</summary>
+    /// <summary>Encodes the changes of a <see cref="Watched"/> reply.</summary>
     public static byte[] Encode(ImmutableArray<KeyChange> changes)
     {
         var size = 0;
@@ -100,8 +105,8 @@ internal static class ChangesCodec
         return bytes;
     }
 
-    /// <summary>Keys and values are slices of <paramref name="bytes"/>.</summary>
-    /// <exception cref="CoreFormatException">Something in it is no change.</exception>
+    /// <summary>Decodes the changes of a reply. The keys and values are slices of <paramref name="bytes"/>.</summary>
+    /// <exception cref="CoreFormatException">A change is malformed.</exception>
     public static ImmutableArray<KeyChange> Decode(ReadOnlyMemory<byte> bytes)
     {
         var changes = ImmutableArray.CreateBuilder<KeyChange>();
@@ -110,7 +115,8 @@ internal static class ChangesCodec
         {
             var change = Read(reader.ReadBytes(type), out var revision, out var shard);
             changes.Add(Key.TryOf(change.Key, out var key) && revision > 0 && shard is >= 0 and <= int.MaxValue
-                ? new KeyChange(change.Kind, key, change.Value, new ShardMark(new ShardId((int)shard), new Revision(revision)))
+                ? new KeyChange(
+                    change.Kind, key, change.Value, new ShardMark(new ShardId((int)shard), new Revision(revision)))
                 : throw new CoreFormatException(
                     $"a change is invalid: key of {change.Key.Length} bytes, revision {revision}, shard {shard}"));
         }
@@ -121,12 +127,15 @@ internal static class ChangesCodec
     private static ShardChange Kept(in KeyChange change) => new(change.Kind, change.Key.Memory, change.Value);
 
     private static int SizeOf(in KeyChange change) =>
-        SizeOf(Kept(change)) + WireWriter.SizeOfNumber(change.At.Revision.Value) + WireWriter.SizeOfNumber(change.At.Shard.Value);
+        SizeOf(Kept(change)) + WireWriter.SizeOfNumber(change.At.Revision.Value)
+            + WireWriter.SizeOfNumber(change.At.Shard.Value);
 
-    private static long KindOf(in ShardChange change) => change is { Kind: ChangeKind.Put, Value: null } ? PutWithoutValue : (long)change.Kind;
+    private static long KindOf(in ShardChange change) =>
+        change is { Kind: ChangeKind.Put, Value: null } ? PutWithoutValue : (long)change.Kind;
 
     private static int SizeOf(in ShardChange change) =>
-        WireWriter.SizeOfNumber(KindOf(change)) + WireWriter.SizeOfBytes(change.Key.Length) + WireWriter.SizeOfBytes(change.Value.GetValueOrDefault().Length);
+        WireWriter.SizeOfNumber(KindOf(change)) + WireWriter.SizeOfBytes(change.Key.Length)
+            + WireWriter.SizeOfBytes(change.Value.GetValueOrDefault().Length);
 
     private static void Write(ref WireWriter writer, in ShardChange change)
     {

@@ -6,13 +6,13 @@ using ShardedKv.Engine.Scans;
 
 namespace ShardedKv.Engine.Watches;
 
-/// <summary>What a watch has beside the fields of other requests: WatchMessage in log.proto.</summary>
+/// <summary>Encodes and decodes the fields that only watch requests have: WatchMessage of log.proto.</summary>
 internal static class WatchCodec
 {
     public const int Field = 11;
 
     /// <returns>A <see cref="Watch"/>, a <see cref="PollChanges"/> or a <see cref="ProbeShard"/>.</returns>
-    /// <exception cref="CoreFormatException">A watch that this program does not know.</exception>
+    /// <exception cref="CoreFormatException">The watch has no key range, or is malformed.</exception>
     public static KvRequest Decode(ReadOnlyMemory<byte> request)
     {
         var reader = new WireReader(request);

@@ -6,41 +6,57 @@ using ShardedKv.Core.Store;
 
 namespace ShardedKv.Engine.Watches;
 
-/// <summary>The last changes of one generation, for those who watch its shard: rows that move with it, one or more for each entry.</summary>
+/// <summary>
+/// Writes and trims the change history of one shard generation, which watchers read. Each log entry that changes the
+/// shard adds one or more rows, and the rows move with the shard.
+/// </summary>
 /// <remarks>
-/// Revisions have no gaps, so a reader sees by itself where changes are missing: what was let go, and what a restore has brought. The rows are in no hash, since letting them go would
-/// cost reading them. Rejected: to keep them in memory alone. A watcher that was away during a restart or a move would have lost its place.
+/// The history has an older and a newer half. When the newer half is full, the older half is deleted as one range. The
+/// thread that applies log entries calls <see cref="Add"/> for each revision, and <see cref="Flush"/> at the end of
+/// each entry.
+/// <para>Revisions have no gaps, so a reader can detect missing changes, whether they were trimmed or came from a
+/// restore. The rows are not part of any hash, because deleting them would then require reading them. They are stored
+/// instead of kept in memory, so that a watcher can resume after a restart or a shard move.</para>
 /// </remarks>
-/// <param name="prefix">Of the rows' keys.</param>
+/// <param name="prefix">The common prefix of the rows' keys.</param>
 internal sealed class ChangeRows(byte[] prefix, KeptChanges? kept)
 {
-    /// <summary>Of a half, rows and some more for each change. So at least as much is kept, and at most a little more than twice as much.</summary>
+    /// <summary>
+    /// The size at which the newer half is full. Unless it is trimmed, a full history has at least this many bytes, and
+    /// at most a little more than twice as many.
+    /// </summary>
     public const long HalfBytesMax = 8 << 20;
 
     private const int RowBytesMax = 128 * 1024;
 
-    // A newer half below this is not worth a watcher's place, and stays the newer half when changes are trimmed.
+    // Trimming leaves a newer half below this size as the newer half. Dropping it later would free too little to
+    // justify a watcher losing its position.
     private const int TrimmedBytesMin = 64 * 1024;
 
     private readonly List<ShardChange> added = [];
     private Revision last;
     private Revision? trimmedAt;
 
-    /// <summary>Null: nobody has watched the shard lately.</summary>
+    /// <summary>
+    /// The state of the history, or null if no history is kept because nobody has watched the shard recently.
+    /// </summary>
     public KeptChanges? Kept { get; private set; } = kept;
 
-    /// <summary>From now on; what is there already counts as the older half.</summary>
+    /// <summary>
+    /// Starts keeping changes, or extends the time for which they are kept. When the history starts, any existing rows
+    /// count as its older half.
+    /// </summary>
     /// <param name="newest">The shard's revision.</param>
-    /// <param name="until">As <see cref="KeptChanges.Until"/>.</param>
-    /// <param name="omitsParts">As <see cref="KeptChanges.OmitsParts"/>. False leaves that as it is.</param>
+    /// <param name="until">The new value of <see cref="KeptChanges.Until"/>.</param>
+    /// <param name="omitsParts">True sets <see cref="KeptChanges.OmitsParts"/>. False leaves it unchanged.</param>
     public void Keep(Revision newest, LogTime until, bool omitsParts = false)
     {
         var before = Kept ?? new KeptChanges(newest.Next(), 0, default);
         Kept = before with { Until = until, OmitsParts = before.OmitsParts || omitsParts };
     }
 
-    /// <summary>By the entry that is being applied.</summary>
-    /// <param name="revision">The one after that of the last change.</param>
+    /// <summary>Records a change of the entry that is being applied, if the shard keeps a history.</summary>
+    /// <param name="revision">The change's revision, which must directly follow that of the previous change.</param>
     public void Add(Revision revision, in ShardChange change)
     {
         if (Kept is not null)
@@ -52,7 +68,9 @@ internal sealed class ChangeRows(byte[] prefix, KeptChanges? kept)
         }
     }
 
-    /// <summary>How many changes the entry has made so far. Setting it takes those back that came later.</summary>
+    /// <summary>
+    /// The number of changes that the entry has made so far. Setting a lower number undoes the later ones.
+    /// </summary>
     public int Added
     {
         get => added.Count;
@@ -63,19 +81,25 @@ internal sealed class ChangeRows(byte[] prefix, KeptChanges? kept)
         }
     }
 
-    /// <summary>At the entry's end the older half goes, and the newer half becomes the older one.</summary>
+    /// <summary>
+    /// Makes the next <see cref="Flush"/> drop the older half. The newer half then becomes the older one, unless it is
+    /// very small.
+    /// </summary>
     /// <param name="newest">The shard's revision.</param>
     public void Trim(Revision newest) => trimmedAt = newest;
 
-    /// <summary>All rows of the generation are dropped.</summary>
+    /// <summary>Resets the state in memory. Call it when all rows of the generation are dropped.</summary>
     public void Clear()
     {
         added.Clear();
         Kept = null;
     }
 
-    /// <summary>Ends an entry.</summary>
-    /// <param name="time">The shard's.</param>
+    /// <summary>
+    /// Writes the entry's changes, and drops history that has expired or is too large. Call it at the end of a log
+    /// entry.
+    /// </summary>
+    /// <param name="time">The shard's time.</param>
     public void Flush(LogTime time, StoreBatch batch)
     {
         if (Kept?.Until < time)
@@ -101,10 +125,12 @@ internal sealed class ChangeRows(byte[] prefix, KeptChanges? kept)
         trimmedAt = null;
     }
 
-    /// <param name="newer">Where the newer half begins from now on; null: where it did.</param>
+    /// <param name="newer">The revision at which the newer half begins from now on, or null to leave that
+    /// unchanged.</param>
     private void DropOlderHalf(Revision? newer, StoreBatch batch)
     {
-        // Rows of this entry are of the newer half: a batch cannot write into a range that it deletes.
+        // The rows of this entry belong to the newer half. That matters, because a batch cannot write into a range that
+        // it deletes.
         batch.DeleteRange(prefix, StoreKeys.Changes(prefix, Kept!.Newer));
         Kept = newer is { } from ? Kept with { Newer = from, Bytes = 0 } : Kept;
     }

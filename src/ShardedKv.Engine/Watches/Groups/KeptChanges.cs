@@ -5,10 +5,13 @@ using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Engine.Watches;
 
-/// <summary>How much is kept for watchers, of which the older half goes as a whole: KeptChangesMessage of store.proto.</summary>
+/// <summary>
+/// Describes a shard's change history, whose older half is always dropped as a whole. It is stored as
+/// KeptChangesMessage of store.proto.
+/// </summary>
 /// <param name="Newer">Changes from this revision on are the newer half.</param>
-/// <param name="Bytes">Of the newer half.</param>
-/// <param name="Until">In the shard's time: nobody has asked for it lately, and all goes.</param>
+/// <param name="Bytes">The size of the newer half.</param>
+/// <param name="Until">When the whole history is dropped unless a node renews it, in the shard's time.</param>
 internal sealed record KeptChanges(Revision Newer, long Bytes, LogTime Until)
 {
     /// <summary>
@@ -21,10 +24,10 @@ internal sealed record KeptChanges(Revision Newer, long Bytes, LogTime Until)
         + WireWriter.SizeOfNumber(Until.UnixMilliseconds) + WireWriter.SizeOfNumber(OmitsParts ? 1 : 0);
 
     /// <summary>
-    /// Nodes with watchers renew it every hour. When none has for two hours, a new watch renews it before it begins:
-    /// otherwise the changes could be dropped a moment after the watch began.
+    /// Returns whether the history was renewed in the last two hours. Nodes with watchers renew it every hour. If none
+    /// has, a new watch renews it first, because the history could otherwise be dropped just after the watch began.
     /// </summary>
-    /// <param name="time">The shard's.</param>
+    /// <param name="time">The shard's time.</param>
     public bool WasRenewedLately(LogTime time) =>
         time.After((long)(KeepChanges.For - TimeSpan.FromHours(2)).TotalMilliseconds) <= Until;
 
@@ -36,7 +39,7 @@ internal sealed record KeptChanges(Revision Newer, long Bytes, LogTime Until)
         writer.Number(4, OmitsParts ? 1 : 0);
     }
 
-    /// <exception cref="CoreFormatException">The bytes say nothing of the kind.</exception>
+    /// <exception cref="CoreFormatException">The record is malformed.</exception>
     public static KeptChanges Read(ReadOnlyMemory<byte> bytes)
     {
         Span<long> numbers = stackalloc long[5];

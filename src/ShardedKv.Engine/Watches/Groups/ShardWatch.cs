@@ -7,7 +7,9 @@ using ShardedKv.Engine.Store;
 
 namespace ShardedKv.Engine.Watches;
 
-/// <summary>Tells what has changed in one shard.</summary>
+/// <summary>
+/// Answers the watch requests that reach one shard: probes, polls for changes, and renewals of its history.
+/// </summary>
 internal static class ShardWatch
 {
     /// <param name="newest">The shard's revision in the snapshot.</param>
@@ -15,9 +17,10 @@ internal static class ShardWatch
     public static KvReply Probe(OwnedShard shard, Revision newest, bool isKept) =>
         isKept ? Told([], shard.Shard, newest) : new Compacted();
 
+    /// <summary>Reads the changes after the poll's position, up to the limits of one reply.</summary>
     /// <param name="newest">The shard's revision in the snapshot.</param>
-    /// <returns>The reply's mark says up to where it has the changes. If that is the poll's own position, nothing is
-    /// new. <see cref="Compacted"/> if the next change is no longer kept.</returns>
+    /// <returns>A reply whose mark is the last revision that it covers. If that is the poll's own position, nothing is
+    /// new. The reply is <see cref="Compacted"/> if the next change is no longer kept.</returns>
     public static KvReply Read(PollChanges watch, OwnedShard shard, Revision newest, IStoreSnapshot snapshot)
     {
         var from = watch.From;
@@ -29,7 +32,8 @@ internal static class ShardWatch
             return Told([], shard.Shard, told);
         }
 
-        foreach (var (_, row) in snapshot.Scan(StoreKeys.Changes(shard.ChangesPrefix, told.Next()), StoreKeys.EndOf(shard.ChangesPrefix)))
+        foreach (var (_, row) in snapshot.Scan(
+            StoreKeys.Changes(shard.ChangesPrefix, told.Next()), StoreKeys.EndOf(shard.ChangesPrefix)))
         {
             var (first, kept) = ChangesCodec.DecodeRow(row);
             if (first > told.Next())
@@ -50,7 +54,9 @@ internal static class ShardWatch
                     || (watch.WantsPersistence && PersistenceKeys.IsWatchable(key.Span));
                 if (change.Kind != ChangesCodec.LockGiven && isShown && watch.Range.Contains(key))
                 {
-                    var value = change is { Kind: ChangeKind.Put, Value: null } ? StillThere(key, told, shard, snapshot) : change.Value;
+                    var value = change is { Kind: ChangeKind.Put, Value: null }
+                        ? StillThere(key, told, shard, snapshot)
+                        : change.Value;
                     changes.Add(new KeyChange(change.Kind, key, value, new ShardMark(shard.Shard, told)));
                     bytes += key.Memory.Length + value.GetValueOrDefault().Length;
                 }
@@ -60,7 +66,7 @@ internal static class ShardWatch
         return told == from.Of(shard.Shard) ? new Compacted() : Told(changes, shard.Shard, told);
     }
 
-    /// <summary>The answer says from where on.</summary>
+    /// <summary>Starts or renews a shard's change history. The reply carries the shard's current revision.</summary>
     public static KvReply Keep(KeepChanges command, GroupState state)
     {
         if (state.Serving.FirstOrDefault(shard => shard.Range == command.Shard) is not { } shard)
@@ -74,9 +80,15 @@ internal static class ShardWatch
         return new Watched([], SessionToken.Empty).At(shard.Shard, shard.Revision);
     }
 
-    private static Watched Told(IEnumerable<KeyChange> changes, ShardId shard, Revision upTo) => new([.. changes], SessionToken.Empty) { Mark = KvReply.MarkOf(shard, upTo) };
+    private static Watched Told(IEnumerable<KeyChange> changes, ShardId shard, Revision upTo) =>
+        new([.. changes], SessionToken.Empty) { Mark = KvReply.MarkOf(shard, upTo) };
 
-    /// <returns>Null: it was replaced since.</returns>
-    private static ReadOnlyMemory<byte>? StillThere(Key key, Revision revision, OwnedShard shard, IStoreSnapshot snapshot) =>
-        snapshot.TryGet(StoreKeys.Value(shard.ValuePrefix, key.Span), out var row) && ValueRow.RevisionOf(row) == revision ? ValueRow.ValueOf(row) : default(ReadOnlyMemory<byte>?);
+    /// <summary>Reads a value that the history has left out from the key's current row.</summary>
+    /// <returns>Null if the key has been overwritten or deleted since that revision.</returns>
+    private static ReadOnlyMemory<byte>? StillThere(
+        Key key, Revision revision, OwnedShard shard, IStoreSnapshot snapshot) =>
+        snapshot.TryGet(StoreKeys.Value(shard.ValuePrefix, key.Span), out var row)
+            && ValueRow.RevisionOf(row) == revision
+            ? ValueRow.ValueOf(row)
+            : default(ReadOnlyMemory<byte>?);
 }

@@ -5,8 +5,10 @@ using ShardedKv.Engine.Groups;
 
 namespace ShardedKv.Engine.Watches;
 
-/// <summary>A group's own command while its disks are full: each shard drops the older half of the changes that it
-/// keeps for watchers. They hold copies of values, and no delete of a client removes them.</summary>
+/// <summary>
+/// An internal command that a group's leader proposes while disks are full. Each shard drops the older half of its
+/// change history. The history holds copies of values, and a client's deletes do not free that space.
+/// </summary>
 internal static class TrimChanges
 {
     public const int Field = GroupCommandMessage.TrimChangesFieldNumber;

@@ -3,7 +3,7 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Watches;
 
-/// <summary>When a leader proposes <see cref="TrimChanges"/>.</summary>
+/// <summary>Decides when a leader proposes <see cref="TrimChanges"/>.</summary>
 internal sealed class ChangeTrimming
 {
     /// <summary>Changes are kept for at least this long, so watchers that are connected miss nothing.</summary>
@@ -11,8 +11,9 @@ internal sealed class ChangeTrimming
 
     private MonotonicTime? since;
 
-    /// <summary>To be asked on each tick.</summary>
-    /// <param name="refusesWrites">This replica leads a data group and refuses writes for lack of room.</param>
+    /// <summary>Returns whether to propose a trim now. Call it on each tick.</summary>
+    /// <param name="refusesWrites">Whether this replica leads a data group and refuses writes for lack of disk
+    /// space.</param>
     /// <param name="level">The cluster's feature level.</param>
     public bool IsDue(bool refusesWrites, int level, MonotonicTime now)
     {

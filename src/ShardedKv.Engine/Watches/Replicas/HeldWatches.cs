@@ -4,11 +4,14 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Watches;
 
-/// <summary>Questions after changes of shards that have none to tell yet.</summary>
+/// <summary>Holds the long polls of watches at a replica until their shards have new changes.</summary>
 internal sealed class HeldWatches<TOrigin>
     where TOrigin : notnull
 {
-    /// <summary>One for each node and shard is usual. Beyond it the oldest goes, and is asked again.</summary>
+    /// <summary>
+    /// A replica usually holds one poll for each node and shard. At this limit the oldest poll is dropped, and its
+    /// sender retries it.
+    /// </summary>
     private const int HeldMax = 65_536;
 
     private static readonly TimeSpan Forgotten = TimeSpan.FromSeconds(30);
@@ -25,7 +28,10 @@ internal sealed class HeldWatches<TOrigin>
         held[origin] = (watch, now);
     }
 
-    /// <summary>As in <see cref="HeldReads{TOrigin}"/>.</summary>
+    /// <summary>
+    /// Moves the polls that now have an answer to <paramref name="ready"/>, and drops those that were abandoned.
+    /// <see cref="HeldReads{TOrigin}"/> calls it after each entry and each hold.
+    /// </summary>
     public void Take(ShardGroupMachine machine, MonotonicTime now, ICollection<KeyRead<TOrigin>> ready)
     {
         foreach (var (origin, (watch, at)) in held)

@@ -3,10 +3,10 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Watches;
 
-/// <summary>Knows how recently a shard's feed was up to date.</summary>
+/// <summary>Tracks how recently a shard's feed was known to be up to date.</summary>
 /// <remarks>
-/// A replica holds a feed's question until something changes, so a quiet shard and an unreachable one look alike. A
-/// probe tells them apart: a linearizable read of the shard's revision, which only a leader with a quorum answers. The
+/// A replica holds a feed's poll until something changes, so an idle shard and an unreachable one look alike. A probe
+/// tells them apart. It is a linearizable read of the shard's revision, which only a leader with a quorum answers. The
 /// feed is confirmed once it has all changes up to that revision.
 /// </remarks>
 internal sealed class FeedContact
@@ -28,7 +28,9 @@ internal sealed class FeedContact
     public bool IsConfirmedWithin(TimeSpan age, MonotonicTime now) =>
         now.Milliseconds - _confirmedAt?.Milliseconds <= age.TotalMilliseconds;
 
-    /// <summary>Whether a confirmation has been awaited for so long, without any progress.</summary>
+    /// <summary>
+    /// Whether the feed has waited for a confirmation for at least <paramref name="time"/> without any progress.
+    /// </summary>
     public bool HasWaited(TimeSpan time, MonotonicTime now) =>
         now.Milliseconds - _waitingSince?.Milliseconds >= time.TotalMilliseconds;
 
@@ -41,10 +43,12 @@ internal sealed class FeedContact
     /// <param name="newest">The shard's revision; null when the probe has failed.</param>
     public void ProbeEnded(Revision? newest) => (_awaited, _isProbeOut) = (newest, false);
 
-    /// <summary>The leader has answered, so the time for fetching what it has named counts from now.</summary>
+    /// <summary>Call when the leader has answered. The timeout for fetching its changes starts now.</summary>
     public void Heard(MonotonicTime now) => _waitingSince = now;
 
-    /// <summary>The feed has got further. It is not silent, though it may still be behind.</summary>
+    /// <summary>
+    /// Call when a poll has been answered. If the feed is still behind, its timeout restarts.
+    /// </summary>
     public void Advanced(MonotonicTime now) => _waitingSince = IsBehind ? now : _waitingSince;
 
     /// <returns>True when the feed has now reached the revision that the probe named.</returns>

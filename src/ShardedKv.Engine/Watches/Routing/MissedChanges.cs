@@ -3,13 +3,13 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Watches;
 
-/// <summary>Asks shards for the changes that watchers have missed, a few questions at a time.</summary>
+/// <summary>Polls shards for older changes that watchers have missed, with a limit on concurrent polls.</summary>
 /// <remarks>
-/// Each reply can have a megabyte, and a thousand watchers may fall behind in all shards at once. Asked together, their
-/// questions would hold up every other request. Watchers with the same question share its reply, and a question whose
-/// watchers have gone is dropped.
+/// Each reply can be a megabyte, and a thousand watchers may fall behind in all shards at once. Sent together, their
+/// polls would delay every other request. Watchers with equal polls share one reply, and a queued poll is dropped if
+/// none of its watchers still waits.
 /// </remarks>
-/// <param name="ask">Sends a question, and passes the reply to a callback.</param>
+/// <param name="ask">Sends a poll, and passes the reply to a callback.</param>
 /// <param name="isWaiting">Whether a watcher still waits.</param>
 /// <param name="take">Gives a watcher the reply.</param>
 internal sealed class MissedChanges<TWatcher>(
@@ -19,7 +19,10 @@ internal sealed class MissedChanges<TWatcher>(
 {
     public const int AskedMax = 8;
 
-    /// <summary>After this a question counts no longer, so that a silent shard does not hold up the others.</summary>
+    /// <summary>
+    /// After this time a poll no longer counts toward the limit, so that an unreachable shard does not delay the
+    /// others.
+    /// </summary>
     private const long CountedMilliseconds = 1_000;
 
     private readonly Dictionary<PollChanges, List<TWatcher>> _watchers = [];
@@ -47,7 +50,7 @@ internal sealed class MissedChanges<TWatcher>(
 
     private void AskMore(MonotonicTime now)
     {
-        // A question can be answered at once, and its watchers then ask the next.
+        // This method can be re-entered: a poll may be answered synchronously, and its watchers then add the next one.
         if (_isAsking)
         {
             return;

@@ -12,13 +12,13 @@ internal sealed class RangeIndex<TItem>
 {
     private Node? _root;
 
-    /// <summary>How many nodes all searches together have visited.</summary>
+    /// <summary>The total number of tree nodes that all searches have visited.</summary>
     public long Visits { get; private set; }
 
-    /// <param name="number">No other item in the index has it.</param>
+    /// <param name="number">A number that no other item in the index has.</param>
     public void Add(KeyRange range, long number, TItem item) => _root = Add(_root, new Node(range, number, item));
 
-    /// <summary>Takes the range and the number that the item was added with.</summary>
+    /// <summary>Removes an item, given the range and the number with which it was added.</summary>
     public void Remove(KeyRange range, long number) => _root = Remove(_root, range, number);
 
     /// <summary>Adds every item whose range contains the key to <paramref name="found"/>.</summary>
@@ -97,7 +97,7 @@ internal sealed class RangeIndex<TItem>
 
         public Node? Right { get; private set; }
 
-        /// <summary>Of this node's range and all ranges below it. Null when one of them has no end.</summary>
+        /// <summary>The greatest end of any range in this subtree, or null if one of them is unbounded.</summary>
         public Key? GreatestEnd { get; private set; } = range.To;
 
         public int CompareTo(KeyRange other, long otherNumber)

@@ -6,20 +6,30 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Watches;
 
-/// <summary>What a node has heard of one shard's changes: the newest few, for everybody here who watches it.</summary>
+/// <summary>
+/// A node's subscription to one shard's changes. It caches the most recent changes for all local clients that watch the
+/// shard.
+/// </summary>
+/// <remarks>
+/// The cache holds every change that watchers can see after <see cref="Since"/>, up to and including <see cref="Tip"/>.
+/// <see cref="ShardFeeds{TClient}"/> sends the feed's requests and passes in the replies.
+/// </remarks>
 /// <param name="from">The feed begins with the change after this revision.</param>
-/// <param name="shards">How many the cluster has.</param>
+/// <param name="shards">The number of shards in the cluster.</param>
 internal sealed class ShardFeed(ShardAssignment shard, Revision from, int shards)
 {
-    /// <summary>Of keys and values, with some more for each change. Older changes are asked of the shard.</summary>
+    /// <summary>
+    /// The size limit of the cache, which counts keys, values and an overhead for each change. Older changes must be
+    /// fetched from the shard.
+    /// </summary>
     private const int RecentBytesMax = 256 * 1024;
 
-    /// <summary>The same for the feeds of all shards together.</summary>
+    /// <summary>The size limit for the caches of all shards together.</summary>
     private const int AllRecentBytesMax = 16 * 1024 * 1024;
 
     private const int ChangeBytes = 64;
 
-    /// <summary>In the order of their revisions. The first <see cref="_dropped"/> places are empty.</summary>
+    /// <summary>The cached changes, in revision order. The first <see cref="_dropped"/> slots are empty.</summary>
     private readonly List<KeyChange> _recent = [];
 
     private int _dropped;
@@ -29,19 +39,19 @@ internal sealed class ShardFeed(ShardAssignment shard, Revision from, int shards
 
     public ShardId Shard => shard.Shard;
 
-    /// <summary>Asks for the next changes.</summary>
+    /// <summary>The poll for the changes after <see cref="Tip"/>.</summary>
     public PollChanges Question =>
         new(KeyRange.All, shard.Range, SessionToken.Empty.With(KvReply.MarkOf(Shard, Tip))) { WantsPersistence = true };
 
-    /// <summary>Asks the leader for the shard's revision.</summary>
+    /// <summary>The request that asks the leader for the shard's revision.</summary>
     public ProbeShard Probe => new(KeyRange.All, shard.Range);
 
     public FeedContact Contact { get; } = new();
 
-    /// <summary>What waits for the feed's next confirmation.</summary>
+    /// <summary>Callbacks that run when the feed is next confirmed to be up to date.</summary>
     public Queue<Action<MonotonicTime>> WhenConfirmed { get; } = [];
 
-    /// <summary>What waits to learn how far the shard has got.</summary>
+    /// <summary>Callbacks that run when the shard next reports its revision, or turns out to be unreachable.</summary>
     public Queue<Action<MonotonicTime>> WhenHeard { get; } = [];
 
     /// <summary>The highest revision that the shard itself has named. <see cref="Tip"/> can be higher, because a feed
@@ -57,37 +67,42 @@ internal sealed class ShardFeed(ShardAssignment shard, Revision from, int shards
     /// <summary>All changes after this revision are still in memory.</summary>
     public Revision Since { get; private set; } = from;
 
-    /// <summary>About how much the shard has added to its kept changes since watchers last got a new token.</summary>
+    /// <summary>The approximate growth of the shard's change history since watchers last got a new token.</summary>
     public long BytesSinceTokens { get; set; }
 
     /// <summary>When watchers may next be sent a new token before their deadlines.</summary>
     public long NextTokensAt { get; set; }
 
-    /// <summary>When the shard is next told to keep its changes; null while it is being told.</summary>
+    /// <summary>When to renew the shard's change history next. Null while a renewal is in flight.</summary>
     public long? RenewAt { get; set; } = long.MinValue;
 
-    /// <summary>The shard has refused to keep its changes, as when its disks are full.</summary>
+    /// <summary>
+    /// Whether the last renewal of the shard's change history failed, as it does when disks are full.
+    /// </summary>
     public bool IsRenewalRefused { get; set; }
 
-    /// <summary>Has the open <see cref="Question"/> sent again, to the leader if that is known by now.</summary>
+    /// <summary>Resends the outstanding poll, to the leader if that is known by now.</summary>
     public Action? Resend { get; set; }
 
-    /// <summary>Has the newest probe sent again if it is unanswered, and was last sent by the given time.</summary>
+    /// <summary>Resends the newest probe if it is unanswered and was last sent no later than the given time.</summary>
     public Action<long>? RepeatProbe { get; set; }
 
-    /// <summary>When the open <see cref="Question"/> was asked, or last sent again.</summary>
+    /// <summary>When the outstanding poll was last sent.</summary>
     public MonotonicTime AskedAt { get; set; }
 
     /// <summary>When a client last watched the shard.</summary>
     public MonotonicTime WantedAt { get; set; }
 
-    /// <summary>The latest deadline of a watch of other keys than those of Akka.Persistence.</summary>
+    /// <summary>The latest deadline of any watch whose keys do not belong to Akka.Persistence.</summary>
     public long OrdinaryUntil { get; set; } = long.MinValue;
 
-    /// <summary>No <see cref="Question"/> is open, until a client comes or a probe finds the feed behind.</summary>
+    /// <summary>
+    /// Whether polling is paused. It resumes when a client arrives, or a probe finds the feed behind.
+    /// </summary>
     public bool IsResting { get; set; }
 
-    /// <param name="told">The answer to <see cref="Question"/>.</param>
+    /// <summary>Adds a poll's changes to the cache, evicts the oldest ones, and advances <see cref="Tip"/>.</summary>
+    /// <param name="told">The reply to <see cref="Question"/>.</param>
     /// <returns>The changes that are new.</returns>
     public ImmutableArray<KeyChange> Take(Watched told, ClusterId cluster)
     {
@@ -113,14 +128,15 @@ internal sealed class ShardFeed(ShardAssignment shard, Revision from, int shards
             _dropped = 0;
         }
 
-        // Changes that no watcher sees, of locks and of the parts of large values, take some room too.
+        // Changes that no watcher sees, those of locks and of the parts of large values, fill the history too.
         var tip = told.Mark is { } mark && mark.Revision > Tip ? mark.Revision : Tip;
         BytesSinceTokens += (tip.Value - Tip.Value) * ChangeBytes;
         Tip = tip;
         return news;
     }
 
-    /// <param name="position">Not before <see cref="Since"/>.</param>
+    /// <summary>Returns the cached changes after a revision.</summary>
+    /// <param name="position">A revision that is not below <see cref="Since"/>.</param>
     public IEnumerable<KeyChange> After(Revision position)
     {
         // Most watchers lack only the last few changes.
@@ -133,7 +149,7 @@ internal sealed class ShardFeed(ShardAssignment shard, Revision from, int shards
         return _recent[first..];
     }
 
-    /// <summary>Replicas leave the cluster out of their marks; clients get it.</summary>
+    /// <summary>Adds the cluster's ID to the changes' marks. Replicas leave it out, but clients need it.</summary>
     public static IEnumerable<KeyChange> InCluster(IEnumerable<KeyChange> changes, ClusterId cluster) =>
         changes.Select(change => change with { At = change.At with { Cluster = cluster } });
 

@@ -12,20 +12,22 @@ using ShardedKv.Raft;
 namespace ShardedKv.Engine.Watches;
 
 /// <summary>
-/// Follows the shards that clients of this node watch. However many clients there are, each shard has one open
-/// question for its next changes, is probed every second (<see cref="FeedContact"/>), and is told every hour to keep
-/// its changes.
+/// Maintains a <see cref="ShardFeed"/> for each shard that clients of this node watch. However many clients there are,
+/// each shard has one outstanding poll for its next changes, is probed about every second (<see cref="FeedContact"/>),
+/// and has its change history renewed every hour.
 /// </summary>
 /// <remarks>
-/// A journal's index watches its shards for ever, but comes for their changes only a few times a second. Fetching the
-/// changes of each log entry by itself would cost every write two reads. So a feed that only serves Akka.Persistence
-/// rests while no client waits for it.
+/// <see cref="WatchTable{TClient}"/> owns this object. It calls <see cref="Configure"/> and <see cref="Follow"/> for
+/// each new watch, and <see cref="Tick"/> for each feed. A feed is dropped when no client has wanted it for
+/// <see cref="SilenceMax"/>. Replies to the polls and probes of a dropped or replaced feed are ignored.
+/// <para>A journal's index watches its shards permanently, but collects their changes only a few times a second.
+/// Fetching the changes of each log entry separately would add two reads to every write. So a feed that serves only
+/// Akka.Persistence pauses its polling while no client waits for it.</para>
 /// </remarks>
 /// <param name="isAwaited">Whether a client waits for a shard now.</param>
 /// <param name="changed">Called with a shard's new changes.</param>
-/// <param name="ended">
-/// Called with a feed that is followed no longer, and the reply that ended it. Null: another feed has replaced it.
-/// </param>
+/// <param name="ended">Called with a feed that has ended, and the reply that ended it. The reply is null if a new feed
+/// has replaced the old one.</param>
 internal sealed class ShardFeeds<TClient>(
     RouterOptions options,
     ShardCaller<TClient> caller,
@@ -36,10 +38,10 @@ internal sealed class ShardFeeds<TClient>(
     /// <summary>With more feeds than this, each is probed less often than once a second.</summary>
     private const int ProbesPerSecondMax = 1_000;
 
-    /// <summary>After this a request is asked anew, if the feed is still wanted.</summary>
+    /// <summary>The deadline of a feed's request. It is then made again if the feed is still needed.</summary>
     private const long RequestMillisecondsMax = 30_000;
 
-    /// <summary>A feed that stays behind its leader for so long has left its question with the wrong replica.</summary>
+    /// <summary>If a feed stays behind the leader for this long, its poll is waiting at the wrong replica.</summary>
     private const long ResendMilliseconds = 500;
 
     private const int ResendRoundTrips = 3;
@@ -52,7 +54,7 @@ internal sealed class ShardFeeds<TClient>(
     // When the shards of dropped feeds need their next renewal, so that a slow poller does not cause one each time.
     private readonly Dictionary<ShardId, long> _renewals = [];
 
-    // The shards with a renewal under way. It outlives its feed, so that the next feed does not add another to the log.
+    // The shards with a renewal in flight. A renewal can outlive its feed, and the next feed must not log another.
     private readonly HashSet<ShardId> _renewing = [];
     private bool _omitsParts;
     private int _shards = 1;
@@ -78,7 +80,7 @@ internal sealed class ShardFeeds<TClient>(
     public bool IsCurrent(ShardFeed feed, MonotonicTime now) =>
         feed.Contact.IsConfirmedWithin(ProbeInterval + SilenceMax, now);
 
-    /// <summary>To be called before <see cref="Follow"/>.</summary>
+    /// <summary>Applies the cluster's current metadata. Call it before <see cref="Follow"/>.</summary>
     public void Configure(MetaState meta)
     {
         Cluster = meta.Cluster;
@@ -94,7 +96,10 @@ internal sealed class ShardFeeds<TClient>(
         }
     }
 
-    /// <summary>The shard's feed. When there is none, one begins after <paramref name="seen"/>.</summary>
+    /// <summary>
+    /// Returns the shard's feed, and resumes it if it is paused. If there is none, it starts one after the revision
+    /// <paramref name="seen"/>.
+    /// </summary>
     public ShardFeed Follow(ShardAssignment shard, Revision seen, MonotonicTime now)
     {
         if (!_feeds.TryGetValue(shard.Shard, out var feed))
@@ -157,8 +162,11 @@ internal sealed class ShardFeeds<TClient>(
         }
     }
 
-    /// <summary>A shard's leader has answered the start of a watch. A feed that still waits for it has lost a message
-    /// in an outage that is over, so it asks again at once, and that watch does not find it silent.</summary>
+    /// <summary>
+    /// Call when a shard's leader has answered the start of a watch. A feed that still waits for that leader lost a
+    /// message in an outage that is now over. It resends its probe at once, so that the new watch does not find the
+    /// shard silent.
+    /// </summary>
     public void LeaderAnswered(ShardId shard, MonotonicTime now)
     {
         foreach (var feed in _feeds.Values)
@@ -184,7 +192,7 @@ internal sealed class ShardFeeds<TClient>(
     {
         if (reply is Watched told)
         {
-            // The watches that waited to hear of the shard join the feed first, so that they get these changes.
+            // Watches that were held back for the shard's revision join the feed first, so that they get these changes.
             if (told.Mark is { } mark && mark.Revision > feed.Tip)
             {
                 Hear(feed, mark.Revision, now);
@@ -229,8 +237,10 @@ internal sealed class ShardFeeds<TClient>(
         }
     }
 
-    /// <summary>Other requests wait twice as long for each attempt. Two lost attempts of a probe would then make a
-    /// shard count as silent for seconds after it could be reached again.</summary>
+    /// <summary>
+    /// Retries a probe at a fixed interval. With the exponential backoff of other requests, two lost attempts would
+    /// make a shard count as silent for seconds after it became reachable again.
+    /// </summary>
     private void RepeatProbeWhenDue(ShardFeed feed, MonotonicTime now)
     {
         var wait = Math.Max(ProbeInterval.TotalMilliseconds, options.AttemptTimeoutOn(caller.Links).TotalMilliseconds);
@@ -275,7 +285,7 @@ internal sealed class ShardFeeds<TClient>(
         if (newest < sent.Tip)
         {
             // The first client's token was ahead of the shard, or the shard's data was replaced by an older copy. The
-            // feed would hear nothing until the shard got there.
+            // feed would receive nothing until the shard reached that revision, so it is replaced.
             _feeds.Remove(feed.Shard);
             var next = Follow(feed.Assignment, newest, now);
             (next.Reached, next.LastProbe) = (newest, (sent.Number, true));
@@ -308,7 +318,7 @@ internal sealed class ShardFeeds<TClient>(
         }
     }
 
-    /// <summary>What the actions add to the queue waits for the next time.</summary>
+    /// <summary>Runs the queued callbacks. Callbacks that they enqueue wait for the next call.</summary>
     private static void Run(Queue<Action<MonotonicTime>> waiting, MonotonicTime now)
     {
         for (var left = waiting.Count; left > 0; left--)
@@ -373,6 +383,7 @@ internal sealed class ShardFeeds<TClient>(
         }
     }
 
-    /// <param name="Tip">The feed's when the probe was sent. The leader's answer is not below it.</param>
+    /// <param name="Tip">The feed's tip when the probe was sent. If the leader reports a lower revision, the feed is
+    /// invalid.</param>
     private readonly record struct SentProbe(long Number, Revision Tip);
 }

@@ -6,7 +6,7 @@ using ShardedKv.Core.Routing;
 
 namespace ShardedKv.Engine.Watches;
 
-/// <summary>A client's watch until it is answered.</summary>
+/// <summary>Holds the state of a client's watch request until it is answered.</summary>
 /// <param name="shards">The shards that can have keys of its range: one, or all.</param>
 internal sealed class WaitingWatch<TClient>(PendingRequest<TClient> request, ImmutableArray<ShardAssignment> shards)
 {
@@ -14,7 +14,7 @@ internal sealed class WaitingWatch<TClient>(PendingRequest<TClient> request, Imm
 
     public PendingRequest<TClient> Request { get; } = request;
 
-    /// <summary>Rises in the order in which requests arrive.</summary>
+    /// <summary>A unique number, which increases in the order in which requests arrive.</summary>
     public long Number => Request.Correlation.Value;
 
     public KeyRange Range => _watch.Range;
@@ -25,10 +25,14 @@ internal sealed class WaitingWatch<TClient>(PendingRequest<TClient> request, Imm
 
     public ImmutableArray<ShardAssignment> Shards => shards;
 
-    /// <summary>When it is to be answered without changes: at its deadline, or earlier with a newer token.</summary>
+    /// <summary>
+    /// When to answer the watch if nothing changes: at its deadline, or earlier to give it a newer token.
+    /// </summary>
     public long DueAt { get; set; } = request.Deadline;
 
-    /// <summary>Its deadline has passed, and it only waits for the reply to a question that was just asked.</summary>
+    /// <summary>
+    /// Whether the deadline has passed, and the watch only waits for the reply to a recent probe or poll.
+    /// </summary>
     public bool IsOverdue { get; set; }
 
     /// <summary>
@@ -37,19 +41,23 @@ internal sealed class WaitingWatch<TClient>(PendingRequest<TClient> request, Imm
     /// </summary>
     public Dictionary<ShardId, Revision> Behind { get; } = [];
 
-    /// <summary>When it arrived, or a question for what this client has missed was last queued.</summary>
+    /// <summary>When the watch arrived, or when a poll for its missed changes was last queued.</summary>
     public long AskedAt { get; set; }
 
-    /// <summary>How many probes had been sent when it arrived. Only a later one can show that its token is ahead.
+    /// <summary>
+    /// The number of probes sent before the watch arrived. Only a later probe can prove that its token is ahead of a
+    /// shard.
     /// </summary>
     public long ProbesBefore { get; init; }
 
-    /// <summary>Its token names a revision that a shard is not known to have reached. It is told nothing until that is
-    /// settled, because the shard could pass the revision meanwhile, and the changes up to it would be skipped.
+    /// <summary>
+    /// Whether the token names a revision that a shard is not known to have reached. The watch gets no changes until a
+    /// probe settles that. Otherwise the shard could pass that revision meanwhile, and the changes up to it would be
+    /// skipped.
     /// </summary>
     public bool IsHeldBack { get; set; }
 
-    /// <summary>The same watch, as it was when it arrived.</summary>
+    /// <summary>Returns a copy of the watch in the state that it had on arrival.</summary>
     public WaitingWatch<TClient> Anew() => new(Request, shards) { AskedAt = AskedAt, ProbesBefore = ProbesBefore };
 
     /// <summary>Whether the client has yet to be told of this change.</summary>

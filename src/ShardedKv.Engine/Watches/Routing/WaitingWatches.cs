@@ -24,7 +24,7 @@ internal sealed class WaitingWatches<TClient>
 
     public int Count => _byDueTime.Count;
 
-    /// <summary>How often a watch has been looked at, because of a change or a tick. A measure of work done.</summary>
+    /// <summary>How often a change or a tick has examined a watch. It measures the work done.</summary>
     public long Visits => _listed + _byRange.Visits;
 
     public void Add(WaitingWatch<TClient> watch)
@@ -59,7 +59,7 @@ internal sealed class WaitingWatches<TClient>
         _byDueTime.Add(watch);
     }
 
-    /// <returns>The watch that was asked with this very object; null when it waits no longer.</returns>
+    /// <returns>The watch whose request is this very object, or null if it no longer waits.</returns>
     public WaitingWatch<TClient>? Find(KvRequest request) => _byRequest.GetValueOrDefault(request);
 
     /// <returns>The watch that has been due longest; null when none is due.</returns>
@@ -71,19 +71,20 @@ internal sealed class WaitingWatches<TClient>
 
     public bool AnyOf(ShardId shard) => _ofAllShards.Count > 0 || _ofOneShard.GetValueOrDefault(shard)?.Count > 0;
 
-    /// <returns>In the order of their arrival.</returns>
+    /// <returns>The watches that cover the shard, in order of arrival.</returns>
     public WaitingWatch<TClient>[] Of(ShardId shard) =>
         Listed(_ofAllShards.Concat(_ofOneShard.GetValueOrDefault(shard) ?? []));
 
-    /// <returns>In the order of their arrival.</returns>
+    /// <returns>All watches, in order of arrival.</returns>
     public WaitingWatch<TClient>[] All() => Listed(_byDueTime);
 
-    /// <param name="changes">The newest of one shard, in their order.</param>
-    /// <returns>Each watch that wants some of them, with those. One that wants all gets the same array.</returns>
+    /// <param name="changes">New changes of one shard, in revision order.</param>
+    /// <returns>Each watch that wants some of the changes, together with those changes. A watch that wants all of them
+    /// gets the original array.</returns>
     public List<(WaitingWatch<TClient> Watch, ImmutableArray<KeyChange> Changes)> Match(
         ImmutableArray<KeyChange> changes)
     {
-        // Until a watch passes over a change, counting is enough: a thousand watches of all keys copy nothing.
+        // Until a watch skips a change, its matches are only counted. A thousand watches of all keys copy nothing.
         var matches = new Dictionary<WaitingWatch<TClient>, (int Leading, List<KeyChange>? Others)>();
         var found = new List<WaitingWatch<TClient>>();
         foreach (var (place, change) in changes.Index())

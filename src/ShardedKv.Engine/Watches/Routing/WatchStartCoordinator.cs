@@ -5,7 +5,10 @@ using ShardedKv.Engine.Routing;
 
 namespace ShardedKv.Engine.Watches;
 
-/// <summary>Finds where every shard is, so that a watch begins behind all that was written before it. A shard that nobody has watched lately is told to keep its changes from there on.</summary>
+/// <summary>
+/// Starts a watch by asking each of its shards for the current revision, so that the watch begins after all earlier
+/// writes. A shard that nobody has watched recently is told to start keeping its changes.
+/// </summary>
 internal sealed class WatchStartCoordinator(Watch watch) : Coordinator
 {
     private ProbeShard[] parts = [];

@@ -10,28 +10,33 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Watches;
 
-/// <summary>Decides when the clients of this node that wait for changes are answered, and with what.</summary>
+/// <summary>Decides when and how this node answers the clients that wait for changes.</summary>
 /// <remarks>
-/// Nothing is kept of a client between two of its requests, so no client can be too slow. Changes come from the
-/// shards' feeds; a client that is further behind than a feed reaches has the shard asked for what it missed. An answer
-/// without changes is only given when every watched shard's feed was recently confirmed. A token that is ahead of a
-/// shard is refused (<see cref="TokenAhead"/>).
+/// The table keeps nothing about a client between two of its requests, so a slow client costs no memory. Changes come
+/// from the shards' feeds. If a client is further behind than a feed's cache reaches, the missed changes are fetched
+/// from the shard. A reply without changes is given only if the feed of every watched shard was recently confirmed. A
+/// token that is ahead of a shard is rejected (<see cref="TokenAhead"/>).
+/// <para>The router owns the table and calls <see cref="Tick"/> and <see cref="Close"/>. Request admission calls
+/// <c>Accept</c>, and the region calls <see cref="Cancel"/>. The class is not thread-safe; on a node, all calls run
+/// inside the region actor.</para>
 /// </remarks>
 internal sealed class WatchTable<TClient>
 {
     /// <summary>
-    /// Changes to other keys push a waiting client's position out of what the shard keeps. The client gets a new token
-    /// when half of that room is used, so that it can still resume when this node stops.
+    /// Changes to other keys push a waiting client's position out of the shard's history. The client gets a new token
+    /// when half of the guaranteed history is used up, so that it can still resume if this node stops.
     /// </summary>
     private const long TokenLagBytesMax = ChangeRows.HalfBytesMax / 2;
 
-    /// <summary>Such tokens are sent at most this often.</summary>
+    /// <summary>The shortest interval between two such token updates.</summary>
     private const long TokenMilliseconds = 1_000;
 
     /// <summary>A shard gets at least this long to reply, also when the client's deadline is shorter.</summary>
     private const long ReplyMillisecondsMin = 200;
 
-    /// <summary>A question travels to the leader and back, and waits for a round of reads before its own.</summary>
+    /// <summary>
+    /// A request travels to the leader and back, and may wait for another read's confirmation round before its own.
+    /// </summary>
     private const int ReplyRoundTrips = 4;
 
     private static readonly Unavailable Silent = UnavailableReplies.WatchedShardSilent;
@@ -65,7 +70,8 @@ internal sealed class WatchTable<TClient>
     /// <inheritdoc cref="WaitingWatches{TClient}.Visits"/>
     public long Visits => _waiting.Visits;
 
-    /// <param name="request">Its request is a watch that has begun.</param>
+    /// <summary>Answers a watch at once if it can, and otherwise keeps it waiting.</summary>
+    /// <param name="request">A request for a <see cref="Watch"/> that already has a token to resume from.</param>
     public void Accept(PendingRequest<TClient> request, Configuration configuration, MetaState meta, MonotonicTime now)
     {
         if (Count >= _options.WatchesMax)
@@ -106,7 +112,9 @@ internal sealed class WatchTable<TClient>
         }
     }
 
-    /// <summary>The client waits no longer. It is answered at once, with the newest token that it can have.</summary>
+    /// <summary>
+    /// Call when the client stops waiting. It is answered at once, with the newest token that it can have.
+    /// </summary>
     /// <param name="request">The very object that was accepted.</param>
     public void Cancel(KvRequest request, MonotonicTime now)
     {
@@ -157,7 +165,7 @@ internal sealed class WatchTable<TClient>
             }
         }
 
-        // What other shards have told is passed on also while one is silent.
+        // The changes of other shards are delivered even while one shard is silent.
         if (changes.Count > 0)
         {
             _answer(watch.Request, AnswerOf(watch, changes.ToImmutable()));
@@ -176,7 +184,8 @@ internal sealed class WatchTable<TClient>
         }
     }
 
-    /// <returns>False if the watch has been refused, or is held back until a shard says how far it has got.</returns>
+    /// <summary>Checks that the watch's token is not ahead of any shard.</summary>
+    /// <returns>False if the watch was rejected, or is held back until a shard reports its revision.</returns>
     private bool TryPassToken(WaitingWatch<TClient> watch, ShardFeed[] feeds, MonotonicTime now)
     {
         ShardFeed? awaited = null;
@@ -243,7 +252,10 @@ internal sealed class WatchTable<TClient>
         }
     }
 
-    /// <summary>The reply concerns the clients that had got as far as the feed. The others begin anew.</summary>
+    /// <summary>
+    /// Passes the feed's last reply to the watches whose position was within the feed. All other watches of the shard
+    /// are accepted again from the start.
+    /// </summary>
     private void FeedEnded(ShardFeed feed, KvReply? reply, MonotonicTime now)
     {
         // The newest token comes first, because the next feed begins there.
@@ -311,7 +323,7 @@ internal sealed class WatchTable<TClient>
         }
         else
         {
-            // Its token is old by an unknown amount.
+            // The client's token is old by an unknown amount, so it gets a new one soon.
             _waiting.Reschedule(watch, Math.Min(watch.DueAt, now.Milliseconds + TokenMilliseconds));
         }
     }
@@ -325,7 +337,10 @@ internal sealed class WatchTable<TClient>
         }
     }
 
-    /// <summary>One of its shards is silent. It only goes on waiting for what it has missed in the others.</summary>
+    /// <summary>
+    /// Fails a watch that covers a silent shard, unless the watch is held back or still waits for missed changes from a
+    /// shard that answers.
+    /// </summary>
     private bool TryEndSilent(WaitingWatch<TClient> watch, MonotonicTime now)
     {
         var ends = !watch.IsHeldBack && watch.Behind.Keys.All(shard => _feeds.IsSilent(_feeds[shard], now));
@@ -374,7 +389,11 @@ internal sealed class WatchTable<TClient>
     private bool IsCurrent(WaitingWatch<TClient> watch, MonotonicTime now) =>
         watch is { IsHeldBack: false, Behind.Count: 0 } && LastUnconfirmed(watch, now) is null;
 
-    /// <remarks>The last one, because probes are sent in the order of the shards, and mostly answered so.</remarks>
+    /// <summary>Returns the last of the watch's feeds that is not confirmed, or null if all are.</summary>
+    /// <remarks>
+    /// Probes are sent in the order of the shards, and mostly answered in that order, so this feed is likely to be
+    /// confirmed last.
+    /// </remarks>
     private ShardFeed? LastUnconfirmed(WaitingWatch<TClient> watch, MonotonicTime now) =>
         watch.Shards.Select(shard => _feeds[shard.Shard]).LastOrDefault(feed => !_feeds.IsCurrent(feed, now));
 

@@ -7,16 +7,23 @@ using ShardedKv.Engine.Formats;
 
 namespace ShardedKv.Engine.Watches;
 
-/// <summary>From now on a shard keeps its changes for those who watch it, and so for a day. Nodes with watchers ask for it anew each hour.</summary>
-/// <remarks>Answered with the shard's revision. Rejected: to keep them always. Puts a second would be 0.86 of those without.</remarks>
+/// <summary>
+/// Tells a shard to keep its change history for the next day. Nodes with watchers repeat it every hour.
+/// </summary>
+/// <remarks>
+/// The reply carries the shard's revision. Shards do not always keep a history, because that would lower the throughput
+/// of puts to 0.86 of that without it.
+/// </remarks>
 internal sealed record KeepChanges(RoutingRange Shard) : KvRequest(default(Key))
 {
     public const int Field = GroupCommandMessage.KeepChangesFieldNumber;
 
-    /// <summary>In the shard's time.</summary>
+    /// <summary>How long the history is kept after this command, in the shard's time.</summary>
     public static readonly TimeSpan For = TimeSpan.FromDays(1);
 
-    /// <summary>As <see cref="KeptChanges.OmitsParts"/>. Needs <see cref="FeatureLevels.LeanChanges"/>.</summary>
+    /// <summary>
+    /// Sets <see cref="KeptChanges.OmitsParts"/>. It requires <see cref="FeatureLevels.LeanChanges"/>.
+    /// </summary>
     public bool OmitsParts { get; init; }
 
     public override bool IsWrite => true;
@@ -31,7 +38,7 @@ internal sealed record KeepChanges(RoutingRange Shard) : KvRequest(default(Key))
     }.ToByteArray();
 
     /// <param name="bytes">The nested message.</param>
-    /// <exception cref="CoreFormatException">No shard has such a range.</exception>
+    /// <exception cref="CoreFormatException">The shard's range is invalid.</exception>
     public static KeepChanges Decode(ReadOnlyMemory<byte> bytes)
     {
         var message = StrictParser.Parse(KeepChangesMessage.Parser, bytes);
