@@ -2,7 +2,10 @@ using System.Buffers;
 
 namespace ShardedKv.Actors.Peers;
 
-/// <summary>Memory for what is encoded into one batch, from the pool and back to it with the next.</summary>
+/// <summary>
+/// Provides pooled memory for the items that are encoded into one batch. The memory goes back to the pool when the next
+/// batch begins.
+/// </summary>
 internal sealed class BatchBuffer : IBufferWriter<byte>
 {
     private const int ChunkBytes = 16 * 1024;
@@ -12,7 +15,9 @@ internal sealed class BatchBuffer : IBufferWriter<byte>
     private int _start;
     private int _end;
 
-    /// <summary>What was written since the call before; it holds until <see cref="Clear"/>.</summary>
+    /// <summary>
+    /// Returns what was written since the previous call. The memory is valid until <see cref="Clear"/>.
+    /// </summary>
     public ReadOnlyMemory<byte> Take()
     {
         var taken = _chunk.AsMemory(_start, _end - _start);
@@ -32,7 +37,7 @@ internal sealed class BatchBuffer : IBufferWriter<byte>
         (_chunk, _start, _end) = ([], 0, 0);
     }
 
-    /// <summary>So many bytes follow: in one piece they are written without growing.</summary>
+    /// <summary>Reserves contiguous space, so that this many bytes can be written without growing the buffer.</summary>
     public void Reserve(int bytes) => MakeRoom(bytes);
 
     public void Advance(int count) => _end += count;
@@ -49,7 +54,7 @@ internal sealed class BatchBuffer : IBufferWriter<byte>
         return _chunk.AsSpan(_end);
     }
 
-    // What was begun stays in one piece.
+    // A partly written item is copied to the new chunk, so that it stays contiguous.
     private void MakeRoom(int bytes)
     {
         if (_chunk.Length - _end >= Math.Max(1, bytes))

@@ -2,9 +2,9 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace ShardedKv.Actors.Peers;
 
-/// <summary>Items in the order of their arrival, up to so many bytes of them.</summary>
-/// <param name="bytesMax">An item that would pass it is not taken. Reserved items have as much again.</param>
-/// <param name="overhead">Of each item, beside its own bytes.</param>
+/// <summary>A FIFO queue with a limit on the total size of its items.</summary>
+/// <param name="bytesMax">The limit. Reserved items have a separate budget of the same size.</param>
+/// <param name="overhead">The bytes that are counted for each item in addition to its length.</param>
 internal sealed class BoundedQueue(long bytesMax, int overhead)
 {
     private readonly Queue<(object Item, int Bytes, bool IsReserved)> _items = new();
@@ -15,7 +15,9 @@ internal sealed class BoundedQueue(long bytesMax, int overhead)
 
     public IEnumerable<object> Items => _items.Select(waiting => waiting.Item);
 
-    /// <param name="isReserved">Items of the other sort cannot take its room.</param>
+    /// <param name="isReserved">Whether the item counts against the reserved budget, which other items cannot use
+    /// up.</param>
+    /// <returns>False if the item would exceed its budget, and was not added.</returns>
     public bool TryAdd(object item, int length, bool isReserved = false)
     {
         var bytes = length + overhead;
@@ -29,7 +31,7 @@ internal sealed class BoundedQueue(long bytesMax, int overhead)
         return true;
     }
 
-    /// <param name="bytes">With the overhead.</param>
+    /// <param name="bytes">The item's size, including the overhead.</param>
     public bool TryTake([NotNullWhen(true)] out object? item, out int bytes)
     {
         var there = _items.TryDequeue(out var next);

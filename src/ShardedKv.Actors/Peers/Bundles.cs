@@ -2,8 +2,11 @@ using System.Runtime.InteropServices;
 
 namespace ShardedKv.Actors.Peers;
 
-/// <summary>Items by whom they are for, each one's in their order, so that each gets one message.</summary>
-/// <remarks>It is on the way of every request, mostly with one receiver, for which it makes one list where GroupBy makes many objects.</remarks>
+/// <summary>Groups items by receiver and keeps their order, so that each receiver gets a single message.</summary>
+/// <remarks>
+/// Every request passes through it, and there is usually only one receiver. In that case it allocates one list, whereas
+/// GroupBy allocates many objects.
+/// </remarks>
 internal struct Bundles<TKey, TItem>
     where TKey : notnull
 {
@@ -22,7 +25,8 @@ internal struct Bundles<TKey, TItem>
         items.Add(item);
     }
 
-    /// <param name="with">Is given to <paramref name="take"/>, which then needs no closure.</param>
+    /// <param name="with">State that is passed to <paramref name="take"/>, so that the callback needs no
+    /// closure.</param>
     public readonly void ForEach<TWith>(TWith with, Action<TWith, TKey, List<TItem>> take)
     {
         if (_first is var (key, items))

@@ -7,16 +7,18 @@ using ShardedKv.Core.Typed;
 
 namespace ShardedKv.Actors.Peers;
 
-/// <summary>The time of day by the median of the voting nodes' clocks. It is thread-safe, and asks the nodes only while
-/// it is used.</summary>
+/// <summary>
+/// Estimates the time of day from the median of the voting nodes' clocks. It is thread-safe, and queries the nodes only
+/// while it is in use.
+/// </summary>
 internal sealed class ClusterClock(NodeCalls calls, Func<MetaState?> cluster) : ITellsTime
 {
     private static readonly TimeSpan AnswerWaitMax = TimeSpan.FromSeconds(2);
 
-    /// <summary>An older result is renewed in the background.</summary>
+    /// <summary>A result older than this is refreshed in the background.</summary>
     private static readonly TimeSpan RenewAfter = TimeSpan.FromSeconds(5);
 
-    /// <summary>Callers wait for the renewal of an older result.</summary>
+    /// <summary>If the result is older than this, callers wait for the refresh.</summary>
     private static readonly TimeSpan AgeMax = TimeSpan.FromMinutes(1);
 
     private readonly Lock _lock = new();

@@ -2,6 +2,8 @@ using Akka.Event;
 
 namespace ShardedKv.Actors.Peers;
 
-/// <summary>To who greeted or let it in: the connection has ended.</summary>
-/// <param name="Reason">Null: the other end closed it, or this one.</param>
+/// <summary>
+/// Tells the link that admitted a connection, or else the actor that awaited its hello, that the connection has ended.
+/// </summary>
+/// <param name="Reason">The protocol error, or null if the connection was closed or broke.</param>
 internal sealed record ConnectionOver(PeerConnection Connection, string? Reason) : IDeadLetterSuppression;

@@ -2,5 +2,8 @@ using Akka.Event;
 
 namespace ShardedKv.Actors.Peers;
 
-/// <summary>To who greets connections (a link, or the node actor for those that others made): somebody speaks, and is heard further once a link has let it in.</summary>
+/// <summary>
+/// Reports a hello that arrived on a connection. The first hello goes to the link that dialed, or to the node actor if
+/// the connection is inbound. The connection delivers nothing more until a link admits it.
+/// </summary>
 internal sealed record ConnectionSpeaks(PeerConnection Connection, PeerWire.Hello Hello) : IDeadLetterSuppression;

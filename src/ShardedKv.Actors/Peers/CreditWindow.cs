@@ -2,23 +2,30 @@ using ShardedKv.Actors.Settings;
 
 namespace ShardedKv.Actors.Peers;
 
-/// <summary>What may be on its way through Akka.Remote, whose queue has no bound of its own: so many bytes beyond what the peer has said that it took.</summary>
+/// <summary>
+/// Limits the bytes that were sent to a peer but not yet acknowledged. It provides flow control for Akka.Remote, whose
+/// queue is unbounded, and for relayed paths.
+/// </summary>
 internal sealed class CreditWindow(PeerSettings settings)
 {
     private readonly Queue<(ulong Number, int Bytes)> _sent = new();
     private long _bytes;
     private ulong _number;
 
-    /// <summary>Whether batches are on their way that the peer has not yet said it took.</summary>
+    /// <summary>Whether the peer has yet to acknowledge some batches.</summary>
     public bool AwaitsCredit => _sent.Count > 0;
 
     /// <summary>Bytes that may be sent now.</summary>
     public long Room => settings.WindowBytesMax - _bytes;
 
-    /// <summary>The part of <see cref="Room"/> that bulk may use: what is on its way stands before the next heartbeat.</summary>
+    /// <summary>
+    /// The part of <see cref="Room"/> that bulk traffic may use. It is limited because the next heartbeat queues behind
+    /// all bytes in flight.
+    /// </summary>
     public long BulkRoom => settings.BulkWindowBytesMax - _bytes;
 
-    /// <returns>The batch's number: 1, 2 and so on.</returns>
+    /// <summary>Records a batch as sent.</summary>
+    /// <returns>The batch's sequence number, starting at 1.</returns>
     public ulong Add(int bytes)
     {
         _number++;
@@ -27,7 +34,7 @@ internal sealed class CreditWindow(PeerSettings settings)
         return _number;
     }
 
-    /// <summary>The peer has taken all batches up to <paramref name="number"/>.</summary>
+    /// <summary>Call when the peer has acknowledged all batches up to <paramref name="number"/>.</summary>
     public void Credit(ulong number)
     {
         while (_sent.TryPeek(out var first) && first.Number <= number)
@@ -37,7 +44,10 @@ internal sealed class CreditWindow(PeerSettings settings)
         }
     }
 
-    /// <summary>The peer's end is new: what was on its way is lost or will be answered by nobody, so it uses up no credit. Numbers go on.</summary>
+    /// <summary>
+    /// Forgets the batches in flight, because the peer has restarted or is gone and will never acknowledge them.
+    /// Sequence numbers continue.
+    /// </summary>
     public void Reset()
     {
         _sent.Clear();

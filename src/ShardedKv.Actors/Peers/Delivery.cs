@@ -13,26 +13,31 @@ using RequestItem = ShardedKv.Actors.Peers.Wire.RequestItem;
 
 namespace ShardedKv.Actors.Peers;
 
-/// <summary>Hands on what a peer sent: to the replicas here, the region and the node actor. From any thread.</summary>
-/// <param name="link">Takes the answers to requests.</param>
+/// <summary>
+/// Dispatches the items of a received batch to the local replicas, the region and the node actor, as far as the peer is
+/// trusted. Any thread may call it.
+/// </summary>
+/// <param name="link">The link's actor, which gets the replies to the peer's requests.</param>
 internal sealed class Delivery(PeerLinkOptions options, IActorRef link, IActorRef node)
 {
     private volatile HostedReplicas _hosted = new(ImmutableSortedDictionary<GroupId, HostedReplicaRef>.Empty);
     private volatile PeerTrust _trust;
 
-    /// <summary>The replicas here.</summary>
+    /// <summary>The replicas on this node.</summary>
     public HostedReplicas Hosted
     {
         set => _hosted = value;
     }
 
-    /// <summary>How much is taken from the peer.</summary>
+    /// <summary>Which of the peer's messages are accepted.</summary>
     public PeerTrust Trust
     {
         set => _trust = value;
     }
 
-    /// <remarks>Lists of a batch are walked by index: their enumerators are objects, also those of the empty ones.</remarks>
+    /// <remarks>
+    /// The batch's lists are iterated by index, because their enumerators allocate even for empty lists.
+    /// </remarks>
     public void HandOn(Batch batch)
     {
         var (hosted, trust) = (_hosted, _trust);
@@ -120,7 +125,8 @@ internal sealed class Delivery(PeerLinkOptions options, IActorRef link, IActorRe
     {
         foreach (var item in batch.Snapshots)
         {
-            if (SnapshotItemCodec.Read(item) is { } snapshot && hosted.Groups.TryGetValue(snapshot.Group, out var replica) && snapshot.To == replica.Replica)
+            if (SnapshotItemCodec.Read(item) is { } snapshot
+                && hosted.Groups.TryGetValue(snapshot.Group, out var replica) && snapshot.To == replica.Replica)
             {
                 replica.Actor.Tell(new SnapshotArrived(link, snapshot));
             }
@@ -130,7 +136,9 @@ internal sealed class Delivery(PeerLinkOptions options, IActorRef link, IActorRe
         {
             if (hosted.Groups.TryGetValue(new GroupId((int)item.To), out var replica))
             {
-                replica.Actor.Tell(new HandOffEnvelope(new GroupId((int)item.From), new GroupId((int)item.To), IsBulk: false, item.Message.Memory), link);
+                replica.Actor.Tell(new HandOffEnvelope(
+                    new GroupId((int)item.From), new GroupId((int)item.To), IsBulk: false, item.Message.Memory),
+                    link);
             }
         }
     }
@@ -193,5 +201,6 @@ internal sealed class Delivery(PeerLinkOptions options, IActorRef link, IActorRe
         options.Region.Tell(new Replies(replies));
     }
 
-    private static RequestReply Refusal(Correlation request) => new(request, new NotLeader(null) { NothingDone = true });
+    private static RequestReply Refusal(Correlation request) =>
+        new(request, new NotLeader(null) { NothingDone = true });
 }

@@ -9,7 +9,7 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Peers;
 
-/// <summary>A hello as peer.proto has it.</summary>
+/// <summary>Converts a hello to and from the Hello message of peer.proto.</summary>
 internal static class HelloCodec
 {
     private const uint Protocol = 1;
@@ -19,7 +19,9 @@ internal static class HelloCodec
         Protocol = Protocol,
         Node = hello.Identity.Node.Value,
         Incarnation = ByteString.CopyFrom(hello.Identity.Incarnation.Value.ToByteArray()),
-        Cluster = hello.Identity.Cluster is { } cluster ? ByteString.CopyFrom(cluster.Value.ToByteArray()) : ByteString.Empty,
+        Cluster = hello.Identity.Cluster is { } cluster
+            ? ByteString.CopyFrom(cluster.Value.ToByteArray())
+            : ByteString.Empty,
         Address = hello.Identity.Address,
         HttpAddress = hello.Identity.HttpAddress,
         LinkAddress = hello.Identity.LinkAddress,
@@ -27,7 +29,9 @@ internal static class HelloCodec
         KnownLink = hello.KnownLink,
         Zone = hello.Identity.Zone,
         FirstAddress = hello.First?.Address ?? "",
-        FirstIncarnation = hello.First is { } first ? ByteString.CopyFrom(first.Incarnation.Value.ToByteArray()) : ByteString.Empty,
+        FirstIncarnation = hello.First is { } first
+            ? ByteString.CopyFrom(first.Incarnation.Value.ToByteArray())
+            : ByteString.Empty,
         DiskIsFull = !hello.Disk.HasRoom,
         DiskReserve = (uint)hello.Disk.Reserve,
         JournalWriteMs = (uint)hello.Disk.WriteTime.TotalMilliseconds,
@@ -46,8 +50,8 @@ internal static class HelloCodec
         QuarantinedUid = { IfItFits(hello.QuarantinedUid) },
     };
 
-    /// <exception cref="PeerProtocolException">The peer speaks another protocol.</exception>
-    /// <exception cref="ArgumentException">A name or an id in it is none.</exception>
+    /// <exception cref="PeerProtocolException">The peer uses another protocol version.</exception>
+    /// <exception cref="ArgumentException">A name or an ID in the hello is invalid.</exception>
     public static PeerWire.Hello Read(Wire.Hello hello)
     {
         if (hello.Protocol != Protocol)
@@ -79,14 +83,17 @@ internal static class HelloCodec
             ObjectedAt = hello.ObjectedAt == 0 ? null : hello.ObjectedAt,
             Callee = hello.Callee.Length == 0 ? null : new NodeName(hello.Callee),
             CalleeAddress = hello.CalleeAddress,
-            First = hello.FirstIncarnation.IsEmpty ? null : new NameClaim(new IncarnationId(new Guid(hello.FirstIncarnation.Span)), hello.FirstAddress),
+            First = hello.FirstIncarnation.IsEmpty
+                ? null
+                : new NameClaim(new IncarnationId(new Guid(hello.FirstIncarnation.Span)), hello.FirstAddress),
             Disk = new DiskReport(!hello.DiskIsFull, TimeSpan.FromMilliseconds(hello.JournalWriteMs))
             {
                 IsStopping = hello.IsStopping,
                 Reserve = (ReserveLevel)Math.Min(hello.DiskReserve, (uint)ReserveLevel.Spent),
             },
             Leads = hello.LedGroups.Count == 0 ? []
-                : [.. hello.LedGroups.Zip(hello.LedTerms, (group, term) => new GroupLeader(new GroupId((int)group), new Term((long)term), new NodeName(hello.Node)))],
+                : [.. hello.LedGroups.Zip(hello.LedTerms, (group, term) =>
+                    new GroupLeader(new GroupId((int)group), new Term((long)term), new NodeName(hello.Node)))],
             QuarantinedUid = hello.QuarantinedUid.Count > 0 ? hello.QuarantinedUid[0] : null,
         };
     }

@@ -5,15 +5,19 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Peers;
 
-/// <summary>To links and region: the replicas that this node hosts.</summary>
-internal sealed record HostedReplicas(ImmutableSortedDictionary<GroupId, HostedReplicaRef> Groups) : IDeadLetterSuppression
+/// <summary>Tells the links and the region which replicas this node hosts.</summary>
+internal sealed record HostedReplicas(ImmutableSortedDictionary<GroupId, HostedReplicaRef> Groups)
+    : IDeadLetterSuppression
 {
-    /// <summary>Only this node's own region may still use them.</summary>
+    /// <summary>Whether only this node's own region may still use the replicas.</summary>
     public bool AreClosedToPeers { get; init; }
 }
 
+/// <summary>Identifies a replica on this node and its actor.</summary>
 internal sealed record HostedReplicaRef(ReplicaId Replica, IActorRef Actor)
 {
-    /// <summary>It reads its journal yet, and answers nobody before that is done.</summary>
+    /// <summary>
+    /// Whether the replica is still reading its Raft log. It answers no request until it has finished.
+    /// </summary>
     public bool IsStarting { get; init; }
 }

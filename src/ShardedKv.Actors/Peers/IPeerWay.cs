@@ -2,20 +2,26 @@ using ShardedKv.Actors.Peers.Wire;
 
 namespace ShardedKv.Actors.Peers;
 
-/// <summary>What carries a link's messages to the peer's end: a connection of the store's own, or Akka.Remote. For the link's actor alone.</summary>
+/// <summary>
+/// A transport that carries a link's messages to the peer: a connection of the store's own, Akka.Remote, or a path
+/// through relays. Only the link's actor may use it.
+/// </summary>
 internal interface IPeerWay
 {
-    /// <summary>The way takes nothing now; the link gets a <see cref="WayIsFree"/> once it does. What waits meanwhile joins one batch.</summary>
+    /// <summary>
+    /// Whether the transport accepts nothing now. The link gets a <see cref="WayIsFree"/> when that ends, and sends
+    /// what was queued meanwhile in batches.
+    /// </summary>
     bool IsBusy { get; }
 
-    /// <summary>Bytes that it takes now. Heartbeats and votes go whatever it says.</summary>
+    /// <summary>The bytes that the transport accepts now. Heartbeats and votes are sent regardless of it.</summary>
     long Room { get; }
 
-    /// <summary>The part of <see cref="Room"/> that bulk may use.</summary>
+    /// <summary>The part of <see cref="Room"/> that bulk traffic may use.</summary>
     long BulkRoom { get; }
 
     void Say(PeerWire.Hello hello);
 
-    /// <param name="bytes">About how many it has.</param>
+    /// <param name="bytes">The approximate size of the batch.</param>
     void Send(Batch batch, int bytes);
 }

@@ -3,17 +3,26 @@ using ShardedKv.Core.Configurations;
 
 namespace ShardedKv.Actors.Peers;
 
-/// <summary>The peer as the cluster knows it.</summary>
-/// <param name="Addresses">Where it may speak from as the member that it is; empty: from anywhere.</param>
+/// <summary>Describes the process that the cluster recognizes as a peer.</summary>
+/// <param name="Addresses">The addresses from which the peer is fully trusted. If it is empty, any address is
+/// accepted.</param>
 internal sealed record KnownPeer(IncarnationId Incarnation, ImmutableArray<string> Addresses)
 {
-    /// <summary>A copy of a node's data directory has its replicas, and runs elsewhere. While the original is cut off from some, each would vote on its side. So who speaks from
-    /// another address than g0 or the settings name is no member before g0 has its new address, which takes a majority without it.</summary>
-    /// <param name="registered">By g0.</param>
-    /// <param name="named">In this node's settings; null: it is not.</param>
-    /// <param name="nodes">The voting nodes. Of two, nobody is left who could go on with the original.</param>
+    /// <summary>Decides from which addresses a registered node is trusted.</summary>
+    /// <remarks>
+    /// A copy of a node's data directory contains the same replicas, but runs at another address. During a partition
+    /// the original and the copy could each vote on their own side. So a process at an address that neither the meta
+    /// group nor the settings name is not a member until the meta group has recorded the new address, which requires a
+    /// majority without that node.
+    /// </remarks>
+    /// <param name="registered">The node's record in the meta group.</param>
+    /// <param name="named">The peer's address in this node's settings, or null if they have none.</param>
+    /// <param name="nodes">The number of voting nodes. With two or fewer, any address is accepted, because no other
+    /// node is left with which the original could continue.</param>
     public static KnownPeer Of(NodeRecord registered, string? named, int nodes) =>
-        new(registered.Incarnation, nodes <= 2 ? [] : named is null ? [registered.Address] : [registered.Address, named]);
+        new(
+            registered.Incarnation,
+            nodes <= 2 ? [] : named is null ? [registered.Address] : [registered.Address, named]);
 
     public bool IsAt(string address) => Addresses.IsEmpty || Addresses.Contains(address);
 }

@@ -6,8 +6,10 @@ using ShardedKv.Actors.Settings;
 
 namespace ShardedKv.Actors.Peers;
 
-/// <summary>Where the connections that other nodes make come in. Until the node's actor is there they are closed, and come again.</summary>
-/// <param name="clock">Monotonic milliseconds, from any thread.</param>
+/// <summary>
+/// Listens for connections from other nodes. Until the node actor exists it closes them, and their nodes dial again.
+/// </summary>
+/// <param name="clock">Returns monotonic milliseconds. It must be thread-safe.</param>
 internal sealed class LinkDoor(ILinkTransport links, PeerSettings settings, Func<long> clock)
 {
     private volatile IActorRef? _node;
@@ -15,17 +17,21 @@ internal sealed class LinkDoor(ILinkTransport links, PeerSettings settings, Func
 
     public ILinkTransport Links => links;
 
-    /// <summary>Monotonic milliseconds.</summary>
+    /// <summary>When the listener was created, in monotonic milliseconds.</summary>
     public long OpenedAt { get; } = clock();
 
-    /// <summary>Somebody has connected, whether or not the node has heard who it is.</summary>
+    /// <summary>Whether any connection has been accepted, even one that never identified itself.</summary>
     public bool HadCallers => _hadCallers;
 
-    /// <returns>Null: this node has no links. Without Akka.Remote there are no other nodes, unless the system's setup says how they are reached.</returns>
-    /// <exception cref="SettingsException">Nobody can listen where the settings say, or the files for TLS cannot be used.</exception>
+    /// <summary>Starts listening.</summary>
+    /// <returns>Null if this node makes no connections of its own. That is so if the actor system has no
+    /// <see cref="LinkSetup"/>, and either lacks Akka.Remote or uses transport adapters.</returns>
+    /// <exception cref="SettingsException">The configured address cannot be bound, or the TLS files cannot be
+    /// used.</exception>
     public static LinkDoor? Open(ExtendedActorSystem system, ShardedKvSettings settings, Func<long> clock)
     {
-        // By adapters of Akka.Remote's transport, tests cut actor systems off from each other, and mean the store in them, too: its traffic goes that way there.
+        // Tests use Akka.Remote's transport adapters to partition actor systems, and expect the store to be partitioned
+        // too. So the store's traffic goes through Akka.Remote when adapters are configured.
         var isCutByTests = ClassicTransport.HasAdapters(system.Settings.Config);
         if (!system.Settings.Setup.Get<LinkSetup>().HasValue && (isCutByTests || !RemoteSystems.HasRemoting(system)))
         {
@@ -38,7 +44,9 @@ internal sealed class LinkDoor(ILinkTransport links, PeerSettings settings, Func
             return null;
         }
 
-        var door = new LinkDoor(LinkSetup.TransportOf(system, settings.Links, Logging.GetLogger(system, typeof(TcpLinks))), settings.Peer, clock);
+        var door = new LinkDoor(
+            LinkSetup.TransportOf(system, settings.Links, Logging.GetLogger(system, typeof(TcpLinks))),
+            settings.Peer, clock);
         try
         {
             door.Links.Listen(door.Take);
@@ -51,10 +59,11 @@ internal sealed class LinkDoor(ILinkTransport links, PeerSettings settings, Func
         }
     }
 
-    /// <summary>Ends all connections.</summary>
+    /// <summary>Closes all connections.</summary>
     public Task CloseAsync() => links.DisposeAsync().AsTask();
 
-    /// <param name="node">Hears who speaks, and finds the link to that node.</param>
+    /// <summary>Stops turning connections away.</summary>
+    /// <param name="node">The node actor, which gets each connection's first hello and finds the link for it.</param>
     public void OpenTo(IActorRef node) => _node = node;
 
     private void Take(LinkPipe pipe)

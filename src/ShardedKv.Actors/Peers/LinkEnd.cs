@@ -8,8 +8,15 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Peers;
 
-/// <summary>Holds the parts of a <see cref="PeerLink"/> together, hands on what arrives, and notices when the peer is
-/// lost. For the link's actor alone.</summary>
+/// <summary>
+/// Owns the components of a <see cref="PeerLink"/>, passes incoming messages to them, and detects when the peer is
+/// lost. Only the link's actor may use it.
+/// </summary>
+/// <remarks>
+/// The link is up while it has a transport to the peer. <see cref="LoseDirect"/> closes the direct transports, and
+/// leaves the link up if relays carry its traffic. <see cref="Lose"/> takes the link down: it discards the outbox,
+/// requires a new hello, and sends <see cref="PeerLost"/> to the region and the node actor.
+/// </remarks>
 internal sealed class LinkEnd
 {
     private readonly PeerLinkOptions _options;
@@ -19,7 +26,7 @@ internal sealed class LinkEnd
     private readonly RemotingWay _remoting;
     private long _heardAt;
 
-    /// <param name="lookAfter">Has <see cref="PeerRouting.Look"/> called after so long.</param>
+    /// <param name="lookAfter">Schedules a call of <see cref="PeerRouting.Look"/> after the given delay.</param>
     public LinkEnd(PeerLinkOptions options, IActorContext context, Action<TimeSpan> lookAfter)
     {
         (_options, _context, _log) = (options, context, context.GetLogger());
@@ -44,10 +51,10 @@ internal sealed class LinkEnd
 
     public bool IsUp => Ways.Current is not null;
 
-    /// <summary>When something last came without relays; monotonic milliseconds.</summary>
+    /// <summary>When data last arrived without relays, in monotonic milliseconds.</summary>
     public long DirectHeardAt => Math.Max(_heardAt, Ways.HeardAt);
 
-    /// <summary>The same on any way.</summary>
+    /// <summary>When data last arrived on any transport, in monotonic milliseconds.</summary>
     public long HeardAt => Math.Max(DirectHeardAt, Routing.HeardAt);
 
     public void HeardByRemoting(long now) => _heardAt = now;
@@ -126,6 +133,10 @@ internal sealed class LinkEnd
         }
     }
 
+    /// <summary>
+    /// Runs once per hello interval. It detects a silent peer or a stuck transport, sends what is queued, dials if
+    /// there is no direct transport, and sends a hello.
+    /// </summary>
     public void LookAround()
     {
         var silence = _options.Settings.SilenceMax.TotalMilliseconds;
@@ -150,7 +161,7 @@ internal sealed class LinkEnd
         Hellos.Say();
     }
 
-    /// <summary>The peer stays reachable if relays carry its traffic.</summary>
+    /// <summary>Closes the direct transports. The peer stays reachable if relays carry its traffic.</summary>
     public void LoseDirect()
     {
         if (Ways.Relayed is null)

@@ -3,5 +3,5 @@ using ShardedKv.Actors.Peers.Wire;
 
 namespace ShardedKv.Actors.Peers;
 
-/// <summary>To a link: its peer has sent this, directly or through relays.</summary>
+/// <summary>Gives a link an item that its peer has sent, directly or through relays.</summary>
 internal sealed record LinkItemArrived(LinkItem Item) : IDeadLetterSuppression;

@@ -6,9 +6,11 @@ using ShardedKv.Engine.Network;
 
 namespace ShardedKv.Actors.Peers;
 
-/// <summary>Addresses, passes on and reads the <see cref="LinkItem"/> of peer.proto. Any thread may call.</summary>
-/// <remarks>A relay never dials. It passes items from one of its links to another, so both nodes have shown it their
-/// certificates and belong to its cluster, and a path holds names, never addresses.</remarks>
+/// <summary>Addresses, forwards and decodes the <see cref="LinkItem"/> of peer.proto. Any thread may call it.</summary>
+/// <remarks>
+/// A relay never dials. It passes items from one of its links to another, so both nodes have shown it their
+/// certificates and belong to its cluster, and a path holds names, never addresses.
+/// </remarks>
 internal static class LinkItems
 {
     /// <summary>Sends an item to the peer of <paramref name="options"/> on a route that is not direct.</summary>
@@ -21,8 +23,11 @@ internal static class LinkItems
         options.LinkTo(route.Relays[0])?.Tell(new RelayHop(item, IsFromClient: false), ActorRefs.NoSender);
     }
 
-    /// <summary>Takes a relayed item that the peer of <paramref name="options"/> has brought.</summary>
-    /// <param name="node">The node actor, which makes links to newcomers.</param>
+    /// <summary>
+    /// Validates a relayed item that arrived from the peer of <paramref name="options"/>. It forwards the item to the
+    /// next hop, or delivers it if this node is its destination.
+    /// </summary>
+    /// <param name="node">The node actor, which creates a link if the sender has none yet.</param>
     public static void Pass(PeerLinkOptions options, LinkItem item, IActorRef node)
     {
         var (path, hop) = (item.Path, (int)item.Hop);
@@ -50,7 +55,7 @@ internal static class LinkItems
         }
     }
 
-    /// <summary>The route on which an answer goes back.</summary>
+    /// <summary>Returns the route for an answer, which is the item's path in reverse.</summary>
     public static Route RouteBack(LinkItem item) => item.Path.Count == 0
         ? Route.Direct
         : new Route([.. item.Path.Skip(1).SkipLast(1).Reverse().Select(relay => new NodeName(relay))]);

@@ -7,7 +7,7 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Actors.Peers;
 
-/// <summary>What one node asks of another. The numbers are sent between nodes.</summary>
+/// <summary>The operations that one node can call on another. The numbers are part of the wire format.</summary>
 internal enum NodeCallKind : byte
 {
     BackUpShard = 1,
@@ -33,18 +33,20 @@ internal sealed class NodeCallException(string message, bool isAnswered) : Excep
     public Busy? Busy { get; init; }
 }
 
-/// <summary>Questions and answers between nodes, for rare work that runs beside the actors. Any thread.</summary>
+/// <summary>
+/// Makes remote procedure calls between nodes, for rare work that runs outside the actors. It is thread-safe.
+/// </summary>
 /// <remarks>A call may be lost, so its caller repeats it, and its handler must be idempotent.</remarks>
 internal sealed class NodeCalls(NodeName self)
 {
-    /// <summary>The calls of other nodes that are handled at once. Further ones are dropped.</summary>
+    /// <summary>The most incoming calls that are handled concurrently. Further calls are dropped.</summary>
     private const int HandledMax = 256;
 
     private const int HeadBytes = sizeof(long) + 1;
     private const byte Succeeded = 0;
     private const byte Failed = 1;
 
-    /// <summary>How long a question to all nodes waits for a read-only node, beyond the round trip to it.</summary>
+    /// <summary>How long a call to all nodes waits for a read-only node, in addition to the round trip to it.</summary>
     public static readonly TimeSpan ReadOnlyWaitMax = TimeSpan.FromMilliseconds(500);
 
     private readonly ConcurrentDictionary<NodeCallKind, Func<ReadOnlyMemory<byte>, Task<byte[]>>> _handlers = new();
@@ -74,11 +76,12 @@ internal sealed class NodeCalls(NodeName self)
         return wait < usual ? wait : usual;
     }
 
+    /// <summary>Registers the handler for one kind of call.</summary>
     /// <param name="handler">The message of an exception that it throws goes to the caller.</param>
     public void Handle(NodeCallKind kind, Func<ReadOnlyMemory<byte>, Task<byte[]>> handler) =>
         _handlers[kind] = handler;
 
-    /// <param name="node">It may be this one.</param>
+    /// <param name="node">The node to call, which may be this node.</param>
     /// <exception cref="NodeCallException">There was no answer in time, or the handler has failed.</exception>
     public async Task<ReadOnlyMemory<byte>> CallAsync(
         NodeName node, NodeCallKind kind, byte[] body, TimeSpan timeout, CancellationToken cancellation)
@@ -103,7 +106,7 @@ internal sealed class NodeCalls(NodeName self)
         }
     }
 
-    /// <summary>Takes a call or an answer from another node. It never waits.</summary>
+    /// <summary>Handles a call or an answer from another node. It never blocks.</summary>
     public void Read(PeerMessage message)
     {
         if (message.Body.Length < HeadBytes)

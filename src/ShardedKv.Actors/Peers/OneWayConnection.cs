@@ -1,15 +1,22 @@
 namespace ShardedKv.Actors.Peers;
 
-/// <summary>Finds a connection that has died in one direction: the peer is heard, and says in each hello that it does not hear this node.</summary>
-/// <remarks>Akka.Remote keeps such a connection for as long as both processes live. It comes about when two actor systems connect to each other at the same moment, as when one was
-/// restarted: one of them may then write to a connection that the other has given up and does not read, while the transports go on exchanging heartbeats.</remarks>
+/// <summary>
+/// Detects an Akka.Remote connection that works in only one direction: the peer's hellos arrive, but each of them shows
+/// that the peer receives nothing from this node.
+/// </summary>
+/// <remarks>
+/// Akka.Remote keeps such a connection for as long as both processes live. It arises when two actor systems connect to
+/// each other at the same moment, for example after a restart. One of them may then write to a connection that the
+/// other has abandoned and no longer reads, while the transports keep exchanging heartbeats.
+/// </remarks>
 internal sealed class OneWayConnection(TimeSpan patience)
 {
     private long? _since;
 
-    /// <param name="isHeard">The peer knows this end of the link.</param>
-    /// <param name="now">Monotonic milliseconds.</param>
-    /// <returns>True: it has lasted for too long, and counts again from now on.</returns>
+    /// <summary>Call for each hello that arrives through Akka.Remote.</summary>
+    /// <param name="isHeard">Whether the hello shows that the peer has heard from this end of the link.</param>
+    /// <param name="now">The time in monotonic milliseconds.</param>
+    /// <returns>True if the connection has been one-way for too long. The timeout then starts again.</returns>
     public bool IsFoundBy(bool isHeard, long now)
     {
         if (isHeard || now - (_since ??= now) < patience.TotalMilliseconds)

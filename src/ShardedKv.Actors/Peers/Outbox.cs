@@ -11,25 +11,32 @@ using Batch = ShardedKv.Actors.Peers.Wire.Batch;
 namespace ShardedKv.Actors.Peers;
 
 /// <summary>
-/// What waits to be sent to one node, in lanes, cut into batches: heartbeats and votes first and whether or not there is room, then all
-/// else in the order of arrival, and bulk in the room that is left. Pure: no clock, no actor.
+/// Queues the messages for one peer by priority, and assembles them into batches. It uses no clock and no actor.
 /// </summary>
-/// <remarks>Raft messages are encoded into one pooled buffer as their batch leaves: values of 1 MiB would otherwise each take memory that the system has to find and clear, at several
-/// times the cost of the copy.</remarks>
-/// <param name="replies">The node's account for large replies; null: one of its own.</param>
+/// <remarks>
+/// A batch begins with the urgent Raft messages, such as heartbeats and votes, which ignore flow control. Ordinary and
+/// relayed items follow, each kind in order of arrival. Bulk items use the capacity that is left. Every queue is
+/// bounded, and <c>TryAdd</c> returns false when one is full. <see cref="PeerPost"/> makes all calls, inside the link's
+/// actor.
+/// <para>Raft messages are encoded into one pooled buffer when their batch leaves. Otherwise each value of 1 MiB would
+/// need new memory, and allocating and clearing that costs several times as much as the copy.</para>
+/// </remarks>
+/// <param name="replies">The node's memory budget for large replies. If it is null, the outbox uses a budget of its
+/// own.</param>
 internal sealed class Outbox(PeerSettings settings, RepliesInTransit? replies = null)
 {
-    /// <summary>Bytes of other links' items that may wait for this peer.</summary>
+    /// <summary>The most bytes that may be queued for this peer on behalf of other links.</summary>
     public const int RelayedBytesMax = 32 * 1024 * 1024;
 
-    // Keys, lengths and numbers around an item's bytes.
+    // The estimated bytes of tags, lengths and numbers around an item's payload.
     private const int ItemOverhead = 32;
 
-    // What a message has beside its entries, and an entry beside its payload, mostly.
+    // The usual bytes of a Raft message apart from its entries, and of an entry apart from its payload.
     private const int MessageOverhead = 256;
     private const int EntryOverhead = 16;
 
-    // Batches without bulk while some waits; then one item of it goes, so that a link that is always full ends no transfer.
+    // After this many batches without a waiting bulk item, one bulk item is sent anyway. Otherwise a link that is
+    // always full would starve a transfer.
     private const int PassedOverMax = 8;
 
     private readonly RepliesInTransit _replies = replies ?? NodeMemory.Default().Replies;
@@ -42,7 +49,7 @@ internal sealed class Outbox(PeerSettings settings, RepliesInTransit? replies = 
     private int _passedOver;
     private long _replyBytes;
 
-    /// <summary>False: the queue is full and the message is dropped.</summary>
+    /// <summary>Queues a Raft message. It returns false and drops the message if the queue is full.</summary>
     public bool TryAdd(SendRaft raft)
     {
         if (raft.Message is AppendEntries { Entries.IsEmpty: false } or AppendEntries { ChecksForGap: true })
@@ -59,7 +66,9 @@ internal sealed class Outbox(PeerSettings settings, RepliesInTransit? replies = 
         return true;
     }
 
-    /// <summary>False: the queue is full and the request has to be answered Busy.</summary>
+    /// <summary>
+    /// Queues a request. It returns false if the queue is full, and the caller must then answer Busy.
+    /// </summary>
     public bool TryAdd(GroupId group, in ReplicaRequest request) => _waiting.TryAdd(
         new RequestItem
         {
@@ -73,7 +82,10 @@ internal sealed class Outbox(PeerSettings settings, RepliesInTransit? replies = 
         },
         request.Body.Length);
 
-    /// <summary>False: the queue is full and the answer is dropped; its region asks again under the same sequence.</summary>
+    /// <summary>
+    /// Queues a reply. It returns false and drops the reply if the queue is full. The requesting region then retries
+    /// with the same sequence number.
+    /// </summary>
     public bool TryAdd(in RequestReply reply)
     {
         if (!RepliesInTransit.IsCounted(reply.Reply))
@@ -88,23 +100,36 @@ internal sealed class Outbox(PeerSettings settings, RepliesInTransit? replies = 
     }
 
     public bool TryAdd(PeerMessageKind kind, ReadOnlyMemory<byte> body) =>
-        _waiting.TryAdd(new NodeItem { Kind = (uint)kind, Body = UnsafeByteOperations.UnsafeWrap(body) }, body.Length, isReserved: true);
+        _waiting.TryAdd(
+            new NodeItem { Kind = (uint)kind, Body = UnsafeByteOperations.UnsafeWrap(body) },
+            body.Length, isReserved: true);
 
-    /// <summary>False: the queue is full and they are dropped; the reads then go to their replicas.</summary>
+    /// <summary>
+    /// Queues term checks. It returns false and drops them if the queue is full. The reads that they would confirm then
+    /// go to their replicas.
+    /// </summary>
     public bool TryAdd(TermChecks checks) =>
         checks.Write() is var item && _waiting.TryAdd(item, item.CalculateSize(), isReserved: true);
 
-    /// <summary>Relayed. False: its queue is full and it is dropped.</summary>
+    /// <summary>
+    /// Queues an item that this node relays. It returns false and drops the item if the queue is full.
+    /// </summary>
     public bool TryAdd(LinkItem relayed) => _relayed.TryAdd(relayed, relayed.CalculateSize());
 
-    /// <summary>Bulk. False: its queue is full and it is dropped; who fetches asks again.</summary>
+    /// <summary>
+    /// Queues a step of a snapshot transfer as bulk. It returns false and drops the step if the queue is full. The
+    /// fetching replica then asks again.
+    /// </summary>
     public bool TryAdd(SendSnapshot snapshot)
     {
         var item = SnapshotItemCodec.Write(snapshot);
         return _bulk.TryAdd(item, SnapshotItemCodec.BytesOf(item));
     }
 
-    /// <summary>False: its queue is full and it is dropped; the sender asks again.</summary>
+    /// <summary>
+    /// Queues a hand-off message. It returns false and drops the message if the queue is full. The requesting group
+    /// then asks again.
+    /// </summary>
     public bool TryAdd(HandOffEnvelope handOff)
     {
         var item = new HandOffItem
@@ -116,10 +141,10 @@ internal sealed class Outbox(PeerSettings settings, RepliesInTransit? replies = 
         return (handOff.IsBulk ? _bulk : _waiting).TryAdd(item, handOff.Body.Length);
     }
 
-    /// <summary>The next batch, or null when nothing waits that there is room for.</summary>
-    /// <param name="room">Bytes that the way to the peer takes now.</param>
-    /// <param name="bulkRoom">Of them, what bulk may use.</param>
-    /// <returns>The batch, which holds until the next call, and about how many bytes it has.</returns>
+    /// <summary>Builds the next batch, or returns null if nothing can be sent now.</summary>
+    /// <param name="room">The bytes that the transport accepts now.</param>
+    /// <param name="bulkRoom">The part of <paramref name="room"/> that bulk traffic may use.</param>
+    /// <returns>The batch and its approximate size. The batch is valid only until the next call.</returns>
     public (Batch Batch, int Bytes)? Next(long room = long.MaxValue, long bulkRoom = long.MaxValue)
     {
         _encoded.Clear();
@@ -140,8 +165,8 @@ internal sealed class Outbox(PeerSettings settings, RepliesInTransit? replies = 
         return bytes == 0 ? null : (batch, bytes);
     }
 
-    /// <summary>The way to the peer is new: what waited was meant for a former life of it.</summary>
-    /// <returns>The requests that still waited, for the caller to answer.</returns>
+    /// <summary>Discards everything that is queued. Call it when the peer has restarted or is lost.</summary>
+    /// <returns>The requests that were still queued, which the caller must answer.</returns>
     public List<Correlation> Reset()
     {
         var requests = new List<Correlation>();
@@ -162,6 +187,7 @@ internal sealed class Outbox(PeerSettings settings, RepliesInTransit? replies = 
         return requests;
     }
 
+    /// <summary>Estimates the encoded size of a message.</summary>
     /// <returns>About as many as it takes.</returns>
     private static int BytesOf(Message message)
     {
@@ -182,13 +208,13 @@ internal sealed class Outbox(PeerSettings settings, RepliesInTransit? replies = 
         var body = UnsafeByteOperations.UnsafeWrap(ReplyCodec.Encode(reply.Reply));
         var item = new ReplyItem { Correlation = (ulong)reply.Correlation.Value, Body = body };
 
-        // What a scan shows is as large as many values, and waits as they do not.
+        // A scan's reply can be as large as many values, so it is queued as bulk.
         if (!(reply.Reply is Scanned ? _bulk : _waiting).TryAdd(item, body.Length))
         {
             return false;
         }
 
-        // The encoded copy takes the reply's place in the node's memory.
+        // The encoded copy replaces the reply in the node's memory budget.
         _replyBytes += body.Length > RepliesInTransit.UncountedBytesMax ? body.Length : 0;
         return _replies.TryHold(item, body.Length, mayDrop: false);
     }
@@ -209,7 +235,10 @@ internal sealed class Outbox(PeerSettings settings, RepliesInTransit? replies = 
             case SendRaft raft:
                 _encoded.Reserve(BytesOf(raft.Message));
                 MessageCodec.Write(raft.Message, _encoded);
-                var item = new RaftItem { Group = (uint)raft.Group.Value, Message = UnsafeByteOperations.UnsafeWrap(_encoded.Take()) };
+                var item = new RaftItem
+                {
+                    Group = (uint)raft.Group.Value, Message = UnsafeByteOperations.UnsafeWrap(_encoded.Take())
+                };
                 foreach (var entry in raft.Traced)
                 {
                     item.Traced.Add(new Wire.TracedEntry { Index = (ulong)entry.Index.Value, Parent = entry.Parent });

@@ -3,8 +3,10 @@ using Akka.Remote;
 
 namespace ShardedKv.Actors.Peers;
 
-/// <summary>Says hello to the peer: on the ways that are open, or else wherever Akka.Remote may find it. For the link's
-/// actor alone.</summary>
+/// <summary>
+/// Builds this node's hellos and sends them to the peer. It uses the open transports, or else the peer's address in
+/// Akka.Remote. Only the link's actor may use it.
+/// </summary>
 internal sealed class OwnHellos(PeerLinkOptions options, IActorContext context, PeerWays ways)
 {
     private string _peerRoot = options.PeerRoot;
@@ -16,13 +18,17 @@ internal sealed class OwnHellos(PeerLinkOptions options, IActorContext context, 
 
     public RemotingQuarantine Quarantine { get; private set; } = new(context.System, options.PeerRoot, options.Region);
 
-    /// <summary>As in <see cref="PeerLinkOptions"/>, for the address at which the peer was last found.</summary>
+    /// <summary>
+    /// The <see cref="PeerLinkOptions.Reconnect"/> action for the address at which the peer was last found.
+    /// </summary>
     public Action Reconnect { get; private set; } = options.Reconnect;
 
-    /// <summary>Names the start of the peer's end that was heard last; 0: none.</summary>
+    /// <summary>
+    /// The link ID from the peer's last hello, or 0 if there is none. It changes when the peer's end restarts.
+    /// </summary>
     public ulong KnownLink { get; set; }
 
-    /// <summary>The address that the cluster has for the peer; empty: none.</summary>
+    /// <summary>The address that the cluster has recorded for the peer, or empty if there is none.</summary>
     public string RegisteredAt { get; set; } = "";
 
     public PeerWire.Hello Own() => Self.Hello(KnownLink, Quarantine.Uid) with
@@ -33,8 +39,11 @@ internal sealed class OwnHellos(PeerLinkOptions options, IActorContext context, 
         CalleeAddress = RegisteredAt.Length == 0 ? "" : _foundAt ?? RegisteredAt,
     };
 
-    /// <summary>Through Akka.Remote the peer says where its links are. One that has no link to this node yet makes it
-    /// when its node actor hears who this is.</summary>
+    /// <summary>
+    /// Sends a hello. Without a direct transport, the hello goes through Akka.Remote, where the peer answers with the
+    /// address of its link listener. It also goes to the peer's node actor, which creates a link to this node if it has
+    /// none yet.
+    /// </summary>
     public void Say()
     {
         ways.Relayed?.Say(Own());
@@ -51,7 +60,8 @@ internal sealed class OwnHellos(PeerLinkOptions options, IActorContext context, 
         }
     }
 
-    /// <param name="message">As in <see cref="SelfAtLink.Take"/>.</param>
+    /// <summary>Updates what the hellos say about this node, and sends one at once if the peer needs to know.</summary>
+    /// <param name="message">A message that <see cref="SelfAtLink.Take"/> accepts.</param>
     public void Describe(object message)
     {
         if (Self.Take(message))

@@ -7,10 +7,16 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Peers;
 
-/// <summary>Judges the hellos that reach a link, and opens the way on which the peer has spoken. For the link's actor
-/// alone.</summary>
-/// <remarks>A hello names node, incarnation and cluster. Nothing is taken from a peer that has not said hello, or whose
-/// incarnation the cluster does not know as the peer.</remarks>
+/// <summary>
+/// Performs a link's handshake: it checks each hello, and opens the transport on which an accepted hello arrived. Only
+/// the link's actor may use it.
+/// </summary>
+/// <remarks>
+/// A hello names its sender's node, incarnation and cluster. Nothing is accepted from a peer that has not sent a hello,
+/// or that belongs to another history. If the cluster knows the peer under another incarnation or address, its replicas
+/// are ignored (<see cref="PeerTrust.NodeMessages"/>). Every change of <see cref="Trust"/> must be copied to
+/// <see cref="Delivery"/>, which enforces it on the threads that read connections.
+/// </remarks>
 internal sealed class PeerAdmission(
     PeerLinkOptions options,
     IActorContext context,
@@ -37,7 +43,7 @@ internal sealed class PeerAdmission(
         delivery.Trust = Trust;
     }
 
-    /// <summary>The link is down, so the peer has to say hello again.</summary>
+    /// <summary>Call when the link goes down. The peer is not trusted again until it sends a new hello.</summary>
     public void Forget()
     {
         hellos.KnownLink = 0;
@@ -102,7 +108,7 @@ internal sealed class PeerAdmission(
             case ClaimVerdict.IsNode:
                 break;
             case ClaimVerdict.IsSecond:
-                // It ends by itself, as nobody lets it in: ended here at once, it might not hear this.
+                // The connection times out by itself, because no link admits it. Closing it now could lose this hello.
                 connection.Say(hellos.Self.HelloOfTheFirst(_who.Holder));
                 return;
             default:
@@ -140,10 +146,10 @@ internal sealed class PeerAdmission(
         See(hello);
     }
 
-    /// <summary>Takes a hello that came through relays.</summary>
+    /// <summary>Handles a hello that came through relays, and returns whether it was accepted.</summary>
     public bool Admit(PeerWire.Hello hello)
     {
-        // The peer's former end may still be heard through a slow relay after the new one has connected.
+        // Hellos from before the peer's restart may still arrive through a slow relay after it has reconnected.
         var isOther = hello.Link != hellos.KnownLink && end.IsUp;
         if ((isOther && options.Clock() - end.DirectHeardAt < WayChoice.Grace.TotalMilliseconds)
             || Judge(hello) != ClaimVerdict.IsNode)
@@ -163,11 +169,14 @@ internal sealed class PeerAdmission(
         return true;
     }
 
-    /// <summary>For an end that knows no more of its history than its cluster, if it has one.</summary>
+    /// <summary>
+    /// Builds a history view for a process that knows at most its cluster's ID, such as a client node.
+    /// </summary>
     private static HistoryView ViewOf(PeerIdentity self) =>
         new(self.Record(), self.Cluster is { } own ? new(new History(own.Value)) { IsBlank = true } : null, null);
 
-    /// <summary>Whether who says this is the node at the other end. Null: it cannot be.</summary>
+    /// <summary>Decides whether the sender of a hello is this link's peer, and updates the trust in it.</summary>
+    /// <returns>Null if the hello is rejected before its claim to the name is considered.</returns>
     private ClaimVerdict? Judge(PeerWire.Hello hello)
     {
         if (hello.Identity.Node != options.Peer)
@@ -183,7 +192,7 @@ internal sealed class PeerAdmission(
             return null;
         }
 
-        // A node of another history must neither count as present, nor hold the name against this history's node.
+        // A node of another history must neither count as present, nor keep this history's node from using the name.
         var contact = hello.ContactWith(options.History?.Invoke() ?? ViewOf(hellos.Self.Identity));
         if (contact == Contact.None || hello.History is { IsAnswer: true })
         {
@@ -204,7 +213,10 @@ internal sealed class PeerAdmission(
         return verdict;
     }
 
-    /// <summary>What waits for a former start of the peer's end is answered by nobody.</summary>
+    /// <summary>
+    /// If the hello has a new link ID, resets the outbox and the routing. The peer's new instance would not answer what
+    /// was queued for the old one.
+    /// </summary>
     private void Meet(PeerWire.Hello hello)
     {
         if (hello.Link != hellos.KnownLink)

@@ -5,8 +5,11 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Peers;
 
-/// <summary>Who speaks at a link, and how much of it is heard (<see cref="PeerTrust"/>). Says in the log when that changes.</summary>
-/// <param name="proof">As in <see cref="NameClaims"/>.</param>
+/// <summary>
+/// Tracks which process holds the peer's name on a link, and how far it is trusted (<see cref="PeerTrust"/>). It logs
+/// when a process is rejected or only partly trusted.
+/// </summary>
+/// <param name="proof">The interval that is passed to <see cref="NameClaims"/>.</param>
 internal sealed class PeerAtLink(TimeSpan proof, ILoggingAdapter log)
 {
     private readonly NameClaims _claims = new(proof);
@@ -16,10 +19,10 @@ internal sealed class PeerAtLink(TimeSpan proof, ILoggingAdapter log)
 
     public PeerTrust Trust { get; private set; }
 
-    /// <summary>The process that is heard as the peer; null: none.</summary>
+    /// <summary>The process that is accepted as the peer, or null if there is none.</summary>
     public NameClaim? Holder => _claims.Holder;
 
-    /// <summary>Takes over how the cluster knows the node.</summary>
+    /// <summary>Applies the cluster's record of the peer, and evaluates the trust again.</summary>
     public void Expect(KnownPeer known)
     {
         _known = known;
@@ -29,9 +32,11 @@ internal sealed class PeerAtLink(TimeSpan proof, ILoggingAdapter log)
         }
     }
 
-    /// <summary>It has said hello. Whoever is not the node is not heard: as a node that comes back it would take the first one's place in g0, and what that one holds would
-    /// count as lost.</summary>
-    /// <param name="heardAt">When something was last heard at the link.</param>
+    /// <summary>
+    /// Checks a hello's claim to the peer's name. A second process with that name is rejected. Otherwise the meta group
+    /// would take it for the node's return, and count the first process's data as lost.
+    /// </summary>
+    /// <param name="heardAt">When data last arrived on the link.</param>
     public ClaimVerdict Meet(PeerIdentity peer, MonotonicTime heardAt, MonotonicTime now)
     {
         var claim = new NameClaim(peer.Incarnation, peer.Address);

@@ -7,32 +7,39 @@ using ShardedKv.Actors.Settings;
 
 namespace ShardedKv.Actors.Peers;
 
-/// <summary>
-/// A connection between the ends of a link. Its link's actor writes; what comes is read on the thread pool and goes from there to replicas, region and node (<see cref="Delivery"/>), past the
-/// actor's mailbox.
-/// </summary>
-/// <param name="isOwn">This node made it, and not the peer.</param>
-/// <param name="clock">Monotonic milliseconds, from any thread.</param>
-internal sealed class PeerConnection(LinkPipe pipe, bool isOwn, PeerSettings settings, Func<long> clock) : IPeerWay, IDisposable
+/// <summary>One connection between the two ends of a link.</summary>
+/// <remarks>
+/// The link's actor does the writing. Reading runs on a dedicated thread or on the thread pool, and passes batches
+/// straight to <see cref="Delivery"/>, bypassing the actor's mailbox.
+/// <para>The creator calls <see cref="Begin"/> once. The reader reports the peer's first hello as
+/// <see cref="ConnectionSpeaks"/>, and then waits until a link calls <see cref="Admit"/>. A connection that is not
+/// admitted within <see cref="GreetingMax"/> closes itself. However it ends, the reader sends one
+/// <see cref="ConnectionOver"/>.</para>
+/// </remarks>
+/// <param name="isOwn">True if this node dialed, and false if the peer did.</param>
+/// <param name="clock">Returns monotonic milliseconds. It must be thread-safe.</param>
+internal sealed class PeerConnection(LinkPipe pipe, bool isOwn, PeerSettings settings, Func<long> clock)
+    : IPeerWay, IDisposable
 {
-    // A hello has names and addresses.
+    // The frame limit until the connection is admitted. A hello is small: mostly names and addresses.
     private const int HelloBytesMax = 16 * 1024;
 
-    // Probes and echoes that wait while the connection is busy. Further ones are dropped.
+    // The most probes and echoes that wait while the connection is busy. Further ones are dropped.
     private const int UnsentItemsMax = 16;
 
-    // On a connection that may be slow, the link is told when so many more bytes have arrived, but not more often than
-    // once in so many milliseconds.
+    // On a connection that may be slow, the link is told each time that ReportedBytesMin more bytes have arrived, but
+    // at most once in ReportPause milliseconds.
     private const int ReportedBytesMin = 8 * 1024;
     private const long ReportPause = 200;
 
-    // There, bulk goes in batches of about this size, so that heartbeats and probes can go between them.
+    // On such a connection, bulk goes in batches of about this size, so that heartbeats and probes fit between them.
     private const int SlowBulkBytes = 32 * 1024;
 
-    // From its making until a link lets it in.
+    // The handshake timeout: a link must admit the connection within this time.
     private static readonly TimeSpan GreetingMax = TimeSpan.FromSeconds(5);
 
-    private readonly TaskCompletionSource<(IActorRef Link, Delivery Delivery)> _admission = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<(IActorRef Link, Delivery Delivery)> _admission =
+        new(TaskCreationOptions.RunContinuationsAsynchronously);
     private IActorRef _greeter = ActorRefs.Nobody;
     private PeerWire.Hello? _unsaid;
     private Batch? _unsent;
@@ -45,28 +52,32 @@ internal sealed class PeerConnection(LinkPipe pipe, bool isOwn, PeerSettings set
 
     public bool IsOwn => isOwn;
 
-    /// <summary>One end is a read-only node, so a frame may take longer than any timeout. Set it before
-    /// <see cref="Admit"/>.</summary>
+    /// <summary>
+    /// Whether one end is a read-only node, so that a frame may take longer than any timeout. Set it before
+    /// <see cref="Admit"/>.
+    /// </summary>
     public bool MayBeSlow { get; set; }
 
-    /// <summary>Where the other end is, for texts.</summary>
+    /// <summary>The address of the other end, for log messages.</summary>
     public string Peer => pipe.Peer;
 
-    /// <summary>When something last came; monotonic milliseconds.</summary>
+    /// <summary>When data last arrived, in monotonic milliseconds.</summary>
     public long HeardAt => Volatile.Read(ref _heardAt);
 
     public bool IsBusy => _isBusy;
 
-    /// <summary>Nothing of what was written has left for this long; monotonic milliseconds.</summary>
+    /// <summary>How long the current flush has been pending, in milliseconds, or 0 if none is.</summary>
     public long BusyFor => _isBusy ? clock() - _busySince : 0;
 
-    // While the peer takes what is written there is no more to wait for: the socket holds little that was not sent.
+    // A connection needs no credit window. The socket buffers little unsent data, and IsBusy provides backpressure.
     public long Room => long.MaxValue;
 
     public long BulkRoom => MayBeSlow ? SlowBulkBytes : long.MaxValue;
 
-    /// <summary>Begins to read, once. Says the opening, and the hello of a connection that this node made.</summary>
-    /// <param name="greeter">Gets <see cref="ConnectionSpeaks"/> and, unless a link has let it in by then, <see cref="ConnectionOver"/>.</param>
+    /// <summary>Writes the protocol's opening and starts reading. Call it once.</summary>
+    /// <param name="greeter">Gets the first <see cref="ConnectionSpeaks"/>. It also gets <see cref="ConnectionOver"/>
+    /// if no link admits the connection.</param>
+    /// <param name="hello">The hello to send if this node dialed, or null for an inbound connection.</param>
     public void Begin(IActorRef greeter, PeerWire.Hello? hello)
     {
         _greeter = greeter;
@@ -80,7 +91,8 @@ internal sealed class PeerConnection(LinkPipe pipe, bool isOwn, PeerSettings set
             Say(hello);
         }
 
-        // Nodes send on the connections that they have made. A client node gets its replies on its own.
+        // Only a connection that receives traffic gets a thread. Nodes send on the connections that they dialed, so
+        // that is an inbound one, except that a client node gets its replies on the connection that it dialed.
         _hasThread = (!isOwn || hello?.Identity.IsClient == true) && pipe.TryWaitOnReader();
         if (_hasThread)
         {
@@ -92,7 +104,10 @@ internal sealed class PeerConnection(LinkPipe pipe, bool isOwn, PeerSettings set
         }
     }
 
-    /// <summary>What comes is taken from now on, for <paramref name="link"/>.</summary>
+    /// <summary>
+    /// Completes the handshake. From now on, batches go to <paramref name="delivery"/> and hellos to
+    /// <paramref name="link"/>.
+    /// </summary>
     public void Admit(IActorRef link, Delivery delivery)
     {
         pipe.Admit();
@@ -124,7 +139,10 @@ internal sealed class PeerConnection(LinkPipe pipe, bool isOwn, PeerSettings set
         Resume();
     }
 
-    /// <summary>On <see cref="WayIsFree"/>, before anything else is sent.</summary>
+    /// <summary>
+    /// Sends the hello and the link items that were held while the connection was busy. Call it on
+    /// <see cref="WayIsFree"/>, before anything else is sent.
+    /// </summary>
     public void Resume()
     {
         if (!_isBusy && _unsaid is { } hello)
@@ -156,7 +174,7 @@ internal sealed class PeerConnection(LinkPipe pipe, bool isOwn, PeerSettings set
         }
         catch (Exception broken) when (broken is IOException or ObjectDisposedException or InvalidOperationException)
         {
-            // It has ended, and reading it tells so.
+            // The connection has ended. The reader will report that.
             pipe.Dispose();
         }
     }
@@ -185,9 +203,10 @@ internal sealed class PeerConnection(LinkPipe pipe, bool isOwn, PeerSettings set
             var (link, _) = await _admission.Task.ConfigureAwait(false);
             link.Tell(WayIsFree.Instance);
         }
-        catch (Exception broken) when (broken is IOException or ObjectDisposedException or OperationCanceledException or InvalidOperationException)
+        catch (Exception broken) when (broken
+            is IOException or ObjectDisposedException or OperationCanceledException or InvalidOperationException)
         {
-            // It stays busy, and reading it tells of its end.
+            // The connection stays busy, and the reader will report its end.
             pipe.Dispose();
         }
     }
@@ -210,11 +229,14 @@ internal sealed class PeerConnection(LinkPipe pipe, bool isOwn, PeerSettings set
         {
             await ReadAllAsync().ConfigureAwait(false);
         }
-        catch (Exception broken) when (broken is PeerProtocolException or InvalidProtocolBufferException or ArgumentException or Raft.MessageFormatException)
+        catch (Exception broken) when (broken
+            is PeerProtocolException or InvalidProtocolBufferException or ArgumentException
+            or Raft.MessageFormatException)
         {
             reason = broken.Message;
         }
-        catch (Exception broken) when (broken is IOException or ObjectDisposedException or OperationCanceledException or InvalidOperationException)
+        catch (Exception broken) when (broken
+            is IOException or ObjectDisposedException or OperationCanceledException or InvalidOperationException)
         {
             // The connection broke, or this end was closed.
         }
@@ -236,8 +258,8 @@ internal sealed class PeerConnection(LinkPipe pipe, bool isOwn, PeerSettings set
         }
     }
 
-    /// <summary>Hands on the batches that come before the next hello.</summary>
-    /// <param name="delivery">Null until the link has let this connection in.</param>
+    /// <summary>Delivers the batches that precede the next hello, and returns that hello.</summary>
+    /// <param name="delivery">Null until a link has admitted this connection.</param>
     /// <returns>Null if no whole hello follows them.</returns>
     private PeerWire.Hello? TryReadHello(ref ReadOnlySequence<byte> buffer, Delivery? delivery)
     {

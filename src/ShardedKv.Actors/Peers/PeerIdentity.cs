@@ -2,33 +2,39 @@ using ShardedKv.Core.Configurations;
 
 namespace ShardedKv.Actors.Peers;
 
-/// <summary>What a node says of itself to its peers.</summary>
+/// <summary>Describes a node to its peers. It is part of every hello.</summary>
 /// <param name="Cluster">Null while the node belongs to no cluster.</param>
 internal sealed record PeerIdentity(
     NodeName Node, IncarnationId Incarnation, ClusterId? Cluster, string Address, string HttpAddress)
 {
-    /// <summary>As in <see cref="NodeRecord.Zone"/>.</summary>
+    /// <summary>The value of <see cref="NodeRecord.Zone"/>.</summary>
     public string Zone { get; init; } = "";
 
-    /// <summary>As in <see cref="NodeRecord.LinkAddress"/>; empty: only Akka.Remote reaches it.</summary>
+    /// <summary>
+    /// The value of <see cref="NodeRecord.LinkAddress"/>. It is empty if only Akka.Remote reaches the node.
+    /// </summary>
     public string LinkAddress { get; init; } = "";
 
-    /// <summary>As in <see cref="NodeRecord.IsReadOnly"/>.</summary>
+    /// <summary>The value of <see cref="NodeRecord.IsReadOnly"/>.</summary>
     public bool IsReadOnly { get; init; }
 
-    /// <summary>As in <see cref="NodeRecord.IsTemporary"/>. Peers are not told.</summary>
+    /// <summary>The value of <see cref="NodeRecord.IsTemporary"/>. It is not sent to peers.</summary>
     public bool IsTemporary { get; init; }
 
-    /// <summary>The sender is a client: it asks, and holds nothing.</summary>
+    /// <summary>Whether the sender is a client node, which sends requests but holds no data.</summary>
     public bool IsClient { get; init; }
 
-    /// <summary>As <see cref="Engine.Bootstrap.ClusterCall.YieldedTo"/>. Earlier releases know no other stop.</summary>
+    /// <summary>
+    /// The cluster in whose favor this node's cluster has stopped, or null
+    /// (<see cref="Engine.Bootstrap.ClusterCall.YieldedTo"/>). It is the only reason for stopping that earlier releases
+    /// understand.
+    /// </summary>
     public ClusterId? YieldedTo { get; init; }
 
-    /// <summary>As <see cref="Core.Bootstrap.NodeHello.RestoresOnStart"/>.</summary>
+    /// <summary>The value of <see cref="Core.Bootstrap.NodeHello.RestoresOnStart"/>.</summary>
     public bool RestoresOnStart { get; init; }
 
-    /// <summary>The node's record as g0 keeps it.</summary>
+    /// <summary>Returns the node's record in the form that the meta group stores.</summary>
     public NodeRecord Record() => new(Node, Incarnation, Address, HttpAddress)
     {
         Zone = Zone,

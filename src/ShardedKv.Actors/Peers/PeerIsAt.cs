@@ -1,8 +1,8 @@
 namespace ShardedKv.Actors.Peers;
 
-/// <summary>To a link: its missing peer was found, perhaps at a new address.</summary>
-/// <param name="PeerRoot">As in <see cref="PeerLinkOptions"/>.</param>
-/// <param name="Reconnect">As in <see cref="PeerLinkOptions"/>.</param>
+/// <summary>Tells a link that its missing peer was found, perhaps at a new address.</summary>
+/// <param name="PeerRoot">The new value of <see cref="PeerLinkOptions.PeerRoot"/>.</param>
+/// <param name="Reconnect">The new value of <see cref="PeerLinkOptions.Reconnect"/>.</param>
 internal sealed record PeerIsAt(string PeerRoot, Action Reconnect)
 {
     public string? Address { get; init; }

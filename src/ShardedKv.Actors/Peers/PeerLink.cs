@@ -8,10 +8,16 @@ using ShardedKv.Core.Configurations;
 namespace ShardedKv.Actors.Peers;
 
 /// <summary>
-/// One end of the only path between two nodes. It knows who speaks there (<see cref="PeerAdmission"/>), looks after the
-/// ways to it (<see cref="LinkEnd"/>, <see cref="PeerWays"/>, <see cref="PeerRouting"/>), and sends what everybody here
-/// has for it (<see cref="PeerPost"/>).
+/// The actor at this node's end of the link to one peer. The store's regular traffic to the peer passes through it.
 /// </summary>
+/// <remarks>
+/// The actor only dispatches messages to the components in <see cref="LinkEnd"/>. <see cref="PeerAdmission"/> checks
+/// the peer's hellos, <see cref="PeerWays"/> holds the transports, <see cref="PeerRouting"/> chooses between the direct
+/// path and relays, and <see cref="PeerPost"/> batches outgoing messages. These components are not thread-safe, and run
+/// only inside this actor. Batches that arrive on a connection bypass the actor (<see cref="Delivery"/>).
+/// <para>Delivery is not guaranteed. Messages are dropped when a queue is full or the link goes down, and their senders
+/// must retry.</para>
+/// </remarks>
 internal sealed class PeerLink : UntypedActor, IWithTimers
 {
     private readonly LinkEnd _end;
@@ -40,7 +46,8 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
         Timers.StartPeriodicTimer(Due.Hello, Due.Hello, TimeSpan.Zero, _helloInterval);
         _network.RoutesChanged += _lookAtRoutes;
 
-        // The peer closes a silent link, and a new connection needs the thread pool.
+        // Backup ticks keep the hellos going if the thread pool is starved. The peer closes a silent link, and a new
+        // connection would need the thread pool.
         var link = Self;
         _backupHellos = new(_helloInterval, () => link.Tell(Due.Hello, ActorRefs.NoSender));
     }
@@ -147,7 +154,7 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
         }
     }
 
-    /// <summary>To itself.</summary>
+    /// <summary>The timer messages that the link sends to itself.</summary>
     private enum Due
     {
         Hello,
@@ -155,7 +162,9 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
         Route,
     }
 
-    /// <summary>From another link of the node, which may outlive this one.</summary>
+    /// <summary>
+    /// Tells the link that the node's routes have changed. Another link may send it after this one has stopped.
+    /// </summary>
     private sealed class RoutesChanged : IDeadLetterSuppression
     {
         public static readonly RoutesChanged Instance = new();

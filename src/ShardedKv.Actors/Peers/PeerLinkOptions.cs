@@ -8,42 +8,47 @@ using ShardedKv.Engine.Histories;
 
 namespace ShardedKv.Actors.Peers;
 
-/// <param name="Self">What this node says of itself.</param>
+/// <summary>Holds the settings and dependencies of one <see cref="PeerLink"/>.</summary>
+/// <param name="Self">This node's identity.</param>
 /// <param name="Peer">The node at the other end.</param>
-/// <param name="PeerRoot">Full path of the peer's node actor.</param>
-/// <param name="Link">Names this start of this end; random, not 0.</param>
-/// <param name="Region">Takes answers and refusals.</param>
-/// <param name="Clock">Monotonic milliseconds; from any thread.</param>
+/// <param name="PeerRoot">The full path of the peer's node actor.</param>
+/// <param name="Link">The link ID, which identifies this instance of this end. It is random and not 0.</param>
+/// <param name="Region">Gets the replies to this node's requests, including the link's own refusals.</param>
+/// <param name="Clock">Returns monotonic milliseconds. It must be thread-safe.</param>
 internal sealed record PeerLinkOptions(
-    PeerIdentity Self, NodeName Peer, string PeerRoot, ulong Link, IActorRef Region, PeerSettings Settings, Func<long> Clock)
+    PeerIdentity Self, NodeName Peer, string PeerRoot, ulong Link, IActorRef Region,
+    PeerSettings Settings, Func<long> Clock)
 {
-    /// <summary>Null: this node has no links of its own, and speaks through Akka.Remote.</summary>
+    /// <summary>The transport for connections, or null if this node uses only Akka.Remote.</summary>
     public ILinkTransport? Links { get; init; }
 
-    /// <summary>Where the peer's links listen; empty: the peer is asked for it through Akka.Remote. It may be a guess.</summary>
+    /// <summary>
+    /// The address of the peer's link listener, which may be a guess. If it is empty, the link asks the peer for it
+    /// through Akka.Remote.
+    /// </summary>
     public string LinkAddress { get; init; } = "";
 
-    /// <summary>The node's account for large replies.</summary>
+    /// <summary>The node's memory budget for large replies.</summary>
     public RepliesInTransit Replies { get; init; } = NodeMemory.Default().Replies;
 
     /// <summary>The node's map, in which the link keeps its own state and its peer's report.</summary>
     public SharedLinkMap Network { get; init; } = new(Self.Node);
 
-    /// <summary>The node's link to another peer, or null; from any thread.</summary>
+    /// <summary>Returns the node's link to another peer, or null if it has none. It must be thread-safe.</summary>
     public Func<NodeName, IActorRef?> LinkTo { get; init; } = _ => null;
 
-    /// <summary>The node's history as it is now; from any thread. Null on a client node.</summary>
+    /// <summary>Returns the node's current history, and must be thread-safe. It is null on a client node.</summary>
     public Func<HistoryView>? History { get; init; }
 
-    /// <summary>Null on a client node.</summary>
+    /// <summary>Handles linearizable gets without their replica's actor. It is null on a client node.</summary>
     public ISharedReads? Reads { get; init; }
 
     /// <summary>Gets the messages about membership leases.</summary>
     public IActorRef? Failover { get; init; }
 
-    /// <summary>The peer takes no links: it connects by itself.</summary>
+    /// <summary>Whether the peer is a client node. It accepts no connections, and always dials this node.</summary>
     public bool IsClient { get; init; }
 
-    /// <summary>Has remoting drop what connects it with the peer, and connect again.</summary>
+    /// <summary>Makes Akka.Remote drop its connection to the peer and connect again.</summary>
     public Action Reconnect { get; init; } = () => { };
 }

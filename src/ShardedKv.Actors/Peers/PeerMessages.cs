@@ -13,20 +13,26 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Peers;
 
-/// <summary>To a link: a Raft message for a replica on the peer. May be dropped; Raft sends again.</summary>
+/// <summary>
+/// Asks a link to send a Raft message to a replica on the peer. It may be dropped, since Raft retries.
+/// </summary>
 internal sealed record SendRaft(GroupId Group, Message Message) : IDeadLetterSuppression
 {
-    /// <summary>Of the message's entries, those whose way somebody follows.</summary>
+    /// <summary>The entries of the message that are being traced.</summary>
     public ImmutableArray<TracedEntry> Traced { get; init; } = [];
 }
 
-/// <summary>To a link or a replica: a request for a group's replica there. Answered in a <see cref="Replies"/> in any case that is not a lost peer.</summary>
+/// <summary>
+/// Asks a link or a replica to pass a request to a group's replica. The answer comes in a <see cref="Replies"/>, unless
+/// the peer is lost.
+/// </summary>
 internal sealed record SendRequest(GroupId Group, ReplicaRequest Request);
 
+/// <summary>An encoded request for a replica, with the number that matches it to its reply.</summary>
 /// <param name="Body">A stamped command, or with <paramref name="IsRead"/> an encoded read.</param>
 internal readonly record struct ReplicaRequest(Correlation Correlation, bool IsRead, ReadOnlyMemory<byte> Body)
 {
-    /// <summary>The span that this is a part of (<see cref="Spans"/>); null: nobody follows the request.</summary>
+    /// <summary>The parent span for tracing (<see cref="Spans"/>), or null if the request is not traced.</summary>
     public string? Parent { get; init; }
 
     /// <summary>For a read: the term of the group's replica on the sending node, taken after the read began. Null if
@@ -34,42 +40,51 @@ internal readonly record struct ReplicaRequest(Correlation Correlation, bool IsR
     public TermCheck? SenderTerm { get; init; }
 }
 
-/// <summary>To a replica: requests that came together, and whom to answer.</summary>
+/// <summary>Gives a replica the requests that arrived together, and the actor that gets their replies.</summary>
 internal sealed record Requests(IActorRef Origin, IReadOnlyList<ReplicaRequest> Items) : IDeadLetterSuppression;
 
-/// <summary>To the origin of requests: their answers, in no order.</summary>
+/// <summary>Returns replies to the actor that sent the requests, in no particular order.</summary>
 internal sealed record Replies(IReadOnlyList<RequestReply> Items) : IDeadLetterSuppression;
 
+/// <summary>A reply, with the number that matches it to its request.</summary>
 internal readonly record struct RequestReply(Correlation Correlation, KvReply Reply);
 
-/// <summary>To a replica: what came from its peers in one batch, in order.</summary>
+/// <summary>Gives a replica the Raft messages that arrived in one batch, in order.</summary>
 internal sealed record RaftMessages(IReadOnlyList<Message> Items) : IDeadLetterSuppression
 {
-    /// <summary>Of the messages' entries, those whose way somebody follows.</summary>
+    /// <summary>The entries of the messages that are being traced.</summary>
     public ImmutableArray<TracedEntry> Traced { get; init; } = [];
 }
 
-/// <summary>To a link: the peer as the cluster knows it, and as what alone its replicas are heard.</summary>
+/// <summary>
+/// Tells a link which process the cluster recognizes as the peer. The replicas of any other process are ignored.
+/// </summary>
 internal sealed record ExpectPeer(KnownPeer Known)
 {
-    /// <summary>Where its links listen; empty: the cluster does not know.</summary>
+    /// <summary>The address of the peer's link listener, or empty if the cluster does not know it.</summary>
     public string LinkAddress { get; init; } = "";
 
-    /// <summary>Its address as the meta group has it; empty before the meta group's state is known.</summary>
+    /// <summary>The peer's address in the meta group's state, or empty until that state is known.</summary>
     public string Address { get; init; } = "";
 }
 
-/// <summary>To the node actor: another process runs under this node's name, and <paramref name="Peer"/> speaks with that one.</summary>
+/// <summary>
+/// Tells the node actor that another process runs under this node's name, and that <paramref name="Peer"/> has accepted
+/// that process.
+/// </summary>
 internal sealed record NameTaken(NameClaim First, NodeName Peer);
 
-/// <summary>To a link: what this node says of itself from now on.</summary>
+/// <summary>Tells a link this node's new identity.</summary>
 internal sealed record IdentityIs(PeerIdentity Identity);
 
-/// <summary>To a link: how this node's disk is. The peer hears at once when it is another.</summary>
+/// <summary>Tells a link the state of this node's disk. The link reports a change to the peer at once.</summary>
 internal sealed record DiskIs(DiskReport Disk) : IDeadLetterSuppression;
 
-/// <summary>To a link: groups that this node leads. The peer hears at once of another one.</summary>
+/// <summary>Tells a link which groups this node leads. The link reports a change to the peer at once.</summary>
 internal sealed record LeadsAre(ImmutableArray<GroupLeader> Leads) : IDeadLetterSuppression;
 
-/// <summary>To node actor and region: the link to the peer is down.</summary>
+/// <summary>
+/// Tells the node actor and the region that the link to a peer is down. The region also gets it when the link switches
+/// to relays, so that it retries its requests.
+/// </summary>
 internal sealed record PeerLost(NodeName Node) : IDeadLetterSuppression;

@@ -7,8 +7,14 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Actors.Peers;
 
-/// <summary>What goes to a peer, from everybody here: into the outbox, and from there on the way. What arrives while a flush is due, or while the way is busy, joins the next batch, so
-/// batches grow with the load and no timer waits. For the link's actor alone.</summary>
+/// <summary>
+/// Queues all outgoing messages for one peer in an <see cref="Outbox"/>, and writes them to the current transport in
+/// batches. Only the link's actor may use it.
+/// </summary>
+/// <remarks>
+/// A message that arrives while a flush is scheduled, or while the transport is busy, joins the next batch. Batches
+/// therefore grow with the load, and no message waits for a timer.
+/// </remarks>
 /// <param name="link">The link's actor.</param>
 internal sealed class PeerPost(PeerLinkOptions options, PeerWays ways, IActorRef link, ILoggingAdapter log)
 {
@@ -18,8 +24,9 @@ internal sealed class PeerPost(PeerLinkOptions options, PeerWays ways, IActorRef
     private readonly ActionRunnable _flushLater = new(() => link.Tell(FlushNow.Instance));
     private bool _flushDue;
 
-    /// <param name="trust">How much of the peer is heard: one whose replicas are not gets no requests.</param>
-    /// <returns>False: it is not for a peer.</returns>
+    /// <summary>Handles a message if it is outgoing traffic or a signal to flush.</summary>
+    /// <param name="trust">How far the peer is trusted. Requests are sent only to a fully trusted peer.</param>
+    /// <returns>False if the message is of any other kind, so that the caller must handle it.</returns>
     public bool TryTake(object message, PeerTrust trust)
     {
         var isUp = ways.Current is not null;
@@ -59,7 +66,9 @@ internal sealed class PeerPost(PeerLinkOptions options, PeerWays ways, IActorRef
         }
     }
 
-    /// <summary>Passes on an item of another link.</summary>
+    /// <summary>
+    /// Queues an item that this node relays for another link. Items from one client node to another are dropped.
+    /// </summary>
     public void Relay(RelayHop hop) => SendIf(!(hop.IsFromClient && options.IsClient) && _outbox.TryAdd(hop.Item));
 
     public void Send()
@@ -70,7 +79,7 @@ internal sealed class PeerPost(PeerLinkOptions options, PeerWays ways, IActorRef
         }
     }
 
-    /// <summary>The peer's end is new or gone: what waits is answered by nobody there.</summary>
+    /// <summary>Discards the outbox because the peer has restarted or is lost, and fails the queued requests.</summary>
     public void Reset()
     {
         var requests = _outbox.Reset();
@@ -97,7 +106,8 @@ internal sealed class PeerPost(PeerLinkOptions options, PeerWays ways, IActorRef
         }
     }
 
-    private void Refuse(SendRequest request, KvReply reply) => options.Region.Tell(new Replies([new RequestReply(request.Request.Correlation, reply)]));
+    private void Refuse(SendRequest request, KvReply reply) =>
+        options.Region.Tell(new Replies([new RequestReply(request.Request.Correlation, reply)]));
 
     private void Answer(Replies replies)
     {
@@ -122,7 +132,8 @@ internal sealed class PeerPost(PeerLinkOptions options, PeerWays ways, IActorRef
             _flushDue = true;
             if (ThreadPool.PendingWorkItemCount > 0)
             {
-                // The node is busy: who has waited before will have more for the peer, and what is sent together costs both ends less.
+                // The node is busy, so the work that is already queued will probably add messages for this peer.
+                // Flushing after that work makes a larger batch, which costs both ends less.
                 RequestThreads.RunLater(_flushLater);
             }
             else
@@ -132,7 +143,7 @@ internal sealed class PeerPost(PeerLinkOptions options, PeerWays ways, IActorRef
         }
     }
 
-    /// <summary>To the link itself, behind what stands in its mailbox.</summary>
+    /// <summary>Makes the link flush once it has handled the messages that are already in its mailbox.</summary>
     private sealed class FlushNow
     {
         public static readonly FlushNow Instance = new();

@@ -7,16 +7,23 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Peers;
 
-/// <summary>Carries out a link's <see cref="WayChoice"/>: sends and answers probes, changes between the direct way and
-/// relays, and keeps the link's part of the node's <see cref="LinkMap"/>. For the link's actor alone.</summary>
+/// <summary>
+/// Carries out the decisions of a link's <see cref="WayChoice"/>. It sends and answers probes, switches between the
+/// direct path and relays, and updates the link's entry in the node's <see cref="LinkMap"/>. Only the link's actor may
+/// use it.
+/// </summary>
 internal sealed class PeerRouting(
     PeerLinkOptions options, PeerWays ways, LinkEnd end, Action<TimeSpan> lookAfter, ILoggingAdapter log)
 {
-    /// <summary>A timer may be early by the clock that the choice goes by.</summary>
+    /// <summary>
+    /// Delays are stretched by this factor, because a timer may fire early by the clock of <see cref="WayChoice"/>.
+    /// </summary>
     private const double TimerSlack = 1.1;
 
-    /// <summary>A link with a wrong MTU carries only small packets. So a direct way has to carry more than the largest
-    /// packet before it is used again.</summary>
+    /// <summary>
+    /// Pads the probes of a direct path that is not in use. A path with a wrong MTU carries only small packets, so it
+    /// must deliver more than the largest packet before it is used again.
+    /// </summary>
     private static readonly ByteString Padding = ByteString.CopyFrom(new byte[10 * 1024]);
 
     private readonly WayChoice _choice = new(
@@ -28,14 +35,15 @@ internal sealed class PeerRouting(
     private bool _isUnderstood;
     private bool _isTrusted;
 
-    // The versions of the reports that this end has of the peer's, and the peer of this end's; 0: none.
+    // _reportHeld is the version of the peer's link report that this end has. _reportTold is the version of this end's
+    // report that the peer has. 0 means none.
     private long _reportHeld;
     private long _reportTold;
 
-    /// <summary>When something last came through relays; monotonic milliseconds.</summary>
+    /// <summary>When data last arrived through relays, in monotonic milliseconds.</summary>
     public long HeardAt { get; set; }
 
-    /// <summary>When the peer last confirmed that this end's bytes arrive; monotonic milliseconds.</summary>
+    /// <summary>When the peer last confirmed that this end's bytes are arriving, in monotonic milliseconds.</summary>
     public long? ReceiptAt { get; private set; }
 
     private MonotonicTime Now => new(options.Clock());
@@ -43,8 +51,8 @@ internal sealed class PeerRouting(
     public void Heard(PeerWire.Hello hello, PeerTrust trust) =>
         (_isUnderstood, _isTrusted) = (hello.Relays && options.Links is not null, trust == PeerTrust.All);
 
-    /// <summary>Another link has an item that is to be passed to the peer.</summary>
-    /// <returns>Whether that is possible.</returns>
+    /// <summary>Call before relaying another link's item to the peer.</summary>
+    /// <returns>True if the peer is trusted, understands relayed items, and is reached directly.</returns>
     public bool OpenForRelay()
     {
         if (_choice.MayEndTrial && ways.Direct is not null)
@@ -55,7 +63,7 @@ internal sealed class PeerRouting(
         return _isUnderstood && _isTrusted && ways.Relayed is null && ways.Direct is not null;
     }
 
-    /// <summary>The link is down, or the peer's end is new.</summary>
+    /// <summary>Forgets the route. Call it when the link goes down or the peer's end has restarted.</summary>
     public void Reset()
     {
         if (ways.Relayed is { } relayed)
@@ -69,14 +77,20 @@ internal sealed class PeerRouting(
         Publish(null);
     }
 
-    /// <summary>A lease's renewal, or the answer to one, is about to be sent.</summary>
+    /// <summary>
+    /// Call before a lease renewal or its answer is sent. It checks the route at once, and remembers the message so
+    /// that it can be resent if the route changes.
+    /// </summary>
     public void Carries(PeerMessage message)
     {
         Look(isUrgent: true);
         _leaseMessages.Sent(message, isAnswer: message.Kind == PeerMessageKind.RenewalAnswer, Now);
     }
 
-    /// <param name="isUrgent">As in <see cref="WayChoice.Look"/>.</param>
+    /// <summary>
+    /// Asks <see cref="WayChoice"/> what to do now, and sends the probes or switches the route accordingly.
+    /// </summary>
+    /// <param name="isUrgent">Whether a lease depends on this link, so that it is probed more often.</param>
     public void Look(bool isUrgent = false)
     {
         if (options.Links is null || (ways.Current is not null && !_isUnderstood))
@@ -119,8 +133,10 @@ internal sealed class PeerRouting(
         Publish(_choice.State);
     }
 
-    /// <summary>The peer's probes and echoes may wait behind the bytes that are arriving. So both ends take those bytes
-    /// as proof that the direct way works.</summary>
+    /// <summary>
+    /// Call while a slow connection keeps receiving bytes. The peer's probes and echoes may be queued behind those
+    /// bytes, so both ends take the bytes as proof that the direct path works.
+    /// </summary>
     public void ConfirmArrival()
     {
         _choice.Arrived(Now);
@@ -227,7 +243,7 @@ internal sealed class PeerRouting(
             Use(route);
             Send(route, new LinkItem { Kind = LinkItemKind.Chosen });
 
-            // The first probe brings the peer this node's report, which it may need to reach the nodes behind.
+            // The first probe brings the peer this node's link report, which it may need to reach other nodes.
             Look();
         }
         else
@@ -256,7 +272,7 @@ internal sealed class PeerRouting(
         log.Info("The direct link to {0} does not work, so its messages now go through {1}", options.Peer, route);
         if (before is not null)
         {
-            // The requests on the old way are probably lost. The region sends them again without waiting.
+            // Requests on the old path are probably lost. This makes the region retry them at once.
             options.Region.Tell(new PeerLost(options.Peer));
         }
     }
@@ -269,7 +285,7 @@ internal sealed class PeerRouting(
             return;
         }
 
-        // The other end may not know this one yet.
+        // The item carries a hello, because the peer may not know this node yet.
         item.Hello = HelloCodec.Write(end.Hellos.Own());
         LinkItems.Send(options, route, item);
     }

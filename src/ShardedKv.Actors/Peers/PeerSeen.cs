@@ -5,20 +5,24 @@ using ShardedKv.Engine.Routing;
 
 namespace ShardedKv.Actors.Peers;
 
-/// <summary>To the node actor: the peer has said hello.</summary>
+/// <summary>Tells the node actor that a link has accepted a hello from its peer.</summary>
 internal sealed record PeerSeen(PeerIdentity Peer)
 {
-    /// <summary>The same hello; null if the peer has no cluster.</summary>
+    /// <summary>
+    /// The same hello as a <see cref="ClusterCall"/>, or null unless the peer is a node of a cluster.
+    /// </summary>
     public ClusterCall? Call { get; init; }
 
     public DiskReport Disk { get; init; } = DiskReport.Fine;
 
-    /// <summary>Groups that it leads.</summary>
+    /// <summary>The groups that the peer leads. It is empty unless the peer is fully trusted.</summary>
     public ImmutableArray<GroupLeader> Leads { get; init; } = [];
 
-    /// <summary>Why its traffic goes through Akka.Remote; null: it does not, or the peer has no links.</summary>
+    /// <summary>
+    /// Why the peer's traffic falls back to Akka.Remote. Null if it does not, or if the peer has no link listener.
+    /// </summary>
     public string? Detour { get; init; }
 }
 
-/// <summary>To the node actor: a node of another history has said hello, and the link has not let it in.</summary>
+/// <summary>Tells the node actor that a link has rejected a hello from a node of another history.</summary>
 internal sealed record PeerRefused(PeerWire.Hello Hello);

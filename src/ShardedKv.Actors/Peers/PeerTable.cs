@@ -6,42 +6,54 @@ using ShardedKv.Core.Configurations;
 
 namespace ShardedKv.Actors.Peers;
 
-/// <summary>The other nodes that this node knows, each with its link, and the clients that ask here.</summary>
+/// <summary>
+/// Lists the other nodes and the client nodes that this process knows, each with its link and its reachability.
+/// </summary>
+/// <remarks>
+/// The node actor, or the client actor on a client node, owns the table. Other threads may use only
+/// <see cref="Network"/>, <see cref="Links"/> and <see cref="LinkTo"/>.
+/// </remarks>
 internal sealed class PeerTable(NodeClock clock, NodeName self = default)
 {
     private const int NamedMax = 10;
 
-    /// <summary>It only helps a node that has met no other since its start.</summary>
+    /// <summary>This advice is given only to a node that has heard from no other node since it started.</summary>
     private const string BootstrapHint =
         " (if the cluster has other nodes by now, name one in sharded-kv.bootstrap.nodes or in discovery)";
 
-    /// <summary>An ordinary first connection is made sooner.</summary>
+    /// <summary>A normal first connection takes less time than this.</summary>
     private static readonly TimeSpan ConnectingMax = TimeSpan.FromSeconds(2);
 
     private readonly Dictionary<NodeName, Peer> _peers = [];
 
-    // Replicas look into it from their own threads.
+    // This copy is immutable, because replicas read it from their own threads.
     private volatile ImmutableDictionary<NodeName, IActorRef> _links = ImmutableDictionary<NodeName, IActorRef>.Empty;
 
-    /// <summary>Who reaches whom, and how fast. From any thread.</summary>
+    /// <summary>The map of which nodes reach each other, with their round trips. Any thread may use it.</summary>
     public SharedLinkMap Network { get; } = new(self);
 
     /// <summary>Nodes whose link is up.</summary>
     public IReadOnlyList<NodeName> There => [.. Nodes.Where(p => p.Value.IsThere).Select(p => p.Key)];
 
     /// <summary>Clients whose link is up.</summary>
-    public IReadOnlyList<NodeName> Clients => [.. _peers.Where(p => p.Value is { IsThere: true, IsClient: true }).Select(p => p.Key)];
+    public IReadOnlyList<NodeName> Clients =>
+        [.. _peers.Where(p => p.Value is { IsThere: true, IsClient: true }).Select(p => p.Key)];
 
-    /// <summary>Nodes whose link is up, and where each says that it is.</summary>
-    public ImmutableArray<HeardRow> Heard => [.. Nodes.Where(p => p.Value.IsThere).Select(p => new HeardRow(p.Key.Value, p.Value.SpeaksFrom!))];
+    /// <summary>The nodes whose link is up, each with the address from its last hello.</summary>
+    public ImmutableArray<HeardRow> Heard =>
+        [.. Nodes.Where(p => p.Value.IsThere).Select(p => new HeardRow(p.Key.Value, p.Value.SpeaksFrom!))];
 
-    /// <summary>Which nodes cannot be connected with, so that Akka.Remote carries their traffic, and why; null: none.</summary>
+    /// <summary>
+    /// A text that names the peers whose traffic falls back to Akka.Remote, with the reasons. Null if there are none.
+    /// </summary>
     public string? Detour => string.Join("; ", _peers
         .Where(p => p.Value is { IsThere: true, Detour: not null })
         .Select(p => $"communicates with {p.Key} through Akka.Remote, which is slower: {p.Value.Detour}"))
         is { Length: > 0 } detour ? detour : null;
 
-    /// <summary>Whom this node has tried, in words; null if any node is connected, or none has had time to answer.
+    /// <summary>
+    /// A text that names the nodes that this node cannot reach. Null if any node is connected, or if none has had time
+    /// to answer.
     /// </summary>
     public string? Isolation => There.Count == 0 && Silent(ConnectingMax).Intersect(AllNodes).Any()
         ? "this node cannot reach "
@@ -49,20 +61,21 @@ internal sealed class PeerTable(NodeClock clock, NodeName self = default)
             + (Nodes.Any(p => p.Value.SpeaksFrom is not null) ? "" : BootstrapHint)
         : null;
 
-    /// <summary>From any thread.</summary>
+    /// <summary>The link actor of each peer. Any thread may read it.</summary>
     public IReadOnlyDictionary<NodeName, IActorRef> Links => _links;
 
-    /// <summary>From any thread. Null: the node is not known.</summary>
+    /// <summary>Returns the link to a peer, or null if the peer is unknown. Any thread may call it.</summary>
     public IActorRef? LinkTo(NodeName node) => _links.GetValueOrDefault(node);
 
-    /// <summary>Null: the node is not known, or cannot be reached.</summary>
-    public IActorRef? LinkThatIsUp(NodeName node) => _peers.TryGetValue(node, out var peer) && peer.IsThere ? peer.Link : null;
+    /// <summary>Returns the link to a peer, or null if the peer is unknown or unreachable.</summary>
+    public IActorRef? LinkThatIsUp(NodeName node) =>
+        _peers.TryGetValue(node, out var peer) && peer.IsThere ? peer.Link : null;
 
     private IEnumerable<KeyValuePair<NodeName, Peer>> Nodes => _peers.Where(p => !p.Value.IsClient);
 
     public IEnumerable<NodeName> All => _peers.Keys;
 
-    /// <summary>The same without clients.</summary>
+    /// <summary>All known peers except client nodes.</summary>
     public IEnumerable<NodeName> AllNodes => Nodes.Select(node => node.Key);
 
     public int Count => _peers.Count;
@@ -75,7 +88,7 @@ internal sealed class PeerTable(NodeClock clock, NodeName self = default)
         _links = _links.Add(node, link);
     }
 
-    /// <returns>The link, which is the caller's to stop.</returns>
+    /// <returns>The peer's link, which the caller must stop.</returns>
     public IActorRef Remove(NodeName node)
     {
         _peers.Remove(node, out var peer);
@@ -83,10 +96,17 @@ internal sealed class PeerTable(NodeClock clock, NodeName self = default)
         return peer!.Link;
     }
 
-    /// <summary>Nodes whose link is down and that were silent for longer.</summary>
-    public IReadOnlyList<NodeName> Silent(TimeSpan longer) => [.. _peers.Where(p => !p.Value.IsThere && clock.Now.Milliseconds - p.Value.HeardAt > longer.TotalMilliseconds).Select(p => p.Key)];
+    /// <summary>
+    /// Returns the peers, including client nodes, whose link is down and whose last hello is older than
+    /// <paramref name="longer"/>.
+    /// </summary>
+    public IReadOnlyList<NodeName> Silent(TimeSpan longer) => [.. _peers
+        .Where(p => !p.Value.IsThere && clock.Now.Milliseconds - p.Value.HeardAt > longer.TotalMilliseconds)
+        .Select(p => p.Key)];
 
-    /// <summary>Tells the link to <paramref name="node"/>; a node that is not known is passed over.</summary>
+    /// <summary>
+    /// Sends a message to the link to <paramref name="node"/>. It does nothing if the node is unknown.
+    /// </summary>
     public void Tell(NodeName node, object message)
     {
         if (_peers.TryGetValue(node, out var peer))
@@ -103,7 +123,8 @@ internal sealed class PeerTable(NodeClock clock, NodeName self = default)
         }
     }
 
-    /// <param name="detour">As in <see cref="PeerSeen"/>.</param>
+    /// <summary>Records a hello from the peer, and marks the peer as reachable.</summary>
+    /// <param name="detour">The value of <see cref="PeerSeen.Detour"/>.</param>
     public void Seen(PeerIdentity peer, string? detour = null)
     {
         if (_peers.TryGetValue(peer.Node, out var known))
@@ -124,7 +145,9 @@ internal sealed class PeerTable(NodeClock clock, NodeName self = default)
         }
     }
 
-    /// <summary>Name, remoting address and, once it has said hello, HTTP address of each.</summary>
+    /// <summary>
+    /// Lists each node's name, Akka.Remote address and HTTP address. The last is null until its first hello.
+    /// </summary>
     public IEnumerable<(NodeName Node, string Address, string? HttpAddress)> Addresses() =>
         Nodes.Select(p => (p.Key, p.Value.Address, p.Value.HttpAddress));
 
@@ -138,7 +161,7 @@ internal sealed class PeerTable(NodeClock clock, NodeName self = default)
 
         public string? HttpAddress { get; set; }
 
-        /// <summary>Null: it has not said hello yet.</summary>
+        /// <summary>The address from the peer's last hello, or null until the first one.</summary>
         public string? SpeaksFrom { get; set; }
 
         public bool IsThere { get; set; }

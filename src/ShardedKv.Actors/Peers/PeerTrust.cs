@@ -1,21 +1,24 @@
 namespace ShardedKv.Actors.Peers;
 
-/// <summary>What is taken from a peer, by what it says of itself.</summary>
+/// <summary>Says which of a peer's messages are accepted, based on its hello.</summary>
 internal enum PeerTrust
 {
-    /// <summary>It has not said hello, or belongs to another history: nothing is.</summary>
+    /// <summary>Nothing is accepted, because the peer has sent no hello or belongs to another history.</summary>
     None = 0,
 
-    /// <summary>It comes with another data directory than the cluster knows, or from an address that nobody knows: only what it says as a node, so that the cluster
-    /// can take it in as a new one. As the replicas that it had it could vote twice.</summary>
+    /// <summary>
+    /// The peer has another data directory or address than the cluster knows. Its node-level messages are accepted, so
+    /// that the cluster can admit it again. Its replicas are ignored, because they could vote twice.
+    /// </summary>
     NodeMessages = 1,
 
     All = 2,
 }
 
+/// <summary>Derives the trust in a peer by comparing its identity with the cluster's record.</summary>
 internal static class PeerTrusts
 {
-    /// <param name="known">Null: the cluster does not know the node yet.</param>
+    /// <param name="known">The cluster's record of the peer, or null if it has none yet.</param>
     public static PeerTrust Judge(PeerIdentity peer, KnownPeer? known) =>
         known is not null && (known.Incarnation != peer.Incarnation || !known.IsAt(peer.Address))
             ? PeerTrust.NodeMessages

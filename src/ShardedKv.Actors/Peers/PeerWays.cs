@@ -5,61 +5,71 @@ using ShardedKv.Actors.Peers.Wire;
 
 namespace ShardedKv.Actors.Peers;
 
-/// <summary>To a link: the peer cannot be connected with, and why. A connection that comes about speaks for itself.</summary>
+/// <summary>
+/// Tells a link why it could not connect to its peer. A successful connection reports itself with
+/// <see cref="ConnectionSpeaks"/>.
+/// </summary>
 internal sealed record DialFailed(string Reason) : IDeadLetterSuppression;
 
 /// <summary>
-/// The ways to a peer: a connection that this node made, one that the peer made, and Akka.Remote. Each end sends on its own connection, so that neither has to agree with the other which one
-/// stays; on the peer's where its own cannot be made; and through Akka.Remote where no connection comes about.
-/// A relayed way replaces all of these while they do not work. For the link's actor alone.
+/// Holds the transports to one peer, dials it, and selects the transport on which to send. Only the link's actor may
+/// use it.
 /// </summary>
+/// <remarks>
+/// Each end prefers the connection that it dialed itself, so the two ends need not agree on which connection to keep.
+/// It sends on the peer's connection if it has none of its own, and through Akka.Remote if there is neither. A relayed
+/// path, while one is set, takes precedence over all of these.
+/// </remarks>
 /// <param name="link">The link's actor.</param>
 internal sealed class PeerWays(PeerLinkOptions options, IActorRef link, RemotingWay remoting)
 {
     private static readonly TimeSpan ConnectMax = TimeSpan.FromSeconds(1);
 
-    // Between two tries: while nothing else carries the traffic, and while something does.
+    // The pause between two dials is short while the link is down, and long while another transport works.
     private static readonly TimeSpan RetrySoon = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan RetryLater = TimeSpan.FromSeconds(5);
 
     private PeerConnection? _own;
     private PeerConnection? _theirs;
 
-    // Until the connection is let in or has ended.
+    // True from the start of a dial until it fails, or its connection is admitted or ends.
     private bool _isDialing;
     private long? _heardByRemotingAt;
     private string _learned = "";
 
-    /// <summary>Where the peer's links listen; empty: nobody knows of any.</summary>
+    /// <summary>The address of the peer's link listener, or empty if none is known.</summary>
     public string Address { get; private set; } = options.LinkAddress;
 
-    /// <summary>Null: the peer cannot be spoken to.</summary>
+    /// <summary>The transport on which to send, or null if the peer is unreachable.</summary>
     public IPeerWay? Current => Relayed ?? Direct;
 
     /// <summary>Null unless other nodes carry the traffic.</summary>
     public RelayedWay? Relayed { get; set; }
 
-    /// <summary>The way without relays; null if there is none.</summary>
+    /// <summary>The preferred transport without relays, or null if there is none.</summary>
     public IPeerWay? Direct => (IPeerWay?)_own ?? (IPeerWay?)_theirs ?? (remoting.Address is null ? null : remoting);
 
     public bool IsConnected => _own is not null || _theirs is not null;
 
-    /// <summary>Why this node cannot connect with the peer's links; null: it can, or has not tried.</summary>
+    /// <summary>Why the last dial failed. Null if no dial has failed since the last successful one.</summary>
     public string? Failure { get; private set; }
 
-    /// <summary>When something last came on a connection; monotonic milliseconds.</summary>
+    /// <summary>When data last arrived on either connection, in monotonic milliseconds.</summary>
     public long HeardAt => Math.Max(_own?.HeardAt ?? 0, _theirs?.HeardAt ?? 0);
 
-    /// <summary>How long the way has taken nothing; milliseconds.</summary>
+    /// <summary>How long the preferred connection has been unable to accept data, in milliseconds.</summary>
     public long BusyFor => Direct is PeerConnection connection ? connection.BusyFor : 0;
 
     public TimeSpan RetryIn => Current is null ? RetrySoon : RetryLater;
 
-    /// <summary>The peer's links may be tried.</summary>
+    /// <summary>Whether this node can make connections, and has an address for the peer.</summary>
     public bool MayDial => options.Links is not null && Address.Length > 0;
 
-    /// <summary>The cluster has it from the peer. Empty changes nothing.</summary>
-    /// <remarks>Nor does a repetition: the peer may have moved since, and another node may be there.</remarks>
+    /// <summary>Adopts the link address that the cluster has recorded for the peer, unless it is empty.</summary>
+    /// <remarks>
+    /// An address that was already adopted is ignored, because the peer may have moved since, and another node may now
+    /// listen at it.
+    /// </remarks>
     public void Learn(string address)
     {
         if (address.Length > 0 && address != _learned)
@@ -68,15 +78,18 @@ internal sealed class PeerWays(PeerLinkOptions options, IActorRef link, Remoting
         }
     }
 
-    /// <summary>The peer itself says where its links listen; empty: it has none.</summary>
+    /// <summary>Adopts the link address from the peer's own hello. It is empty if the peer has no listener.</summary>
     public void Hear(string address) => Address = address;
 
-    /// <summary>Somebody else speaks where the peer's links were thought to be.</summary>
+    /// <summary>Forgets the peer's link address, because another node has answered at it.</summary>
     public void Mistake() => Address = "";
 
     public bool Has(PeerConnection connection) => _own == connection || _theirs == connection;
 
-    /// <summary>Whether a connection of the same maker is there. Since nobody makes a second one, that one is dead.</summary>
+    /// <summary>
+    /// Whether a connection in the same direction already exists. A node dials only when it has no connection of its
+    /// own, so the existing one must be dead.
+    /// </summary>
     public bool HasOlder(PeerConnection connection) => (connection.IsOwn ? _own : _theirs) is not null;
 
     public void Add(PeerConnection connection)
@@ -94,7 +107,7 @@ internal sealed class PeerWays(PeerLinkOptions options, IActorRef link, Remoting
         _heardByRemotingAt = null;
     }
 
-    /// <summary>A connection has ended, maybe one that was never let in.</summary>
+    /// <summary>Call when a connection has ended, even one that was never admitted.</summary>
     public void Ended(PeerConnection connection) => _isDialing &= !connection.IsOwn;
 
     /// <summary>Tries to connect, unless that is under way, done, or the peer's address is not known.</summary>
@@ -113,9 +126,11 @@ internal sealed class PeerWays(PeerLinkOptions options, IActorRef link, Remoting
         Failure = failed.Reason;
     }
 
-    /// <summary>The peer says hello through Akka.Remote while no connection is there. That carries the traffic if the peer has no links, or if after a hello interval neither end has
-    /// reached the other's.</summary>
-    /// <returns>Whether it does.</returns>
+    /// <summary>
+    /// Call when a hello arrives through Akka.Remote while there is no connection. Akka.Remote becomes the transport if
+    /// either node has no links of its own, or if no connection has come about for half a hello interval.
+    /// </summary>
+    /// <returns>Whether Akka.Remote now carries the traffic.</returns>
     public bool OpenRemoting(PeerWire.Hello hello, IActorRef peer, long now)
     {
         _heardByRemotingAt ??= now;
@@ -141,7 +156,7 @@ internal sealed class PeerWays(PeerLinkOptions options, IActorRef link, Remoting
         }
     }
 
-    /// <summary>Ends all direct ways to the peer.</summary>
+    /// <summary>Closes both connections and the Akka.Remote transport. A relayed path stays.</summary>
     public void Close()
     {
         _own?.Dispose();
@@ -170,7 +185,8 @@ internal sealed class PeerWays(PeerLinkOptions options, IActorRef link, Remoting
         }
         catch (Exception failure)
         {
-            // Such as a shortage of file descriptors or threads. Unless the link is told, it never dials again.
+            // The cause may be a shortage of file descriptors or threads. The link must be told, or it never dials
+            // again.
             pipe?.Dispose();
             link.Tell(new DialFailed(failure.Message));
         }

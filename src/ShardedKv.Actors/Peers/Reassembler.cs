@@ -3,8 +3,8 @@ using ShardedKv.Actors.Settings;
 namespace ShardedKv.Actors.Peers;
 
 /// <summary>
-/// Puts batches together from fragments of one link. Fragments of a link arrive in order or not at all, so one batch is open
-/// at a time; a gap drops the open batch, never a later one.
+/// Reassembles batches from the fragments that one link sends through Akka.Remote. Fragments arrive in order or not at
+/// all, so only one batch is incomplete at a time. A gap drops that batch, but never a later one.
 /// </summary>
 internal sealed class Reassembler(PeerSettings settings)
 {
@@ -14,10 +14,10 @@ internal sealed class Reassembler(PeerSettings settings)
     private byte[] _buffer = [];
     private int _length;
 
-    /// <summary>The newest batch of which a fragment has been seen.</summary>
+    /// <summary>The number of the newest batch of which a fragment has arrived.</summary>
     public ulong Number => _number;
 
-    /// <returns>The whole batch with its last fragment, otherwise null.</returns>
+    /// <returns>The whole batch if this fragment completes it, and otherwise null.</returns>
     /// <exception cref="PeerProtocolException">The fragment breaks the protocol's bounds.</exception>
     public ReadOnlyMemory<byte>? Add(PeerWire.Fragment fragment)
     {
@@ -48,7 +48,7 @@ internal sealed class Reassembler(PeerSettings settings)
 
         if (fragment.Index != _next || fragment.Count != _count)
         {
-            // A fragment before this one was lost: nothing more can come of this batch.
+            // An earlier fragment was lost, so the rest of this batch is ignored.
             _next = int.MaxValue;
             return null;
         }

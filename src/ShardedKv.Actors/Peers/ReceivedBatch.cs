@@ -5,13 +5,16 @@ using ShardedKv.Actors.Threads;
 
 namespace ShardedKv.Actors.Peers;
 
-/// <summary>A batch as a connection has read it.</summary>
+/// <summary>Parses the batches that a connection has read, and passes them to <see cref="Delivery"/>.</summary>
 internal static class ReceivedBatch
 {
     private const int HandledHereBytesMax = 64 * 1024;
 
-    /// <summary>Takes the whole batches off the start of <paramref name="buffer"/>. Their receivers run only when all
-    /// are handed on, so each of them answers several batches with one write and one frame.</summary>
+    /// <summary>
+    /// Delivers the complete batches at the start of <paramref name="buffer"/>, and removes them from it. If the buffer
+    /// is small, their receivers run only after all are delivered, so that each answers several batches with one write
+    /// and one frame.
+    /// </summary>
     /// <param name="bytesMax">The limit for one batch.</param>
     public static void HandOnAll(Delivery delivery, ref ReadOnlySequence<byte> buffer, int bytesMax)
     {
@@ -24,14 +27,20 @@ internal static class ReceivedBatch
         }
     }
 
-    /// <summary>The receiver goes on with it on this thread, unless that takes long: what comes behind a large value is for others.</summary>
+    /// <summary>
+    /// Delivers one batch. The receivers of a small batch run on this thread. Those of a large batch do not, because
+    /// they would delay the frames behind it.
+    /// </summary>
     private static void HandOn(Delivery delivery, ReadOnlySequence<byte> batch)
     {
         using var stretch = batch.Length <= HandledHereBytesMax ? RequestThreads.Begin() : default;
         delivery.HandOn(Parse(batch));
     }
 
-    /// <summary>In one piece: of a value that lies in several the parser would make two copies, and both in new memory.</summary>
+    /// <summary>
+    /// Parses a batch from contiguous memory. The parser would copy a value that spans several segments twice, each
+    /// time into newly allocated memory.
+    /// </summary>
     private static Batch Parse(ReadOnlySequence<byte> batch)
     {
         if (batch.IsSingleSegment)

@@ -4,9 +4,14 @@ using ShardedKv.Engine.Network;
 
 namespace ShardedKv.Actors.Peers;
 
-/// <summary>Carries a link's batches inside those of other links. For the link's actor alone.</summary>
-/// <remarks>A window between the two ends bounds what waits at the relays. A batch that a relay drops is not sent
-/// again: as after a full queue, whoever needs an answer asks again.</remarks>
+/// <summary>
+/// A transport that carries a link's batches through other nodes, inside the batches of other links. Only the link's
+/// actor may use it.
+/// </summary>
+/// <remarks>
+/// An end-to-end credit window bounds what is queued at the relays. A batch that a relay drops is not sent again. As
+/// with a full queue, whoever needs an answer retries.
+/// </remarks>
 internal sealed class RelayedWay(PeerLinkOptions options, Route route) : IPeerWay
 {
     private readonly CreditWindow _window = new(options.Settings);

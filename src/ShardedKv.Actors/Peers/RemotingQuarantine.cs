@@ -4,18 +4,27 @@ using ShardedKv.Actors.AkkaAdapter;
 
 namespace ShardedKv.Actors.Peers;
 
-/// <summary>Tells the peer's node that this actor system has quarantined its own. Akka.Remote says so only when that connects again: an application that was paused, and replaced meanwhile, could
-/// write through the store until then.</summary>
-/// <param name="peerRoot">As in <see cref="PeerLinkOptions"/>.</param>
-/// <param name="region">Of this node; refuses requests when it has to.</param>
+/// <summary>
+/// Uses hellos to tell the peer that this actor system has quarantined the peer's, and handles the same news from the
+/// peer.
+/// </summary>
+/// <remarks>
+/// Akka.Remote reports a quarantine only when the quarantined system reconnects. Until then, an application that was
+/// paused and has been replaced could still write through the store.
+/// </remarks>
+/// <param name="peerRoot">The full path of the peer's node actor.</param>
+/// <param name="region">This node's region, which is told when the peer has quarantined this actor system.</param>
 internal sealed class RemotingQuarantine(ActorSystem system, string peerRoot, IActorRef region)
 {
     private readonly Address _peer = ActorPath.Parse(peerRoot).Address;
 
-    /// <summary>The number of the peer's actor system that this one takes nothing from any more; a new process there has another. Null: it has quarantined none.</summary>
+    /// <summary>
+    /// The UID of the peer's actor system that this one has quarantined, or null if there is none. A new process at the
+    /// same address has a different UID.
+    /// </summary>
     public long? Uid { get; private set; }
 
-    /// <returns>False: it is about somebody else.</returns>
+    /// <returns>False if the event is about another address.</returns>
     public bool Take(QuarantinedEvent quarantined)
     {
         if (quarantined.Address != _peer)
@@ -27,12 +36,14 @@ internal sealed class RemotingQuarantine(ActorSystem system, string peerRoot, IA
         return true;
     }
 
-    /// <param name="uid">That the peer has quarantined.</param>
+    /// <summary>Tells the region if the peer's hello says that it has quarantined this actor system.</summary>
+    /// <param name="uid">The UID that the peer has quarantined, or null.</param>
     public void Heard(long? uid)
     {
         if (uid is not null && uid == RemoteSystems.UidOf(system))
         {
-            region.Tell(new ThisActorSystemQuarantinedEvent(((ExtendedActorSystem)system).Provider.DefaultAddress, _peer));
+            region.Tell(new ThisActorSystemQuarantinedEvent(
+                ((ExtendedActorSystem)system).Provider.DefaultAddress, _peer));
         }
     }
 }

@@ -5,14 +5,17 @@ using ShardedKv.Actors.Settings;
 
 namespace ShardedKv.Actors.Peers;
 
-/// <summary>The way through Akka.Remote, to nodes whose links cannot be reached or that have none. Batches go in fragments below its frame size, and only so many without the
-/// peer's credit, since its queue has no bound.</summary>
-/// <param name="link">Names this start of this end.</param>
+/// <summary>
+/// The transport through Akka.Remote, for peers that have no link listener or whose listener is unreachable. It splits
+/// batches into fragments that fit Akka.Remote's frame size. It limits the bytes in flight with a
+/// <see cref="CreditWindow"/>, because Akka.Remote's queue is unbounded.
+/// </summary>
+/// <param name="link">This end's link ID.</param>
 /// <param name="self">The link's actor.</param>
-/// <param name="clock">Monotonic milliseconds.</param>
+/// <param name="clock">Returns monotonic milliseconds.</param>
 internal sealed class RemotingWay(ulong link, PeerSettings settings, IActorRef self, Func<long> clock) : IPeerWay
 {
-    // Batches that were taken without a word to the peer.
+    // Credit is sent at the latest after this many batches.
     private const int UncreditedMax = 4;
 
     private readonly CreditWindow _window = new(settings);
@@ -23,7 +26,7 @@ internal sealed class RemotingWay(ulong link, PeerSettings settings, IActorRef s
     private long _uncreditedBytes;
     private long _creditAt;
 
-    /// <summary>Where the peer's actor system listens; null: the way is not open.</summary>
+    /// <summary>The address of the peer's actor system, or null while this transport is closed.</summary>
     public Address? Address => _peer?.Path.Address;
 
     public bool IsBusy => false;
@@ -32,11 +35,14 @@ internal sealed class RemotingWay(ulong link, PeerSettings settings, IActorRef s
 
     public long BulkRoom => _window.BulkRoom;
 
+    /// <summary>Returns whether this transport is open to the actor system at <paramref name="address"/>.</summary>
     /// <param name="address">Of an actor system.</param>
     public bool LeadsTo(Address address) => Address is { } at && address.Host == at.Host && address.Port == at.Port;
 
-    /// <summary>The peer speaks by <paramref name="peer"/> from now on.</summary>
-    /// <param name="peerLink">Names this start of its end.</param>
+    /// <summary>
+    /// Opens the transport to the peer's link actor. A new link ID resets reassembly and flow control.
+    /// </summary>
+    /// <param name="peerLink">The peer's link ID.</param>
     public void Open(IActorRef peer, ulong peerLink)
     {
         _peer = peer;
@@ -69,7 +75,8 @@ internal sealed class RemotingWay(ulong link, PeerSettings settings, IActorRef s
         }
     }
 
-    /// <returns>The whole batch with its last fragment, otherwise null. What comes from a peer's end that has not said hello counts as lost.</returns>
+    /// <returns>The whole batch if this fragment completes it, and otherwise null. Fragments with another link ID than
+    /// that of the last hello are dropped.</returns>
     /// <exception cref="PeerProtocolException">The fragment breaks the protocol's bounds.</exception>
     public ReadOnlyMemory<byte>? Take(PeerWire.Fragment fragment)
     {
@@ -81,8 +88,10 @@ internal sealed class RemotingWay(ulong link, PeerSettings settings, IActorRef s
         _uncreditedBytes += fragment.Bytes.Length;
         var whole = _inbound.Add(fragment);
 
-        // By bytes too: a window of bulk may be less than four batches.
-        if (whole is not null && (_inbound.Number >= _credited + UncreditedMax || _uncreditedBytes >= settings.BulkWindowBytesMax / 4))
+        // Credit also depends on bytes, because the bulk window may hold fewer than four batches.
+        if (whole is not null
+            && (_inbound.Number >= _credited + UncreditedMax
+                || _uncreditedBytes >= settings.BulkWindowBytesMax / 4))
         {
             Credit();
         }
@@ -99,8 +108,9 @@ internal sealed class RemotingWay(ulong link, PeerSettings settings, IActorRef s
         }
     }
 
-    /// <summary>Now and then: gives credit for what came since.</summary>
-    /// <returns>False: the peer has given no credit for too long. Batches were lost on the way, and only a new start gives the window back.</returns>
+    /// <summary>Sends credit for the batches that have arrived since the last credit. Call it periodically.</summary>
+    /// <returns>False if the peer has given no credit for too long. Batches were then lost, and only reopening the
+    /// transport frees the window.</returns>
     public bool LookAround()
     {
         var now = clock();

@@ -5,8 +5,8 @@ using ShardedKv.Engine.Routing;
 
 namespace ShardedKv.Actors.Peers;
 
-/// <summary>What this end of a link says of its node.</summary>
-/// <param name="link">Names this start of this end.</param>
+/// <summary>Holds what this node's hellos say about it: its identity, its disk and the groups that it leads.</summary>
+/// <param name="link">This end's link ID.</param>
 internal sealed class SelfAtLink(PeerIdentity identity, ulong link)
 {
     private DiskReport _disk = DiskReport.Fine;
@@ -15,7 +15,7 @@ internal sealed class SelfAtLink(PeerIdentity identity, ulong link)
     public PeerIdentity Identity { get; private set; } = identity;
 
     /// <param name="message">An <see cref="IdentityIs"/>, <see cref="DiskIs"/> or <see cref="LeadsAre"/>.</param>
-    /// <returns>Whether the peer is to hear of it at once.</returns>
+    /// <returns>Whether the peer should be told at once.</returns>
     public bool Take(object message)
     {
         switch (message)
@@ -36,11 +36,13 @@ internal sealed class SelfAtLink(PeerIdentity identity, ulong link)
         }
     }
 
-    /// <param name="peerLink">The start of the peer's end that was heard last; 0: none.</param>
-    /// <param name="quarantinedUid">As in <see cref="RemotingQuarantine"/>.</param>
+    /// <param name="peerLink">The link ID from the peer's last hello, or 0 if there is none.</param>
+    /// <param name="quarantinedUid">The value of <see cref="RemotingQuarantine.Uid"/>.</param>
     public PeerWire.Hello Hello(ulong peerLink, long? quarantinedUid) =>
         new(Identity, link, peerLink) { Disk = _disk, Leads = _leads, QuarantinedUid = quarantinedUid };
 
-    /// <summary>To a second process under the peer's name: who the first is.</summary>
+    /// <summary>
+    /// Builds the hello that tells a second process with the peer's name which process holds that name.
+    /// </summary>
     public PeerWire.Hello HelloOfTheFirst(NameClaim? first) => new(Identity, link, 0) { First = first };
 }

@@ -4,9 +4,10 @@ using ShardedKv.Actors.Settings;
 
 namespace ShardedKv.Actors.Peers;
 
-/// <summary>Says one hello at another node's link port. The connection ends by itself, because no link lets it in.
+/// <summary>
+/// Sends a single hello to another node's link listener. The connection closes by itself, because no link admits it.
 /// </summary>
-/// <param name="clock">Monotonic milliseconds, from any thread.</param>
+/// <param name="clock">Returns monotonic milliseconds. It must be thread-safe.</param>
 internal sealed class SingleCall(ILinkTransport links, PeerSettings settings, Func<long> clock)
 {
     private static readonly TimeSpan ConnectMax = TimeSpan.FromSeconds(1);
@@ -25,7 +26,7 @@ internal sealed class SingleCall(ILinkTransport links, PeerSettings settings, Fu
         }
         catch (Exception)
         {
-            // That nobody answers is the normal case.
+            // It is normal that no node listens at the address.
             pipe?.Dispose();
             return false;
         }

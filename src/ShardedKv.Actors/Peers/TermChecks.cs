@@ -7,7 +7,10 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Peers;
 
-/// <summary>One node's part of a round of <see cref="SharedRounds{TRead}"/>, or its answer.</summary>
+/// <summary>
+/// Asks a peer whether its voters are still in the given terms, for one round of <see cref="SharedRounds{TRead}"/>. The
+/// answer has the same type, and lists the voters that are.
+/// </summary>
 internal sealed record TermChecks(long Round, bool IsAnswer, List<TermCheck> Checks)
     : IDeadLetterSuppression, INoSerializationVerificationNeeded
 {

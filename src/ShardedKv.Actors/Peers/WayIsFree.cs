@@ -1,6 +1,6 @@
 namespace ShardedKv.Actors.Peers;
 
-/// <summary>To a link: the way to the peer takes more.</summary>
+/// <summary>Tells a link that its connection accepts data again.</summary>
 internal sealed class WayIsFree
 {
     public static readonly WayIsFree Instance = new();
