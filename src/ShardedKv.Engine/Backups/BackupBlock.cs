@@ -5,21 +5,21 @@ using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Core.Backups;
 
-/// <summary>The frame of an exported shard's parts: CRC-32C of all that follows (4 bytes), kind (1), length of the payload (4), payload.
-/// Numbers are little-endian.</summary>
+/// <summary>One block of a shard's export. It is encoded as a CRC-32C of all that follows (4 bytes), the kind (1), the
+/// payload's length (4) and the payload. Numbers are little-endian.</summary>
 /// <param name="Payload">A message of backup.proto.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct BackupBlock(BackupBlockKind Kind, ReadOnlyMemory<byte> Payload)
 {
     public const int FrameBytes = 9;
 
-    /// <summary>A block of rows is closed before it would grow beyond this; a single row may.</summary>
+    /// <summary>The size at which a block of rows is closed. Only a block with a single row may be larger.</summary>
     public const int PayloadBytes = 64 * 1024;
 
-    /// <summary>What a reader has to hold at most.</summary>
+    /// <summary>The largest possible payload, and so the most that a reader has to buffer.</summary>
     public const int PayloadBytesMax = Key.BytesMax + StoreLimits.ValueBytesCeiling + 256;
 
-    /// <summary>Stands before the first block.</summary>
+    /// <summary>The magic bytes that precede the first block.</summary>
     public static ReadOnlySpan<byte> FileMark => "skvshard"u8;
 
     public byte[] Encode()
@@ -33,8 +33,9 @@ public readonly record struct BackupBlock(BackupBlockKind Kind, ReadOnlyMemory<b
     }
 
     /// <param name="frame">The first <see cref="FrameBytes"/> of a block.</param>
-    /// <returns>How many bytes follow. They are not vouched for yet: only the whole block's checksum does.</returns>
-    /// <exception cref="CoreFormatException">A length that no block has.</exception>
+    /// <returns>The length of the payload. It is unverified until the whole block's checksum has been
+    /// checked.</returns>
+    /// <exception cref="CoreFormatException">The length is negative or too large.</exception>
     public static int PayloadLength(ReadOnlySpan<byte> frame)
     {
         var length = BinaryPrimitives.ReadInt32LittleEndian(frame[5..]);
@@ -43,8 +44,8 @@ public readonly record struct BackupBlock(BackupBlockKind Kind, ReadOnlyMemory<b
             : throw new CoreFormatException($"a block declares {length} bytes, but the limit is {PayloadBytesMax}");
     }
 
-    /// <param name="bytes">Frame and payload, whole. The payload of the result is a slice of it.</param>
-    /// <exception cref="CoreFormatException">The checksum does not fit, or the kind is not known.</exception>
+    /// <param name="bytes">The whole block, with frame and payload. The result's payload is a slice of it.</param>
+    /// <exception cref="CoreFormatException">The checksum does not match, or the kind is unknown.</exception>
     public static BackupBlock Decode(ReadOnlyMemory<byte> bytes)
     {
         var span = bytes.Span;

@@ -1,6 +1,6 @@
 namespace ShardedKv.Core.Backups;
 
-/// <summary>The numbers are in the format.</summary>
+/// <summary>The kinds of blocks in an export. The numbers are part of the backup format.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum BackupBlockKind
 {

@@ -9,10 +9,11 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Backups;
 
-/// <summary>Of which shard, and of which of its states, the rows of a backup's file are.</summary>
-/// <param name="Revision">The shard's in that state; no row's is above it.</param>
-/// <param name="At">How far the store of the shard's group had applied its log.</param>
-/// <param name="Restored">What was restored into the shard before; null when nothing was.</param>
+/// <summary>The first block of an export, which identifies the shard and the state from which the rows were
+/// read.</summary>
+/// <param name="Revision">The shard's revision in that state. No row has a higher one.</param>
+/// <param name="At">The log position that the store of the shard's group had applied.</param>
+/// <param name="Restored">The latest restore into the shard, or null if there was none.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BackupHeader(
     ClusterId Cluster,
@@ -26,13 +27,14 @@ public sealed record BackupHeader(
 {
     private const uint NewestFormat = 2;
 
-    /// <summary>By which the shard's keys lie in <see cref="Range"/>.</summary>
+    /// <summary>The hashing by which the shard's keys map into <see cref="Range"/>.</summary>
     public KeyHashing Hashing { get; init; }
 
-    /// <summary>A program that knows only whole keys would call the rows of a second one damaged.</summary>
+    /// <summary>Exports with hash tags have format 2. A version that hashes only whole keys then refuses the format,
+    /// instead of reporting the rows as damaged.</summary>
     private uint Format => Hashing == KeyHashing.WholeKey ? 1u : 2u;
 
-    /// <summary>BackupHeaderMessage of backup.proto.</summary>
+    /// <summary>Encodes the header as a BackupHeaderMessage (backup.proto).</summary>
     internal byte[] Encode() => new BackupHeaderMessage
     {
         Format = Format,
@@ -49,7 +51,7 @@ public sealed record BackupHeader(
         Hashing = (uint)Hashing,
     }.ToByteArray();
 
-    /// <exception cref="CoreFormatException">No header, or one of a newer format.</exception>
+    /// <exception cref="CoreFormatException">The bytes are not a valid header, or have a newer format.</exception>
     internal static BackupHeader Decode(ReadOnlyMemory<byte> bytes)
     {
         var message = StrictParser.Parse(BackupHeaderMessage.Parser, bytes);

@@ -5,7 +5,8 @@ using ShardedKv.Engine.Formats;
 
 namespace ShardedKv.Engine.Backups;
 
-/// <summary>The last block: BackupTrailerMessage of backup.proto. What ends without it was cut off.</summary>
+/// <summary>Encodes and decodes the last block of an export, a BackupTrailerMessage (backup.proto). An export without
+/// it is truncated.</summary>
 internal static class BackupTrailer
 {
     public static byte[] Encode(BackupSum sum) =>

@@ -7,20 +7,23 @@ using ShardedKv.Engine.Backups;
 
 namespace ShardedKv.Core.Backups;
 
-/// <summary>Takes an export's blocks one by one and refuses what no shard can have given: every reader of exports goes through this, whether
-/// they come from a node or from a file.</summary>
+/// <summary>Decodes and validates an export block by block. Every reader of exports uses it, whether the export comes
+/// from a node or from a file.</summary>
+/// <remarks>A valid export has one header, then any number of blocks of rows, and then a trailer whose sum matches the
+/// rows. The keys must ascend and lie in the shard's range, and no row's revision may exceed the shard's. Use one
+/// instance for each export, and check <see cref="IsComplete"/> at its end.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ExportCheck
 {
     private Key? last;
 
-    /// <summary>Null until the first block is there.</summary>
+    /// <summary>Null until the first block has been read.</summary>
     public BackupHeader? Header { get; private set; }
 
-    /// <summary>What the rows so far add up to.</summary>
+    /// <summary>The sum of the rows that have been read so far.</summary>
     public BackupSum Sum { get; private set; }
 
-    /// <summary>The trailer is there, and is right: the export is whole.</summary>
+    /// <summary>True once the trailer has been read and matches the rows.</summary>
     public bool IsComplete { get; private set; }
 
     /// <summary>The keys among the rows so far. A large value counts once.</summary>
@@ -29,9 +32,9 @@ public sealed class ExportCheck
     /// <summary>Whether one of the rows so far is a collection's value with local index entries.</summary>
     internal bool HasLocalEntries { get; private set; }
 
-    /// <param name="bytes">Of one block, whole. The rows are slices of it.</param>
-    /// <returns>The rows of a block of rows; of another block none.</returns>
-    /// <exception cref="CoreFormatException">The block is damaged, or does not belong where it stands.</exception>
+    /// <param name="bytes">One whole block. The returned rows are slices of it.</param>
+    /// <returns>The block's rows, which are empty for a header or a trailer.</returns>
+    /// <exception cref="CoreFormatException">The block is damaged or out of order.</exception>
     public ImmutableArray<BackupRow> Take(ReadOnlyMemory<byte> bytes)
     {
         var block = BackupBlock.Decode(bytes);
@@ -99,7 +102,7 @@ public sealed class ExportCheck
                 + $"which is newer than its shard's revision {Header.Revision}");
         }
 
-        // Its own bytes: a key that slices a block would keep the block.
+        // The key is copied, because a slice would keep the whole block in memory.
         last = Key.Of(row.Key.Span.ToArray());
     }
 }

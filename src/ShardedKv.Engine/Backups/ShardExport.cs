@@ -7,8 +7,8 @@ using ShardedKv.Engine.Store;
 
 namespace ShardedKv.Core.Backups;
 
-/// <summary>A shard's rows as one snapshot of its group's store has them. Sessions are left out: they are the regions' of this cluster
-/// and of this hour.</summary>
+/// <summary>Exports a shard's keys and values from one snapshot of its group's store. Sessions are left out, because
+/// they are short-lived and belong to the regions of this cluster.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ShardExport
 {
@@ -17,7 +17,7 @@ public sealed class ShardExport
     private readonly IStoreSnapshot snapshot;
     private readonly StoreBatch? later;
 
-    /// <param name="time">The shard's, in the snapshot.</param>
+    /// <param name="time">The shard's time in the snapshot.</param>
     /// <param name="later">Writes that the export shows although the snapshot lacks them.</param>
     internal ShardExport(
         BackupHeader header, byte[] valuePrefix, LogTime time, IStoreSnapshot snapshot, StoreBatch? later = null)
@@ -38,20 +38,25 @@ public sealed class ShardExport
     /// <summary>The shard's time, from which the rows' times to live count.</summary>
     internal LogTime Time => time;
 
-    /// <summary>What the stored keys of all its rows begin with.</summary>
+    /// <summary>The prefix of the stored keys of all exported rows.</summary>
     internal byte[] ValuePrefix => valuePrefix;
 
-    /// <summary>In rising order of their keys. Lazy; ends with the snapshot. One whose time is over is there until the log has removed it, so that the shard's revision says which rows
-    /// there are.</summary>
+    /// <summary>Lists the rows in key order. The sequence is lazy, and is valid only until the snapshot is disposed. An
+    /// expired key is included until the log has removed it, so that the shard's revision determines the set of
+    /// rows.</summary>
     public IEnumerable<BackupRow> Rows() =>
         from stored in StoredRows()
         let expiry = ValueRow.ExpiryOf(stored.Value)
-        select new BackupRow(Key.Of(stored.Key[valuePrefix.Length..]), ValueRow.RevisionOf(stored.Value), ValueRow.ValueOf(stored.Value))
+        select new BackupRow(
+            Key.Of(stored.Key[valuePrefix.Length..]), ValueRow.RevisionOf(stored.Value), ValueRow.ValueOf(stored.Value))
         {
-            ExpiresIn = expiry is { } at ? TimeSpan.FromMilliseconds(Math.Max(1, at.UnixMilliseconds - time.UnixMilliseconds)) : null,
+            ExpiresIn = expiry is { } at
+                ? TimeSpan.FromMilliseconds(Math.Max(1, at.UnixMilliseconds - time.UnixMilliseconds))
+                : null,
         };
 
-    /// <summary>The whole export as it is sent and kept, piece by piece; a piece is a block, or the mark before the first. Lazy, as the rows.</summary>
+    /// <summary>Encodes the whole export as it is sent and stored: the file mark first, and then one block at a time.
+    /// The sequence is lazy, like <see cref="Rows"/>.</summary>
     public IEnumerable<byte[]> Pieces() => Pieces(Header, Rows());
 
     internal static IEnumerable<byte[]> Pieces(BackupHeader header, IEnumerable<BackupRow> rows)

@@ -1,20 +1,22 @@
 namespace ShardedKv.Engine.HandOff;
 
-/// <summary>Which replica of another group is asked: the one that answered last, or else the next in turn.</summary>
+/// <summary>Chooses which replica of another group receives this group's requests. It stays with one replica until that
+/// replica times out or says that it is not the leader, and then tries the next, round-robin.</summary>
 internal sealed class AskedGroup
 {
-    /// <summary>Counts the group's replicas round and round.</summary>
+    /// <summary>The round-robin counter that selects the replica. See <c>AskGroup.Turn</c>.</summary>
     public int Turn { get; private set; }
 
-    /// <summary>The last that was heard of it was no silence and no refusal to lead.</summary>
+    /// <summary>False from a timeout or a not-the-leader refusal until the group next gives another answer.</summary>
     public bool Answers { get; private set; } = true;
 
     public CopyDistance Distance { get; } = new();
 
     public void Answered() => Answers = true;
 
-    /// <summary>The replica that was asked in that turn does not lead, or is silent. Several questions are out at a time, and what each of them hears of the same replica
-    /// counts once: else the turns that are passed over may always be the leader's.</summary>
+    /// <summary>Moves on to the next replica, because the one selected by <paramref name="turn"/> is not the leader or
+    /// has timed out. Several requests can fail at the same replica, and only the first advances the counter. Otherwise
+    /// the counter could skip the leader every time.</summary>
     public void Pass(int turn)
     {
         if (turn == Turn)

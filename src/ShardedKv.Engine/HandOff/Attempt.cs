@@ -3,32 +3,35 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.HandOff;
 
-/// <summary>One thing that is tried until it succeeds: at most one try under way, and a pause that doubles after each that failed.</summary>
-/// <param name="group">The other group, which some of the tries ask.</param>
+/// <summary>Holds the retry state of one operation. At most one attempt is in flight, each attempt has a timeout, and
+/// the backoff doubles after each failure.</summary>
+/// <param name="group">The other group of the hand-off, to which some attempts send a request.</param>
 internal sealed class Attempt(HandOffOptions options, AskedGroup group)
 {
     private const int DoublingsMax = 16;
 
-    /// <summary>A connection that was idle needs several round trips for one piece. So a try lasts so many times the
-    /// distance if that is longer than its timeout, but no more than so many timeouts.</summary>
+    /// <summary>An idle connection needs several round trips for one piece. An attempt may therefore last this many
+    /// times the measured round-trip time if that is longer than its timeout, but never more than this many
+    /// timeouts.</summary>
     private const int RoundTripsAllowed = 6;
 
     private MonotonicTime? givenUpAt;
     private MonotonicTime wakeAt;
     private int? asked;
 
-    // In a row.
+    // The number of consecutive failures.
     private int failures;
 
-    /// <summary>The group that is asked; shared by all attempts that ask it.</summary>
+    /// <summary>The other group. All attempts that send to the same group share this object.</summary>
     public AskedGroup Group => group;
 
     public bool IsUnderWay => givenUpAt is not null;
 
-    /// <summary>The try before this one has failed.</summary>
+    /// <summary>True if the previous attempt failed.</summary>
     public bool IsRetry => failures > 0;
 
-    /// <summary>When the pause before the next try ends, or has ended.</summary>
+    /// <summary>The time at which the wait before the next attempt ends, in milliseconds. It may be in the
+    /// past.</summary>
     public long DueAt => wakeAt.Milliseconds;
 
     public bool IsDue(MonotonicTime now) => !IsUnderWay && now >= wakeAt;
@@ -41,7 +44,8 @@ internal sealed class Attempt(HandOffOptions options, AskedGroup group)
         asked = null;
     }
 
-    /// <summary>Begins a try that only the other group's answer can end.</summary>
+    /// <summary>Begins an attempt that waits for the other group's answer. If it times out, the next attempt goes to
+    /// another replica.</summary>
     public void AwaitAnswer(MonotonicTime now)
     {
         Begin(now);
@@ -54,7 +58,8 @@ internal sealed class Attempt(HandOffOptions options, AskedGroup group)
         return new AskGroup(from, group.Turn, question);
     }
 
-    /// <summary>The group has said something; whether that helps is the caller's to judge.</summary>
+    /// <summary>Notes whether the answer came from the leader. The caller decides whether the attempt has
+    /// succeeded.</summary>
     public void Heard(HandOffMessage answer)
     {
         if (answer is PullRefused { Reason: PullRefusal.NotLeader })
@@ -81,7 +86,7 @@ internal sealed class Attempt(HandOffOptions options, AskedGroup group)
         wakeAt = After(now, pause < options.RetryPauseMax ? pause : options.RetryPauseMax);
     }
 
-    /// <summary>Gives up what has been under way for too long.</summary>
+    /// <summary>Fails the attempt in flight if it has timed out.</summary>
     public void Tick(MonotonicTime now)
     {
         if (givenUpAt is { } end && now >= end)
@@ -99,5 +104,6 @@ internal sealed class Attempt(HandOffOptions options, AskedGroup group)
         }
     }
 
-    private static MonotonicTime After(MonotonicTime now, TimeSpan pause) => new(now.Milliseconds + (long)pause.TotalMilliseconds);
+    private static MonotonicTime After(MonotonicTime now, TimeSpan pause) =>
+        new(now.Milliseconds + (long)pause.TotalMilliseconds);
 }

@@ -8,8 +8,10 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.HandOff;
 
-/// <summary>To whom a group owes the word that it has their shards. Rows of their own (CollectDutyRow of store.proto): a duty outlives the generation that
-/// it came with, which may be lost again meanwhile.</summary>
+/// <summary>Records the source groups that this group must still tell to delete a shard, because it has installed that
+/// shard.</summary>
+/// <remarks>Each duty is stored as a row of its own (CollectDutyRow in store.proto). It must outlive the shard's
+/// generation, because the group may give the shard away again before the source has answered.</remarks>
 internal sealed class CollectDuties
 {
     private readonly SortedDictionary<(ShardId Shard, ConfigNumber Number), GroupId> duties = [];
@@ -27,7 +29,8 @@ internal sealed class CollectDuties
         return loaded;
     }
 
-    public ImmutableArray<CollectDuty> All() => [.. duties.Select(duty => new CollectDuty(duty.Key.Shard, duty.Key.Number, duty.Value))];
+    public ImmutableArray<CollectDuty> All() =>
+        [.. duties.Select(duty => new CollectDuty(duty.Key.Shard, duty.Key.Number, duty.Value))];
 
     public void Add(ShardId shard, ConfigNumber number, GroupId to, StoreBatch batch)
     {
@@ -36,7 +39,7 @@ internal sealed class CollectDuties
         batch.Put(key, new CollectDutyRow { Format = 1, Group = to.Value }.ToByteArray());
     }
 
-    /// <returns>False: there is none.</returns>
+    /// <returns>False if there is no such duty.</returns>
     public bool Remove(ShardId shard, ConfigNumber number, StoreBatch batch)
     {
         if (!duties.Remove((shard, number)))

@@ -6,22 +6,28 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.HandOff;
 
-/// <summary>How far the copy of a shard has come, in its target's store. Indexes are of the source's log.</summary>
-/// <param name="Since">The copied rows have all changes up to there. What was changed after it is fetched again, even
-/// if a row was read later.</param>
-/// <param name="Until">Of a round of changes that came in part: it brings those up to there. Zero otherwise.</param>
-/// <param name="After">The last row of the part that is copied, as <see cref="StagedRow.Key"/>; empty: none is of this round.</param>
+/// <summary>Records, in the target's store, how far the copy of a shard has progressed. Its indexes refer to the
+/// source's log.</summary>
+/// <param name="Since">The copied rows include all changes up to this index. Every row that changed after it is fetched
+/// again, even if the row was first read later.</param>
+/// <param name="Until">The index at which the current round of changes ends, if only part of that round has arrived.
+/// Zero otherwise.</param>
+/// <param name="After">The key of the last copied row, in the form of <see cref="StagedRow.Key"/>. Empty if no row of
+/// the current round has been copied.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CopyCursor(CopyPhase Phase, LogIndex Since, LogIndex Until, ReadOnlyMemory<byte> After)
 {
-    /// <summary>The last change that is copied, of those that the shard tells watchers. Such a row never changes, so what comes after it is all that is missing.</summary>
+    /// <summary>The revision of the last copied row of the change history that the shard keeps for watchers. Those rows
+    /// are immutable, so only later ones are missing.</summary>
     public Revision Changed { get; init; }
 
-    /// <summary>All rows are there, and the changes up to <paramref name="since"/>.</summary>
+    /// <summary>Creates the cursor of a copy that has all rows, and all changes up to
+    /// <paramref name="since"/>.</summary>
     public static CopyCursor ChangesFrom(LogIndex since) => new(CopyPhase.Changes, since, LogIndex.Zero, default);
 
     public bool Equals(CopyCursor? other) =>
-        other is not null && Phase == other.Phase && Since == other.Since && Until == other.Until && Changed == other.Changed && After.Span.SequenceEqual(other.After.Span);
+        other is not null && Phase == other.Phase && Since == other.Since && Until == other.Until
+        && Changed == other.Changed && After.Span.SequenceEqual(other.After.Span);
 
     public override int GetHashCode() => HashCode.Combine(Phase, Since, Until, After.Length);
 

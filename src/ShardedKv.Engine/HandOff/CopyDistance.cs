@@ -4,16 +4,18 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.HandOff;
 
-/// <summary>The two round trips of every piece of a copy: to the source's leader, and through the target group's log.
-/// </summary>
-/// <remarks>The pieces themselves cannot tell distance from work, so both are timed with probes that cause no work. A
-/// probe names a position that no log reaches, which nodes of every version refuse without changing anything.</remarks>
+/// <summary>Measures the two round trips that every piece of a copy makes: one to the source's leader, and one through
+/// the target group's log.</summary>
+/// <remarks>The time that a piece takes mixes network latency with work, so both round trips are timed with probes that
+/// cause no work. A probe names a position that no log reaches, which nodes of every version refuse without changing
+/// anything.</remarks>
 internal sealed class CopyDistance
 {
-    /// <summary>Below this sum, in milliseconds, the distance does not limit a copy and counts as none.</summary>
+    /// <summary>If the two round trips add up to fewer milliseconds than this, latency does not limit a copy, and both
+    /// are reported as 0.</summary>
     private const long FarFrom = 25;
 
-    /// <summary>A single probe may have waited for a busy processor, so the quickest of several counts.</summary>
+    /// <summary>A single probe may have waited for a busy processor, so the fastest of this many counts.</summary>
     private const int FirstProbes = 3;
 
     private const long ProbeInterval = 1_000;
@@ -25,17 +27,19 @@ internal sealed class CopyDistance
     private MonotonicTime? probedAt;
     private int probes;
 
-    /// <summary>In milliseconds.</summary>
+    /// <summary>The round-trip time to the source's leader in milliseconds, or 0 if latency does not limit the
+    /// copy.</summary>
     public long ToSource => IsFar ? source.Shortest : 0;
 
-    /// <summary>In milliseconds.</summary>
+    /// <summary>The round-trip time through the target's log in milliseconds, or 0 if latency does not limit the
+    /// copy.</summary>
     public long ThroughLog => IsFar ? log.Shortest : 0;
 
-    /// <summary>More probes are wanted, and they must not wait behind pieces.</summary>
+    /// <summary>True while more probes are needed. They must not queue behind pieces.</summary>
     public bool IsUnsure => probes < FirstProbes && !IsKnownNear;
 
-    /// <summary>The sum of both round trips once several probes have been sent, and 0 before. A single one may have
-    /// waited for a lost message to be repeated.</summary>
+    /// <summary>The sum of both round trips once several probes have been sent, and 0 before that. A single probe may
+    /// have waited for a lost message to be retransmitted.</summary>
     public long Certain => IsUnsure ? 0 : ToSource + ThroughLog;
 
     private bool IsFar => source.Shortest + log.Shortest >= FarFrom;
@@ -44,11 +48,12 @@ internal sealed class CopyDistance
 
     public static bool IsProbe(LogIndex since) => since.Value > ProbePositionsFrom;
 
-    /// <summary>Another replica is asked from now on. The old times hold until new ones are known.</summary>
+    /// <summary>Restarts the measurement, because requests now go to another replica. The old times stay in use until
+    /// new ones are known.</summary>
     public void MeasureAgain() =>
         (probes, source, log) = (0, source with { IsCurrent = false }, log with { IsCurrent = false });
 
-    /// <returns>A question and a command to time; null if none is due.</returns>
+    /// <returns>A request to send and a command to propose, both of which are timed. Null if no probe is due.</returns>
     public (PullRows Question, Stage Command)? Probe(ShardId shard, ConfigNumber number, MonotonicTime now)
     {
         var isAnswered = source.Position == position && log.Position == position;
@@ -77,6 +82,6 @@ internal sealed class CopyDistance
         return new RoundTrip(before.IsCurrent ? Math.Min(before.Shortest, time) : time, IsCurrent: true, position);
     }
 
-    /// <param name="Position">Of the last probe that was answered.</param>
+    /// <param name="Position">The log position that identifies the last answered probe.</param>
     private readonly record struct RoundTrip(long Shortest, bool IsCurrent, long Position);
 }

@@ -4,16 +4,17 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.HandOff;
 
-/// <summary>Which part of a source's log the copies under way need yet: who fetched lately will ask for what comes after it. Compacted, the copy
-/// would have to begin again, and of a group that writes faster than it copies it would never end.</summary>
-/// <param name="patience">After which a target that has not asked again is forgotten.</param>
+/// <summary>Tracks which part of a source's log must not be compacted, because running copies still need it.</summary>
+/// <remarks>A target that has fetched recently will ask for the entries that follow. If they were compacted, its copy
+/// would have to restart, and the copy of a group that writes faster than it is copied would never finish.</remarks>
+/// <param name="patience">How long a hold lasts if its target does not ask again.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CopyHolds(TimeSpan patience)
 {
-    // At most one for each shard and move that is under way.
+    // There is at most one hold for each shard and move.
     private readonly Dictionary<(ShardId Shard, ConfigNumber Number), (LogIndex From, MonotonicTime Until)> holds = [];
 
-    /// <summary>Call it for each answer that is sent.</summary>
+    /// <summary>Updates the hold of a copy. Call it for each answer that is sent to a target.</summary>
     public void Answered(HandOffMessage answer, MonotonicTime now)
     {
         var key = (answer.Shard, answer.Number);
@@ -33,7 +34,8 @@ public sealed class CopyHolds(TimeSpan patience)
         }
     }
 
-    /// <returns>For ReplicaLife.HoldLog, ascending.</returns>
+    /// <summary>Drops the expired holds and lists the others.</summary>
+    /// <returns>The indexes to pass to <c>ReplicaLife.HoldLog</c>, in ascending order.</returns>
     public ImmutableArray<LogIndex> From(MonotonicTime now)
     {
         foreach (var (key, (_, until)) in holds)

@@ -1,12 +1,12 @@
 namespace ShardedKv.Core.HandOff;
 
-/// <summary>The numbers are in the store's format.</summary>
+/// <summary>The two phases of a shard's copy. The numbers are part of the store's format.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum CopyPhase
 {
-    /// <summary>The source's rows, in the order of their keys.</summary>
+    /// <summary>The target copies the source's rows in key order.</summary>
     Rows = 1,
 
-    /// <summary>What the source's log has changed since.</summary>
+    /// <summary>The target copies the rows that the source's log has changed since they were read.</summary>
     Changes = 2,
 }

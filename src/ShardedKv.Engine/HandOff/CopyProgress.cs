@@ -3,12 +3,16 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.HandOff;
 
-/// <summary>How far a group's leader has come with one shard, since it leads.</summary>
-/// <param name="IsAnnounced">The configuration that gives the shard to the group is not in force here yet.</param>
-/// <param name="Rows">That were sent for it, changes included.</param>
-/// <param name="Bytes">Of them, as they were sent.</param>
-/// <param name="Lag">Entries of the source that the copy lacks, when the source was last asked; null: rows are missing yet.</param>
-/// <param name="IsClose">A freeze would cover little more than what is written meanwhile.</param>
+/// <summary>Reports the progress of one shard's copy. The counts start when the current leader of the target begins to
+/// work on the copy.</summary>
+/// <param name="IsAnnounced">True if the move is only planned: the target has not yet applied the configuration that
+/// gives it the shard.</param>
+/// <param name="Rows">The number of rows received, including changed rows.</param>
+/// <param name="Bytes">The encoded size of those rows.</param>
+/// <param name="Lag">The number of the source's log entries that the copy lacked at the source's last answer. Null
+/// while the first pass over the rows is incomplete.</param>
+/// <param name="IsClose">True if the copy has nearly caught up, so that little would remain to be fetched after a
+/// freeze.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CopyProgress(
     ShardId Shard, ConfigNumber Number, GroupId From, bool IsAnnounced, long Rows, long Bytes, long? Lag, bool IsClose)

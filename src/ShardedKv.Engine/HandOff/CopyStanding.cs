@@ -4,18 +4,20 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.HandOff;
 
-/// <summary>How much of a shard was fetched, how far the copy is behind its source, and whether it gains on it.
-/// </summary>
+/// <summary>Tracks how much of a shard has been fetched, how far the copy lags behind its source, and whether it is
+/// catching up.</summary>
 internal sealed class CopyStanding(HandOffOptions options)
 {
-    /// <summary>A few entries with large values can be more than is copied in a moment.</summary>
+    /// <summary>A copy that lacks more bytes than this has not caught up. Even a few entries can take long to copy if
+    /// their values are large.</summary>
     private const long CloseBytesMax = 16 << 20;
 
-    /// <summary>The copy of a busy shard falls behind between two rounds. It stays close for so many milliseconds, or
-    /// the copies of several such shards would hardly ever be close at the same time.</summary>
+    /// <summary>A copy still counts as close for this many milliseconds after it was last caught up. The copy of a busy
+    /// shard falls behind between two rounds, so several such copies would otherwise hardly ever be close at the same
+    /// time.</summary>
     private const long CloseLasts = 2_000;
 
-    /// <summary>A copy that starts over more often makes no headway by copying the same rows again.</summary>
+    /// <summary>After this many restarts, copying the same rows again no longer counts as progress.</summary>
     private const int FreshStartsMax = 3;
 
     private ReadOnlyMemory<byte> furthestRow;
@@ -34,12 +36,14 @@ internal sealed class CopyStanding(HandOffOptions options)
     /// <summary>The entries that the copy lacked at the source's last answer; null while rows are missing.</summary>
     public long? Lag { get; private set; }
 
-    /// <summary>The copy lacked little at the source's last answer.</summary>
+    /// <summary>True if the copy lacked little at the source's last answer.</summary>
     public bool IsCaughtUp { get; private set; }
 
+    /// <summary>True if the copy is caught up, or was within the last <see cref="CloseLasts"/> milliseconds.</summary>
     public bool IsClose => caughtUpAt is not null;
 
-    /// <returns>The size of the rows.</returns>
+    /// <summary>Adds fetched rows to the totals.</summary>
+    /// <returns>The encoded size of the rows.</returns>
     public long Count(ImmutableArray<StagedRow> fetched)
     {
         var size = StagedRows.SizeOf(fetched);
@@ -62,8 +66,9 @@ internal sealed class CopyStanding(HandOffOptions options)
         roundBytes += Count(pulled.Rows);
         var lag = pulled.At.Value - (pulled.IsEnd ? pulled.Until : pulled.Since).Value;
 
-        // A round that leaves entries behind may have ended at its limit of log bytes, even if few were of this shard.
-        // Counting those bytes lets this copy hold up the plan for others of the same source that await their turn.
+        // A round that leaves entries behind may have ended at its limit of log bytes, even if few entries were for
+        // this shard. Counting those bytes lets this copy delay the plan on behalf of other copies from the same source
+        // that are still waiting to run.
         var logBytes = Math.Max(roundBytes, HandOffBounds.LogBytesMax);
         var entryBytes = logBytes / Math.Max(1, pulled.Until.Value - pulled.Since.Value);
         IsCaughtUp = lag <= options.CloseEntriesMax && (pulled.IsEnd ? lag * entryBytes <= CloseBytesMax : IsCaughtUp);

@@ -5,23 +5,27 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.HandOff;
 
-/// <summary>Rounds of changes between the pieces of a shard's rows. Each brings the rows that are copied so far up to
-/// date, so that the source can drop its log up to there.</summary>
-/// <remarks>Without them the source's leader would keep all that its clients write during the copy in memory, and a
-/// long copy would start over when that is too much.
-/// The logged cursor has no place for a round in the middle of the rows. So only a round's last piece moves it, and
-/// another leader begins the round again. That is safe because the pieces are logged in the order in which they were
-/// fetched, and whatever changes after the round's end is fetched again.</remarks>
+/// <summary>Fetches rounds of changes between the pieces of a shard's rows. Each round updates the rows that have been
+/// copied so far, so that the source can drop its log up to the end of the round.</summary>
+/// <remarks>
+/// <para>Without these rounds, the source's leader would keep in memory everything that its clients write during the
+/// copy, and a long copy would restart when that became too much.</para>
+/// <para>The logged cursor cannot represent a partial round in the middle of the rows. Only a round's last piece
+/// therefore moves the cursor, and a new leader begins the round again. That is safe because the pieces are logged in
+/// the order in which they were fetched, and whatever changes after the round's end is fetched again.</para>
+/// </remarks>
 /// <param name="lagMax">A round begins when the source has logged more entries than this since the last one.</param>
 internal sealed class EarlyChanges(ShardId shard, ConfigNumber number, long lagMax)
 {
-    /// <summary>The history that a shard keeps for watchers never changes, and is copied with the last rows.</summary>
+    /// <summary>A revision so high that the source sends none of the change history that it keeps for watchers. That
+    /// history is immutable, and is copied with the last rows.</summary>
     private static readonly Revision WithoutHistory = new(long.MaxValue - 1);
 
-    // The question for the next piece of the round; null between rounds.
+    // The request for the next piece of the round. Null between rounds.
     private PullChanges? question;
 
-    // Rows and rounds take turns, so that the rows come to an end however much is written.
+    // True if a piece of rows has arrived since the last round. Rows and rounds alternate, so that the rows are
+    // finished however much is written.
     private bool hasTurn;
 
     public bool IsUnderWay => question is not null;
@@ -30,16 +34,18 @@ internal sealed class EarlyChanges(ShardId shard, ConfigNumber number, long lagM
 
     public void End() => (question, hasTurn) = (null, false);
 
-    /// <summary>Pieces that were taken have been dropped.</summary>
-    /// <param name="asked">The question of the first of them; null if that was no part of a round.</param>
+    /// <summary>Rewinds the round after fetched pieces have been dropped.</summary>
+    /// <param name="asked">The request for the first dropped piece, or null if that piece was not part of a
+    /// round.</param>
     public void ResumeAt(PullChanges? asked) => question = asked;
 
-    /// <summary>Rows that were sent ahead may be older than the round's end. They can be taken only while the round has
-    /// passed over no change, and if the rows go on after them.</summary>
+    /// <summary>Whether a piece of rows can be accepted now. Rows that were sent ahead may be older than the end of the
+    /// current round, so they are accepted only if the round has not yet skipped a change and more rows follow
+    /// them.</summary>
     public bool Admits(PulledRows pulled) => question is null || (question.Until == LogIndex.Zero && !pulled.IsEnd);
 
     /// <param name="sourceAt">The source's position when it last sent rows.</param>
-    /// <returns>Null if it is the turn of the rows.</returns>
+    /// <returns>The request for changes to send next, or null if rows are to be fetched next.</returns>
     public PullChanges? Next(CopyCursor cursor, LogIndex sourceAt)
     {
         if (hasTurn && sourceAt.Value - cursor.Since.Value > lagMax)
@@ -53,7 +59,7 @@ internal sealed class EarlyChanges(ShardId shard, ConfigNumber number, long lagM
         return question;
     }
 
-    /// <returns>The question that this answers; null if it was not asked.</returns>
+    /// <returns>The pending request that <paramref name="pulled"/> answers, or null if it answers none.</returns>
     public PullChanges? Asked(PulledChanges pulled) =>
         question is not null
         && pulled.Since == question.Since
@@ -63,7 +69,7 @@ internal sealed class EarlyChanges(ShardId shard, ConfigNumber number, long lagM
             ? question
             : null;
 
-    /// <returns>What to propose; null if the source had nothing new, which ends the round.</returns>
+    /// <returns>The command to propose, or null if the source had nothing new, which ends the round.</returns>
     public Stage? Take(PulledChanges pulled, CopyCursor cursor)
     {
         if (pulled.Until <= cursor.Since)
@@ -72,7 +78,7 @@ internal sealed class EarlyChanges(ShardId shard, ConfigNumber number, long lagM
             return null;
         }
 
-        // Rows behind the cursor are still to be copied, from a state at least as new as this one.
+        // Rows after the cursor have yet to be copied, and will come from a state at least as new as this one.
         var copied = pulled.Rows.TakeWhile(row => row.Key.Span.SequenceCompareTo(cursor.After.Span) <= 0).Count();
         if (pulled.IsEnd || copied < pulled.Rows.Length)
         {

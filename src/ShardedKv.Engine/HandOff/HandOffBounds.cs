@@ -3,39 +3,45 @@ using ShardedKv.Engine.Sessions;
 
 namespace ShardedKv.Core.HandOff;
 
-/// <summary>Bounds of what a hand-off sends, logs and keeps.</summary>
+/// <summary>Defines the limits on what a hand-off sends, logs and keeps.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class HandOffBounds
 {
-    /// <summary>Rows in one command or answer, as they are encoded; a single row may be longer.</summary>
-    /// <remarks>Question, entry and sync cost the same whatever its size. The links cut it into smaller fragments.</remarks>
+    /// <summary>The maximum encoded size of the rows in one command or answer. A single row may exceed it.</summary>
+    /// <remarks>Each piece costs one request, one log entry and one fsync, whatever its size. The links split it into
+    /// smaller fragments.</remarks>
     public const int ChunkBytesMax = 256 * 1024;
 
-    /// <summary>The same for a piece that is asked for while no client is there to wait behind it. It stays below the
-    /// size from which a stand-alone node's arrays are collected as large ones.</summary>
+    /// <summary>The maximum size of a bulk piece, which is requested only while no client would have to wait behind it.
+    /// It stays below the size at which a stand-alone node's arrays go to the large object heap.</summary>
     internal const int BulkChunkBytesMax = ChunkBytesMax * 7 / 2;
 
-    /// <summary>Rows that a group has asked for and not yet applied, over all its copies, beyond the three pieces that
-    /// each may always have. That fills 40 MB/s if the source and the followers are each 150 ms away.</summary>
+    /// <summary>The maximum size of the rows that a group has requested and not yet applied, over all its copies, in
+    /// addition to the three pieces that each copy may always have. This sustains 40 MB/s if the source and the
+    /// followers are each 150 ms away.</summary>
     internal const int WindowBytesMax = 12 << 20;
 
-    /// <summary>The same in pieces, for one copy.</summary>
+    /// <summary>The same limit as a number of pieces, for one copy.</summary>
     internal const int WindowPiecesMax = WindowBytesMax / ChunkBytesMax;
 
-    /// <summary>The longest row that there is: a session whose kept replies are at their bounds. One value may go beyond theirs.</summary>
+    /// <summary>The size of the largest possible row, which is that of a session whose cached replies are at their
+    /// limits. One value may exceed the limit for the replies' values.</summary>
     public const int RowBytesMax = SessionTable.ReplyValueBytesMax + StoreLimits.ValueBytesCeiling + RepliesBytesMax;
 
-    /// <summary>Payload bytes of the source's log that one answer looks through; one entry always.</summary>
+    /// <summary>The maximum payload bytes of the source's log that are scanned for one answer. At least one entry is
+    /// always scanned.</summary>
     public const int LogBytesMax = 4 << 20;
 
-    /// <summary>Entries that a new round of changes looks through. The time that this takes grows with their number,
-    /// and the source's clients share the processor with it.</summary>
+    /// <summary>The maximum number of entries that a new round of changes scans. The scan takes longer with each entry,
+    /// and competes with the source's clients for the processor.</summary>
     internal const int RoundEntriesMax = 2_048;
 
-    /// <summary>Generations of one shard that a group has at a time: those whose data somebody still has to fetch or to be told to delete. With so many it takes no
-    /// configuration that adds one until one is collected.</summary>
+    /// <summary>The maximum number of generations of one shard that a group holds at a time, such as those that another
+    /// group has yet to fetch or to release for deletion. At this limit the group accepts no configuration that adds a
+    /// generation until one has been collected.</summary>
     public const int TenuresMax = 8;
 
-    // Of a session's replies beside their values: as many as there may be by StoreLimits, each with its sequence, kind and revision.
+    // The size of a session's replies without their values: as many replies as StoreLimits allows, each with its
+    // sequence number, kind and revision.
     private const int RepliesBytesMax = (1 << 20) * 32;
 }

@@ -3,8 +3,10 @@ using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Core.HandOff;
 
-/// <summary>What a hand-off logs in one of its two groups. Closed. Each names its hand-off and may come late and repeatedly: what it is about is
-/// that shard's generation alone, whatever configuration its group is at.</summary>
+/// <summary>A command that a hand-off writes to the log of its source or target group. All subtypes are in this
+/// file.</summary>
+/// <remarks>A command may arrive late or more than once. It therefore affects only the shard generation that it names,
+/// whichever configuration its group has reached.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record HandOffCommand
 {
@@ -16,32 +18,41 @@ public abstract record HandOffCommand
 
     public ShardId Shard { get; }
 
-    /// <summary>The number of the configuration that moves the shard; the target's generation of it.</summary>
+    /// <summary>The number of the configuration that moves the shard. It is also the shard's generation in the
+    /// target.</summary>
     public ConfigNumber Number { get; }
 }
 
-/// <summary>Target: takes rows of the source, if the copy is exactly as far as it was when they were asked for. The first makes the generation when the
-/// configuration is only announced.</summary>
-/// <param name="Expected">Null: nothing is copied yet.</param>
-/// <param name="Rows">In the order of their keys. More than one: at most <see cref="HandOffBounds.BulkChunkBytesMax"/> encoded.</param>
-/// <param name="SessionsFrom">The source has no session's row before this key; what was copied of them goes. Null: says nothing.</param>
+/// <summary>Stores rows from the source in the target, if the copy's cursor equals <paramref name="Expected"/>. If the
+/// move is only announced, the first such command creates the shard's generation.</summary>
+/// <param name="Expected">The cursor for which the rows were requested, or null if nothing had been copied.</param>
+/// <param name="Rows">The rows in key order. If there are several, they take at most
+/// <see cref="HandOffBounds.BulkChunkBytesMax"/> when encoded.</param>
+/// <param name="SessionsFrom">The source has no session row before this key, so the target deletes its copies of such
+/// rows. Null leaves the sessions alone.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Stage(
-    ShardId Shard, ConfigNumber Number, CopyCursor? Expected, CopyCursor Next, ImmutableArray<StagedRow> Rows, ReadOnlyMemory<byte>? SessionsFrom)
+    ShardId Shard, ConfigNumber Number, CopyCursor? Expected, CopyCursor Next, ImmutableArray<StagedRow> Rows,
+    ReadOnlyMemory<byte>? SessionsFrom)
     : HandOffCommand(Shard, Number);
 
-/// <summary>Target: drops what is copied, because what is missing cannot be had any more, or is not what the source has.</summary>
+/// <summary>Restarts a copy by deleting the target's copied rows. It is used when the source's log no longer has the
+/// missing changes, or when the copy does not match the source's hash.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StageAgain(ShardId Shard, ConfigNumber Number, CopyCursor Expected) : HandOffCommand(Shard, Number);
+public sealed record StageAgain(ShardId Shard, ConfigNumber Number, CopyCursor Expected)
+    : HandOffCommand(Shard, Number);
 
-/// <summary>Target: the copy is whole, if its hash is the manifest's; the shard is served from here on, and its source is owed a Collect.</summary>
+/// <summary>Completes a copy in the target, if its hash matches the manifest's. The target serves the shard from this
+/// entry on, and must tell the source to <see cref="Collect"/> it.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Install(ShardId Shard, ConfigNumber Number, HandOffManifest Manifest) : HandOffCommand(Shard, Number);
+public sealed record Install(ShardId Shard, ConfigNumber Number, HandOffManifest Manifest)
+    : HandOffCommand(Shard, Number);
 
-/// <summary>Source: the target has the shard; the frozen data goes.</summary>
+/// <summary>Deletes the frozen shard in the source, after the target has installed it.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Collect(ShardId Shard, ConfigNumber Number) : HandOffCommand(Shard, Number);
 
-/// <summary>Target: the source has collected; nothing is owed any more.</summary>
+/// <summary>Records in the target that the source has deleted the shard, which ends the
+/// <see cref="CollectDuty"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Collected(ShardId Shard, ConfigNumber Number) : HandOffCommand(Shard, Number);

@@ -12,7 +12,8 @@ using Kind = ShardedKv.Engine.Formats.HandOffCommandMessage.Types.Kind;
 
 namespace ShardedKv.Core.HandOff;
 
-/// <summary>A <see cref="HandOffCommand"/> as a GroupCommandMessage of log.proto, which holds a HandOffCommandMessage of handoff.proto.</summary>
+/// <summary>Encodes a <see cref="HandOffCommand"/> as a GroupCommandMessage (log.proto) that holds a
+/// HandOffCommandMessage (handoff.proto), and decodes it again.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class HandOffCommandCodec
 {
@@ -39,14 +40,15 @@ public static class HandOffCommandCodec
         return bytes;
     }
 
-    /// <summary>Whether <see cref="Encode"/> has made this command: the format's two bytes, and then the field's tag.
-    /// </summary>
+    /// <summary>Whether <see cref="Encode"/> produced this command, which then begins with the two bytes of the format
+    /// and the tag of the hand-off field.</summary>
     internal static bool IsHandOff(ReadOnlySpan<byte> command) =>
         command is [GroupCommandMessage.FormatFieldNumber << 3, _, (Field << 3) | (int)WireType.Bytes, ..];
 
     /// <summary>The keys and values of the rows are slices of <paramref name="bytes"/>.</summary>
     /// <param name="bytes">The nested message, as GroupCommandMessage.hand_off holds it.</param>
-    /// <exception cref="CoreFormatException">No such command, or one beyond its bounds.</exception>
+    /// <exception cref="CoreFormatException">The bytes are not a valid command, or the command exceeds its
+    /// limits.</exception>
     internal static HandOffCommand Decode(ReadOnlyMemory<byte> bytes)
     {
         var (message, rows) = StagedRows.Read(HandOffCommandMessage.Parser, RowsField, bytes);

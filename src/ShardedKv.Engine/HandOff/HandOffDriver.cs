@@ -7,10 +7,16 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.HandOff;
 
-/// <summary>What the leader of a group does so that shards come to it: fetches those that are given to it, and before that those whose move is
-/// announced; and tells the groups that had them that they may delete theirs. Everything is derived from what the group has logged, so the next leader
-/// goes on where this one ends.</summary>
-/// <remarks>Pure: time comes in with each call, effects are taken with <see cref="TryNextEffect"/>. One caller at a time.</remarks>
+/// <summary>Drives the hand-offs of a target group on that group's leader. It copies the shards that are assigned or
+/// announced to the group, installs them, and then tells their sources to delete them.</summary>
+/// <remarks>
+/// <para>All progress that matters is in the group's replicated state, so a new leader resumes where the old one
+/// stopped. The driver only mirrors that state: it has one <see cref="ShardCopy"/> for each shard to fetch, and one
+/// retry loop for each <see cref="CollectDuty"/>.</para>
+/// <para>The class does no I/O and is not thread-safe. The replica's <c>HandOffCoordinator</c> calls
+/// <see cref="Follow"/> first, then passes in ticks, the sources' answers and the results of proposals, and drains
+/// <see cref="TryNextEffect"/>. It calls <see cref="Lost"/> when the replica stops leading.</para>
+/// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HandOffDriver
 {
@@ -18,7 +24,8 @@ public sealed class HandOffDriver
     private readonly RateLimit limit;
     private readonly RestLimit rest = new();
     private readonly SortedDictionary<(ConfigNumber Number, ShardId Shard), ShardCopy> copies = [];
-    private readonly SortedDictionary<(ConfigNumber Number, ShardId Shard), (CollectDuty Duty, Attempt Attempt)> duties = [];
+    private readonly SortedDictionary<(ConfigNumber Number, ShardId Shard), (CollectDuty Duty, Attempt Attempt)>
+        duties = [];
     private readonly Dictionary<GroupId, AskedGroup> groups = [];
     private readonly Queue<HandOffEffect> effects = new();
 
@@ -29,32 +36,38 @@ public sealed class HandOffDriver
         limit = new RateLimit(options.AnnouncedBytesPerSecond);
     }
 
-    /// <summary>Clients use the group: what is fetched ahead leaves room for them. Whether they use a source, its answers say.</summary>
+    /// <summary>True while clients use this group, which throttles the copies of announced shards. Whether clients use
+    /// a source is inferred from the source's answers.</summary>
     public bool IsBesideClients { get; set; }
 
-    /// <summary>Every node of the cluster knows <see cref="Groups.FeatureLevels.BulkPieces"/>.</summary>
+    /// <summary>True if every node of the cluster supports <see cref="Groups.FeatureLevels.BulkPieces"/>.</summary>
     internal bool KnowsBulkPieces { get; set; }
 
-    /// <summary>Whether copies send probes, without which they take every group to be near.</summary>
+    /// <summary>Whether copies measure round-trip times with probes. Without probes they assume that every group is
+    /// near.</summary>
     internal bool MeasuresDistance { get; init; }
 
-    /// <summary>What the node's memory allows all copies together to have under way.</summary>
+    /// <summary>The number of bytes that the node's memory allows all copies together to have in flight.</summary>
     internal long RoomBytes { get; set; } = long.MaxValue;
 
-    /// <summary>As <see cref="SlowFollowers"/> says. Beside clients it has no effect: the copy rests anyway, and their
-    /// writes alone could keep a follower behind for ever.</summary>
+    /// <summary>True if copies should wait for a follower, as <see cref="SlowFollowers"/> decides. It has no effect
+    /// while clients use the group: the copy is throttled anyway, and their writes alone could keep a follower behind
+    /// for ever.</summary>
     internal bool HasSlowFollower { get; set; }
 
     internal bool HasCopies => copies.Count > 0;
 
-    /// <summary>In the order of number and shard.</summary>
+    /// <summary>The progress of every copy, ordered by configuration number and shard.</summary>
     public ImmutableArray<CopyProgress> Progress =>
         copies.Count == 0 ? [] : [.. copies.Values.Select(copy => copy.Progress)];
 
     public bool TryNextEffect([NotNullWhen(true)] out HandOffEffect? effect) => effects.TryDequeue(out effect);
 
-    /// <summary>When the replica begins to lead, and whenever its <see cref="Groups.ShardGroupMachine.HandOffs"/> or what is announced has changed.</summary>
-    /// <param name="announced">What g0 has announced and not published; null: nothing.</param>
+    /// <summary>Brings the copies and duties in line with the group's state. Call it when the replica becomes leader,
+    /// and whenever its <see cref="Groups.ShardGroupMachine.HandOffs"/> or the announced configuration
+    /// changes.</summary>
+    /// <param name="announced">The configuration that the meta group has announced but not published, or null if there
+    /// is none.</param>
     public void Follow(HandOffView view, Configuration? announced, MonotonicTime now)
     {
         var wanted = WantedCopies.Of(view, announced);
@@ -72,7 +85,8 @@ public sealed class HandOffDriver
                 copies.Add(key, copy);
             }
 
-            if (copy.Follow(key.Number > view.Configuration.Number, cursor, now) is { } piece && (IsBesideClients || copy.IsSourceInUse))
+            if (copy.Follow(key.Number > view.Configuration.Number, cursor, now) is { } piece
+                && (IsBesideClients || copy.IsSourceInUse))
             {
                 rest.Worked(piece, copy.Pace.RestAt(now), now);
             }
@@ -82,7 +96,8 @@ public sealed class HandOffDriver
         Pump(now);
     }
 
-    /// <summary>The replica does not lead any more. What is under way may come to its end all the same.</summary>
+    /// <summary>Forgets all state, because the replica is no longer the leader. Requests and proposals that are in
+    /// flight may still complete.</summary>
     public void Lost()
     {
         copies.Clear();
@@ -91,6 +106,7 @@ public sealed class HandOffDriver
         effects.Clear();
     }
 
+    /// <summary>Handles another group's answer to an <see cref="AskGroup"/>.</summary>
     public void Answered(HandOffMessage answer, MonotonicTime now)
     {
         var key = (answer.Number, answer.Shard);
@@ -122,8 +138,8 @@ public sealed class HandOffDriver
         Pump(now);
     }
 
-    /// <summary>What became of a command that was proposed.</summary>
-    /// <param name="reply">Null: it was refused, or its fate is not known.</param>
+    /// <summary>Handles the result of a <see cref="ProposeHandOff"/>.</summary>
+    /// <param name="reply">Null if the proposal was refused or its outcome is unknown.</param>
     public void Replied(HandOffCommand command, HandOffReply? reply, MonotonicTime now)
     {
         var key = (command.Number, command.Shard);
@@ -189,6 +205,7 @@ public sealed class HandOffDriver
         }
     }
 
+    /// <summary>Starts every attempt that is due, within the limits on concurrency and rate.</summary>
     private void Pump(MonotonicTime now)
     {
         limit.Tick(now);
@@ -206,14 +223,18 @@ public sealed class HandOffDriver
         }
     }
 
-    /// <summary>What is the group's goes first and never waits for what is announced. Among equals those whose source answers, so that one that is down
-    /// holds up nobody else's shards; then what has begun. By its source and not by its own luck: a copy whose question died with a leader would wait for all others.</summary>
+    /// <summary>Starts the due attempts of copies, in order of priority.</summary>
+    /// <remarks>Shards that are already assigned to the group go first, and never wait for announced ones. Next come
+    /// copies whose source answers, so that a source that is down does not delay other shards, and then copies that
+    /// have begun. The order depends on the source and not on the copy's own failures, because a copy whose request was
+    /// lost with a leader would otherwise wait for all the others.</remarks>
     private void PumpCopies(MonotonicTime now)
     {
         var final = copies.Values.Count(copy => copy.Attempt.IsUnderWay && !copy.IsAnnounced);
         var all = copies.Values.Count(copy => copy.Attempt.IsUnderWay && !OnlyKeepsUp(copy));
         var due = copies.Values.Where(copy => copy.Attempt.IsDue(now) && !OnlyKeepsUp(copy))
-            .OrderBy(copy => copy.IsAnnounced).ThenBy(copy => !copy.Attempt.Group.Answers).ThenBy(copy => copy.IsNew).ToList();
+            .OrderBy(copy => copy.IsAnnounced).ThenBy(copy => !copy.Attempt.Group.Answers).ThenBy(copy => copy.IsNew)
+            .ToList();
         foreach (var copy in due)
         {
             if (!MayAsk(copy, now) || (copy.IsAnnounced ? all : final) >= options.CopiesMax)
@@ -227,9 +248,11 @@ public sealed class HandOffDriver
         }
     }
 
-    /// <summary>Copies that have caught up ask for changes until the last copy has, too. At a distance they would take
-    /// every turn, so they have their own. The one that has waited longest goes first, or it could fall far behind
-    /// while it still counts as close.</summary>
+    /// <summary>Starts the due attempts of copies that have caught up, which poll for changes until all other copies
+    /// have caught up too.</summary>
+    /// <remarks>With high latency these polls would occupy all slots, so they have slots of their own. The copy that
+    /// has waited longest goes first, because it could otherwise fall far behind while it still counts as
+    /// close.</remarks>
     private void PumpCaughtUp(MonotonicTime now)
     {
         var free = options.CopiesMax - copies.Values.Count(copy => copy.Attempt.IsUnderWay && OnlyKeepsUp(copy));

@@ -2,7 +2,8 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.HandOff;
 
-/// <summary>What the shell of a <see cref="HandOffDriver"/> carries out. Closed.</summary>
+/// <summary>An action that the caller of a <see cref="HandOffDriver"/> must carry out. All subtypes are in this
+/// file.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record HandOffEffect
 {
@@ -11,11 +12,14 @@ public abstract record HandOffEffect
     }
 }
 
-/// <summary>Send the question to a replica of the group; its answer comes by Answered, late, twice or never.</summary>
-/// <param name="Turn">Which: that place of the group's placement, counted round and round.</param>
+/// <summary>Send the request to a replica of another group. Pass the answer, which may come late, twice or never, to
+/// <c>HandOffDriver.Answered</c>.</summary>
+/// <param name="Turn">A round-robin counter. Taken modulo the number of replicas in the group's placement, it selects
+/// the replica.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AskGroup(GroupId Group, int Turn, HandOffMessage Question) : HandOffEffect;
 
-/// <summary>Propose the command in the own group; what becomes of it comes by Replied.</summary>
+/// <summary>Propose the command in the driver's own group, and pass the result to
+/// <see cref="HandOffDriver.Replied"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ProposeHandOff(HandOffCommand Command) : HandOffEffect;

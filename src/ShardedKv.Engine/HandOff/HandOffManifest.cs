@@ -8,14 +8,18 @@ using ShardedKv.Engine.Formats;
 
 namespace ShardedKv.Core.HandOff;
 
-/// <summary>What a shard was when it was frozen. Its copy is whole when it has the same hash.</summary>
-/// <remarks>The hash alone decides, and no count of parts: a copy may be made of parts in any order, from replicas that lag, and an altered row on either side
-/// stops it, too.</remarks>
-/// <param name="Hash">Of the shard's rows (Integrity.StateHashes), which does not depend on the generation.</param>
-/// <param name="Time">The shard's own, not before that of the freeze: who takes the shard over judges no session by an earlier time.</param>
-/// <param name="Restored">The newest restore into the shard; null when there was none.</param>
+/// <summary>Describes a shard as it was when its source froze it. The copy is complete when it has the same
+/// hash.</summary>
+/// <remarks>Only the hash decides, and no pieces are counted. A copy can therefore be assembled in any order and from
+/// lagging replicas, and a corrupted row on either side prevents the installation.</remarks>
+/// <param name="Hash">The hash of the shard's rows (see <c>StateHashes</c>). It does not depend on the
+/// generation.</param>
+/// <param name="Time">The shard's own time, no earlier than its freeze. The target never judges a session's expiry by
+/// an earlier time.</param>
+/// <param name="Restored">The latest restore into the shard, or null if there was none.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HandOffManifest(ulong Hash, Revision Revision, LogTime Time, RestoreMark? Restored, RoutingRange Range)
+public sealed record HandOffManifest(
+    ulong Hash, Revision Revision, LogTime Time, RestoreMark? Restored, RoutingRange Range)
 {
     /// <summary>For callers that name the argument <c>LogTime</c>. Only <c>in</c> makes it another overload.</summary>
     [Obsolete("The argument is now named Time."), EditorBrowsable(EditorBrowsableState.Never)]
@@ -27,14 +31,16 @@ public sealed record HandOffManifest(ulong Hash, Revision Revision, LogTime Time
     [Obsolete("Use Time."), EditorBrowsable(EditorBrowsableState.Never)]
     public LogTime LogTime { get => Time; init => Time = value; }
 
-    /// <summary>False in logs of the first release alone: there <see cref="Time"/> is the source's log time, and the target's own log time goes on from it. A group whose log
-    /// time was hours ahead took others along by it, and their sessions expired early.</summary>
+    /// <summary>False only in logs that the first release wrote. In those, <see cref="Time"/> is the source's log time,
+    /// and the target advances its own log time to it. That lets a group whose log time is hours ahead pull other
+    /// groups forward and expire their sessions early.</summary>
     public bool IsShardTime { get; init; } = true;
 
-    /// <summary>The shard's changes are among its rows, and its next group goes on keeping them until then, in the shard's time; null: nobody watches.</summary>
+    /// <summary>The shard time until which the target must keep recording the change history for watchers, which is
+    /// among the shard's rows. Null if the shard has no watchers.</summary>
     public LogTime? ChangesUntil { get; init; }
 
-    /// <summary>As <see cref="Engine.Watches.KeptChanges.OmitsParts"/>.</summary>
+    /// <summary>See <see cref="Engine.Watches.KeptChanges.OmitsParts"/>.</summary>
     internal bool ChangesOmitParts { get; init; }
 
     internal HandOffManifestMessage ToMessage() => new()
@@ -76,7 +82,8 @@ public sealed record HandOffManifest(ulong Hash, Revision Revision, LogTime Time
     }
 }
 
-/// <summary>An overload that differs from a member of <see cref="HandOffManifest"/> only in a parameter's name.</summary>
+/// <summary>Keeps an overload that differs from a member of <see cref="HandOffManifest"/> only in a parameter's
+/// name.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class HandOffManifestExtensions
 {

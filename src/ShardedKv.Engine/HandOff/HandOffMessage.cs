@@ -5,8 +5,9 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.HandOff;
 
-/// <summary>Between the two groups of a hand-off, in no order and at most once; whoever asks asks again. Closed. Answers repeat what they were asked,
-/// so that one that comes late is told by it.</summary>
+/// <summary>A message between the source and the target of a hand-off. All subtypes are in this file.</summary>
+/// <remarks>Messages may be lost or reordered, and the target retries its requests. An answer repeats the position that
+/// was requested, so that the target can recognize a late one.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record HandOffMessage
 {
@@ -21,49 +22,60 @@ public abstract record HandOffMessage
     /// <summary>The number of the configuration that moves the shard.</summary>
     public ConfigNumber Number { get; }
 
-    /// <summary>Of a question for rows or changes: how many pieces the source may send from there on, counting those
-    /// that it has sent ahead already. 0 asks for exactly one, which is all that an older source ever sends.</summary>
+    /// <summary>In a request for rows or changes, the number of pieces that the source may send from the requested
+    /// position on, including those that it has already sent ahead. 0 asks for exactly one piece, which is all that an
+    /// older source ever sends.</summary>
     internal int Window { get; init; }
 }
 
-/// <summary>Target to source: the rows after <paramref name="After"/>.</summary>
-/// <param name="Since">Where the first of the copy's rows were read; zero: these are the first.</param>
+/// <summary>Asks the source for the rows that follow the key <paramref name="After"/>.</summary>
+/// <param name="Since">The source's log index up to which the copied rows are current, or zero in the first
+/// request.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PullRows(ShardId Shard, ConfigNumber Number, LogIndex Since, ReadOnlyMemory<byte> After) : HandOffMessage(Shard, Number)
+public sealed record PullRows(ShardId Shard, ConfigNumber Number, LogIndex Since, ReadOnlyMemory<byte> After)
+    : HandOffMessage(Shard, Number)
 {
     /// <summary>The answer may be as large as <see cref="HandOffBounds.BulkChunkBytesMax"/>.</summary>
     internal bool IsBulk { get; init; }
 }
 
-/// <summary>Target to source: what the log has changed in (<paramref name="Since"/>, <paramref name="Until"/>], after the row <paramref name="After"/>.</summary>
-/// <param name="Until">Zero: as far as the source sees fit.</param>
+/// <summary>Asks the source for the rows that its log changed in (<paramref name="Since"/>, <paramref name="Until"/>],
+/// starting after the key <paramref name="After"/>.</summary>
+/// <param name="Until">Zero lets the source choose where the round ends.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PullChanges(ShardId Shard, ConfigNumber Number, LogIndex Since, LogIndex Until, ReadOnlyMemory<byte> After)
+public sealed record PullChanges(
+    ShardId Shard, ConfigNumber Number, LogIndex Since, LogIndex Until, ReadOnlyMemory<byte> After)
     : HandOffMessage(Shard, Number)
 {
-    /// <summary>As <see cref="CopyCursor.Changed"/>: what the shard tells watchers is asked for from there on, whatever entry it is of.</summary>
+    /// <summary>See <see cref="CopyCursor.Changed"/>. The source sends the watchers' change history after this
+    /// revision, whichever log entries produced it.</summary>
     public Revision Changed { get; init; }
 }
 
-/// <summary>Target to source: the shard is installed; delete it.</summary>
+/// <summary>Tells the source that the target has installed the shard, so that the source deletes it.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CollectRequest(ShardId Shard, ConfigNumber Number) : HandOffMessage(Shard, Number);
 
 /// <summary>Answers <see cref="PullRows"/>.</summary>
-/// <param name="At">The rows are those of the source's store there; not before <paramref name="Since"/>.</param>
-/// <param name="Rows">In the order of their keys; none is deleted.</param>
+/// <param name="At">The log index of the snapshot from which the rows were read. It is not below
+/// <paramref name="Since"/>.</param>
+/// <param name="Rows">The rows in key order. None of them is a deletion.</param>
 /// <param name="IsEnd">No rows come after these.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PulledRows(
-    ShardId Shard, ConfigNumber Number, LogIndex Since, ReadOnlyMemory<byte> After, LogIndex At, ImmutableArray<StagedRow> Rows, bool IsEnd)
+    ShardId Shard, ConfigNumber Number, LogIndex Since, ReadOnlyMemory<byte> After, LogIndex At,
+    ImmutableArray<StagedRow> Rows, bool IsEnd)
     : HandOffMessage(Shard, Number);
 
-/// <summary>Answers <see cref="PullChanges"/>: every row that the entries touch, as the source's store has it at <paramref name="At"/>.</summary>
-/// <param name="Until">As asked; when that was zero, what the source has chosen.</param>
-/// <param name="At">Not before <paramref name="Until"/>.</param>
-/// <param name="SessionsFrom">The source has no session's row before this key.</param>
-/// <param name="IsEnd">No rows of these entries come after these.</param>
-/// <param name="Manifest">The shard is frozen and with these rows the copy is whole; null: it is not, or not yet.</param>
+/// <summary>Answers <see cref="PullChanges"/> with every row that the entries touch, as the source's store has it at
+/// <paramref name="At"/>.</summary>
+/// <param name="Until">The requested end of the round, or the end that the source chose if the request had
+/// zero.</param>
+/// <param name="At">The log index of the snapshot from which the rows were read. It is not below
+/// <paramref name="Until"/>.</param>
+/// <param name="SessionsFrom">The source has no session row before this key.</param>
+/// <param name="IsEnd">True if this is the last piece of the round.</param>
+/// <param name="Manifest">Null unless the shard is frozen and these rows complete the copy.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PulledChanges(
     ShardId Shard,
@@ -77,11 +89,12 @@ public sealed record PulledChanges(
     bool IsEnd,
     HandOffManifest? Manifest) : HandOffMessage(Shard, Number);
 
-/// <summary>Answers <see cref="CollectRequest"/>: the source has nothing of that hand-off any more.</summary>
+/// <summary>Answers <see cref="CollectRequest"/>: the source no longer has any data of this hand-off.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CollectAnswer(ShardId Shard, ConfigNumber Number) : HandOffMessage(Shard, Number);
 
-/// <summary>Answers any question.</summary>
-/// <param name="Since">As asked; zero where it was not.</param>
+/// <summary>Refuses any of the target's requests.</summary>
+/// <param name="Since">The index from the request, or zero if the request had none.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PullRefused(ShardId Shard, ConfigNumber Number, LogIndex Since, PullRefusal Reason) : HandOffMessage(Shard, Number);
+public sealed record PullRefused(ShardId Shard, ConfigNumber Number, LogIndex Since, PullRefusal Reason)
+    : HandOffMessage(Shard, Number);

@@ -10,7 +10,8 @@ using Kind = ShardedKv.Engine.Formats.HandOffWireMessage.Types.Kind;
 
 namespace ShardedKv.Core.HandOff;
 
-/// <summary>HandOffWireMessage of handoff.proto.</summary>
+/// <summary>Encodes a <see cref="HandOffMessage"/> as a HandOffWireMessage (handoff.proto), and decodes it
+/// again.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class HandOffMessageCodec
 {
@@ -27,7 +28,8 @@ public static class HandOffMessageCodec
     }
 
     /// <summary>The keys and values of the rows are slices of <paramref name="bytes"/>.</summary>
-    /// <exception cref="CoreFormatException">No such message, or one beyond its bounds.</exception>
+    /// <exception cref="CoreFormatException">The bytes are not a valid message, or the message exceeds its
+    /// limits.</exception>
     public static HandOffMessage Decode(ReadOnlyMemory<byte> bytes)
     {
         var (wire, rows) = StagedRows.Read(HandOffWireMessage.Parser, RowsField, bytes);

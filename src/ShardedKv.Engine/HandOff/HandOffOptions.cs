@@ -2,39 +2,41 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.HandOff;
 
-/// <summary>How a group's leader fetches shards.</summary>
+/// <summary>Holds the limits and timeouts with which a group's leader fetches shards.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HandOffOptions
 {
-    /// <summary>Shards fetched at a time that are the group's already, and as many of those that are announced while there are none. Each may have three
-    /// pieces under way, and more within <see cref="HandOffBounds.WindowBytesMax"/>. Beside them, as many that have
-    /// caught up ask for changes.</summary>
+    /// <summary>The maximum number of shards that are fetched at a time. Shards that are already assigned to the group
+    /// have priority, and announced ones use only the slots that remain. Each copy may have three pieces in flight, and
+    /// more within <see cref="HandOffBounds.WindowBytesMax"/>. In addition, this many copies that have caught up may
+    /// poll for changes.</summary>
     public int CopiesMax { get; init; } = 4;
 
-    /// <summary>Groups told at a time that they may delete a shard.</summary>
+    /// <summary>The maximum number of requests in flight that tell a source to delete a shard.</summary>
     public int CollectsMax { get; init; } = 16;
 
-    /// <summary>After which a question, or an entry that was proposed, is given up; later at a distance.</summary>
+    /// <summary>The timeout of a request or a proposal. It is extended if round trips are long.</summary>
     public TimeSpan AttemptTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>Before a question that was refused or lost is asked again; doubles each time.</summary>
+    /// <summary>The backoff before a refused or lost request is retried. It doubles with each failure.</summary>
     public TimeSpan RetryPause { get; init; } = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>Low, since nobody serves a frozen shard until its source, which may have a new leader by now, is asked again.</summary>
+    /// <summary>The longest backoff. It is short because no group serves a frozen shard until the target has reached
+    /// the source, which may have a new leader by now.</summary>
     public TimeSpan RetryPauseMax { get; init; } = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Between two looks at what has changed of a shard that is announced and copied.</summary>
+    /// <summary>The interval at which the copy of an announced shard polls for changes once it has caught up.</summary>
     public TimeSpan ChangesPause { get; init; } = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>How fast shards are fetched that are only announced, all together, as they are sent. Those that are the group's are fetched as fast as can be: nobody
-    /// serves them meanwhile.</summary>
+    /// <summary>The rate limit for all copies of announced shards together, in encoded bytes. Shards that are already
+    /// assigned to the group are fetched without a limit, because no group serves them meanwhile.</summary>
     public long AnnouncedBytesPerSecond { get; init; } = 32L << 20;
 
-    /// <summary>After each piece of rows that are announced, while clients use one of the two groups: so many times as long as the piece took nothing more is
-    /// fetched ahead. 0: no rest.</summary>
+    /// <summary>The pause after each piece of an announced shard's rows, as a multiple of the time that the piece took.
+    /// It applies only while clients use the source or the target. 0 means no pause.</summary>
     public int AnnouncedRest { get; init; } = 6;
 
-    /// <summary>Entries of the source that a copy may lack and be close all the same.</summary>
+    /// <summary>The number of the source's log entries that a copy may lack and still count as caught up.</summary>
     public long CloseEntriesMax { get; init; } = 256;
 
     /// <summary>Entries that the source may log while rows are being copied, before their changes are fetched.
@@ -45,7 +47,7 @@ public sealed record HandOffOptions
     /// networks carry several pieces at a time too.</summary>
     internal long RoundTripMin { get; init; }
 
-    /// <summary>A copy stops resting before it has lasted this long.</summary>
+    /// <summary>A copy stops pausing for clients before it has lasted this long.</summary>
     internal TimeSpan AnnouncedTimeMax { get; init; } = TimeSpan.FromMinutes(10);
 
     internal void Check()

@@ -1,20 +1,22 @@
 namespace ShardedKv.Core.HandOff;
 
+/// <summary>The reasons for which a group refuses a <see cref="HandOffCommand"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum HandOffRefusal
 {
-    /// <summary>The group is not as far yet, or the command comes in one entry with another for the same generation. To be sent again.</summary>
+    /// <summary>The group cannot apply the command yet, or the same log entry has already changed the generation. The
+    /// command should be retried.</summary>
     NotReady = 1,
 
-    /// <summary>There is no such generation that takes the command, and will not be.</summary>
+    /// <summary>No generation accepts the command, and none ever will.</summary>
     Gone = 2,
 
-    /// <summary>The copy is elsewhere than the command expects.</summary>
+    /// <summary>The copy's cursor is not the one that the command expects.</summary>
     CursorMoved = 3,
 
-    /// <summary>What is copied is not what the source has: the copy has to begin again.</summary>
+    /// <summary>The copied rows do not match the source's hash, so the copy must restart.</summary>
     HashDiffers = 4,
 
-    /// <summary>The command contradicts the shard map, or its rows are no rows of a shard.</summary>
+    /// <summary>The command contradicts the shard map, or has rows that cannot belong to a shard.</summary>
     Malformed = 5,
 }

@@ -2,7 +2,7 @@ using ShardedKv.Core.Groups;
 
 namespace ShardedKv.Core.HandOff;
 
-/// <summary>The answer to a <see cref="HandOffCommand"/>. Closed.</summary>
+/// <summary>The result of a <see cref="HandOffCommand"/>. All subtypes are in this file.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record HandOffReply : GroupReply
 {
@@ -11,10 +11,10 @@ public abstract record HandOffReply : GroupReply
     }
 }
 
-/// <summary>The group is as the command wants it; also when it was before.</summary>
+/// <summary>The command has taken effect, either now or earlier.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HandOffDone : HandOffReply;
 
-/// <summary>Nothing was changed.</summary>
+/// <summary>The command was refused, and changed nothing.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HandOffRefused(HandOffRefusal Reason) : HandOffReply;

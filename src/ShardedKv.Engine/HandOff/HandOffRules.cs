@@ -6,8 +6,10 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.HandOff;
 
-/// <summary>Decides each command of a hand-off. Each is about the one generation that it names, never about what the group is at otherwise,
-/// so one that comes late or again does what is still to do, or nothing.</summary>
+/// <summary>Applies the commands of a hand-off to a group's state.</summary>
+/// <remarks><c>ShardGroupMachine</c> calls it for committed commands on every replica, so it must be deterministic. A
+/// command affects only the shard generation that it names. One that arrives late or twice therefore does what remains
+/// to be done, or nothing. The private methods return null for success.</remarks>
 internal static class HandOffRules
 {
     public static HandOffReply Apply(HandOffCommand command, GroupState state, LogIndex index, ApplyScope scope)
@@ -42,7 +44,7 @@ internal static class HandOffRules
             return null;
         }
 
-        // Its hash is known as the store had it before the entry.
+        // This entry has changed the generation's rows, and the known hash is from before the entry.
         if (generation.IsStagedTo)
         {
             return HandOffRefusal.NotReady;
@@ -59,7 +61,7 @@ internal static class HandOffRules
             return HandOffRefusal.HashDiffers;
         }
 
-        // A session that has ended at the source has ended here.
+        // A session that has expired at the source must also be expired in the target.
         if (!manifest.IsShardTime)
         {
             state.Advance(manifest.Time);

@@ -11,29 +11,36 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.HandOff;
 
-/// <summary>Answers what a target asks of a shard that this group has, or had. The source keeps no state of a copy: each answer comes from one snapshot
-/// and a piece of the log, of any of its replicas. Only the one with the newest log should be asked, for the others may lack what the
-/// question begins at; what they hold is committed all the same.</summary>
-/// <remarks>Rejected: one snapshot for the whole copy, which ties it to one replica and holds that replica's disk space; and replaying the source's commands
-/// at the target, which would need the source's configuration and time.</remarks>
+/// <summary>Answers a target's requests for the rows and changes of a shard that this group serves or has
+/// frozen.</summary>
+/// <remarks>
+/// <para>This class keeps no state about a copy. Each answer comes from one snapshot and a part of the log, and any
+/// replica could give it, because both hold only committed data. Targets should still ask the replica with the newest
+/// log, since the others may not have reached the requested position.</para>
+/// <para>One snapshot for the whole copy was rejected, because it would tie the copy to one replica and hold that
+/// replica's disk space. Replaying the source's commands in the target would need the source's configuration and
+/// time.</para>
+/// </remarks>
 internal static class HandOffSource
 {
-    /// <param name="at">The configuration of the snapshot's group.</param>
-    /// <param name="hasLog">The group's log has every entry after the pull's Since.</param>
-    public static HandOffMessage Answer(PullRows pull, ConfigNumber at, IStoreSnapshot snapshot, bool hasLog, int bytesMax)
+    /// <summary>Answers a request for rows with the next piece, or refuses it.</summary>
+    /// <param name="at">The number of the group's configuration in the snapshot.</param>
+    /// <param name="hasLog">Whether the group's log still has every entry after the request's Since.</param>
+    public static HandOffMessage Answer(
+        PullRows pull, ConfigNumber at, IStoreSnapshot snapshot, bool hasLog, int bytesMax)
     {
         if (Find(pull.Shard, pull.Number, at, snapshot, out var record) is { } refusal)
         {
             return new PullRefused(pull.Shard, pull.Number, pull.Since, refusal);
         }
 
-        // Rows from before the first of them would lack changes that are asked for no more.
+        // A snapshot older than Since would lack changes that the target will never request again.
         if (snapshot.Applied.Index < pull.Since)
         {
             return new PullRefused(pull.Shard, pull.Number, pull.Since, PullRefusal.NotReady);
         }
 
-        // Without the changes since the first of them these rows are worth nothing: better said now than when all are there.
+        // These rows are useless without the changes after Since, so refuse now and not after all rows are copied.
         var isFrozen = record!.State == ShardState.Frozen && pull.Since >= record.FrozenAt;
         if (!hasLog && !isFrozen)
         {
@@ -42,11 +49,17 @@ internal static class HandOffSource
 
         var prefix = StoreKeys.ShardPrefix(KeyspaceId.Default, pull.Shard, record.Generation);
 
-        // The first key behind a key is the same with a zero.
+        // The smallest key after a given key is that key with a zero byte appended.
         byte[] first = pull.After.IsEmpty ? prefix : [.. prefix, .. pull.After.Span, 0];
         var chunk = new Chunk(
-            pull.IsBulk ? (int)((long)bytesMax * HandOffBounds.BulkChunkBytesMax / HandOffBounds.ChunkBytesMax) : bytesMax);
-        foreach (var (begin, end) in new[] { (prefix, StoreKeys.Join(prefix, StoreKeys.ValuesEnd)), (StoreKeys.Join(prefix, StoreKeys.TransactionsFirst), StoreKeys.Join(prefix, StoreKeys.ChangesFirst)) })
+            pull.IsBulk
+                ? (int)((long)bytesMax * HandOffBounds.BulkChunkBytesMax / HandOffBounds.ChunkBytesMax)
+                : bytesMax);
+        foreach (var (begin, end) in new[]
+        {
+            (prefix, StoreKeys.Join(prefix, StoreKeys.ValuesEnd)),
+            (StoreKeys.Join(prefix, StoreKeys.TransactionsFirst), StoreKeys.Join(prefix, StoreKeys.ChangesFirst))
+        })
         {
             var from = first.AsSpan().SequenceCompareTo(begin) > 0 ? first : begin;
             if (from.AsSpan().SequenceCompareTo(end) < 0)
@@ -57,13 +70,17 @@ internal static class HandOffSource
 
         chunk.Add(prefix, ChangesAfter(pull.After, default, record, pull.Shard, snapshot));
 
-        return new PulledRows(pull.Shard, pull.Number, pull.Since, pull.After, snapshot.Applied.Index, chunk.Rows(), chunk.IsEnd);
+        return new PulledRows(
+            pull.Shard, pull.Number, pull.Since, pull.After, snapshot.Applied.Index, chunk.Rows(), chunk.IsEnd);
     }
 
-    /// <param name="view">Of the snapshot's group.</param>
-    /// <param name="log">The group's entries from the one after the pull's Since on, without gap, as many as there are or a bound allows; null: the
-    /// log begins later. None is needed that the snapshot has not applied.</param>
-    public static HandOffMessage Answer(PullChanges pull, Ownership view, IStoreSnapshot snapshot, IReadOnlyList<Entry>? log, int bytesMax)
+    /// <summary>Answers a request for changes with the next piece of a round, or refuses it.</summary>
+    /// <param name="view">The group's ownership of shards in the snapshot.</param>
+    /// <param name="log">The consecutive entries that follow the request's Since, as many as exist or a limit allows.
+    /// Null if the log has been compacted beyond Since. Entries that the snapshot has not applied are not
+    /// needed.</param>
+    public static HandOffMessage Answer(
+        PullChanges pull, Ownership view, IStoreSnapshot snapshot, IReadOnlyList<Entry>? log, int bytesMax)
     {
         if (Find(pull.Shard, pull.Number, view.Number, snapshot, out var record) is { } refusal)
         {
@@ -115,19 +132,21 @@ internal static class HandOffSource
         return Changes(pull, until, chunk, record, snapshot);
     }
 
-    /// <summary>The part of the log that one answer looks through. A round that has begun keeps its end, which a leader
+    /// <summary>Limits the part of the log that one answer scans. A round that has begun keeps its end, which a leader
     /// of an earlier version may have chosen.</summary>
     public static ImmutableArray<Entry> RoundOf(PullChanges pull, ImmutableArray<Entry> log) =>
         pull.Until == LogIndex.Zero && log.Length > HandOffBounds.RoundEntriesMax
             ? log[..HandOffBounds.RoundEntriesMax]
             : log;
 
-    private static PulledChanges Changes(PullChanges pull, LogIndex until, Chunk chunk, ShardRecord record, IStoreSnapshot snapshot)
+    private static PulledChanges Changes(
+        PullChanges pull, LogIndex until, Chunk chunk, ShardRecord record, IStoreSnapshot snapshot)
     {
         var isWhole = record.State == ShardState.Frozen && until >= record.FrozenAt && chunk.IsEnd;
         return new PulledChanges(
             pull.Shard, pull.Number, pull.Since, until, pull.After, snapshot.Applied.Index, chunk.Rows(),
-            SessionsFrom(pull.Shard, record.Generation, snapshot), chunk.IsEnd, isWhole ? ManifestOf(pull.Shard, record, snapshot) : null);
+            SessionsFrom(pull.Shard, record.Generation, snapshot), chunk.IsEnd,
+            isWhole ? ManifestOf(pull.Shard, record, snapshot) : null);
     }
 
     private static HandOffManifest ManifestOf(ShardId shard, ShardRecord record, IStoreSnapshot snapshot) => new(
@@ -138,9 +157,9 @@ internal static class HandOffSource
         record.Range)
     { ChangesUntil = record.Changes?.Until, ChangesOmitParts = record.Changes is { OmitsParts: true } };
 
-    /// <summary>What the shard tells watchers and the copy lacks.</summary>
-    /// <param name="after">The row behind which a part begins.</param>
-    /// <param name="changed">The last change that the copy has.</param>
+    /// <summary>Scans the rows of the watchers' change history that the copy lacks.</summary>
+    /// <param name="after">The key after which the requested piece begins.</param>
+    /// <param name="changed">The revision of the last change that the copy has.</param>
     private static IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> ChangesAfter(
         ReadOnlyMemory<byte> after, Revision changed, ShardRecord record, ShardId shard, IStoreSnapshot snapshot)
     {
@@ -149,6 +168,8 @@ internal static class HandOffSource
         return snapshot.Scan(StoreKeys.Changes(prefix, copied.Next()), StoreKeys.EndOf(prefix));
     }
 
+    /// <summary>Returns the key of the shard's oldest session, counting those that have only a stored answer, or the
+    /// end of the sessions if there is none.</summary>
     private static ReadOnlyMemory<byte> SessionsFrom(ShardId shard, ConfigNumber generation, IStoreSnapshot snapshot)
     {
         var prefix = StoreKeys.SessionPrefix(KeyspaceId.Default, shard, generation);
@@ -159,8 +180,12 @@ internal static class HandOffSource
         return oldest is { } key ? StoreKeys.SessionRow(key) : StoreKeys.SessionsEnd;
     }
 
-    /// <returns>Null: <paramref name="record"/> is the generation that the configuration ends, or that it will end.</returns>
-    private static PullRefusal? Find(ShardId shard, ConfigNumber number, ConfigNumber at, IStoreSnapshot snapshot, out ShardRecord? record)
+    /// <summary>Finds the generation that configuration <paramref name="number"/> has taken, or will take, from this
+    /// group.</summary>
+    /// <returns>Null if <paramref name="record"/> is that generation, and otherwise the reason to refuse the
+    /// request.</returns>
+    private static PullRefusal? Find(
+        ShardId shard, ConfigNumber number, ConfigNumber at, IStoreSnapshot snapshot, out ShardRecord? record)
     {
         ShardRecord[] records = [.. ShardGenerations.RecordsOf(shard, snapshot)];
         record = at >= number
@@ -168,7 +193,7 @@ internal static class HandOffSource
             : records.LastOrDefault(generation => generation.LostAt is null && generation.Generation <= at);
         if (at.Next() < number)
         {
-            // Which of its generations that configuration ends is not known yet.
+            // The group is too far behind to know which generation that configuration will take.
             return PullRefusal.NotReady;
         }
 
@@ -180,17 +205,17 @@ internal static class HandOffSource
         };
     }
 
-    /// <summary>Rows of one answer.</summary>
+    /// <summary>Collects the rows of one answer up to a size limit. The first row is always accepted.</summary>
     private sealed class Chunk(int bytesMax)
     {
         private readonly ImmutableArray<StagedRow>.Builder rows = ImmutableArray.CreateBuilder<StagedRow>();
         private int bytes;
 
-        /// <summary>All rows that there are found room.</summary>
+        /// <summary>True unless a row has been left out because it did not fit.</summary>
         public bool IsEnd { get; private set; } = true;
 
-        /// <summary>As many as there is room for; none, once a row has found none.</summary>
-        /// <param name="prefix">Of their keys.</param>
+        /// <summary>Adds rows until one does not fit. After that, further calls add nothing.</summary>
+        /// <param name="prefix">The shard's prefix, which is removed from the keys.</param>
         public void Add(byte[] prefix, IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> stored)
         {
             if (IsEnd)

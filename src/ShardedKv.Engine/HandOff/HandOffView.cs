@@ -6,9 +6,12 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.HandOff;
 
-/// <summary>What a group has of shards, as one of its replicas has applied it. All of it is of one entry: put together from what is read one after the other, a
-/// group that freezes its last shard would seem to be empty for a moment, and be dissolved with it. All lists are in the order of shard and number.</summary>
-/// <param name="Configuration">That the group is at.</param>
+/// <summary>An immutable view of the shards that a group serves, receives and gives away, as one replica has applied
+/// them.</summary>
+/// <remarks>All parts come from the same log entry. If they were read one after another, a group that freezes its last
+/// shard could seem empty for a moment, and be dissolved with the shard's data. All lists are ordered by shard and
+/// configuration number.</remarks>
+/// <param name="Configuration">The configuration that the group has applied.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HandOffView(
     GroupId Group,
@@ -20,26 +23,32 @@ public sealed record HandOffView(
 {
     internal RecoveryMark Recovery { get; init; }
 
-    /// <summary>Nothing of another group's is here and nothing is owed: what the group serves apart, it could end.</summary>
+    /// <summary>True if the group has no unfinished hand-off. It could then be dissolved, unless it serves
+    /// shards.</summary>
     public bool IsClear => Staging.IsEmpty && Frozen.IsEmpty && Duties.IsEmpty;
 
-    /// <summary>The configuration took the shard away, and it is here until its next group has it: nobody serves it meanwhile.</summary>
-    public bool IsFrozen(ShardId shard, ConfigNumber lostAt) => Frozen.Any(frozen => frozen.Shard == shard && frozen.LostAt == lostAt);
+    /// <summary>Whether configuration <paramref name="lostAt"/> took the shard away, and the group still keeps it for
+    /// the target. This group no longer serves it.</summary>
+    public bool IsFrozen(ShardId shard, ConfigNumber lostAt) =>
+        Frozen.Any(frozen => frozen.Shard == shard && frozen.LostAt == lostAt);
 
-    /// <summary>The answer has rows of a shard that is served here yet: nobody waits for them.</summary>
+    /// <summary>Whether the answer has rows of a shard that is not frozen yet, so that no client is waiting for
+    /// them.</summary>
     internal bool IsAhead(HandOffMessage answer) => answer is PulledRows && !IsFrozen(answer.Shard, answer.Number);
 }
 
-/// <summary>A shard that comes, or whose coming is announced.</summary>
-/// <param name="Number">Of the configuration that gives it to the group. Above the group's own: it is announced.</param>
-/// <param name="Copy">Null: the copy has not begun.</param>
+/// <summary>A shard that is moving to this group, or whose move is announced.</summary>
+/// <param name="Number">The number of the configuration that gives the shard to the group. If it is above the group's
+/// own, the move is only announced.</param>
+/// <param name="Copy">The copy's cursor, or null if the copy has not begun.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StagingShard(ShardId Shard, ConfigNumber Number, GroupId From, CopyCursor? Copy);
 
-/// <summary>A shard that was given away and is not collected.</summary>
+/// <summary>A shard that this group has given away and not yet deleted.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FrozenShard(ShardId Shard, ConfigNumber Generation, ConfigNumber LostAt, GroupId To);
 
-/// <summary>The group has the shard by configuration <paramref name="Number"/>, and owes <paramref name="From"/> the word that it may delete its own.</summary>
+/// <summary>Records that the group has installed the shard for configuration <paramref name="Number"/>, and must still
+/// tell the source <paramref name="From"/> to delete its copy.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CollectDuty(ShardId Shard, ConfigNumber Number, GroupId From);

@@ -3,11 +3,11 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.HandOff;
 
-/// <summary>The pieces of a copy that are fetched and not yet applied. Each expects the cursor that the one before it
-/// leaves, so the group refuses all that follow a lost one.</summary>
+/// <summary>Queues the pieces of a copy that have been fetched but not yet applied. Each piece expects the cursor that
+/// its predecessor leaves, so the group refuses all pieces that follow a lost one.</summary>
 internal sealed class PieceQueue(PieceWindow window)
 {
-    // Those that are proposed come first.
+    // The pieces in the order of fetching. Those that have been proposed come first.
     private readonly List<Piece> pieces = [];
     private long completedAt;
 
@@ -17,12 +17,13 @@ internal sealed class PieceQueue(PieceWindow window)
 
     public Stage? Last => pieces.Count == 0 ? null : pieces[^1].Stage;
 
-    /// <param name="round">The question, if the piece is part of a round of <see cref="EarlyChanges"/>.</param>
+    /// <param name="round">The request for the piece if it is part of a round of <see cref="EarlyChanges"/>, and
+    /// otherwise null.</param>
     /// <param name="work">The milliseconds that fetching it took, without the round trip.</param>
     public void Add(Stage stage, PullChanges? round, long work) =>
         pieces.Add(new Piece(stage, StagedRows.SizeOf(stage.Rows), round, work));
 
-    /// <param name="proposedMax">How many may be on their way through the log.</param>
+    /// <param name="proposedMax">The maximum number of pieces that may be proposed but not yet applied.</param>
     /// <returns>Null if none is to be proposed now.</returns>
     public Stage? NextToPropose(int proposedMax, MonotonicTime now)
     {
@@ -32,7 +33,8 @@ internal sealed class PieceQueue(PieceWindow window)
             return null;
         }
 
-        // The cursor does not show whether a piece that leaves it alone was lost, so what moves it waits for those.
+        // The cursor cannot reveal the loss of a piece that does not move it. A piece that moves the cursor therefore
+        // waits until all such pieces before it have been applied.
         if (pieces[place].MovesCursor && pieces.Take(place).Any(piece => !piece.MovesCursor))
         {
             return null;
@@ -42,11 +44,12 @@ internal sealed class PieceQueue(PieceWindow window)
         return pieces[place].Stage;
     }
 
-    /// <returns>Negative if it is not here.</returns>
+    /// <returns>The piece's index in the queue, or a negative number if it is not queued.</returns>
     public int PlaceOf(Stage stage) => pieces.FindIndex(piece => ReferenceEquals(piece.Stage, stage));
 
-    /// <summary>The piece was applied. One that moves the cursor stays until <see cref="Reached"/>.</summary>
-    /// <returns>True if it is removed.</returns>
+    /// <summary>Removes a piece that has been applied. A piece that moves the cursor stays until <see cref="Reached"/>
+    /// is called.</summary>
+    /// <returns>True if the piece was removed.</returns>
     public bool Applied(int place, MonotonicTime now)
     {
         if (pieces[place].MovesCursor)
@@ -59,8 +62,9 @@ internal sealed class PieceQueue(PieceWindow window)
         return true;
     }
 
-    /// <summary>Removes the pieces that have brought the group's cursor there.</summary>
-    /// <returns>The time that their rows took, without round trips; null if no piece leads there.</returns>
+    /// <summary>Removes the pieces that have advanced the group's cursor to <paramref name="stored"/>.</summary>
+    /// <returns>The time that their rows took, without round trips. Null if no queued piece leads to that
+    /// cursor.</returns>
     public TimeSpan? Reached(CopyCursor? stored, MonotonicTime now)
     {
         var count = 1 + pieces.FindIndex(piece => piece.MovesCursor && piece.Stage.Next.Equals(stored));
@@ -77,7 +81,9 @@ internal sealed class PieceQueue(PieceWindow window)
         return count == 0 ? null : TimeSpan.FromMilliseconds(work);
     }
 
-    /// <returns>The question of the first dropped piece, if that is part of a round of early changes.</returns>
+    /// <summary>Drops the piece at the given index and all later ones.</summary>
+    /// <returns>The request for the first dropped piece if it is part of a round of early changes, and otherwise
+    /// null.</returns>
     public PullChanges? DropFrom(int place)
     {
         var round = pieces[place].Round;

@@ -3,21 +3,22 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.HandOff;
 
-/// <summary>The pieces of one copy that a source sends before they are asked for.</summary>
-/// <remarks>A question names the last row of the piece before it, so a target cannot ask for several at once. Instead
-/// its question has a <see cref="HandOffMessage.Window"/>, and the source answers the questions that would follow. The
-/// target still asks them, because an older source sends nothing ahead. Here they only move the window on.</remarks>
+/// <summary>Tracks, on the source, the pieces of one copy that it sends before they are requested.</summary>
+/// <remarks>A request names the last row of the previous piece, so a target cannot request several pieces at once.
+/// Instead its request has a <see cref="HandOffMessage.Window"/>, and the source answers the requests that would
+/// follow. The target still sends those requests, because an older source sends nothing ahead. Here they only advance
+/// the window.</remarks>
 internal sealed class PieceStream(HandOffMessage first)
 {
-    // The questions that are answered or being read, from the last one that the target has asked.
+    // The requests that have been answered or are being read, starting with the target's latest one.
     private readonly List<HandOffMessage> served = [first];
     private HandOffMessage asked = first;
 
     // Null while an answer is being read, and after the last piece of the rows or of a round of changes.
     private HandOffMessage? next;
 
-    /// <returns>False if the question needs an answer of its own: it is new, or it is asked for the second time.
-    /// </returns>
+    /// <summary>Advances the window to a request that has already been answered ahead.</summary>
+    /// <returns>False if the request needs an answer of its own, because it is new or is a retry.</returns>
     public bool TryMoveTo(HandOffMessage question)
     {
         var place = served.FindIndex(each => PlaceOf(each).Equals(PlaceOf(question)));
@@ -31,7 +32,8 @@ internal sealed class PieceStream(HandOffMessage first)
         return true;
     }
 
-    /// <param name="answer">Of its rows, only the last key is needed.</param>
+    /// <summary>Derives the next request from an answer that has been sent.</summary>
+    /// <param name="answer">The answer. Only the key of its last row is needed from its rows.</param>
     public void Sent(HandOffMessage answer)
     {
         next = (served[^1], answer) switch
@@ -46,7 +48,7 @@ internal sealed class PieceStream(HandOffMessage first)
         };
     }
 
-    /// <returns>The question to answer now; null if there is none, or if the window is full.</returns>
+    /// <returns>The request to answer now, or null if there is none or the window is full.</returns>
     public HandOffMessage? TakeNext()
     {
         if (next is not { } question || served.Count >= asked.Window)

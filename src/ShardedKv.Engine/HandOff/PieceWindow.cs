@@ -3,18 +3,18 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.HandOff;
 
-/// <summary>How many pieces a copy may have under way beyond those that it has at no distance.</summary>
-/// <remarks>That is as many as it has completed in twice the time that a piece spends on the network. So the number
-/// grows until a link, a disk or a rate limit holds the copy back, and clients then wait behind no more than one round
-/// trip's worth of pieces, however slow the link is.</remarks>
+/// <summary>Decides how many extra pieces a copy may have in flight to make up for network latency.</summary>
+/// <remarks>The number is that of the pieces that the copy has completed within twice the time that a piece spends on
+/// the network. It therefore grows until a link, a disk or a rate limit holds the copy back. Clients then wait behind
+/// at most one round trip's worth of pieces, however slow the link is.</remarks>
 internal sealed class PieceWindow(HandOffOptions options, CopyDistance distance)
 {
     private readonly Queue<long> completedAt = [];
 
-    /// <summary>In milliseconds.</summary>
+    /// <summary>The round-trip time to the source's leader, in milliseconds.</summary>
     public long ToSource => Math.Max(distance.ToSource, options.RoundTripMin);
 
-    /// <summary>In milliseconds.</summary>
+    /// <summary>The round-trip time through the target's log, in milliseconds.</summary>
     public long ThroughLog => Math.Max(distance.ThroughLog, options.RoundTripMin);
 
     public bool IsFar => ToSource + ThroughLog > 0;
@@ -28,7 +28,8 @@ internal sealed class PieceWindow(HandOffOptions options, CopyDistance distance)
         }
     }
 
-    /// <returns>The extra pieces in all, and the parts of them that are being fetched and being logged.</returns>
+    /// <returns>The total number of extra pieces, and how many of them may be in the fetching and the logging
+    /// stage.</returns>
     public (int All, int Fetched, int Logged) ExtraAt(MonotonicTime now)
     {
         var both = ToSource + ThroughLog;

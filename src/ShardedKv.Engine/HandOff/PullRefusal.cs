@@ -1,18 +1,20 @@
 namespace ShardedKv.Core.HandOff;
 
-/// <summary>The numbers are in the wire format.</summary>
+/// <summary>The reasons for which a source refuses a target's request. The numbers are part of the wire
+/// format.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum PullRefusal
 {
-    /// <summary>The source has not come to the configuration before that one, or has the shard not yet itself, or is behind what was copied.</summary>
+    /// <summary>The source has not reached the configuration before the move, has not yet received the shard itself, or
+    /// has not applied its log up to the requested position.</summary>
     NotReady = 1,
 
-    /// <summary>The source has no such generation: that hand-off has ended, or never was.</summary>
+    /// <summary>The source has no such generation, so the hand-off has ended or never existed.</summary>
     NotHere = 2,
 
-    /// <summary>The log begins after what was asked for: the copy has to begin again.</summary>
+    /// <summary>The source's log no longer has the requested entries, so the copy must restart.</summary>
     Compacted = 3,
 
-    /// <summary>Another replica has to be asked.</summary>
+    /// <summary>The replica is not the leader, so the target must ask another one.</summary>
     NotLeader = 4,
 }

@@ -2,8 +2,8 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.HandOff;
 
-/// <summary>A bucket of bytes that fills with time, up to what one second brings. It is asked before a question whose answer's size nobody knows
-/// yet: the answer may overdraw it, and the next question waits for that.</summary>
+/// <summary>A token bucket of bytes that holds at most one second's worth. The size of an answer is unknown when its
+/// request is sent, so an answer may overdraw the bucket. The next request then waits until it has refilled.</summary>
 internal sealed class RateLimit(long bytesPerSecond)
 {
     private double bytes = bytesPerSecond;

@@ -2,11 +2,11 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.HandOff;
 
-/// <summary>Work that yields to others: each piece of it is followed by a rest of so many times its length. The slower the machine is for what else it
-/// does, the longer both are.</summary>
+/// <summary>Throttles background work by following each piece of it with a pause that is a multiple of the piece's
+/// duration. The busier the machine is, the longer both become.</summary>
 internal sealed class RestLimit
 {
-    // A piece that took a second met something else than others' work.
+    // The longest pause, in milliseconds. A piece that took very long was delayed by something other than load.
     private const long RestMax = 1_000;
 
     private MonotonicTime until;

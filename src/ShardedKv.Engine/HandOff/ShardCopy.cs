@@ -6,15 +6,25 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.HandOff;
 
-/// <summary>One shard on its way to this group: what to ask or propose next, and what an answer means. How far it has
-/// come is the replicated cursor, so that another leader goes on from there.</summary>
+/// <summary>Copies one shard into this group. It decides what to request or propose next, and interprets the source's
+/// answers.</summary>
+/// <remarks>
+/// <para>Only the <see cref="HandOffDriver"/> of the group's leader calls it. <see cref="Next"/> starts an attempt,
+/// <see cref="Answered"/> turns the source's answers into queued pieces, <see cref="Advance"/> proposes them, and
+/// <see cref="Follow"/> and <see cref="Replied"/> report that they have been applied. When the source has sent its
+/// manifest and the group has applied the move, <see cref="Next"/> proposes the <see cref="Install"/>.</para>
+/// <para>The only durable progress is the replicated cursor, from which a new leader resumes. Queued pieces can
+/// therefore be dropped at any time. A piece is queued only if it continues from <see cref="Tip"/>, and the group
+/// applies it only at the cursor that it expects.</para>
+/// </remarks>
 internal sealed class ShardCopy
 {
+    /// <summary>After this many retries, the copy stops using bulk pieces.</summary>
     private const int BulkRetriesMax = 4;
 
-    /// <summary>Both groups log a move at the same moment, so the source is rarely more than a few round trips late
-    /// with freezing the shard. A pause would last until the next tick, and the shard's clients would wait for it.
-    /// </summary>
+    /// <summary>The number of times that the copy polls without a pause for the source's freeze. Both groups log a move
+    /// at about the same time, so the source is rarely more than a few round trips late. A pause would last until the
+    /// next tick, and the shard's clients would wait for it.</summary>
     private const int EagerQuestionsMax = 8;
 
     private readonly HandOffOptions options;
@@ -27,7 +37,7 @@ internal sealed class ShardCopy
     private readonly PieceQueue pieces;
     private readonly StrayPieces strays = new();
 
-    // What the source said of the frozen shard, and the cursor at which that is true.
+    // The manifest of the frozen shard, and the cursor at which the copy is complete. Null until the source sends it.
     private (HandOffManifest Manifest, CopyCursor At)? whole;
     private CopyCursor? cursor;
     private LogIndex sourceAt;
@@ -35,13 +45,13 @@ internal sealed class ShardCopy
     private int eagerQuestions;
     private bool hasSeveralPieces;
 
-    // When the piece that follows the tip was asked for; null if it is not.
+    // When the piece that follows the tip was requested. Null if no such request is pending.
     private MonotonicTime? askedAt;
 
-    // Something has failed, so nothing more is asked until the pieces that are here have been applied.
+    // True after a failure. Nothing more is requested until the queued pieces have been applied.
     private bool isHeld;
 
-    // Answers were dropped, so the source must not take the next question for one that it has answered.
+    // True if answers were dropped. The source must then not treat the next request as one that it has answered ahead.
     private bool asksAnew;
 
     public ShardCopy(
@@ -61,26 +71,27 @@ internal sealed class ShardCopy
 
     public CopyPace Pace { get; }
 
-    /// <summary>The configuration is not in force in this group yet.</summary>
+    /// <summary>True until this group has applied the configuration that moves the shard.</summary>
     public bool IsAnnounced { get; private set; } = true;
 
-    /// <summary>Nothing was copied yet.</summary>
+    /// <summary>True while the copy has no cursor, because no piece has been applied.</summary>
     public bool IsNew => cursor is null;
 
-    /// <summary>Rows are still missing, so the copy may rest. Changes, and the history for watchers that comes after
-    /// the last row, grow with every write: a copy that rested between them might never catch up.</summary>
+    /// <summary>True while rows are still missing, which is the only time when the copy may be paused. The changes, and
+    /// the watchers' history that follows the last row, grow with every write, so a copy that paused during those might
+    /// never catch up.</summary>
     public bool IsOfRows =>
         cursor is null || (cursor.Phase == CopyPhase.Rows && StoreKeys.ChangesOf(cursor.After.Span) is null);
 
-    /// <summary>The source has logged something between the last two pieces of rows.</summary>
+    /// <summary>True if the source's log grew between the last two pieces of rows.</summary>
     public bool IsSourceInUse { get; private set; }
 
-    /// <summary>No client uses this group, and every node of the cluster knows bulk pieces.</summary>
+    /// <summary>True if no client uses this group, and every node of the cluster supports bulk pieces.</summary>
     public bool MayUseBulk { get; set; }
 
     public bool MayProbe { get; init; }
 
-    /// <summary>The copy's share of the bytes that its group may have under way.</summary>
+    /// <summary>The copy's share of the bytes that its group may have in flight.</summary>
     public long WindowBytes { get; set; }
 
     public CopyStanding Standing { get; }
@@ -91,12 +102,12 @@ internal sealed class ShardCopy
         Standing.IsClose && !Attempt.IsRetry && Attempt.Group.Answers)
     { Headway = Standing.Headway };
 
-    /// <summary>Large pieces, each fetched and proposed while the one before it is logged. Clients would wait behind
-    /// them, and on a slow network one may take longer than an attempt, so a copy that keeps having to try again stays
-    /// with small ones.</summary>
+    /// <summary>Whether to use large pieces, each fetched and proposed while the previous one is being logged. Clients
+    /// would have to wait behind them. On a slow network one may also outlast its timeout, so a copy that keeps
+    /// retrying stays with small pieces.</summary>
     private bool IsBulk => MayUseBulk && !IsSourceInUse && !Attempt.IsRetry && retries < BulkRetriesMax;
 
-    /// <summary>Where the cursor will be once the pieces that are here have been applied.</summary>
+    /// <summary>The cursor that the group will have once all queued pieces have been applied.</summary>
     private CopyCursor? Tip => pieces.Last?.Next ?? cursor;
 
     private bool IsRoundEnded => Tip is { Phase: CopyPhase.Changes } tip && tip.Until == LogIndex.Zero;
@@ -105,8 +116,10 @@ internal sealed class ShardCopy
         ? whole is null && !(IsRoundEnded && Standing.IsCaughtUp)
         : IsBulk && pieces.Last is { Expected: not null, Next.Phase: CopyPhase.Rows };
 
-    /// <summary>As the group's store has it.</summary>
-    /// <returns>The work that went into rows that were fetched ahead and are there now; null if none came.</returns>
+    /// <summary>Updates the copy with the cursor in the group's store, and with whether the move is still only
+    /// announced.</summary>
+    /// <returns>The time spent on the rows that have just been applied, from which the driver computes its pause. Null
+    /// if there are none, or if the copy must not be paused.</returns>
     public TimeSpan? Follow(bool isAnnounced, CopyCursor? stored, MonotonicTime now)
     {
         var (moved, isNew) = (!Equals(stored, cursor), IsAnnounced != isAnnounced);
@@ -130,7 +143,7 @@ internal sealed class ShardCopy
             Pace.StartedOver();
         }
 
-        // The rest is asked for at once when the shard has become the group's.
+        // Once the shard is assigned to this group, the remaining changes are requested without a pause.
         var pauses = !isNew && whole is null && pieces.Count == 0 && IsRoundEnded && Standing.IsCaughtUp;
         Attempt.Succeed(now, pauses ? TakePause() : default);
         return mayRest ? work : null;
@@ -142,7 +155,8 @@ internal sealed class ShardCopy
         Standing.Tick(now);
     }
 
-    /// <summary>Begins the next attempt, unless nothing is to be done until the configuration is in force.</summary>
+    /// <summary>Begins the next attempt, unless the copy is complete and only waits for the group to apply the
+    /// move.</summary>
     public void Next(MonotonicTime now)
     {
         if (Attempt.IsRetry)
@@ -172,7 +186,8 @@ internal sealed class ShardCopy
         }
     }
 
-    /// <summary>Proposes the pieces that the log has room for, and asks for more while they are under way.</summary>
+    /// <summary>Proposes as many queued pieces as the window allows, and requests more while those are in
+    /// flight.</summary>
     public void Advance(bool mayAsk, MonotonicTime now)
     {
         var proposedMax = (IsBulk ? 2 : 1) + window.ExtraAt(now).Logged;
@@ -188,8 +203,8 @@ internal sealed class ShardCopy
         }
     }
 
-    /// <summary>The piece that follows the tip is taken even if it comes early or late: the source may have sent it
-    /// ahead, and on a slow link no answer may ever be in time.</summary>
+    /// <summary>Handles an answer from the source. The piece that follows the tip is accepted even if it comes early or
+    /// late, because the source may have sent it ahead, and on a slow link no answer may ever arrive in time.</summary>
     public void Answered(HandOffMessage answer, MonotonicTime now)
     {
         switch (answer)
@@ -222,7 +237,7 @@ internal sealed class ShardCopy
         }
     }
 
-    /// <param name="reply">Null: refused, or its fate is not known.</param>
+    /// <param name="reply">Null if the proposal was refused or its outcome is unknown.</param>
     public void Replied(HandOffCommand command, HandOffReply? reply, MonotonicTime now)
     {
         if (command is Stage stage)
@@ -287,7 +302,7 @@ internal sealed class ShardCopy
         whole = Equals(whole?.At, Tip) ? whole : null;
     }
 
-    /// <returns>How many more pieces may be under way.</returns>
+    /// <returns>How many more pieces may be in flight.</returns>
     private int RoomAt(MonotonicTime now)
     {
         var (least, size) = IsBulk ? (3, HandOffBounds.BulkChunkBytesMax) : (1, HandOffBounds.ChunkBytesMax);
@@ -373,12 +388,14 @@ internal sealed class ShardCopy
         Attempt.Begin(now);
     }
 
-    /// <summary>The time between two looks at the changes of a source that still serves the shard.</summary>
+    /// <summary>Returns the pause before the next poll for changes, while the source still serves the shard. It counts
+    /// the polls that are made without a pause.</summary>
     private TimeSpan TakePause() => IsAnnounced ? options.ChangesPause
         : ++eagerQuestions <= EagerQuestionsMax ? TimeSpan.Zero
         : options.RetryPause;
 
-    /// <summary>With the last change for watchers that is copied once these rows are.</summary>
+    /// <summary>Returns <paramref name="next"/> with its <see cref="CopyCursor.Changed"/> set to what it will be once
+    /// these rows are copied.</summary>
     private CopyCursor With(ImmutableArray<StagedRow> copied, CopyCursor next) => next with
     {
         Changed = (copied.IsEmpty ? null : StoreKeys.ChangesOf(copied[^1].Key.Span)) ?? Tip?.Changed ?? default,

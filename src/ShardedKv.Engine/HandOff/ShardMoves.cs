@@ -4,9 +4,11 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.HandOff;
 
-/// <summary>What one group gains and loses from one configuration to the next, sorted by range.</summary>
-/// <param name="Gained">As the next one has them.</param>
-/// <param name="Lost">As the next one has them: with their new groups.</param>
+/// <summary>Lists the shards that one group gains and loses from one configuration to the next, sorted by
+/// range.</summary>
+/// <param name="Gained">The assignments of the gained shards in the next configuration.</param>
+/// <param name="Lost">The assignments of the lost shards in the next configuration, which name their new
+/// groups.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ShardMoves(ImmutableArray<ShardAssignment> Gained, ImmutableArray<ShardAssignment> Lost)
 {
@@ -20,7 +22,9 @@ public sealed record ShardMoves(ImmutableArray<ShardAssignment> Gained, Immutabl
             [.. next.Shards.Where(shard => shard.Group != group && mine.Contains(shard.Shard))]);
     }
 
-    /// <summary>The same shards with the same ranges, whichever groups have them.</summary>
+    /// <summary>Whether both configurations have the same shards with the same ranges, whichever groups own
+    /// them.</summary>
     public static bool SameShards(Configuration current, Configuration next) =>
-        current.Shards.Select(shard => (shard.Shard, shard.Range)).SequenceEqual(next.Shards.Select(shard => (shard.Shard, shard.Range)));
+        current.Shards.Select(shard => (shard.Shard, shard.Range))
+            .SequenceEqual(next.Shards.Select(shard => (shard.Shard, shard.Range)));
 }

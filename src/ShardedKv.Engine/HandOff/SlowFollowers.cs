@@ -3,18 +3,19 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.HandOff;
 
-/// <summary>Tells when a copy has to wait for a follower of its own group.</summary>
-/// <remarks>A piece is applied once a majority has it, so a copy runs at the pace of the quicker followers. A slower
-/// one would fall off the end of the log, and then fetch snapshots of the growing shard again and again. A read-only
-/// replica is never waited for; it catches up after the copy.</remarks>
+/// <summary>Decides when a copy has to wait for a follower of the target group.</summary>
+/// <remarks>A piece is applied once a majority has it, so a copy runs at the speed of the faster followers. A slower
+/// one would fall behind the start of the leader's log, and then fetch snapshots of the growing shard again and again.
+/// A read-only replica is never waited for; it catches up after the copy.</remarks>
 internal sealed class SlowFollowers
 {
-    /// <summary>Nobody waits for a follower that has taken no entry for so many milliseconds.</summary>
+    /// <summary>A copy does not wait for a follower that has made no progress for this many milliseconds.</summary>
     private const long Patience = 2_000;
 
     private readonly Dictionary<ReplicaId, (LogIndex Match, MonotonicTime? AdvancedAt)> seen = [];
 
-    /// <param name="isFarBehind">Whether a follower with the log up to there may soon lose its place in it.</param>
+    /// <param name="isFarBehind">Whether the leader may soon drop entries that a follower with this match index still
+    /// needs.</param>
     public bool AreWaitedFor(
         ImmutableArray<FollowerStatus> followers, Func<LogIndex, bool> isFarBehind, MonotonicTime now)
     {

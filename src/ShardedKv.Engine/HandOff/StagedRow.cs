@@ -3,16 +3,17 @@ using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Core.HandOff;
 
-/// <summary>A stored row of a shard on its way to another group.</summary>
-/// <param name="Key">The stored key without what names shard and generation: its kind, and the rest.</param>
-/// <param name="Value">As it is stored; null: the source has no such row.</param>
+/// <summary>One stored row of a shard, as it is sent to another group.</summary>
+/// <param name="Key">The stored key without the prefix that names the shard and generation. It begins with the byte for
+/// the row's kind.</param>
+/// <param name="Value">The stored value, or null if the source has no such row.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct StagedRow(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte>? Value)
 {
-    /// <summary>What it adds to a command or an answer.</summary>
+    /// <summary>The number of bytes that the row adds to a command or an answer.</summary>
     internal int SizeInList => WireWriter.SizeOfMessage(Size);
 
-    /// <summary>As StagedRowMessage of handoff.proto, without what frames it.</summary>
+    /// <summary>The row's size as a StagedRowMessage (handoff.proto), without the tag and length before it.</summary>
     internal int Size => WireWriter.SizeOfBytes(Key.Length)
         + (Value is { } value ? WireWriter.SizeOfBytes(value.Length) : WireWriter.SizeOfNumber(1));
 
@@ -30,7 +31,8 @@ public readonly record struct StagedRow(ReadOnlyMemory<byte> Key, ReadOnlyMemory
     }
 
     /// <summary>Key and value are slices of <paramref name="bytes"/>.</summary>
-    /// <exception cref="CoreFormatException">No row: it has no key, or is both there and not.</exception>
+    /// <exception cref="CoreFormatException">The row has no key, or does not have exactly one of a value and the
+    /// deletion flag.</exception>
     internal static StagedRow Read(ReadOnlyMemory<byte> bytes)
     {
         ReadOnlyMemory<byte> key = default, value = default;

@@ -8,8 +8,11 @@ using ShardedKv.Engine.Store;
 
 namespace ShardedKv.Engine.HandOff;
 
-/// <summary>Brings copied rows into a generation that is not served yet. A part is taken when the copy is exactly where it was when the part was asked
-/// for. One entry brings or drops rows of a generation once: deleted ranges and writes of one batch have no order.</summary>
+/// <summary>Applies the commands that write copied rows into a generation that is not served yet, or delete them
+/// again.</summary>
+/// <remarks>A piece is accepted only if the copy's cursor is exactly the one for which the piece was requested. One log
+/// entry may write or delete a generation's rows only once, because the range deletions and the writes of one batch are
+/// unordered. The methods return null for success.</remarks>
 internal static class Staging
 {
     public static HandOffRefusal? Stage(Stage stage, GroupState state, ApplyScope scope)
@@ -77,7 +80,8 @@ internal static class Staging
         return null;
     }
 
-    /// <summary>The first rows of a shard whose move is only announced make its generation; what comes of it the next configuration says.</summary>
+    /// <summary>Creates the generation for the first rows of a shard whose move is only announced. The next
+    /// configuration decides whether that generation is kept.</summary>
     private static HandOffRefusal? Announced(Stage stage, GroupState state, out ShardGeneration? generation)
     {
         generation = null;
@@ -87,7 +91,8 @@ internal static class Staging
             return stage.Number > current.Number ? HandOffRefusal.NotReady : HandOffRefusal.Gone;
         }
 
-        if (current.Shards.FirstOrDefault(shard => shard.Shard == stage.Shard) is not { } assignment || assignment.Group == state.Group)
+        if (current.Shards.FirstOrDefault(shard => shard.Shard == stage.Shard) is not { } assignment
+            || assignment.Group == state.Group)
         {
             return HandOffRefusal.Malformed;
         }
@@ -98,7 +103,8 @@ internal static class Staging
         }
 
         generation = state.ShardGenerations.Add(
-            stage.Shard, new ShardRecord(ShardState.Staging, stage.Number, assignment.Range, default) { From = assignment.Group });
+            stage.Shard,
+            new ShardRecord(ShardState.Staging, stage.Number, assignment.Range, default) { From = assignment.Group });
         return null;
     }
 
@@ -108,7 +114,7 @@ internal static class Staging
         var answers = generation.Answers(scope);
         if (stage.SessionsFrom is { } from)
         {
-            // The source forgets its oldest sessions without a word in its log; the first that it has says which.
+            // The source drops its oldest sessions without logging that, so delete all before the oldest that it has.
             var first = StoreKeys.SessionPrefix(KeyspaceId.Default, generation.Shard, generation.Generation);
             var isEnd = from.Span.SequenceEqual(StoreKeys.SessionsEnd);
             var end = isEnd ? StoreKeys.AnswerPrefix(first) : StoreKeys.Join(prefix, from.Span);
@@ -143,7 +149,7 @@ internal static class Staging
                     answers.Delete(StoreKeys.SessionOf(key));
                     break;
 
-                // Copied: a slice would keep the whole entry alive.
+                // The value is copied, because a slice would keep the whole log entry in memory.
                 case { } value when expiring is not null:
                     expiring.Put(key, value.ToArray(), scope);
                     break;
@@ -160,5 +166,6 @@ internal static class Staging
         }
     }
 
+    /// <summary>Copies the cursor's key, so that the cursor does not keep the log entry in memory.</summary>
     private static CopyCursor Kept(CopyCursor cursor) => cursor with { After = cursor.After.ToArray() };
 }

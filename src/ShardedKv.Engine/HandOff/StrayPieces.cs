@@ -3,13 +3,13 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.HandOff;
 
-/// <summary>Pieces that were sent ahead and have overtaken an earlier one, or follow one that was lost. The source does
-/// not send them again until a question has timed out, so they are kept until their turn.</summary>
+/// <summary>Buffers pieces that arrive out of order, because they overtook an earlier piece or follow a lost one. The
+/// source does not resend them until a request has timed out, so they are kept until the copy reaches them.</summary>
 internal sealed class StrayPieces
 {
     private readonly List<Stray> pieces = [];
 
-    /// <param name="bytesMax">A piece is dropped if those that are kept take this much.</param>
+    /// <param name="bytesMax">The piece is dropped if the buffer already holds this many bytes.</param>
     public void Keep(HandOffMessage answer, CopyCursor? tip, long bytesMax)
     {
         var piece = (answer, tip?.Phase) switch
@@ -26,7 +26,7 @@ internal sealed class StrayPieces
         }
     }
 
-    /// <summary>Also drops the pieces that the copy has passed.</summary>
+    /// <summary>Removes the piece that begins at the tip, and drops the pieces that the copy has passed.</summary>
     /// <returns>Null if no piece begins at the tip.</returns>
     public HandOffMessage? TakeAt(CopyCursor? tip)
     {
@@ -37,7 +37,8 @@ internal sealed class StrayPieces
 
     private sealed record Stray(HandOffMessage Answer, LogIndex Since, ReadOnlyMemory<byte> After, long Bytes)
     {
-        /// <returns>Positive if it begins after the tip, zero if at the tip, and negative if it is of no use.</returns>
+        /// <returns>A positive number if the piece begins after the tip, zero if it begins at the tip, and a negative
+        /// number if it is useless.</returns>
         public int DistanceFrom(CopyCursor? tip) =>
             tip is not null && tip.Since == Since ? After.Span.SequenceCompareTo(tip.After.Span) : -1;
     }

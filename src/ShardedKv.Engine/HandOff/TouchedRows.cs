@@ -10,12 +10,15 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.HandOff;
 
-/// <summary>Which rows of a shard that is served some entries of its group's log may have changed; more is harmless, less would lose writes. Sessions
-/// that expire are not among them: those go from the oldest on, so the first that is left says which.</summary>
+/// <summary>Finds the rows of a served shard that some entries of its group's log may have changed.</summary>
+/// <remarks>Naming too many rows is harmless, but missing one would lose a write in a hand-off. Expired sessions are
+/// not included. They expire oldest first, so the oldest remaining session tells the target which ones to
+/// delete.</remarks>
 internal static class TouchedRows
 {
-    /// <returns>As <see cref="StagedRow.Key"/>, in their order.</returns>
-    public static SortedSet<byte[]> Of(IEnumerable<Entry> entries, ShardId shard, RoutingRange range, KeyHashing hashing)
+    /// <returns>The sorted keys, in the form of <see cref="StagedRow.Key"/>.</returns>
+    public static SortedSet<byte[]> Of(
+        IEnumerable<Entry> entries, ShardId shard, RoutingRange range, KeyHashing hashing)
     {
         var touched = new SortedSet<byte[]>(StoreKeyComparer.Instance);
         foreach (var entry in entries.Where(entry => entry.Kind == EntryKind.Normal))
@@ -33,7 +36,8 @@ internal static class TouchedRows
         return touched;
     }
 
-    /// <summary>All keys of a request are of the first one's shard, or it does nothing.</summary>
+    /// <summary>Adds all keys of a request without checking their shard. A request has no effect unless all its keys
+    /// are in the shard of the first.</summary>
     private static void AddKeys(in RequestView request, SortedSet<byte[]> touched)
     {
         foreach (var key in LoggedFootprint.KeysOf(request))
@@ -105,7 +109,7 @@ internal static class TouchedRows
             {
                 touched.Add(StoreKeys.ValueRowOf(key.Span));
 
-                // A lock that was only heard of lies in whichever shard has heard of it.
+                // Any shard that has heard of a lock may have a row for it, so the key's range is not checked.
                 touched.Add(StoreKeys.NamedLockRowOf(key.Span));
             }
         }

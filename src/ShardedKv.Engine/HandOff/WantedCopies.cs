@@ -5,13 +5,17 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.HandOff;
 
-/// <summary>The shards that a group fetches: what the configurations give to it, and what is announced to it. Of a shard that is to come several times only the first time:
-/// until it was here and is gone again nobody has it for the next.</summary>
+/// <summary>Computes which shards a group must fetch: those that configurations have assigned to it, and those that are
+/// announced to it.</summary>
+/// <remarks>If a shard is to arrive several times, only its earliest move counts. No group has the data for the next
+/// move until the shard has arrived here and left again.</remarks>
 internal static class WantedCopies
 {
-    /// <param name="announced">What g0 has announced and not published; null: nothing.</param>
-    /// <returns>By number and shard: who has it, and how far it is copied.</returns>
-    public static Dictionary<(ConfigNumber Number, ShardId Shard), (GroupId From, CopyCursor? Copy)> Of(HandOffView view, Configuration? announced)
+    /// <param name="announced">The configuration that the meta group has announced but not published, or null if there
+    /// is none.</param>
+    /// <returns>The source group and the cursor of each copy, by configuration number and shard.</returns>
+    public static Dictionary<(ConfigNumber Number, ShardId Shard), (GroupId From, CopyCursor? Copy)> Of(
+        HandOffView view, Configuration? announced)
     {
         var current = view.Configuration;
         var wanted = view.Staging.Where(staged => staged.Number <= current.Number)
@@ -24,11 +28,13 @@ internal static class WantedCopies
 
         var begun = view.Staging.Where(staged => staged.Number > current.Number).ToDictionary(staged => staged.Shard);
         var before = wanted.Keys.Select(key => key.Shard).ToHashSet();
-        foreach (var gained in ShardMoves.Between(current, announced, view.Group).Gained.Where(gained => !before.Contains(gained.Shard)))
+        foreach (var gained in ShardMoves.Between(current, announced, view.Group)
+            .Gained.Where(gained => !before.Contains(gained.Shard)))
         {
             if (current.Shards.FirstOrDefault(shard => shard.Shard == gained.Shard) is { } owned)
             {
-                wanted.Add((announced.Number, gained.Shard), (owned.Group, begun.GetValueOrDefault(gained.Shard)?.Copy));
+                wanted.Add(
+                    (announced.Number, gained.Shard), (owned.Group, begun.GetValueOrDefault(gained.Shard)?.Copy));
             }
         }
 

@@ -5,36 +5,36 @@ using ShardedKv.Engine.Recoveries;
 
 namespace ShardedKv.Engine.Histories;
 
-/// <summary>What one history is to another.</summary>
+/// <summary>The relation of one history to another.</summary>
 internal enum Kinship
 {
     Same,
 
-    /// <summary>It has replaced the other, by one recovery or several.</summary>
+    /// <summary>This history has replaced the other, through one or more recoveries.</summary>
     Successor,
 
-    /// <summary>A recovery has replaced it with the other.</summary>
+    /// <summary>The other history has replaced this one, through one or more recoveries.</summary>
     Predecessor,
 
     /// <summary>The two come from separate recoveries of one cluster, so neither has replaced the other.</summary>
     Sibling,
 
-    /// <summary>It was restored from a backup of the other.</summary>
+    /// <summary>This history was restored from a backup of the other.</summary>
     Copy,
 
-    /// <summary>The other was restored from a backup of it.</summary>
+    /// <summary>The other history was restored from a backup of this one.</summary>
     Source,
 
     Unrelated,
 }
 
-/// <summary>One line of writes. Founding a cluster begins a history, and so does each recovery from a lost majority.
-/// </summary>
-/// <remarks>It is made of what the meta group and the restore points have always recorded. So clusters and backups of
-/// earlier releases have a history too, and nothing here waits for a feature level.</remarks>
+/// <summary>Identifies one line of a cluster's writes, much like a timeline in PostgreSQL. Creating a cluster begins a
+/// history, and so does each recovery from a lost majority.</summary>
+/// <remarks>A history is derived from data that every release records in the meta group and in restore points. Clusters
+/// and backups of earlier releases therefore have one too, and nothing here depends on a feature level.</remarks>
 internal sealed record History(Guid Cluster)
 {
-    /// <summary>Stands for a recovery whose number was not kept. It matches every number.</summary>
+    /// <summary>The placeholder for a recovery whose number was not recorded. It matches every number.</summary>
     public const long UnknownRecovery = RecoveryRecord.UnknownNumber;
 
     private const int IdDigitsShown = 8;
@@ -42,13 +42,15 @@ internal sealed record History(Guid Cluster)
     /// <summary>The numbers of the recoveries that have led to this history, the oldest first.</summary>
     public ImmutableArray<long> Recoveries { get; init; } = [];
 
-    /// <summary>The cluster began with a restore. A restore into a cluster that has data does not count.</summary>
+    /// <summary>True if the cluster began with a restore. A restore into a cluster that has data does not
+    /// count.</summary>
     public bool IsRestored { get; init; }
 
     /// <summary>The clusters that it was restored from, directly or through others, as far as they are known.</summary>
     public ImmutableArray<Guid> Sources { get; init; } = [];
 
-    /// <summary>What operators read and type: the beginning of the cluster's ID, and the newest recovery.</summary>
+    /// <summary>Returns the name that operators read and type: the start of the cluster's ID, and the number of the
+    /// newest recovery.</summary>
     public string Name() =>
         Cluster.ToString("n")[..IdDigitsShown] + (Recoveries is [.., var newest] ? $"-{newest:x}" : "");
 
@@ -59,7 +61,8 @@ internal sealed record History(Guid Cluster)
         Sources = SourcesOf(state.Origin.Ancestors.Span),
     };
 
-    /// <summary>What this history is to another. No clock and no address has a say in that.</summary>
+    /// <summary>Returns the relation of this history to <paramref name="other"/>. It does not depend on clocks or
+    /// addresses.</summary>
     public Kinship To(History other)
     {
         if (Cluster != other.Cluster)
@@ -77,14 +80,17 @@ internal sealed record History(Guid Cluster)
             : Kinship.Same;
     }
 
-    /// <summary>An operator's choice holds against one recovery and its successors, and not against a later recovery
-    /// of the history that was kept.</summary>
-    /// <param name="rejected">The history against which an operator has chosen this one; null if there is none.</param>
+    /// <summary>Whether <paramref name="other"/> is a successor of this history that an operator has not rejected. A
+    /// rejection covers one recovery and its successors, but not a later recovery of the history that was
+    /// kept.</summary>
+    /// <param name="rejected">The history that an operator has rejected in favor of this one, or null if there is
+    /// none.</param>
     public bool IsReplacedBy(History other, History? rejected) => To(other) == Kinship.Predecessor
         && !(rejected is not null && To(rejected) == Kinship.Predecessor
             && rejected.To(other) is Kinship.Same or Kinship.Predecessor);
 
-    /// <summary>Each line is a cluster's ID, or a file's name in which one part is such an ID.</summary>
+    /// <summary>Parses the IDs of the source clusters. Each line is either a cluster's ID, or a path of which one
+    /// segment is such an ID.</summary>
     private static ImmutableArray<Guid> SourcesOf(ReadOnlySpan<byte> ancestors) => ancestors.IsEmpty ? [] :
     [
         .. Encoding.UTF8.GetString(ancestors).Split('\n', '/')

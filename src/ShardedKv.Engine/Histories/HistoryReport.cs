@@ -6,7 +6,7 @@ using ShardedKv.Engine.Formats;
 
 namespace ShardedKv.Engine.Histories;
 
-/// <summary>What a node says of its history, on whichever way it meets another.</summary>
+/// <summary>A node's description of its history, which it sends whenever it meets another node.</summary>
 internal sealed record HistoryReport(History History)
 {
     /// <summary>The sender's name and its address for clients. They are only for the operator, and may be empty.
@@ -16,37 +16,39 @@ internal sealed record HistoryReport(History History)
     /// <inheritdoc cref="Node"/>
     public string HttpAddress { get; init; } = "";
 
-    /// <summary>The sender's address for other nodes. Empty if it does not say.</summary>
+    /// <summary>The sender's address for other nodes, or empty if the sender does not report it.</summary>
     public string Address { get; init; } = "";
 
-    /// <summary>By the sender's clock, in milliseconds since 1970. Null if it does not say.</summary>
+    /// <summary>The sender's clock, in milliseconds since 1970, or null if the sender does not report it.</summary>
     public long? TimeOfDay { get; init; }
 
-    /// <summary>The sender's cluster serves, and is more than some leftover nodes.</summary>
+    /// <summary>True if the sender's cluster has a majority and serves, as opposed to being a few leftover
+    /// nodes.</summary>
     public bool HasMajority { get; init; }
 
-    /// <summary>When the history last acknowledged a write, in milliseconds since 1970; 0 if none is recorded. It is
-    /// shown to the operator, and decides nothing.</summary>
+    /// <summary>When the history last acknowledged a write, in milliseconds since 1970, or 0 if none is recorded. It is
+    /// only shown to the operator, and affects no decision.</summary>
     public long LastWriteAt { get; init; }
 
-    /// <summary>The sender has neither a state of the meta group nor a replica, so it fits every history of its
-    /// cluster.</summary>
+    /// <summary>True if the sender has neither a state of the meta group nor a replica, so that it is compatible with
+    /// every history of its cluster.</summary>
     public bool IsBlank { get; init; }
 
-    /// <summary>Null if the history has never had to choose between itself and another.</summary>
+    /// <summary>The choice that was made between this history and another, or null if none was ever needed.</summary>
     public HistoryChoice? Choice { get; init; }
 
-    /// <summary>The node that the sender's history has under the receiver's name; null if it has none.</summary>
+    /// <summary>The node that is registered under the receiver's name in the sender's history, or null if there is
+    /// none.</summary>
     /// <remarks>The address counts too, because a recovery may have run on a copy of the receiver's data directory.
     /// </remarks>
     public NameClaim? Member { get; init; }
 
-    /// <summary>It answers a hello, and is not answered in turn.</summary>
+    /// <summary>True if the report answers a hello, and must not be answered itself.</summary>
     public bool IsAnswer { get; init; }
 
     public bool IsStopped => Choice is { IsStopped: true };
 
-    /// <exception cref="ArgumentException">The bytes are no report.</exception>
+    /// <exception cref="ArgumentException">The bytes are not a valid report.</exception>
     /// <returns>Null if there are no bytes.</returns>
     public static HistoryReport? Decode(ReadOnlySpan<byte> bytes)
     {
@@ -60,7 +62,7 @@ internal sealed record HistoryReport(History History)
         }
     }
 
-    /// <summary>What a state of the meta group says of its history to one node.</summary>
+    /// <summary>Builds the report that a state of the meta group implies for one receiving node.</summary>
     public static HistoryReport Of(MetaState state, NodeName receiver) =>
         new(History.Of(state)) { Member = MemberOf(state, receiver) };
 
@@ -123,12 +125,13 @@ internal sealed record HistoryReport(History History)
     };
 }
 
-/// <summary>Whether a history has stopped for another, or goes on in spite of it.</summary>
-/// <param name="Other">Without a choice of its own.</param>
-/// <param name="IsAutomatic">The rules have decided, and not an operator.</param>
+/// <summary>Records that a history has stopped in favor of another, or continues in spite of it.</summary>
+/// <param name="Other">The other history's report, with its own choice removed.</param>
+/// <param name="IsAutomatic">True if <see cref="HistoryRules"/> made the choice, and false if an operator did.</param>
 /// <param name="Number">Of two choices by operators, the one with the higher number is the later.</param>
 internal sealed record HistoryChoice(HistoryReport Other, bool IsStopped, bool IsAutomatic, long Number)
 {
-    /// <summary>The history against which an operator has chosen this one; null if this one has stopped.</summary>
+    /// <summary>The history that an operator has rejected in favor of this one, or null if this one has
+    /// stopped.</summary>
     public History? Rejected => IsStopped ? null : Other.History;
 }

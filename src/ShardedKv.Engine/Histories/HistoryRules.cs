@@ -5,65 +5,72 @@ using ShardedKv.Engine.Bootstrap;
 
 namespace ShardedKv.Engine.Histories;
 
-/// <summary>A node has heard of a history, by a link, a call, discovery, Akka.Cluster or a state of the meta group.
-/// The ways differ only in the evidence that they give.</summary>
+/// <summary>Describes how a node learned of a history: through a link, a bootstrap call, discovery, Akka.Cluster or a
+/// state of the meta group. These sources differ only in the evidence that they provide.</summary>
 internal sealed record Meeting(HistoryReport Other)
 {
-    /// <summary>The other was found where this node expects its own cluster, or has looked for a member here.</summary>
+    /// <summary>True if the other history was found where this node expects its own cluster, or if it expected one of
+    /// its own members at this node.</summary>
     public bool IsInOwnPlace { get; init; }
 
-    /// <summary>The other is the older one, whatever the clocks say.</summary>
+    /// <summary>True if the other history is known to be the older one, whatever the clocks say.</summary>
     public bool IsKnownOlder { get; init; }
 
-    /// <summary>The report was made for this node, so its <see cref="HistoryReport.Member"/> means something.</summary>
+    /// <summary>True if the report was made for this node, so that its <see cref="HistoryReport.Member"/> is
+    /// meaningful.</summary>
     public bool IsPersonal { get; init; }
 
-    /// <summary>Unrelated stores may well meet in this way, so that is not worth a warning.</summary>
+    /// <summary>True if unrelated stores can normally meet like this, so that no warning is needed.</summary>
     public bool MayBeIntended { get; init; }
 
-    /// <summary>The data directory of the node that has spoken; null if it is not known.</summary>
+    /// <summary>The incarnation of the reporting node's data directory, or null if it is unknown.</summary>
     public IncarnationId? Peer { get; init; }
 }
 
-/// <summary>How much two nodes may tell each other, in ascending order.</summary>
+/// <summary>How much two nodes may communicate, in ascending order.</summary>
 internal enum Contact
 {
     None,
 
-    /// <summary>No replica hears the other node, and no request passes.</summary>
+    /// <summary>Only status is exchanged. No Raft messages and no requests pass.</summary>
     StatusOnly,
 
     Full,
 }
 
-/// <summary>The only place that decides what follows when two histories meet.</summary>
+/// <summary>Decides what happens when two histories meet: whether this node must stop, and how much the two nodes may
+/// communicate. No other code makes these decisions.</summary>
 internal static class HistoryRules
 {
-    /// <summary>A history stops for another in two cases, unless an operator has chosen to keep it.</summary>
+    /// <summary>Whether this node must stop in favor of the other history. It must if a recovery has replaced its
+    /// history without naming it as a survivor, or if its cluster was created by accident beside an older one. An
+    /// operator's choice to keep its history overrides both.</summary>
     public static bool MustStop(HistoryReport own, NodeRecord self, Meeting meeting) => KinshipOf(own, meeting.Other)
         switch
     {
         _ when meeting.Other.IsStopped => false,
 
-        // A list of the lost nodes could only be incomplete. So a node goes on only if it is named as a survivor.
+        // A list of the lost nodes could be incomplete, so a node continues only if it is named as a survivor.
         Kinship.Predecessor => meeting.IsPersonal && !meeting.Other.Names(self)
             && own.History.IsReplacedBy(meeting.Other.History, own.Choice?.Rejected),
         Kinship.Unrelated => own.Choice is null && IsAccident(own, meeting),
         _ => false,
     };
 
-    /// <summary>The nodes of a stopped history still run their replicas among themselves, so that each applies its log,
-    /// and its data can be saved whole.</summary>
-    /// <param name="own">As it is said to the peer.</param>
-    /// <param name="theirs">Null from a client, an empty node or an earlier release.</param>
-    /// <param name="cluster">The peer's; null if it has none.</param>
+    /// <summary>Decides how much this node may communicate with a peer. The nodes of a stopped history still replicate
+    /// among themselves, so that each applies its log and its data can be saved completely.</summary>
+    /// <param name="own">This node's report, as it is sent to the peer.</param>
+    /// <param name="theirs">The peer's report, or null if the peer is a client, an empty node or an earlier
+    /// release.</param>
+    /// <param name="cluster">The peer's cluster, or null if it has none.</param>
     public static Contact ContactWith(
         HistoryReport own, NodeRecord self, HistoryReport? theirs, IncarnationId peer, ClusterId? cluster)
     {
         if (theirs is null)
         {
-            // An earlier release learns from its link that its cluster has yielded, but would take a node that a
-            // recovery has given up for one that still runs.
+            // A peer of an earlier release learns through the link that its cluster has yielded to an older one. But it
+            // would mistake a node that a recovery has declared lost for one that still runs, so such a node must not
+            // connect.
             return cluster is { } other && other.Value != own.History.Cluster ? Contact.None
                 : own.Choice is not { IsStopped: true } choice ? Contact.Full
                 : choice.Other.History.Cluster != own.History.Cluster ? Contact.StatusOnly
@@ -85,7 +92,8 @@ internal static class HistoryRules
             ? Kinship.Same
             : own.History.To(other.History);
 
-    /// <summary>Empty nodes have founded this cluster a moment ago, because they did not find the other.</summary>
+    /// <summary>Whether empty nodes created this cluster a moment ago, only because they did not find the other, older
+    /// one.</summary>
     private static bool IsAccident(HistoryReport own, Meeting meeting)
     {
         var (cluster, other) = (new ClusterId(own.History.Cluster), meeting.Other);

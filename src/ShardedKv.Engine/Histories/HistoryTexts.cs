@@ -4,8 +4,8 @@ using ShardedKv.Core.Health;
 
 namespace ShardedKv.Engine.Histories;
 
-/// <summary>Tells an operator of two histories. It gives the facts and the commands, and never advises which to keep,
-/// because either may have writes that the other lacks.</summary>
+/// <summary>Builds the messages that tell an operator about two conflicting histories. They give the facts and the
+/// commands, but never advise which history to keep, because each may have writes that the other lacks.</summary>
 internal static class HistoryTexts
 {
     private const string Save = "`skv backup --as-is` on each node saves what it has";
@@ -86,14 +86,14 @@ internal static class HistoryTexts
             : DateTimeOffset.FromUnixTimeMilliseconds(report.LastWriteAt)
                 .ToString("'last recorded write' yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
 
-    /// <summary>Each history obeys only an operator who may operate it, so the command names a node of each. The one
-    /// that is to stop comes first, so that the two never serve at the same time.</summary>
+    /// <summary>Builds the <c>skv keep</c> command. It names a node of each history, because each obeys only its own
+    /// operators. The history that is to stop comes first, so that the two never serve at the same time.</summary>
     private static string Command(HistoryReport kept, HistoryReport own, HistoryReport other) =>
         $"`skv keep {kept.History.Name()} --address "
         + $"{AddressOf(ReferenceEquals(kept, own) ? other : own)},{AddressOf(kept)}`";
 
-    /// <summary>The address comes from another cluster and goes into a command, so only a plain one is repeated.
-    /// </summary>
+    /// <summary>Returns the node's HTTP address, or a placeholder if that is missing or has unusual characters. The
+    /// address may come from another cluster, and the operator will paste it into a shell.</summary>
     private static string AddressOf(HistoryReport report) => report.HttpAddress.Length > 0
         && report.HttpAddress.All(letter => char.IsAsciiLetterOrDigit(letter) || ".:/-_[]".Contains(letter))
         ? report.HttpAddress

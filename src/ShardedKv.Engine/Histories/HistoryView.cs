@@ -3,13 +3,13 @@ using ShardedKv.Core.Meta;
 
 namespace ShardedKv.Engine.Histories;
 
-/// <summary>What a node's links need to know of its history, at one moment.</summary>
+/// <summary>An immutable snapshot of what a node's links need to know about its history.</summary>
 /// <param name="Own">Null while the node belongs to no cluster.</param>
-/// <param name="State">The state of the meta group that <paramref name="Own"/> was made of; null if there is none.
-/// </param>
+/// <param name="State">The state of the meta group from which <paramref name="Own"/> was derived, or null if there is
+/// none.</param>
 internal sealed record HistoryView(NodeRecord Self, HistoryReport? Own, MetaState? State)
 {
-    /// <summary>What this node says to another; null if it has no history.</summary>
+    /// <summary>Returns the report to send to a peer, or null if this node has no history.</summary>
     public HistoryReport? ReportTo(NodeName peer) =>
         Own is null ? null : Own with { Member = HistoryReport.MemberOf(State, peer) };
 

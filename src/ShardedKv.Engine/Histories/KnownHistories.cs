@@ -4,20 +4,29 @@ using ShardedKv.Core.Meta;
 
 namespace ShardedKv.Engine.Histories;
 
-/// <summary>What a node knows of its history when it starts, from its data directory.</summary>
-/// <param name="Saved">The report that it has saved last; null if there is none.</param>
-/// <param name="HasReplicas">It has data, even if it has saved no state of the meta group.</param>
+/// <summary>The facts about its history that a node reads from its data directory when it starts.</summary>
+/// <param name="Saved">The report that the node saved last, or null if there is none.</param>
+/// <param name="HasReplicas">True if the node has replicas, even if it has saved no state of the meta group.</param>
 internal sealed record HistoryStart(HistoryReport? Saved, bool HasReplicas);
 
-/// <summary>A node's own history, the others that it has met, and whether it has stopped for one of them.</summary>
-/// <remarks>Pure. It belongs to the node's <see cref="Bootstrap.ClusterEntry"/>, and has that object's thread.</remarks>
+/// <summary>Tracks a node's own history, the other histories that it has met, and whether it has stopped serving in
+/// favor of one of them.</summary>
+/// <remarks>
+/// <para>The class does no I/O. It belongs to the node's <see cref="Bootstrap.ClusterEntry"/>, and must be called on
+/// that object's thread. Until <see cref="Enter"/> has been called, the node has no history and accepts every other. A
+/// state of the node's cluster is passed to <see cref="Meet(MetaState)"/> first, and to <see cref="Follow"/> only if it
+/// is accepted.</para>
+/// <para>The node stops only if <see cref="HistoryRules"/> requires it or an operator chooses so. A stop by the rules
+/// is lifted if a recovery names the node as a survivor, and an operator can lift any stop.</para>
+/// </remarks>
 /// <param name="directory">The data directory's path, for the operator.</param>
-/// <param name="say">Takes what the node is to log and to save.</param>
+/// <param name="say">Receives the effects, which tell the node what to log and to save.</param>
 internal sealed class KnownHistories(NodeRecord self, string directory, HistoryStart start, Action<HistoryEffect> say)
 {
     private const int OthersMax = 8;
 
-    /// <summary>Discovery looks once a minute, and so meets another history again within this time.</summary>
+    /// <summary>Another history is forgotten if it is not met again within this time. Discovery runs once a minute, so
+    /// it meets a history that still exists sooner than that.</summary>
     private const long ForgetAfterMilliseconds = 150_000;
 
     private readonly List<(Meeting Meeting, long At)> _others = [];
@@ -28,7 +37,7 @@ internal sealed class KnownHistories(NodeRecord self, string directory, HistoryS
     private bool _hasPast = start.HasReplicas;
     private long _lastWriteAt = start.Saved?.LastWriteAt ?? 0;
 
-    // A recovery has named this node as a survivor, and its state is still to come.
+    // True if a recovery has named this node as a survivor, and the recovered state has not arrived yet.
     private bool _isSurvivor;
 
     public HistoryChoice? Choice { get; private set; } = start.Saved?.Choice;
@@ -46,22 +55,23 @@ internal sealed class KnownHistories(NodeRecord self, string directory, HistoryS
         Choice = Choice,
     };
 
-    /// <summary>For other threads, because it never changes.</summary>
+    /// <summary>An immutable snapshot that other threads may use.</summary>
     public HistoryView View => new(self, Own, _state);
 
     public bool IsStopped => Choice is { IsStopped: true };
 
-    /// <summary>Why the node serves nothing; null if it has not stopped.</summary>
+    /// <summary>Why the node has stopped serving, or null if it has not.</summary>
     public string? StopReason => IsStopped && Own is { } own ? HistoryTexts.StopReason(own, directory) : null;
 
-    /// <summary>What the operator should know of another history; null if none is around.</summary>
+    /// <summary>The health finding about a stop or another history, or null if there is nothing to report.</summary>
     public HealthFinding? Finding => Own is not { } own ? null
         : IsStopped ? HistoryTexts.OfStop(own)
         : _others.OrderBy(other => other.Meeting.Other.IsStopped).Select(other => other.Meeting).FirstOrDefault()
             is { } meeting ? HistoryTexts.OfMeeting(own, meeting.Other)
         : null;
 
-    /// <summary>Why a read-only node that reaches no voter must not count as ready; null if it may.</summary>
+    /// <summary>Explains that a restored cluster has replaced this node's voters, or is null if none has. A read-only
+    /// node that reaches no voter must not count as ready while this is set.</summary>
     public string? Displacement => Own is { } own
         && _others.Where(one => one.Meeting.IsInOwnPlace).Select(one => one.Meeting.Other).FirstOrDefault(
             other => other is { History.IsRestored: true, IsStopped: false }
@@ -69,11 +79,13 @@ internal sealed class KnownHistories(NodeRecord self, string directory, HistoryS
         ? HistoryTexts.Displacement(own, restored)
         : null;
 
-    /// <summary>The node belongs to this cluster. A node without a saved state has followed no recovery.</summary>
+    /// <summary>Records that the node belongs to this cluster. Without a saved state of the meta group, its history has
+    /// no recoveries.</summary>
     public void Enter(ClusterId cluster) =>
         _history = _state?.Cluster == cluster ? History.Of(_state) : new History(cluster.Value);
 
-    /// <summary>The node follows this state, or has saved it in an earlier run.</summary>
+    /// <summary>Updates the node's history from a state of the meta group that it has adopted, or that it saved in an
+    /// earlier run.</summary>
     public void Follow(MetaState state)
     {
         _state = state;
@@ -86,22 +98,24 @@ internal sealed class KnownHistories(NodeRecord self, string directory, HistoryS
 
     /// <summary>Call about once a second.</summary>
     /// <param name="now">Milliseconds since 1970.</param>
-    /// <param name="writtenAt">When a replica here last acknowledged a write; 0 if none has.</param>
+    /// <param name="writtenAt">When a replica on this node last acknowledged a write, or 0 if none has.</param>
     public void Tick(long now, bool hasMajority, long writtenAt)
     {
         (_now, _hasMajority, _lastWriteAt) = (now, hasMajority, Math.Max(_lastWriteAt, writtenAt));
         _others.RemoveAll(other => now - other.At > ForgetAfterMilliseconds);
     }
 
-    /// <summary>A state of this node's cluster has come.</summary>
-    /// <returns>Whether the node may follow it.</returns>
+    /// <summary>Checks the history of a newly received state of this node's cluster.</summary>
+    /// <returns>Whether the node may adopt the state.</returns>
     public bool Meet(MetaState state)
     {
         _hasPast |= state.Recovery?.Bars(self.Name, self.Incarnation) == true;
         return Meet(new Meeting(HistoryReport.Of(state, self.Name)) { IsPersonal = true });
     }
 
-    /// <returns>Whether the other is this node's own history, or one that has named it as a survivor.</returns>
+    /// <summary>Handles a report on a history, which may stop this node or warn the operator.</summary>
+    /// <returns>True if the other history is this node's own, or has named this node as a survivor and the node is not
+    /// stopped. Also true while the node has no history.</returns>
     public bool Meet(Meeting meeting)
     {
         if (Own is not { } own)
@@ -118,7 +132,7 @@ internal sealed class KnownHistories(NodeRecord self, string directory, HistoryS
 
         if (kinship == Kinship.Predecessor && meeting.IsPersonal && other.Names(self))
         {
-            // A lost node may have told it to stop before the recovery's own word arrived.
+            // A report from a lost node may have stopped this node before the recovery's own report arrived.
             _isSurvivor = true;
             Choose(Choice is { IsAutomatic: true } ? null : Choice);
             return !IsStopped;
@@ -135,7 +149,7 @@ internal sealed class KnownHistories(NodeRecord self, string directory, HistoryS
 
         var isNotable = kinship switch
         {
-            // Only a link says whether the node of the older history is a survivor, which is about to catch up.
+            // Only a link shows whether a node of the older history is a survivor that is about to catch up.
             Kinship.Predecessor => meeting.IsPersonal,
             Kinship.Successor => meeting.Peer is { } peer && (other.IsStopped || !HasNode(peer, other.Address)),
             Kinship.Unrelated => !meeting.MayBeIntended,
@@ -149,8 +163,8 @@ internal sealed class KnownHistories(NodeRecord self, string directory, HistoryS
         return false;
     }
 
-    /// <summary>An operator has chosen the history that is to go on.</summary>
-    /// <returns>Why that cannot be done; null if it is done.</returns>
+    /// <summary>Applies an operator's choice of the history that is to continue.</summary>
+    /// <returns>Null if the choice was accepted, and otherwise the reason why it was not.</returns>
     public string? Keep(string name)
     {
         if (Own is not { } own)
@@ -162,7 +176,8 @@ internal sealed class KnownHistories(NodeRecord self, string directory, HistoryS
             [.. Choice is null ? [] : new[] { Choice.Other }, .. _others.Select(other => other.Meeting.Other)];
         var isOwn = IsNamed(own);
 
-        // A choice is made against one history. Only a recovery of this one could stop it later, so that goes first.
+        // A choice rejects exactly one history. Only a recovery of this history could stop it later, so such a recovery
+        // is rejected in preference to any other.
         var other = !isOwn ? others.Find(IsNamed)
             : IsStopped ? Choice!.Other
             : others.OrderBy(one => own.History.To(one.History) == Kinship.Predecessor).LastOrDefault();
@@ -183,11 +198,12 @@ internal sealed class KnownHistories(NodeRecord self, string directory, HistoryS
     private static HistoryReport Plain(HistoryReport report) =>
         report with { Choice = null, Member = null, IsAnswer = false };
 
-    /// <summary>An operator's choice holds for the whole history. A peer's own stop is only news, which this node
-    /// judges by the same rules, so that one mistaken node cannot stop the others.</summary>
+    /// <summary>Handles a report from a peer of the same history. An operator's choice holds for the whole history, and
+    /// is adopted. A peer's automatic stop is checked against the rules again, so that one mistaken node cannot stop
+    /// the others.</summary>
     private void HearPeer(HistoryReport peer)
     {
-        // The node may have been of another history, and have joined this one since with an empty data directory.
+        // The peer may have belonged to another history, and have since joined this one with an empty data directory.
         _others.RemoveAll(known => peer.HttpAddress.Length > 0 && known.Meeting.Other.HttpAddress == peer.HttpAddress);
         var isCertain = !peer.IsBlank && !Own!.IsBlank;
         _lastWriteAt = Math.Max(_lastWriteAt, isCertain ? peer.LastWriteAt : 0);

@@ -3,9 +3,10 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Integrity;
 
-/// <summary>After which entries a replica notes its state's hashes, so that those of a group's replicas meet at the same index without a
-/// word between them: after each that is the first of ten seconds of log time, and after the last before the group fell silent.</summary>
-/// <param name="at">The store's log time, from which the first entry is judged.</param>
+/// <summary>Decides after which log entries a replica takes a checkpoint of its state's hashes.</summary>
+/// <remarks>A checkpoint follows the first entry of each ten-second period of log time, and the last entry before the
+/// group became idle. The replicas of a group therefore choose the same indexes without communicating.</remarks>
+/// <param name="at">The store's log time before the first entry that is passed to <see cref="Applied"/>.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CheckpointSchedule(LogTime at, MonotonicTime start)
 {
@@ -15,8 +16,8 @@ public sealed class CheckpointSchedule(LogTime at, MonotonicTime start)
     private bool noted;
     private MonotonicTime last = start;
 
-    /// <summary>An entry was applied.</summary>
-    /// <returns>True: the state after it is to be noted.</returns>
+    /// <summary>Call after each applied entry.</summary>
+    /// <returns>True if the replica should take a checkpoint now.</returns>
     public bool Applied(LogTime logTime, MonotonicTime now)
     {
         noted = PeriodOf(logTime) > period;
@@ -25,7 +26,8 @@ public sealed class CheckpointSchedule(LogTime at, MonotonicTime start)
         return noted;
     }
 
-    /// <returns>True, once: nothing was applied for an interval, and the state is to be noted as it is.</returns>
+    /// <returns>True if no entry was applied for an interval and the current state has no checkpoint. The replica
+    /// should then take one, because the next call returns false.</returns>
     public bool IsSilent(MonotonicTime now)
     {
         if (noted || now.Milliseconds - last.Milliseconds < (long)Interval.TotalMilliseconds)
@@ -37,7 +39,8 @@ public sealed class CheckpointSchedule(LogTime at, MonotonicTime start)
         return true;
     }
 
-    /// <summary>When to ask <see cref="IsSilent"/> again; null: after the next entry.</summary>
+    /// <summary>Returns how long to wait before calling <see cref="IsSilent"/>, or null if that is not needed until
+    /// after the next entry.</summary>
     public TimeSpan? SilentIn(MonotonicTime now) =>
         noted ? null : Interval - TimeSpan.FromMilliseconds(now.Milliseconds - last.Milliseconds);
 

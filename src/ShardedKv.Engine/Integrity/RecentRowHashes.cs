@@ -4,22 +4,24 @@ using ShardedKv.Core.Store;
 
 namespace ShardedKv.Engine.Integrity;
 
-/// <summary>The hashes of rows that were written lately, where reading the row back would cost much: large rows, and
-/// the records and sessions that every entry rewrites. Taking a row out of a sum needs no more than this.</summary>
-/// <remarks>If such a row is altered beside the log, a scan shows that until the row is overwritten.</remarks>
+/// <summary>Caches the hashes of recently written rows that would be costly to read back: large rows, and the records
+/// and sessions that every entry rewrites. The hash is enough to subtract a replaced row from its section's
+/// sum.</summary>
+/// <remarks>If such a row is corrupted in the store, a scan detects that only until the row is overwritten.</remarks>
 internal sealed class RecentRowHashes
 {
     private const int LargeRowBytesMin = 16 * 1024;
 
-    /// <summary>Of each half: the older one is let go when the newer is full.</summary>
+    /// <summary>The capacity of each of the two dictionaries. The older one is discarded when the newer one is
+    /// full.</summary>
     private const int RowsMax = 512;
 
     private Dictionary<byte[], KnownRow> newer = new(StoreKeyComparer.Instance);
     private Dictionary<byte[], KnownRow> older = new(StoreKeyComparer.Instance);
 
-    /// <summary>Notes a write.</summary>
+    /// <summary>Records a write, and returns what is cached about the row that it replaces.</summary>
     /// <param name="row">Null if the key is deleted.</param>
-    /// <returns>The row that it replaces; null if that is not known.</returns>
+    /// <returns>The replaced row, or null if it is not cached.</returns>
     public KnownRow? Exchange(byte[] key, KnownRow? row)
     {
         var isKept = row is { Bytes: var bytes } && (bytes >= LargeRowBytesMin || StoreKeys.IsRewrittenOften(key));
@@ -46,7 +48,7 @@ internal sealed class RecentRowHashes
         return isKnown ? before : null;
     }
 
-    /// <summary>Ranges were deleted without their rows being read.</summary>
+    /// <summary>Empties the cache. Call it when a range is deleted without its rows being read.</summary>
     public void Clear()
     {
         newer.Clear();
@@ -54,4 +56,5 @@ internal sealed class RecentRowHashes
     }
 }
 
+/// <summary>The hash of a row, and the length of its value in bytes.</summary>
 internal readonly record struct KnownRow(ulong Hash, int Bytes);

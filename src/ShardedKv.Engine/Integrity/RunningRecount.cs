@@ -4,11 +4,16 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Integrity;
 
-/// <summary>Adds up a store's rows again, range by range in key order, while entries go on being applied: what an entry changes in a range that was
-/// begun is added like a row. So each range needs a snapshot only for as long as it is read, and the sum at the end is that of the store
-/// as it is then.</summary>
-/// <remarks>The applying thread's. Who reads a range holds a snapshot that was taken right after <see cref="ExtendTo"/>, before the next entry.
-/// Rejected: one snapshot for the whole store, which would pin its WAL for as long as a slow pass takes.</remarks>
+/// <summary>Recomputes a store's hashes from its rows while log entries continue to be applied.</summary>
+/// <remarks>
+/// <para>The rows are read range by range, in key order. When an entry changes a row in a range that has been begun,
+/// the difference is added to the sum. Each range therefore needs a snapshot only while it is read, and the final sum
+/// is that of the store as it is at the end. One snapshot for the whole store was rejected, because it would pin the
+/// write-ahead log for the whole of a slow pass.</para>
+/// <para>Only the thread that applies entries may call this class. For each range, call <see cref="ExtendTo"/>, take a
+/// snapshot before the next entry is applied, and add the range's rows from that snapshot. Call <see cref="Differing"/>
+/// after the last range.</para>
+/// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RunningRecount
 {
@@ -19,14 +24,15 @@ public sealed class RunningRecount
 
     internal RunningRecount(StateHashes hashes) => this.hashes = hashes;
 
-    /// <summary>The rows from the end before (at first the first key) to this one are added next, as the store has them now.</summary>
+    /// <summary>Begins the next range, which runs from the end of the previous one (or from the first key) to
+    /// <paramref name="newEnd"/>. Its rows must be read as the store has them now.</summary>
     public void ExtendTo(byte[] newEnd)
     {
         Invariant.Holds(newEnd.AsSpan().SequenceCompareTo(end) > 0, "a recount proceeds in key order");
         end = newEnd;
     }
 
-    /// <summary>The rows of the range that was begun last.</summary>
+    /// <summary>Adds the rows of the range that was begun last.</summary>
     public void Add(StateHashes.Recount range)
     {
         foreach (var (section, sum) in range.Hashes)
@@ -35,8 +41,8 @@ public sealed class RunningRecount
         }
     }
 
-    /// <summary>Ends the recount, once all is added.</summary>
-    /// <returns>The sections whose rows are not what the hashes kept say.</returns>
+    /// <summary>Ends the recount. Call it after the last range has been added.</summary>
+    /// <returns>The sections whose rows do not match their maintained hashes.</returns>
     public ImmutableArray<StateSection> Differing()
     {
         Invariant.Holds(
@@ -45,7 +51,8 @@ public sealed class RunningRecount
         return
         [
             .. hashes.Sections.Union(counted.Keys)
-                .Where(section => !emptied.Contains(section) && counted.GetValueOrDefault(section) != hashes.Of(section))
+                .Where(
+                    section => !emptied.Contains(section) && counted.GetValueOrDefault(section) != hashes.Of(section))
                 .Order(StateSection.Order),
         ];
     }
@@ -58,7 +65,8 @@ public sealed class RunningRecount
         }
     }
 
-    // The reader of a range may still add rows that are gone since: such a section is left to the next recount.
+    // The reader of a range may still add rows that have since been deleted, so the section is skipped until the next
+    // recount.
     internal void Emptied(StateSection section) => emptied.Add(section);
 
     private void Add(StateSection section, ulong sum) => counted[section] = counted.GetValueOrDefault(section) + sum;

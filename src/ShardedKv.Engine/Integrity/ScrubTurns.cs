@@ -2,16 +2,17 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Integrity;
 
-/// <summary>Whose store a node scrubs next, and when: one at a time, who waits longest first. Pure.</summary>
-/// <param name="interval">Between the beginnings of two passes over one store, at least.</param>
+/// <summary>Schedules the scrubs of a node's stores. One store is scrubbed at a time, and the one that has been due
+/// longest goes first. The class does no I/O.</summary>
+/// <param name="interval">The minimum time between the starts of two scrubs of the same store.</param>
 internal sealed class ScrubTurns(TimeSpan interval)
 {
     private readonly long _interval = (long)interval.TotalMilliseconds;
     private readonly Dictionary<GroupId, long> _dueAt = [];
     private GroupId? _current;
 
-    /// <param name="running">The groups whose replicas here have a store to scrub.</param>
-    /// <returns>Who begins now; null: a pass is under way, or none is due.</returns>
+    /// <param name="running">The groups whose replicas on this node have a store to scrub.</param>
+    /// <returns>The group whose scrub starts now, or null if a scrub is running or none is due.</returns>
     public GroupId? Next(IEnumerable<GroupId> running, MonotonicTime now)
     {
         if (_current is not null)
@@ -19,7 +20,8 @@ internal sealed class ScrubTurns(TimeSpan interval)
             return null;
         }
 
-        foreach (var group in running.OrderBy(DueAt).ThenBy(group => group).Take(1).Where(group => DueAt(group) <= now.Milliseconds))
+        foreach (var group in running.OrderBy(DueAt).ThenBy(group => group).Take(1)
+            .Where(group => DueAt(group) <= now.Milliseconds))
         {
             _dueAt[group] = now.Milliseconds + _interval;
             _current = group;
@@ -28,8 +30,10 @@ internal sealed class ScrubTurns(TimeSpan interval)
         return _current;
     }
 
-    /// <summary>Passes over a group that is not being scrubbed.</summary>
-    /// <param name="isComplete">False: the store went away under the pass. What is in its place is due at once, behind those that wait already.</param>
+    /// <summary>Records that a scrub has ended. The call is ignored unless the group is the one being
+    /// scrubbed.</summary>
+    /// <param name="isComplete">False if the store was closed or replaced during the scrub. The group is then due again
+    /// at once, after those that are already waiting.</param>
     public void Ended(GroupId group, bool isComplete, MonotonicTime now)
     {
         if (_current != group)

@@ -2,18 +2,23 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Integrity;
 
-/// <summary>Holds a replica's checkpoints against those that the other members of its group report. One caller.</summary>
+/// <summary>Compares one replica's checkpoints with those that the other members of its group report, to detect
+/// diverged state.</summary>
+/// <remarks>Only checkpoints at the same log index are compared. A state counts as correct only if a majority of the
+/// voters report it. The class is not thread-safe.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StateComparison(ReplicaId self)
 {
-    /// <summary>Checkpoints that are kept of each replica; the oldest goes first. Those of ten seconds each reach back over a minute.</summary>
+    /// <summary>The number of checkpoints that are kept for each replica; the oldest is dropped first. At one every ten
+    /// seconds, they cover more than a minute.</summary>
     public const int CheckpointsMax = 8;
 
-    // By index, then by replica. A report may come before this replica is there itself.
+    // The checkpoints by index and replica. A report may arrive before this replica has reached its index.
     private readonly SortedDictionary<LogIndex, Dictionary<ReplicaId, StateCheckpoint>> reports = [];
 
-    /// <param name="replica">This one, or another member.</param>
-    /// <returns>Null while nothing can be said yet, and while all that is known is equal.</returns>
+    /// <summary>Records a checkpoint, and compares all checkpoints at its index.</summary>
+    /// <param name="replica">This replica or another member. Reports from non-members are ignored.</param>
+    /// <returns>Null if all known checkpoints at that index are equal, or if there are too few to decide.</returns>
     public StateVerdict? Add(ReplicaId replica, StateCheckpoint checkpoint, Membership members)
     {
         if (!members.Members.Contains(replica) && replica != self)
@@ -45,7 +50,8 @@ public sealed class StateComparison(ReplicaId self)
             return null;
         }
 
-        var agreed = states.Find(state => 2 * state.Count(report => members.Voters.Contains(report.Key)) > members.Voters.Length);
+        var agreed = states.Find(
+            state => 2 * state.Count(report => members.Voters.Contains(report.Key)) > members.Voters.Length);
         if (agreed is null)
         {
             return there.Keys.Count(members.Voters.Contains) == members.Voters.Length
@@ -54,8 +60,10 @@ public sealed class StateComparison(ReplicaId self)
         }
 
         return agreed.Key == own
-            ? new StateVerdict.OthersDiffer(at, [.. there.Where(report => report.Value != own).Select(report => report.Key).Order()])
-            : new StateVerdict.SelfDiffers(at, [.. agreed.Select(report => report.Key).Order()], own.DiffersIn(agreed.Key));
+            ? new StateVerdict.OthersDiffer(
+                at, [.. there.Where(report => report.Value != own).Select(report => report.Key).Order()])
+            : new StateVerdict.SelfDiffers(
+                at, [.. agreed.Select(report => report.Key).Order()], own.DiffersIn(agreed.Key));
     }
 
     private void Forget(ReplicaId replica)

@@ -4,19 +4,22 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Integrity;
 
-/// <summary>A node's part of comparing states: which nodes are told what its replicas noted, when and how often, and what is made of their word. Pure. One caller.</summary>
+/// <summary>Runs the state comparisons of all replicas on one node. It decides when their checkpoints are sent to which
+/// nodes, and passes the other nodes' checkpoints to each group's <see cref="StateComparison"/>.</summary>
+/// <remarks>The class does no I/O and is not thread-safe. The node's <c>ComparisonWork</c> owns it.</remarks>
 internal sealed class StateComparisons
 {
-    /// <summary>A message may be lost, and the note of a silent group is not followed by another.</summary>
+    /// <summary>How often a checkpoint is sent. A message may be lost, and no later checkpoint follows the last one of
+    /// an idle group.</summary>
     public const int SendingsMax = 3;
 
     private static readonly long Pause = (long)CheckpointSchedule.Interval.TotalMilliseconds;
 
     private readonly Dictionary<GroupId, Own> owns = [];
 
-    /// <summary>The hashes of a replica of this node were noted.</summary>
-    /// <param name="nodes">The others that have a replica of the group.</param>
-    /// <returns>As <see cref="StateComparison.Add"/>.</returns>
+    /// <summary>Handles a new checkpoint of a replica on this node, and schedules it for sending.</summary>
+    /// <param name="nodes">The other nodes that have a replica of the group.</param>
+    /// <returns>See <see cref="StateComparison.Add"/>.</returns>
     public StateVerdict? Noted(StateNoted noted, Membership members, IEnumerable<NodeName> nodes, MonotonicTime now)
     {
         if (!owns.TryGetValue(noted.Group, out var own) || own.Replica != noted.Replica)
@@ -31,9 +34,9 @@ internal sealed class StateComparisons
         return own.Comparison.Add(noted.Replica, noted.Checkpoint, members);
     }
 
-    /// <summary>Another node says what its replica noted.</summary>
-    /// <param name="members">Null: no replica of the group runs here.</param>
-    /// <returns>As <see cref="StateComparison.Add"/>.</returns>
+    /// <summary>Handles a checkpoint that another node has reported.</summary>
+    /// <param name="members">The group's members, or null if no replica of the group runs on this node.</param>
+    /// <returns>See <see cref="StateComparison.Add"/>.</returns>
     public StateVerdict? Heard(StateNoted noted, Membership? members)
     {
         if (members is null || !owns.TryGetValue(noted.Group, out var own) || own.Replica == noted.Replica)
@@ -44,19 +47,21 @@ internal sealed class StateComparisons
         var verdict = own.Comparison.Add(noted.Replica, noted.Checkpoint, members);
         if (verdict is StateVerdict.OthersDiffer && own.Newest?.Checkpoint.At == verdict.At)
         {
-            // A node that has just started may have missed what the others noted in a silence long ago.
+            // Send the checkpoint again. A node that has just started may have missed it, if the group has long been
+            // idle.
             own.SendingsLeft = Math.Max(own.SendingsLeft, 1);
         }
 
         return verdict;
     }
 
-    /// <summary>The replica is down; another, or the same over another store, may follow.</summary>
+    /// <summary>Forgets a group's checkpoints when its replica stops. A different replica, or the same one with a
+    /// different store, may start later.</summary>
     public void Forget(GroupId group) => owns.Remove(group);
 
-    /// <summary>Now and then.</summary>
-    /// <param name="isKnown">The node can be sent to.</param>
-    /// <returns>What each node is to be told now, in one message.</returns>
+    /// <summary>Collects the checkpoints that are due for sending. Call it periodically.</summary>
+    /// <param name="isKnown">Whether messages can be sent to a node.</param>
+    /// <returns>The checkpoints to send to each node now, in one message.</returns>
     public IReadOnlyDictionary<NodeName, List<StateNoted>> Due(MonotonicTime now, Func<NodeName, bool> isKnown)
     {
         var due = new SortedDictionary<NodeName, List<StateNoted>>();
@@ -78,6 +83,7 @@ internal sealed class StateComparisons
         return due;
     }
 
+    /// <summary>The comparison and the sending schedule of one replica on this node.</summary>
     private sealed class Own(ReplicaId replica)
     {
         public ReplicaId Replica => replica;

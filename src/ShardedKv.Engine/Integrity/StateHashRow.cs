@@ -4,8 +4,8 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Integrity;
 
-/// <summary>A section's hash as it is stored: format byte 1, for the group's records the index of the newest entry (8 bytes, else 0), the
-/// hash (8 bytes), both big-endian.</summary>
+/// <summary>The stored form of a section's hash: the format byte 1, a log index (8 bytes) and the hash (8 bytes), both
+/// big-endian. The index is that of the newest applied entry for the group's records, and 0 for a shard.</summary>
 internal readonly record struct StateHashRow(LogIndex At, ulong Hash)
 {
     private const byte Format = 1;
@@ -21,6 +21,7 @@ internal readonly record struct StateHashRow(LogIndex At, ulong Hash)
     }
 
     public static StateHashRow Decode(ReadOnlySpan<byte> row) => row.Length == Bytes && row[0] == Format
-        ? new StateHashRow(new LogIndex(BinaryPrimitives.ReadInt64BigEndian(row[1..])), BinaryPrimitives.ReadUInt64BigEndian(row[9..]))
+        ? new StateHashRow(
+            new LogIndex(BinaryPrimitives.ReadInt64BigEndian(row[1..])), BinaryPrimitives.ReadUInt64BigEndian(row[9..]))
         : throw new CoreFormatException("a stored state hash is not in format 1");
 }

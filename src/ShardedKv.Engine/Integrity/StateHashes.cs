@@ -7,13 +7,19 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Integrity;
 
-/// <summary>The hash of each of a store's sections, kept with every applied entry: the sum, modulo 2^64, of the hashes of its rows. A row
-/// that changes is taken out of the sum as the store has it and put in as the entry leaves it. So a row that was altered beside the log
-/// shows for ever once an entry touches it, and a scan of the section shows it before (<see cref="Recount"/>, <see cref="RunningRecount"/>). A row in
-/// <see cref="RecentRowHashes"/> shows in scans alone.</summary>
-/// <remarks>The applying thread's. Each write reads the row that it replaces for this, unless
-/// its hash is in <see cref="RecentRowHashes"/>. Rejected: a hash chained over what entries write. It would cost no
-/// read, and show an altered row only when a later entry's outcome depends on it. Applying an entry takes 1.1 to 1.3 times as long with the hashes.</remarks>
+/// <summary>Maintains a hash for each section of a store, and updates it with every applied log entry.</summary>
+/// <remarks>
+/// <para>A section's hash is the sum of its rows' hashes, modulo 2^64. When a row changes, the hash of the stored row
+/// is subtracted and that of the new row is added. A row that was corrupted in the store therefore leaves the sum wrong
+/// for good once an entry overwrites it. Before that, a scan finds it (see <see cref="Recount"/> and
+/// <see cref="RunningRecount"/>). Only a scan finds the corruption of a row in <see cref="RecentRowHashes"/>.</para>
+/// <para>The group's state machine calls <see cref="Load"/> first, and then <see cref="Fold"/> as the last step of
+/// applying each entry. The hashes are thus written in the same atomic batch as the rows. Only the thread that applies
+/// entries may call the instance members.</para>
+/// <para>Each write must read the row that it replaces, unless that row's hash is cached, and applying an entry takes
+/// 1.1 to 1.3 times as long as without hashes. A hash chained over the entries' writes was rejected. It would need no
+/// reads, but would reveal a corrupted row only if a later entry's outcome depended on it.</para>
+/// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StateHashes
 {
@@ -28,7 +34,8 @@ public sealed class StateHashes
 
     private StateHashes(SortedDictionary<StateSection, ulong> hashes) => this.hashes = new(hashes);
 
-    /// <summary>What the store says. A store that was written to by a program without hashes is counted, which reads all of it.</summary>
+    /// <summary>Loads the stored hashes. If a version without hashes has written to the store, they are recomputed,
+    /// which reads the whole store.</summary>
     public static StateHashes Load(IStoreSnapshot snapshot)
     {
         var stored = new SortedDictionary<StateSection, ulong>(StateSection.Order);
@@ -41,7 +48,8 @@ public sealed class StateHashes
             at = section == StateSection.Records ? hash.At : at;
         }
 
-        // Every entry writes the records' hash. One that is older than the store means that somebody wrote past it.
+        // Every entry writes the hash of the group's records. If that is older than the store, some writes did not
+        // update the hashes.
         if (at == snapshot.Applied.Index)
         {
             return new StateHashes(stored);
@@ -53,9 +61,9 @@ public sealed class StateHashes
         return counted;
     }
 
-    /// <summary>The last part of an entry's application: adds the hashes' rows to its batch, and tells it how the
-    /// shards' sizes change.</summary>
-    /// <param name="before">The store without the batch.</param>
+    /// <summary>Updates the hashes for an entry's writes, and adds the hashes' rows and the changes of the shards'
+    /// sizes to its batch. Nothing may be added to the batch afterwards.</summary>
+    /// <param name="before">The store as it is before the batch is written.</param>
     public void Fold(StoreBatch batch, IStoreSnapshot before)
     {
         changed.Add(StateSection.Records);
@@ -106,24 +114,27 @@ public sealed class StateHashes
         changed.Clear();
     }
 
-    /// <summary>As the newest entry that was folded in left it; 0 when it has no rows.</summary>
+    /// <summary>Returns a section's hash after the last call to <see cref="Fold"/>, or 0 if the section has no
+    /// rows.</summary>
     public ulong Of(StateSection section) => hashes.GetValueOrDefault(section);
 
-    /// <summary>As a snapshot has it; 0 when it has no rows. From any thread.</summary>
+    /// <summary>Returns a section's hash as a snapshot stores it, or 0 if the section has no rows. Any thread may call
+    /// this.</summary>
     public static ulong Of(StateSection section, IStoreSnapshot snapshot) =>
         snapshot.TryGet(StoreKeys.StateHash(section), out var row) ? StateHashRow.Decode(row.Span).Hash : 0;
 
-    /// <param name="at">Of the newest entry that was folded in.</param>
+    /// <param name="at">The index of the last entry that was passed to <see cref="Fold"/>.</param>
     public StateCheckpoint Checkpoint(LogIndex at) =>
         new(at, [.. Sections.Select(section => new SectionHash(section, hashes[section]))]);
 
-    /// <summary>What a scan of a whole store adds up to, row by row; equal to what <see cref="Load"/> finds, unless a row was altered.</summary>
+    /// <summary>Starts recomputing the hashes row by row. For a whole store, the result equals what <see cref="Load"/>
+    /// finds unless a row is corrupted.</summary>
     public static Recount BeginRecount() => new();
 
-    /// <summary>A recount beside the entries that follow. It takes the place of the one before.</summary>
+    /// <summary>Starts a recount that runs while further entries are applied. It replaces any earlier one.</summary>
     public RunningRecount BeginRunningRecount() => recount = new RunningRecount(this);
 
-    /// <summary>Whether a section's rows add up to the hash that is stored of them, both as the snapshot has them. Reads all of the section.</summary>
+    /// <summary>Whether a section's rows match its stored hash in a snapshot. This reads the whole section.</summary>
     public static bool AddsUp(IStoreSnapshot snapshot, StateSection section)
     {
         var (first, end) = section.Shard is { } shard
@@ -140,7 +151,7 @@ public sealed class StateHashes
 
     internal IEnumerable<StateSection> Sections => hashes.Keys.Order(StateSection.Order);
 
-    /// <summary>Later entries no longer pay for keeping it up to date.</summary>
+    /// <summary>Detaches a finished recount, so that later entries no longer spend time on updating it.</summary>
     internal void EndRecount(RunningRecount ended) => recount = recount == ended ? null : recount;
 
     private void TakeOut(byte[] key, ReadOnlySpan<byte> replaced)
@@ -156,8 +167,8 @@ public sealed class StateHashes
         recount?.Changed(section, key, hash);
     }
 
-    // A range is deleted without reading it, so it has to be of whole sections: what is left of one could not be known. The section itself goes:
-    // shards that come and go would leave a hash of nothing behind for each generation.
+    // A range is deleted without being read, so it must cover whole sections: the hash of a section's remainder could
+    // not be computed. The section's hash is deleted too, or every past generation of a shard would leave one behind.
     private void Empty(StoreRange range, StoreBatch batch)
     {
         foreach (var section in Sections.Where(section => section.Shard is not null).ToList())
@@ -165,7 +176,8 @@ public sealed class StateHashes
             var first = StoreKeys.ShardPrefix(section.Keyspace, section.Shard!.Value, section.Generation);
             var holdsFirst = range.Contains(first);
             Invariant.Holds(
-                holdsFirst == range.Contains([.. first, byte.MaxValue]) && (holdsFirst || !range.First.AsSpan().StartsWith(first)),
+                holdsFirst == range.Contains([.. first, byte.MaxValue])
+                    && (holdsFirst || !range.First.AsSpan().StartsWith(first)),
                 "a deleted range holds a shard's data whole or not at all");
             if (holdsFirst)
             {
@@ -188,7 +200,7 @@ public sealed class StateHashes
         return recount.Hashes;
     }
 
-    /// <summary>The rows of a store, or of a range of it.</summary>
+    /// <summary>Sums the hashes of the rows of a store, or of a range of it, by section.</summary>
     public sealed class Recount
     {
         internal Recount()
@@ -199,7 +211,7 @@ public sealed class StateHashes
 
         private SortedDictionary<StateSection, ulong> Stored { get; } = new(StateSection.Order);
 
-        /// <summary>Any row of the store, each once.</summary>
+        /// <summary>Adds a row of any kind. Each row must be added exactly once.</summary>
         public void Add(ReadOnlySpan<byte> key, ReadOnlySpan<byte> row)
         {
             if (StateSection.TryFind(key, out var section, out var rest))
@@ -212,10 +224,11 @@ public sealed class StateHashes
             }
         }
 
-        /// <summary>After all rows of one snapshot.</summary>
-        /// <returns>The sections whose stored hash is not what their rows add up to; a store without hashes has none.</returns>
+        /// <summary>Compares the sums with the stored hashes. Call it after adding all rows of one snapshot.</summary>
+        /// <returns>The sections whose rows do not match their stored hash. Empty for a store without hashes.</returns>
         public ImmutableArray<StateSection> Differing() => Stored.Count == 0
             ? []
-            : [.. Hashes.Keys.Union(Stored.Keys).Where(s => Hashes.GetValueOrDefault(s) != Stored.GetValueOrDefault(s)).Order(StateSection.Order)];
+            : [.. Hashes.Keys.Union(Stored.Keys).Where(s => Hashes.GetValueOrDefault(s) != Stored.GetValueOrDefault(s))
+                .Order(StateSection.Order)];
     }
 }

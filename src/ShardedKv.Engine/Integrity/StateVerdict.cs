@@ -3,17 +3,21 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Integrity;
 
-/// <summary>What replicas' states at one index say of each other. Closed.</summary>
+/// <summary>The result of comparing replicas whose states differ at one log index. All subtypes are nested
+/// here.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record StateVerdict(LogIndex At)
 {
-    /// <summary>A majority of the voters agrees on another state than this replica's, which must serve no more.</summary>
-    /// <param name="Sections">Where it differs.</param>
-    public sealed record SelfDiffers(LogIndex At, ImmutableArray<ReplicaId> Agreeing, ImmutableArray<StateSection> Sections) : StateVerdict(At);
+    /// <summary>A majority of the voters agrees on a state that differs from this replica's. This replica must stop
+    /// serving.</summary>
+    /// <param name="Sections">The sections in which this replica differs.</param>
+    public sealed record SelfDiffers(
+        LogIndex At, ImmutableArray<ReplicaId> Agreeing, ImmutableArray<StateSection> Sections) : StateVerdict(At);
 
-    /// <summary>A majority agrees with this replica; these do not, and find so themselves.</summary>
+    /// <summary>A majority of the voters agrees with this replica. The listed replicas differ, and find that out from
+    /// their own comparisons.</summary>
     public sealed record OthersDiffer(LogIndex At, ImmutableArray<ReplicaId> Replicas) : StateVerdict(At);
 
-    /// <summary>All voters have reported and no majority agrees: nobody can say who is right.</summary>
+    /// <summary>All voters have reported, but no majority agrees, so the correct state is unknown.</summary>
     public sealed record Undecided(LogIndex At, ImmutableArray<ReplicaId> Replicas) : StateVerdict(At);
 }

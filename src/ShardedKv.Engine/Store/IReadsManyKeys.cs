@@ -2,7 +2,7 @@ using ShardedKv.Core.Store;
 
 namespace ShardedKv.Engine.Store;
 
-/// <summary>Hears of a row that was asked for and exists.</summary>
+/// <summary>Receives a requested row that exists.</summary>
 internal delegate void RowFound(byte[] key, ReadOnlySpan<byte> row);
 
 /// <summary>A snapshot that looks up many keys together faster than one after another.</summary>

@@ -2,9 +2,10 @@ using ShardedKv.Core.Store;
 
 namespace ShardedKv.Engine.Store;
 
-/// <summary>A snapshot that has only the rows which are in memory.</summary>
+/// <summary>A snapshot that reads only rows that are in memory, and never waits for the disk.</summary>
 internal interface IResidentSnapshot : IStoreSnapshot
 {
-    /// <summary>A row was asked for that only the disk knows, so nothing that was read can be trusted.</summary>
+    /// <summary>True once a read has needed the disk. The caller must then discard everything that it read from this
+    /// snapshot.</summary>
     bool IsIncomplete { get; }
 }

@@ -4,10 +4,10 @@ using Row = System.Collections.Generic.KeyValuePair<System.ReadOnlyMemory<byte>,
 
 namespace ShardedKv.Engine.Store;
 
-/// <summary>Keeps writes in memory, on top of a snapshot that they never change. So log entries can be tried out that
-/// may never be committed.</summary>
+/// <summary>A store that keeps its writes in memory, on top of a snapshot that it never changes. It allows applying log
+/// entries that may never be committed.</summary>
 /// <remarks>It is its own snapshot. Other threads may therefore read it only after the last write.</remarks>
-/// <param name="below">The caller disposes of it.</param>
+/// <param name="below">The underlying snapshot, which the caller must dispose.</param>
 internal sealed class OverlayStore(IStoreSnapshot below) : IOrderedStore, IStoreSnapshot
 {
     private readonly SortedSet<byte[]> _keys = new(StoreKeyComparer.Instance);

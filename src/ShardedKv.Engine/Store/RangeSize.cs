@@ -1,5 +1,6 @@
 namespace ShardedKv.Core.Store;
 
-/// <param name="Bytes">Of keys and values.</param>
+/// <summary>The number of rows in a range of keys, and their size.</summary>
+/// <param name="Bytes">The total size of the keys and values.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct RangeSize(long Rows, long Bytes);

@@ -4,8 +4,10 @@ using System.Runtime.CompilerServices;
 
 namespace ShardedKv.Engine.Store;
 
-/// <summary>64 bits of a row. They stand in stores and are compared between nodes, so a change here is a change of format. Against faults,
-/// not against an adversary: who can write rows of their own choice owns the store.</summary>
+/// <summary>Computes the 64-bit hash of a row.</summary>
+/// <remarks>The hashes are stored and are compared between nodes, so any change here is a change of format. They detect
+/// faults and are not cryptographic, since an attacker who can write arbitrary rows already controls the
+/// store.</remarks>
 internal static class RowHash
 {
     public static ulong Of(ReadOnlySpan<byte> key, ReadOnlySpan<byte> row) =>
@@ -18,7 +20,8 @@ internal static class RowHash
         var hash = 0x9E3779B97F4A7C15UL ^ (ulong)bytes.Length;
         while (bytes.Length >= sizeof(ulong))
         {
-            hash = BitOperations.RotateLeft((hash ^ BinaryPrimitives.ReadUInt64LittleEndian(bytes)) * 0xBF58476D1CE4E5B9UL, 29);
+            hash = BitOperations.RotateLeft(
+                (hash ^ BinaryPrimitives.ReadUInt64LittleEndian(bytes)) * 0xBF58476D1CE4E5B9UL, 29);
             bytes = bytes[sizeof(ulong)..];
         }
 
@@ -30,7 +33,8 @@ internal static class RowHash
         return hash;
     }
 
-    // The finalizer of SplitMix64 (Steele, Lea, Flood 2014): sums of such hashes lose no bits to their structure.
+    // This is the finalizer of SplitMix64 (Steele, Lea, Flood 2014). It mixes all bits, so that patterns in the rows do
+    // not weaken a sum of hashes.
     private static ulong Mix(ulong z)
     {
         z = (z ^ (z >> 30)) * 0xBF58476D1CE4E5B9UL;

@@ -2,8 +2,8 @@ using ShardedKv.Core.Sessions;
 
 namespace ShardedKv.Engine.Store;
 
-/// <summary>A session as a shard knows it. Ordered by opening time first, so that the oldest, which expire next, come first; the
-/// stored rows have the same order.</summary>
+/// <summary>Identifies a session within a shard. Keys are ordered by opening time first, so that the sessions that
+/// expire next come first. The stored rows have the same order.</summary>
 internal readonly record struct SessionKey(LogTime OpenedAt, SessionId Session) : IComparable<SessionKey>
 {
     public int CompareTo(SessionKey other)

@@ -3,8 +3,8 @@ using ShardedKv.Core.Store;
 
 namespace ShardedKv.Engine.Store;
 
-/// <summary>What a stored row adds to the size of its shard. Only users' keys count as rows. The bytes are those of
-/// the stored keys and values, and include the parts of large values.</summary>
+/// <summary>Computes what a stored row adds to the size of its shard. Only users' keys count as rows. The bytes are
+/// those of the stored keys and values, and include the parts of large values.</summary>
 internal static class ShardSize
 {
     /// <param name="valueBytes">Null if the key has no row.</param>

@@ -9,16 +9,19 @@ namespace ShardedKv.Core.Store;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct StoreWrite(byte[] Key, ReadOnlyMemory<byte>? Value);
 
-/// <summary>The writes of one applied entry: at most one for a key, the last one, in the order of the keys' first writes; and ranges
-/// deleted whole, which hold no key of these. The arrays belong to the batch from then on.</summary>
-[SuppressMessage("Naming", "CA1710", Justification = "A batch is the store's own word; that it can be enumerated is a detail.")]
+/// <summary>Collects the writes of one applied log entry, which the store then writes atomically.</summary>
+/// <remarks>A batch keeps only the last write of each key, and lists the keys in the order of their first writes. It
+/// may also delete whole ranges, which must not contain any key that it writes. The batch takes ownership of the arrays
+/// that it is given.</remarks>
+[SuppressMessage(
+    "Naming", "CA1710", Justification = "A batch is the store's own word; that it can be enumerated is a detail.")]
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StoreBatch(LogPosition applied) : IReadOnlyCollection<StoreWrite>
 {
     private readonly Dictionary<byte[], ReadOnlyMemory<byte>?> writes = new(StoreKeyComparer.Instance);
     private List<StoreRange>? deletedRanges;
 
-    /// <summary>The store's position once this is written.</summary>
+    /// <summary>The store's log position after this batch has been written.</summary>
     public LogPosition Applied { get; } = applied;
 
     public int Count => writes.Count;
@@ -28,27 +31,28 @@ public sealed class StoreBatch(LogPosition applied) : IReadOnlyCollection<StoreW
     /// <summary>The size of the log entry, which stays in memory until this batch is durable.</summary>
     internal int EntryBytes { get; init; }
 
-    /// <summary>How the writes change the sizes of shards; null if they do not. Whoever applies the entry has read the
-    /// rows that they replace, so the store does not have to.</summary>
+    /// <summary>How the writes change the sizes of shards, or null if they do not. The code that applies the entry has
+    /// already read the replaced rows, so the store does not have to.</summary>
     internal List<(StateSection Shard, RangeSize Change)>? SizeChanges { get; private set; }
 
-    /// <summary>Enumerates without an allocation. It must not be changed.</summary>
+    /// <summary>The writes, for enumerating without an allocation. Callers must not change the dictionary.</summary>
     internal Dictionary<byte[], ReadOnlyMemory<byte>?> Writes => writes;
 
     public void Put(byte[] key, ReadOnlyMemory<byte> value) => Set(key, value);
 
     public void Delete(byte[] key) => Set(key, null);
 
-    /// <summary>All keys in [first, end) are gone with this batch, at a cost that does not depend on how many there are: the store frees
-    /// what they held in steps of its own, afterwards. Later batches may write there again, this one may not: order within a batch
-    /// would be a rule of its own.</summary>
+    /// <summary>Deletes all keys in [first, end), at a cost that does not depend on their number. The store frees their
+    /// space later. Later batches may write to the range again, but this one must not, because the operations of a
+    /// batch are unordered.</summary>
     /// <exception cref="ArgumentException">The range is empty, or this batch writes a key in it.</exception>
     public void DeleteRange(byte[] first, byte[] end)
     {
         var range = new StoreRange(first, end);
         if (first.AsSpan().SequenceCompareTo(end) >= 0)
         {
-            throw new ArgumentException($"the range from {Convert.ToHexString(first)} to {Convert.ToHexString(end)} is empty", nameof(end));
+            throw new ArgumentException(
+                $"the range from {Convert.ToHexString(first)} to {Convert.ToHexString(end)} is empty", nameof(end));
         }
 
         foreach (var key in writes.Keys)
@@ -59,7 +63,8 @@ public sealed class StoreBatch(LogPosition applied) : IReadOnlyCollection<StoreW
         (deletedRanges ??= []).Add(range);
     }
 
-    /// <summary>Whether this batch decides the key; <paramref name="value"/> is null when it deletes it.</summary>
+    /// <summary>Whether this batch writes or deletes the key. <paramref name="value"/> is null for a
+    /// deletion.</summary>
     public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte>? value) =>
         writes.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out value) || IsInDeletedRange(key);
 

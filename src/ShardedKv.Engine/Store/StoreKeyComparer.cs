@@ -3,7 +3,7 @@ using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Core.Store;
 
-/// <summary>Stored keys by their bytes: equal as sequences, ordered as unsigned bytes.</summary>
+/// <summary>Compares stored keys by content, and orders them as unsigned bytes.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StoreKeyComparer
     : IEqualityComparer<byte[]>, IAlternateEqualityComparer<ReadOnlySpan<byte>, byte[]>, IComparer<byte[]>

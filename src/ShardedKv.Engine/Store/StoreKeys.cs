@@ -9,15 +9,22 @@ using ShardedKv.Engine.Store;
 
 namespace ShardedKv.Core.Store;
 
-/// <summary>The layout of stored keys; all numbers are big-endian, so that byte order is number order.
-/// <list type="bullet">
-/// <item>0x00, kind: the group's own records, by kind; a shard's record and the hash of its data add keyspace (4), shard (4), generation (8); a
-/// duty to collect the same with the configuration's number. The index rows of collections are here too.</item>
-/// <item>0x01, keyspace (4), shard (4), generation (8), kind (1), rest: a shard's data. The generation is there so that deleting
-/// an old copy can never touch a newer one. The rest is a key's bytes; a session's opening time (8) and id (16); the time at which a key
-/// expires (8) and its bytes; the revision (8) of the last change that the row tells of; a transaction's id (16); or a lock's name, behind its time (8) where that is what the row is for.
-/// An answer on disk lies behind the sessions, under 0xFF and the same rest, and its index row under its id (16).</item>
-/// </list></summary>
+/// <summary>Defines the layout of the keys in a replica's store. All numbers are big-endian, so that byte order is
+/// numeric order. The numbers in parentheses below are lengths in bytes.</summary>
+/// <remarks>
+/// <para>The group's own records begin with 0x00 and a byte for their kind. A shard's record and the hash of its data
+/// add keyspace (4), shard (4) and generation (8). A duty to collect has the same layout, with the configuration's
+/// number for the generation. The index rows of collections are also among the group's records.</para>
+/// <para>A shard's data begins with the shard prefix: 0x01, keyspace (4), shard (4) and generation (8). The generation
+/// ensures that deleting an old copy of a shard can never touch a newer one. A key without this prefix is called a
+/// relative key. It consists of the row's kind (1) and a part that depends on the kind.</para>
+/// <para>For a value or a transaction's lock, that part is the user's key. For a session, it is the opening time (8)
+/// and the ID (16). For an expiry row, it is the expiry time (8) and the user's key. For the watchers' change history,
+/// it is the revision (8) of the row's last change. For a transaction, it is the ID (16). For a named lock, it is the
+/// name, which follows a time (8) in the lock's expiry row.</para>
+/// <para>Stored answers follow the sessions: their keys have 0xFF and then a session's opening time and ID. An answer's
+/// index row is keyed by the ID (16) alone.</para>
+/// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class StoreKeys
 {
@@ -31,30 +38,31 @@ public static class StoreKeys
     private const byte NamedLockTimeKind = 0x08;
     private const byte AnswerIndexKind = 0x09;
 
-    /// <summary>No session's opening time begins with it, because none is negative.</summary>
+    /// <summary>Marks the key of a stored answer. No session's opening time begins with this byte, because no time is
+    /// negative.</summary>
     private const byte AnswerMark = 0xFF;
 
-    /// <summary>Of transactions: a part that waits for its decision.</summary>
+    /// <summary>The kind of row for a transaction's prepared part, which waits for the decision.</summary>
     internal const byte PreparedKind = 0x04;
 
-    /// <summary>Of transactions: a locked key.</summary>
+    /// <summary>The kind of row for a key that a transaction has locked.</summary>
     internal const byte LockKind = 0x05;
 
-    /// <summary>Of transactions: a decision.</summary>
+    /// <summary>The kind of row for a transaction's decision.</summary>
     internal const byte DecidedKind = 0x06;
     private const int TransactionBytes = 16;
     private const int PrefixBytes = 18;
     private const int RecordBytes = 18;
     private const int SessionRestBytes = 24;
 
-    /// <summary>The length of what names a shard's data in one generation.</summary>
+    /// <summary>The length of <see cref="ShardPrefix"/>.</summary>
     internal const int ShardPrefixBytes = PrefixBytes - 1;
 
     /// <summary>All stored keys lie in [this, <see cref="End"/>).</summary>
     internal static readonly byte[] First = [GroupRecords];
     internal static readonly byte[] End = [ShardData + 1];
 
-    /// <summary>The group's own records lie below it.</summary>
+    /// <summary>The start of the shards' data. The group's own records lie below this key.</summary>
     internal static readonly byte[] ShardsDataFirst = [ShardData];
 
     internal static readonly byte[] Group = [GroupRecords, 0x01];
@@ -78,19 +86,22 @@ public static class StoreKeys
     internal static readonly byte[] IndexRowsEnd = [GroupRecords, 0x09];
     internal static readonly byte[] IndexSweep = [GroupRecords, 0x09];
 
-    /// <summary>Behind all sessions of a shard, as <see cref="SessionRow"/>.</summary>
+    /// <summary>The relative key that follows all sessions and stored answers of a shard.</summary>
     internal static readonly byte[] SessionsEnd = [ValueKind];
 
-    /// <summary>Behind a shard's locks, sessions and values. What comes next, the times of its keys, follows from the values, and each copy says it itself.</summary>
+    /// <summary>The relative key that follows a shard's named locks, sessions and values. The expiry rows come next. A
+    /// hand-off does not copy them, because the target derives them from the values.</summary>
     internal static readonly byte[] ValuesEnd = [ExpiryKind];
 
-    /// <summary>Before what transactions have left.</summary>
+    /// <summary>The relative key at which the rows of transactions begin.</summary>
     internal static readonly byte[] TransactionsFirst = [PreparedKind];
 
-    /// <summary>Before the changes that a shard tells of. Behind them are only the times of locks and the index of answers, which each copy derives.</summary>
+    /// <summary>The relative key at which the watchers' change history begins. Only the expiry rows of named locks and
+    /// the index of answers follow that history, and the target of a hand-off derives both.</summary>
     internal static readonly byte[] ChangesFirst = [ChangesKind];
 
-    /// <summary>Everything of one shard in one generation lies in [this, the same with the next generation).</summary>
+    /// <summary>Returns the prefix of all rows of one generation of a shard. They end at the prefix of the next
+    /// generation.</summary>
     public static byte[] ShardPrefix(KeyspaceId keyspace, ShardId shard, ConfigNumber generation)
     {
         var key = new byte[ShardPrefixBytes];
@@ -98,11 +109,11 @@ public static class StoreKeys
         return key;
     }
 
-    /// <summary>Where everything of one shard in one generation lies: from the first key to before the second.</summary>
+    /// <summary>Returns the range [First, End) that holds all rows of one generation of a shard.</summary>
     public static (byte[] First, byte[] End) DataOf(KeyspaceId keyspace, ShardId shard, ConfigNumber generation) =>
         (ShardPrefix(keyspace, shard, generation), ShardPrefix(keyspace, shard, generation.Next()));
 
-    /// <summary>The same for its sessions and values alone.</summary>
+    /// <summary>Returns the part of <see cref="DataOf"/> that holds the named locks, sessions and values.</summary>
     public static (byte[] First, byte[] End) ValuesOf(KeyspaceId keyspace, ShardId shard, ConfigNumber generation) =>
         (ShardPrefix(keyspace, shard, generation), Join(ShardPrefix(keyspace, shard, generation), ValuesEnd));
 
@@ -110,14 +121,18 @@ public static class StoreKeys
     internal static byte[] Shard(KeyspaceId keyspace, ShardId shard, ConfigNumber generation) =>
         RecordOf(ShardsFirst, keyspace, shard, generation);
 
-    /// <exception cref="CoreFormatException">The key has no generation, as those of the first builds had none.</exception>
-    internal static (ShardId Shard, ConfigNumber Generation) ShardOf(ReadOnlySpan<byte> shardKey) => shardKey.Length == RecordBytes
-        ? (new ShardId(BinaryPrimitives.ReadInt32BigEndian(shardKey[6..])), new ConfigNumber(BinaryPrimitives.ReadInt64BigEndian(shardKey[10..])))
-        : throw new CoreFormatException(
-            "the store was written by a pre-release build, "
-            + "whose format this version cannot read (its shard records have no generation in their keys)");
+    /// <exception cref="CoreFormatException">The key has no generation, because a pre-release build wrote
+    /// it.</exception>
+    internal static (ShardId Shard, ConfigNumber Generation) ShardOf(ReadOnlySpan<byte> shardKey) =>
+        shardKey.Length == RecordBytes
+            ? (new ShardId(BinaryPrimitives.ReadInt32BigEndian(shardKey[6..])),
+                new ConfigNumber(BinaryPrimitives.ReadInt64BigEndian(shardKey[10..])))
+            : throw new CoreFormatException(
+                "the store was written by a pre-release build, "
+                + "whose format this version cannot read (its shard records have no generation in their keys)");
 
-    internal static byte[] Duty(KeyspaceId keyspace, ShardId shard, ConfigNumber number) => RecordOf(DutiesFirst, keyspace, shard, number);
+    internal static byte[] Duty(KeyspaceId keyspace, ShardId shard, ConfigNumber number) =>
+        RecordOf(DutiesFirst, keyspace, shard, number);
 
     internal static (ShardId Shard, ConfigNumber Number) DutyOf(ReadOnlySpan<byte> dutyKey) => ShardOf(dutyKey);
 
@@ -134,12 +149,16 @@ public static class StoreKeys
     internal static byte[] ChangesPrefix(KeyspaceId keyspace, ShardId shard, ConfigNumber generation) =>
         DataPrefix(keyspace, shard, generation, ChangesKind);
 
-    internal static byte[] NamedLockPrefix(KeyspaceId keyspace, ShardId shard, ConfigNumber generation) => DataPrefix(keyspace, shard, generation, NamedLockKind);
+    internal static byte[] NamedLockPrefix(KeyspaceId keyspace, ShardId shard, ConfigNumber generation) =>
+        DataPrefix(keyspace, shard, generation, NamedLockKind);
 
-    internal static byte[] NamedLockTimePrefix(KeyspaceId keyspace, ShardId shard, ConfigNumber generation) => DataPrefix(keyspace, shard, generation, NamedLockTimeKind);
+    internal static byte[] NamedLockTimePrefix(KeyspaceId keyspace, ShardId shard, ConfigNumber generation) =>
+        DataPrefix(keyspace, shard, generation, NamedLockTimeKind);
 
-    /// <param name="kind">One of the three of transactions. Locks lie behind it by their keys, the others by the transaction.</param>
-    internal static byte[] TransactionPrefix(byte kind, KeyspaceId keyspace, ShardId shard, ConfigNumber generation) => DataPrefix(keyspace, shard, generation, kind);
+    /// <param name="kind"><see cref="PreparedKind"/>, <see cref="LockKind"/> or <see cref="DecidedKind"/>. The prefix
+    /// is followed by the user's key for a lock, and by the transaction's ID for the others.</param>
+    internal static byte[] TransactionPrefix(byte kind, KeyspaceId keyspace, ShardId shard, ConfigNumber generation) =>
+        DataPrefix(keyspace, shard, generation, kind);
 
     /// <summary>The prefix of the same shard's rows of another kind.</summary>
     internal static byte[] OfKind(byte[] prefix, byte kind) => [.. prefix.AsSpan(..^1), kind];
@@ -152,14 +171,17 @@ public static class StoreKeys
         return stored;
     }
 
-    /// <summary>The same without what names shard and generation.</summary>
+    /// <summary>Returns the relative key of a transaction's row.</summary>
     internal static byte[] TransactionRow(byte kind, Guid transaction) => Transaction([kind], transaction);
 
+    /// <summary>Returns the relative key of the row with which a transaction locks a key.</summary>
     internal static byte[] LockRow(ReadOnlySpan<byte> key) => [LockKind, .. key];
 
-    internal static Guid TransactionOf(ReadOnlySpan<byte> transactionRowKey) => new(transactionRowKey[PrefixBytes..], bigEndian: true);
+    internal static Guid TransactionOf(ReadOnlySpan<byte> transactionRowKey) =>
+        new(transactionRowKey[PrefixBytes..], bigEndian: true);
 
-    /// <param name="last">The last change that the row tells of.</param>
+    /// <summary>Returns the stored key of a row of the watchers' change history.</summary>
+    /// <param name="last">The revision of the last change in the row.</param>
     internal static byte[] Changes(byte[] changesPrefix, Revision last)
     {
         var stored = new byte[PrefixBytes + sizeof(long)];
@@ -168,14 +190,18 @@ public static class StoreKeys
         return stored;
     }
 
-    /// <param name="rest">A row's key without what names shard and generation.</param>
-    /// <returns>The last change that the row tells of; null: it is of another kind.</returns>
+    /// <param name="rest">A relative key.</param>
+    /// <returns>The revision of the last change in the row, or null if the row is not part of the change
+    /// history.</returns>
     internal static Revision? ChangesOf(ReadOnlySpan<byte> rest) =>
-        rest.Length == 1 + sizeof(long) && rest[0] == ChangesKind ? new Revision(BinaryPrimitives.ReadInt64BigEndian(rest[1..])) : null;
+        rest.Length == 1 + sizeof(long) && rest[0] == ChangesKind
+            ? new Revision(BinaryPrimitives.ReadInt64BigEndian(rest[1..]))
+            : null;
 
-    internal static bool IsChanges(ReadOnlySpan<byte> storedKey) => storedKey.Length > ShardPrefixBytes && storedKey[0] == ShardData && storedKey[ShardPrefixBytes] == ChangesKind;
+    internal static bool IsChanges(ReadOnlySpan<byte> storedKey) =>
+        storedKey.Length > ShardPrefixBytes && storedKey[0] == ShardData && storedKey[ShardPrefixBytes] == ChangesKind;
 
-    /// <param name="time">In the shard's time.</param>
+    /// <param name="time">The expiry time, in the shard's time.</param>
     internal static byte[] Expiry(byte[] expiryPrefix, LogTime time, ReadOnlySpan<byte> key)
     {
         var stored = new byte[PrefixBytes + sizeof(long) + key.Length];
@@ -185,23 +211,29 @@ public static class StoreKeys
         return stored;
     }
 
-    internal static LogTime ExpiryTimeOf(ReadOnlySpan<byte> expiryRowKey) => new(BinaryPrimitives.ReadInt64BigEndian(expiryRowKey[PrefixBytes..]));
+    internal static LogTime ExpiryTimeOf(ReadOnlySpan<byte> expiryRowKey) =>
+        new(BinaryPrimitives.ReadInt64BigEndian(expiryRowKey[PrefixBytes..]));
 
-    internal static ReadOnlyMemory<byte> ExpiringKeyOf(ReadOnlyMemory<byte> expiryRowKey) => expiryRowKey[(PrefixBytes + sizeof(long))..];
+    internal static ReadOnlyMemory<byte> ExpiringKeyOf(ReadOnlyMemory<byte> expiryRowKey) =>
+        expiryRowKey[(PrefixBytes + sizeof(long))..];
 
-    /// <summary>The key of a value's row.</summary>
+    /// <summary>Extracts the user's key from the stored key of a value.</summary>
     internal static ReadOnlyMemory<byte> KeyOf(ReadOnlyMemory<byte> valueRowKey) => valueRowKey[PrefixBytes..];
 
-    internal static bool IsValue(ReadOnlySpan<byte> storedKey) => storedKey[0] == ShardData && storedKey[ShardPrefixBytes] == ValueKind;
+    internal static bool IsValue(ReadOnlySpan<byte> storedKey) =>
+        storedKey[0] == ShardData && storedKey[ShardPrefixBytes] == ValueKind;
 
-    /// <summary>The log time, and the records and sessions of shards.</summary>
+    /// <summary>Whether the row is one that is rewritten all the time: the log time, a shard's record or a
+    /// session.</summary>
     internal static bool IsRewrittenOften(ReadOnlySpan<byte> storedKey) => storedKey[0] == GroupRecords
         ? storedKey.SequenceEqual(LogTime) || storedKey.StartsWith(ShardsFirst)
         : storedKey.Length > ShardPrefixBytes && storedKey[ShardPrefixBytes] == SessionKind && !IsAnswer(storedKey);
 
-    internal static bool IsNamedLock(ReadOnlySpan<byte> storedKey) => storedKey[0] == ShardData && storedKey[ShardPrefixBytes] == NamedLockKind;
+    internal static bool IsNamedLock(ReadOnlySpan<byte> storedKey) =>
+        storedKey[0] == ShardData && storedKey[ShardPrefixBytes] == NamedLockKind;
 
-    /// <summary>The first key after all that begin with the prefix, whose last byte is a kind and never 0xFF.</summary>
+    /// <summary>Returns the first key after all keys with this prefix. The prefix's last byte must not be 0xFF, which
+    /// no kind is.</summary>
     internal static byte[] EndOf(byte[] prefix)
     {
         var end = (byte[])prefix.Clone();
@@ -225,7 +257,7 @@ public static class StoreKeys
         return stored;
     }
 
-    /// <summary>A session's row without what names its shard and generation.</summary>
+    /// <summary>Returns the relative key of a session's row.</summary>
     internal static byte[] SessionRow(SessionKey session)
     {
         var key = new byte[1 + SessionRestBytes];
@@ -234,13 +266,13 @@ public static class StoreKeys
         return key;
     }
 
-    /// <summary>Where a shard's sessions end, and its answers on disk begin.</summary>
+    /// <summary>Returns the key at which a shard's sessions end and its stored answers begin.</summary>
     internal static byte[] AnswerPrefix(byte[] sessionPrefix) => [.. sessionPrefix, AnswerMark];
 
     internal static byte[] Answer(byte[] sessionPrefix, SessionKey session) =>
         Session(AnswerPrefix(sessionPrefix), session);
 
-    /// <summary>An answer's row without what names its shard and generation.</summary>
+    /// <summary>Returns the relative key of a stored answer.</summary>
     internal static byte[] AnswerRow(SessionKey session) => Answer([SessionKind], session);
 
     internal static byte[] AnswerIndex(byte[] sessionPrefix, SessionId name) =>
@@ -250,13 +282,13 @@ public static class StoreKeys
         storedKey.Length == PrefixBytes + 1 + SessionRestBytes
         && storedKey[0] == ShardData && storedKey[ShardPrefixBytes] == SessionKind;
 
-    /// <summary>A value's row without what names its shard and generation.</summary>
+    /// <summary>Returns the relative key of a value's row.</summary>
     internal static byte[] ValueRowOf(ReadOnlySpan<byte> key) => [ValueKind, .. key];
 
-    /// <summary>A lock's row without what names its shard and generation.</summary>
+    /// <summary>Returns the relative key of a named lock's row.</summary>
     internal static byte[] NamedLockRowOf(ReadOnlySpan<byte> name) => [NamedLockKind, .. name];
 
-    /// <summary>Whether such a key can be that of a row.</summary>
+    /// <summary>Whether a relative key is well-formed, and of a kind that a hand-off copies.</summary>
     internal static bool IsRowOfShard(ReadOnlySpan<byte> rest) => rest.Length > 0 && rest[0] switch
     {
         SessionKind => rest.Length == (rest is [_, AnswerMark, ..] ? 2 : 1) + SessionRestBytes,
@@ -267,19 +299,20 @@ public static class StoreKeys
         _ => false,
     };
 
-    /// <summary>Whether it is a session's row or <see cref="SessionsEnd"/>.</summary>
+    /// <summary>Whether a relative key is that of a session, or is <see cref="SessionsEnd"/>.</summary>
     internal static bool IsSessionBound(ReadOnlySpan<byte> rest) =>
         rest.SequenceEqual(SessionsEnd) || (IsRowOfShard(rest) && rest is [SessionKind, not AnswerMark, ..]);
 
-    /// <param name="shardPrefix">As <see cref="ShardPrefix"/>.</param>
+    /// <param name="shardPrefix">A result of <see cref="ShardPrefix"/>.</param>
     internal static byte[] Join(byte[] shardPrefix, ReadOnlySpan<byte> rest) => [.. shardPrefix, .. rest];
 
-    /// <param name="sessionRowKey">The key of a session or of an answer, with or without its shard.</param>
+    /// <param name="sessionRowKey">The stored or relative key of a session or of an answer.</param>
     internal static SessionKey SessionOf(ReadOnlySpan<byte> sessionRowKey)
     {
         var rest = sessionRowKey[^SessionRestBytes..];
         return new SessionKey(
-            new LogTime(BinaryPrimitives.ReadInt64BigEndian(rest)), new SessionId(new Guid(rest[8..], bigEndian: true)));
+            new LogTime(BinaryPrimitives.ReadInt64BigEndian(rest)),
+            new SessionId(new Guid(rest[8..], bigEndian: true)));
     }
 
     internal static bool TryReadShardPrefix(
@@ -297,7 +330,8 @@ public static class StoreKeys
         return true;
     }
 
-    /// <summary>Two bytes for the group's records; a shard's section adds what names its data.</summary>
+    /// <summary>Returns the key of a section's hash. It has two bytes for the group's records, and adds the keyspace,
+    /// shard and generation for a shard.</summary>
     internal static byte[] StateHash(StateSection section)
     {
         if (section.Shard is not { } shard)
@@ -311,12 +345,13 @@ public static class StoreKeys
         return key;
     }
 
-    internal static StateSection SectionOf(ReadOnlySpan<byte> stateHashKey) => stateHashKey.Length == StateHashesFirst.Length
-        ? StateSection.Records
-        : new StateSection(
-            new KeyspaceId(BinaryPrimitives.ReadInt32BigEndian(stateHashKey[2..])),
-            new ShardId(BinaryPrimitives.ReadInt32BigEndian(stateHashKey[6..])),
-            new ConfigNumber(BinaryPrimitives.ReadInt64BigEndian(stateHashKey[10..])));
+    internal static StateSection SectionOf(ReadOnlySpan<byte> stateHashKey) =>
+        stateHashKey.Length == StateHashesFirst.Length
+            ? StateSection.Records
+            : new StateSection(
+                new KeyspaceId(BinaryPrimitives.ReadInt32BigEndian(stateHashKey[2..])),
+                new ShardId(BinaryPrimitives.ReadInt32BigEndian(stateHashKey[6..])),
+                new ConfigNumber(BinaryPrimitives.ReadInt64BigEndian(stateHashKey[10..])));
 
     internal static byte[] MetaConfiguration(ConfigNumber number)
     {
@@ -334,7 +369,8 @@ public static class StoreKeys
         return key;
     }
 
-    internal static int MetaRequestSlot(ReadOnlySpan<byte> requestRowKey) => BinaryPrimitives.ReadInt32BigEndian(requestRowKey[2..]);
+    internal static int MetaRequestSlot(ReadOnlySpan<byte> requestRowKey) =>
+        BinaryPrimitives.ReadInt32BigEndian(requestRowKey[2..]);
 
     private static byte[] DataPrefix(KeyspaceId keyspace, ShardId shard, ConfigNumber generation, byte kind)
     {

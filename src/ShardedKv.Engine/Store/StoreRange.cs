@@ -1,6 +1,6 @@
 namespace ShardedKv.Core.Store;
 
-/// <summary>All keys in [First, End).</summary>
+/// <summary>The range of stored keys from First up to, but not including, End.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct StoreRange(byte[] First, byte[] End)
 {

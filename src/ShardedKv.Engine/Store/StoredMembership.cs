@@ -2,12 +2,15 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Store;
 
-/// <summary>The members in force at a store's position, as a row of the group's own: a store that is ahead of its journal, since a snapshot
-/// was swapped in, says by itself who votes. The row is the payload of the newest applied entry of kind Membership.</summary>
+/// <summary>Keeps a group's Raft membership as a row in its store. The row is the payload of the newest applied
+/// membership entry.</summary>
+/// <remarks>After a snapshot has been installed, a store can be ahead of its Raft log. This row then tells the replica
+/// who votes.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class StoredMembership
 {
-    /// <summary>Part of applying any entry.</summary>
+    /// <summary>Adds the row to the batch if the entry changes the membership. Call it for every applied
+    /// entry.</summary>
     public static void Record(Entry entry, StoreBatch batch)
     {
         if (entry.Kind == EntryKind.Membership)
@@ -16,7 +19,7 @@ public static class StoredMembership
         }
     }
 
-    /// <returns>Null when no change of members was ever applied.</returns>
+    /// <returns>Null if no membership entry has been applied.</returns>
     /// <exception cref="MessageFormatException">The row is of a newer format, or damaged.</exception>
     public static Membership? Load(IStoreSnapshot snapshot) =>
         snapshot.TryGet(StoreKeys.Membership, out var row) ? MembershipCodec.Decode(row) : null;

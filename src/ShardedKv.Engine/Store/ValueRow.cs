@@ -5,8 +5,9 @@ using ShardedKv.Core.Sessions;
 
 namespace ShardedKv.Engine.Store;
 
-/// <summary>A value's row: format byte 1, revision (8 bytes, big-endian), the value. That of a key that expires has format byte 2 and, before the value, when: in
-/// its shard's time (8 bytes, big-endian).</summary>
+/// <summary>Encodes and decodes the row that stores a key's value.</summary>
+/// <remarks>Format 1 is the format byte, the revision (8 bytes) and the value. Format 2 is for keys that expire, and
+/// has the expiry time (8 bytes, in the shard's time) before the value. Numbers are big-endian.</remarks>
 internal static class ValueRow
 {
     private const byte Format = 1;
@@ -14,12 +15,14 @@ internal static class ValueRow
     private const int HeaderBytes = 9;
     private const int ExpiringHeaderBytes = 17;
 
-    /// <summary>So much of a row says all but the value, whatever its format.</summary>
+    /// <summary>A prefix of this length holds the whole header, in either format.</summary>
     public const int HeaderBytesMax = ExpiringHeaderBytes;
 
-    /// <summary>One allocation; the value's bytes are copied once, so that the row does not keep a whole entry alive.</summary>
-    /// <param name="expiry">Null: never.</param>
-    public static byte[] Write(Revision revision, ReadOnlySpan<byte> head, ReadOnlySpan<byte> tail, LogTime? expiry = null)
+    /// <summary>Encodes a row whose value is <paramref name="head"/> followed by <paramref name="tail"/>, with one
+    /// allocation. The value is copied, so that the row does not keep a whole log entry in memory.</summary>
+    /// <param name="expiry">Null if the key never expires.</param>
+    public static byte[] Write(
+        Revision revision, ReadOnlySpan<byte> head, ReadOnlySpan<byte> tail, LogTime? expiry = null)
     {
         var header = expiry is null ? HeaderBytes : ExpiringHeaderBytes;
         var row = GC.AllocateUninitializedArray<byte>(header + head.Length + tail.Length);
@@ -43,10 +46,11 @@ internal static class ValueRow
         return new Revision(BinaryPrimitives.ReadInt64BigEndian(row.Span[1..]));
     }
 
-    /// <summary>In its shard's time: from then on there is no such key. Null: never.</summary>
-    public static LogTime? ExpiryOf(ReadOnlyMemory<byte> row) => row.Length >= ExpiringHeaderBytes && row.Span[0] == ExpiringFormat
-        ? new LogTime(BinaryPrimitives.ReadInt64BigEndian(row.Span[HeaderBytes..]))
-        : null;
+    /// <summary>Returns the shard time from which the key no longer exists, or null if it never expires.</summary>
+    public static LogTime? ExpiryOf(ReadOnlyMemory<byte> row) =>
+        row.Length >= ExpiringHeaderBytes && row.Span[0] == ExpiringFormat
+            ? new LogTime(BinaryPrimitives.ReadInt64BigEndian(row.Span[HeaderBytes..]))
+            : null;
 
     private static int HeaderOf(ReadOnlyMemory<byte> row)
     {

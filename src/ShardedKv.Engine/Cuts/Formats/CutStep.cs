@@ -7,7 +7,7 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Cuts;
 
-/// <summary>The steps of a cut in their order. The numbers go between nodes.</summary>
+/// <summary>The steps of a cut, in order. The numbers are part of the wire format.</summary>
 internal enum CutPhase
 {
     /// <summary>Finds the leader and its shards, before any group holds writes.</summary>
@@ -26,14 +26,15 @@ internal enum CutPhase
     Drop = 5,
 }
 
-/// <summary>What a cut asks of one group's leader.</summary>
-/// <param name="Place">In one of the group's shards.</param>
+/// <summary>The request that asks one group's leader to perform one step of a cut.</summary>
+/// <param name="Place">A routing key in one of the group's shards, by which the request reaches the group.</param>
 internal sealed record CutStep(Guid Cut, CutPhase Phase, RoutingKey Place) : ShardQuery(default(Key))
 {
     /// <summary>For <see cref="CutPhase.Check"/>: the newest entry in the snapshot.</summary>
     public LogIndex At { get; init; }
 
-    /// <summary>For <see cref="CutPhase.Keep"/>: what the group's shards are waiting to be told.</summary>
+    /// <summary>For <see cref="CutPhase.Keep"/>: the decisions of transactions whose parts in this group's shards are
+    /// not yet confirmed.</summary>
     public ImmutableArray<CutDecision> Decisions { get; init; } = [];
 
     internal override RequestType Type => RequestTypes.CutStep;
@@ -43,17 +44,18 @@ internal sealed record CutStep(Guid Cut, CutPhase Phase, RoutingKey Place) : Sha
     internal override RoutingKey PlaceBy(KeyHashing hashing) => Place;
 }
 
-/// <summary>A transaction that had committed at the instant of a cut, and one shard that had not confirmed its part.
-/// </summary>
-/// <param name="Waiting">A key of that part.</param>
+/// <summary>A transaction that had committed at the instant of a cut, together with one shard that had not confirmed
+/// its part.</summary>
+/// <param name="Waiting">A key of the unconfirmed part, which identifies the shard.</param>
 internal readonly record struct CutDecision(Guid Transaction, Decision Decision, Key Waiting);
 
-/// <param name="Applied">The newest entry in the snapshot.</param>
-/// <param name="Shards">Those that the group serves in it.</param>
+/// <summary>A leader's reply to a <see cref="CutStep"/>.</summary>
+/// <param name="Applied">The index of the newest entry in the snapshot.</param>
+/// <param name="Shards">The shards that the group serves in the snapshot.</param>
 internal sealed record CutAnswer(GroupId Group, ReplicaId Replica, LogIndex Applied, ImmutableArray<ShardId> Shards)
     : KvReply
 {
-    /// <summary>The step cannot succeed any more. Only a new cut can.</summary>
+    /// <summary>The reply to a step that can no longer succeed. The caller must start a new cut.</summary>
     public static CutAnswer Failed { get; } = new(default, default, default, []);
 
     /// <summary>After <see cref="CutPhase.Check"/>: the decisions that these shards have made.</summary>

@@ -9,23 +9,25 @@ using ShardedKv.Engine.Transactions;
 
 namespace ShardedKv.Engine.Cuts;
 
-/// <summary>Makes whole the transactions that a cut has caught between their decision and their last shard.</summary>
+/// <summary>Completes, in an export, the transactions that were decided at the instant of a cut but not yet applied by
+/// all their shards.</summary>
 /// <remarks>A transaction takes effect when it is decided, and its other keys are locked until they have their new
 /// values. So an export shows those values if the cut has the decision, and the old ones if it does not. Waiting for
 /// transactions to end would hold writes for much longer.</remarks>
 internal static class CutTransactions
 {
-    /// <summary>The decisions of one group fit into a message of this size. There are more only while a shard cannot
-    /// take their results.</summary>
+    /// <summary>The limit for the decisions of one group, which must fit into one message. It is exceeded only while
+    /// some shard cannot apply its parts.</summary>
     private const int DecisionBytesMax = 512 << 10;
 
     private const int DecisionOverheadBytes = 28;
 
-    /// <summary>The cluster may give the next revisions to other writes. So the values that only an export has
-    /// get revisions this far above, so that a revision never names two values of a key.</summary>
+    /// <summary>The values that exist only in the export get revisions this far above the shard's. The cluster may
+    /// assign the next revisions to other writes, and a revision must never name two values of a key.</summary>
     private const long RevisionGap = 100_000_000_000;
 
-    /// <returns>Null if there are too many.</returns>
+    /// <summary>Lists the decisions in a snapshot that other shards have not yet confirmed.</summary>
+    /// <returns>Null if they exceed the size limit.</returns>
     public static ImmutableArray<CutDecision>? DecisionsOf(ImmutableArray<OwnedShard> shards, IStoreSnapshot snapshot)
     {
         var (decisions, bytes) = (ImmutableArray.CreateBuilder<CutDecision>(), 0);
@@ -48,10 +50,10 @@ internal static class CutTransactions
         return decisions.ToImmutable();
     }
 
-    /// <summary>Applies the parts that wait for these decisions, without changing the store.</summary>
-    /// <param name="time">The shard's.</param>
-    /// <returns>The writes that this makes and the shard's revision after them, or null if no part was
-    /// waiting.</returns>
+    /// <summary>Applies the prepared parts that wait for these decisions, without changing the store.</summary>
+    /// <param name="time">The shard's time in the snapshot.</param>
+    /// <returns>The resulting writes and the shard's revision after them, or null if there was nothing to
+    /// apply.</returns>
     public static (StoreBatch Writes, Revision Revision)? Finish(
         ShardId id, ShardRecord record, ImmutableArray<CutDecision> decisions, LogTime time, StoreLimits limits,
         IStoreSnapshot snapshot)
@@ -68,7 +70,7 @@ internal static class CutTransactions
         using var scope = new ApplyScope(snapshot) { Level = FeatureLevels.Known };
         foreach (var (transaction, decision, waiting) in decisions)
         {
-            // The comparison of keys is that of a Settle step.
+            // The part must contain the waiting key, which is the same check that a Settle step makes.
             if (shard.Transactions.Prepared.TryGetValue(transaction, out var part)
                 && TransactionCodec.Read(part.Step)!.PartKeys.Any(key => key.Span.SequenceEqual(waiting.Span)))
             {

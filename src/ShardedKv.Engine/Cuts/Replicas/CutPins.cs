@@ -14,7 +14,15 @@ internal interface IPinnedStore : IDisposable
     IStoreSnapshot Snapshot { get; }
 }
 
-/// <summary>The snapshots that one replica keeps for cuts. One caller at a time.</summary>
+/// <summary>Keeps the snapshots that one replica has pinned for cuts, and answers the steps of a cut from
+/// them.</summary>
+/// <remarks>
+/// <para>A snapshot is taken at <see cref="CutPhase.Pin"/> and never replaced. It becomes valid at
+/// <see cref="CutPhase.Keep"/>, and only valid snapshots are exported. A snapshot is released when its cut is dropped,
+/// when it expires, or when a newer one evicts it.</para>
+/// <para>The class is not thread-safe. The replica's <c>ReplicaCuts</c> calls <see cref="Serve"/> for each step,
+/// <see cref="Use"/> and <see cref="Sent"/> for exports, and <see cref="Sweep"/> to release expired snapshots.</para>
+/// </remarks>
 /// <param name="pin">Takes a snapshot of the store as it is now.</param>
 internal sealed class CutPins<TStore>(GroupId group, ReplicaId replica, Func<TStore> pin) : IDisposable
     where TStore : IPinnedStore
@@ -22,16 +30,16 @@ internal sealed class CutPins<TStore>(GroupId group, ReplicaId replica, Func<TSt
     /// <summary>A valid cut is kept for this long after it was last asked for.</summary>
     public const long IdleMillisecondsMax = 60_000;
 
-    /// <summary>For a cut that is not valid yet. Also for one whose shards have all been sent, in case the last one did
-    /// not arrive.</summary>
+    /// <summary>A cut is kept for this long while it is not valid yet. It is also kept for this long after all its
+    /// shards have been sent, in case the last one did not arrive.</summary>
     public const long ShortMillisecondsMax = 10_000;
 
-    /// <summary>Each snapshot keeps old rows on disk and in memory. There can be as many again that are not valid yet.
-    /// </summary>
+    /// <summary>The maximum number of valid cuts, and separately of cuts that are not valid yet. Each snapshot keeps
+    /// old rows on disk and in memory.</summary>
     public const int CutsMax = 4;
 
-    /// <summary>A running backup asks more often than this. Until then its cut does not make room for
-    /// another.</summary>
+    /// <summary>A cut that was used within this time is not evicted for another. A running backup uses its cut more
+    /// often than that.</summary>
     public const long InUseMilliseconds = 25_000;
 
     private readonly List<Pinned> _pins = [];
@@ -75,8 +83,9 @@ internal sealed class CutPins<TStore>(GroupId group, ReplicaId replica, Func<TSt
         }
     }
 
-    /// <summary>Finds a valid cut for an export, and keeps it for longer.</summary>
-    /// <returns>Null if it is not kept here. The snapshot can be read until the next call to this class.</returns>
+    /// <summary>Finds a valid cut for an export, and renews its expiry.</summary>
+    /// <returns>Null if this replica does not have the cut. The snapshot can be read until the next call to this
+    /// class.</returns>
     public (TStore Store, ImmutableArray<CutDecision> Decisions)? Use(Guid cut, ShardId shard, MonotonicTime now)
     {
         if (Find(cut, shard) is not { } pinned)
@@ -88,14 +97,14 @@ internal sealed class CutPins<TStore>(GroupId group, ReplicaId replica, Func<TSt
         return (pinned.Store, pinned.Decisions);
     }
 
-    /// <summary>A shard's export has been sent to its end.</summary>
+    /// <summary>Records that a shard's export has been sent completely.</summary>
     public void Sent(Guid cut, ShardId shard, MonotonicTime now)
     {
         Find(cut, shard)?.Unsent.Remove(shard);
         Use(cut, shard, now);
     }
 
-    /// <summary>Releases the snapshots whose time is over.</summary>
+    /// <summary>Releases the snapshots that have expired.</summary>
     public void Sweep(MonotonicTime now) => _pins.FindAll(one => one.Until <= now.Milliseconds).ForEach(Remove);
 
     public void Dispose() => _pins.ToList().ForEach(Remove);

@@ -6,17 +6,26 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Cuts;
 
-/// <summary>A leader's part in a cut: it keeps new commands out of its log from the pin to the check.</summary>
-/// <remarks>The hold only gives the cut a chance. It is in no log, and may end at any time: a cut is valid because the
-/// check has found the log unchanged.</remarks>
+/// <summary>Performs a leader's part of a cut: it keeps new commands out of the log from the pin until the
+/// check.</summary>
+/// <remarks>
+/// <para>The hold only makes it likely that the cut succeeds. It is not logged, and may end at any time, because a cut
+/// is valid only if the check finds the log unchanged. At most one cut holds writes at a time, and never for longer
+/// than <see cref="HoldMax"/>.</para>
+/// <para><c>GroupReplica</c> owns this object and makes all calls: <see cref="Ask"/> for each step, <see cref="Look"/>
+/// when the commit index may have advanced, <see cref="TimeIs"/> as time passes, and <see cref="Close"/> before it
+/// stops.</para>
+/// </remarks>
 internal sealed class WriteHold<TOrigin>(
     ReplicaLife life, ClientRequests<TOrigin> requests, GroupReplicaOptions options)
 {
-    /// <summary>The slowest group's pin travels to its leader and back, waits for a commit, and waits for a round of
-    /// reads to end before its own. That makes four, and the check then has to arrive.</summary>
+    /// <summary>The number of round trips that a hold must allow for. The slowest group's pin travels to its leader and
+    /// back, waits for a commit, waits for the current round of reads to end, and then needs its own round. That makes
+    /// four, and the check then has to arrive.</summary>
     private const int HoldRoundTrips = 6;
 
-    /// <summary>After a hold, writes flow for this many times as long before the next one.</summary>
+    /// <summary>After a hold, writes run for this many times the hold's duration before another hold may
+    /// begin.</summary>
     private const int RestFactor = 4;
 
     private (Guid Cut, long Since)? _hold;
@@ -25,15 +34,17 @@ internal sealed class WriteHold<TOrigin>(
     /// <summary>A pin that waits until the whole log is committed.</summary>
     private CutRead<TOrigin>? _pin;
 
+    /// <summary>The number of requests that wait here, which is 0 or 1.</summary>
     public int Waiting => _pin is null ? 0 : 1;
 
     public LinkMap Links { get; set; } = FittedWaits.Unmeasured;
 
-    /// <summary>After this long the writes go on, which makes the cut fail if there are any.</summary>
+    /// <summary>The longest time for which writes are held. If any write is logged after that, the cut fails.</summary>
     private TimeSpan HoldMax =>
         options.FitsWriteHold ? Links.Fit(options.WriteHoldMax, HoldRoundTrips) : options.WriteHoldMax;
 
-    /// <summary>Each step is refused, or becomes a linearizable read of the replica's state.</summary>
+    /// <summary>Handles a step of a cut, by either refusing it or turning it into a linearizable read of the replica's
+    /// state.</summary>
     public void Ask(TOrigin origin, CutStep step, MonotonicTime now)
     {
         var read = new CutRead<TOrigin>(origin, step);
@@ -48,7 +59,8 @@ internal sealed class WriteHold<TOrigin>(
                 life.HoldCommands(true);
                 break;
             case CutPhase.Pin when life.Leads && _hold?.Cut == step.Cut:
-                // The router has repeated it. It must not overtake the first, which would then pin too early.
+                // The router has retried the pin. The retry must not overtake the first request, or the snapshot would
+                // be taken too early.
                 requests.Refuse(origin, new Busy(HoldMax));
                 break;
             case CutPhase.Pin when life.Leads:
@@ -69,7 +81,8 @@ internal sealed class WriteHold<TOrigin>(
         }
     }
 
-    /// <summary>After anything that may have committed an entry.</summary>
+    /// <summary>Starts the waiting pin's read once the whole log is committed or leadership is lost. Call it after
+    /// anything that may have committed an entry.</summary>
     public void Look(MonotonicTime now)
     {
         if (_pin is { } pin && life.Status is var status && (!life.Leads || status.Commit == status.LastLog.Index))
@@ -79,6 +92,7 @@ internal sealed class WriteHold<TOrigin>(
         }
     }
 
+    /// <summary>Ends a hold that has timed out.</summary>
     public void TimeIs(MonotonicTime now)
     {
         if (_hold is var (cut, since) && now.Milliseconds - since >= HoldMax.TotalMilliseconds)
@@ -87,7 +101,8 @@ internal sealed class WriteHold<TOrigin>(
         }
     }
 
-    /// <summary>The replica is about to stop.</summary>
+    /// <summary>Fails the waiting pin, if there is one. It is called when a hold ends, and before the replica
+    /// stops.</summary>
     public void Close()
     {
         if (_pin is { } pin)
@@ -110,7 +125,9 @@ internal sealed class WriteHold<TOrigin>(
     }
 }
 
+/// <summary>The linearizable read that must complete before a step of a cut is answered.</summary>
 internal sealed record CutRead<TOrigin>(TOrigin Origin, CutStep Step) : StateRead(ReadMode.Linearizable);
 
-/// <summary>Answer the origin with what <see cref="CutPins{TStore}.Serve"/> says.</summary>
+/// <summary>Tells the replica's host to answer the origin with the result of
+/// <see cref="CutPins{TStore}.Serve"/>.</summary>
 internal sealed record ServeCut<TOrigin>(TOrigin Origin, CutStep Step) : LifeEffect;

@@ -6,17 +6,15 @@ using ShardedKv.Engine.Routing;
 
 namespace ShardedKv.Engine.Cuts;
 
-/// <summary>Takes every group through the steps of a cut. Each step begins when all groups have answered the one
-/// before.</summary>
+/// <summary>Takes a consistent cut by leading every group through the steps of <see cref="CutPhase"/>. Each step begins
+/// when all groups have answered the previous one.</summary>
 /// <remarks>
-/// <para>
-/// There is an instant after the last pin and before the first check. If every check succeeds, each group's snapshot
-/// was its committed state at that instant. So the cut is a state that the cluster really had, without a clock.
-/// </para>
-/// <para>
-/// The holds could be in the logs instead, where they would survive elections. That would take three more entries in
-/// each group, a feature level and room on the disks, and an election takes longer than writes may wait anyway.
-/// </para>
+/// <para>There is an instant after the last pin and before the first check. If every check succeeds, each group's
+/// snapshot was its committed state at that instant. The cut is therefore a state that the cluster really had, and no
+/// clock is needed. It is abandoned if a step fails, if another replica answers after the pin, or if the groups do not
+/// serve every shard exactly once.</para>
+/// <para>The holds could be in the logs instead, where they would survive elections. That would take three more entries
+/// in each group, a feature level and free disk space, and an election takes longer than writes may wait anyway.</para>
 /// </remarks>
 internal sealed class CutCoordinator(Guid cut) : Coordinator
 {

@@ -8,10 +8,11 @@ using ShardedKv.Engine.Formats;
 
 namespace ShardedKv.Engine.Recoveries;
 
-/// <summary>The first step of a recovery in a data group's log. See <see cref="RecoveryMark"/>.</summary>
+/// <summary>The command that halts a data group, which is the first step of a recovery. See
+/// <see cref="RecoveryMark"/>.</summary>
 internal sealed record HaltGroup(long Recovery, bool IsRolledBack)
 {
-    /// <summary>In GroupCommandMessage.</summary>
+    /// <summary>The command's field number in GroupCommandMessage.</summary>
     public const int Field = 11;
 
     public byte[] Encode() => new GroupCommandMessage
@@ -28,12 +29,14 @@ internal sealed record HaltGroup(long Recovery, bool IsRolledBack)
     }
 }
 
-/// <summary>The last step of a recovery: the group jumps to a configuration, with no hand-offs.</summary>
-/// <param name="ShardsAtRisk">Their revisions go on from <paramref name="RevisionFloor"/>.</param>
+/// <summary>The command that resumes a data group, which is the last step of a recovery. The group switches directly to
+/// a configuration, without any hand-offs.</summary>
+/// <param name="ShardsAtRisk">The shards that may have lost writes. Their revisions continue from
+/// <paramref name="RevisionFloor"/>.</param>
 internal sealed record ResumeGroup(
     long Recovery, ApplyConfiguration Next, ImmutableArray<ShardId> ShardsAtRisk, Revision RevisionFloor)
 {
-    /// <summary>In GroupCommandMessage.</summary>
+    /// <summary>The command's field number in GroupCommandMessage.</summary>
     public const int Field = 12;
 
     /// <summary>The shards that keep the rows of an unfinished copy, instead of starting empty.</summary>
@@ -72,5 +75,5 @@ internal sealed record ResumeGroup(
     }
 }
 
-/// <summary>The answer to both commands. Their outcome shows in the group's <see cref="RecoveryMark"/>.</summary>
+/// <summary>The reply to both commands. Their outcome is visible in the group's <see cref="RecoveryMark"/>.</summary>
 internal sealed record RecoveryStepApplied : GroupReply;

@@ -4,12 +4,13 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Recoveries;
 
-/// <summary>Applies a recovery's commands to a data group. One that comes late or again does nothing.</summary>
+/// <summary>Applies a recovery's commands to a data group. A late or repeated command has no effect, except for a halt
+/// that reports lost entries.</summary>
 internal static class RecoveryRules
 {
     public static RecoveryStepApplied Apply(HaltGroup halt, GroupState state, LogIndex index, ApplyScope scope)
     {
-        // A loss of entries must be noted even if the log had a newer recovery that nobody knew of.
+        // A loss of entries must be recorded even if the log had a newer recovery that this one did not know of.
         var mark = state.Recovery;
         if (halt.Recovery > mark.HaltedBy || halt.IsRolledBack)
         {

@@ -7,10 +7,11 @@ using ShardedKv.Engine.Store;
 
 namespace ShardedKv.Engine.Recoveries;
 
-/// <summary>Makes a shard of the rows that an unfinished move has copied.</summary>
-/// <remarks>No move waits for a read-only node. So that node's replica of the source may have deleted the shard while
-/// its replica of the target has only a part. The copy lacks the manifest, which has the shard's revision and time.
-/// </remarks>
+/// <summary>Turns the rows that an unfinished move has copied into a serving shard, when a recovery finds no complete
+/// copy.</summary>
+/// <remarks>A move never waits for a read-only node. That node's replica of the source may therefore have deleted the
+/// shard while its replica of the target has only a part. Such a copy lacks the manifest, so the shard's revision and
+/// time must be estimated from its rows.</remarks>
 internal static class UnfinishedCopies
 {
     private static readonly byte[] TransactionKinds =
@@ -25,7 +26,7 @@ internal static class UnfinishedCopies
             return null;
         }
 
-        // A locked key may have come without its transaction, and would then stay locked for ever.
+        // A key's lock may have been copied without its transaction, and the key would then stay locked for ever.
         copy.Transactions.Clear();
         foreach (var kind in TransactionKinds)
         {
@@ -53,8 +54,8 @@ internal static class UnfinishedCopies
         return highest;
     }
 
-    /// <summary>Sessions are copied before values, and are sorted by the shard's time at which they were opened. Going
-    /// on from the last of those times lets keys and locks expire late rather than early.</summary>
+    /// <summary>Estimates the shard's time as the latest time at which one of its sessions was opened. Sessions are
+    /// copied before values. Continuing from that time makes keys and locks expire late rather than early.</summary>
     private static LogTime? NewestTime(ShardGeneration copy, ReadRows store)
     {
         var prefix = StoreKeys.SessionPrefix(KeyspaceId.Default, copy.Shard, copy.Generation);

@@ -8,15 +8,16 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Recoveries;
 
-/// <summary>What the meta group keeps of the cluster's newest recovery from a lost majority.</summary>
-/// <param name="Number">As in <see cref="RecoveryMark"/>.</param>
-/// <param name="Version">Of the state that the recovery has built. The new meta group counts on from it.</param>
-/// <param name="Configuration">The one with which the groups resume.</param>
-/// <param name="ShardsAtRisk">They may have lost writes, so their revisions go on from
+/// <summary>The meta group's record of the cluster's newest recovery from a lost majority.</summary>
+/// <param name="Number">The recovery's number, as in <see cref="RecoveryMark"/>.</param>
+/// <param name="Version">The version of the state that the recovery built. The new meta group continues from
+/// it.</param>
+/// <param name="Configuration">The configuration with which the groups resume.</param>
+/// <param name="ShardsAtRisk">The shards that may have lost writes. Their revisions continue from
 /// <paramref name="RevisionFloor"/>.</param>
-/// <param name="Barred">The data directories that this and earlier recoveries have given up.</param>
-/// <param name="Sizes">How many replicas the rebuilt groups had. They get as many again when there are nodes for them.
-/// </param>
+/// <param name="Barred">The data directories that this and earlier recoveries have declared lost.</param>
+/// <param name="Sizes">How many replicas each group had before the recovery. It gets as many again once there are
+/// enough nodes.</param>
 internal sealed record RecoveryRecord(
     long Number,
     long Version,
@@ -26,15 +27,15 @@ internal sealed record RecoveryRecord(
     ImmutableArray<DrainedNode> Barred,
     ImmutableSortedDictionary<GroupId, int> Sizes)
 {
-    /// <summary>A recovery raises the state's version by this much. The old meta group never gets half as far.
-    /// </summary>
+    /// <summary>A recovery raises the state's version by this much. The old meta group never advances by even half as
+    /// much.</summary>
     public const long VersionGap = 1_000_000_000;
 
-    /// <summary>Stands in a <see cref="Lineage"/> for a recovery whose number was not kept.</summary>
+    /// <summary>The placeholder in a <see cref="Lineage"/> for a recovery whose number was not recorded.</summary>
     public const long UnknownNumber = 0;
 
-    /// <summary>The low bits of a recovery's number are random, so that two runs at once have different numbers.
-    /// </summary>
+    /// <summary>This many low bits of a recovery's number are random, so that concurrent runs have different
+    /// numbers.</summary>
     private const int SaltBits = 16;
 
     /// <summary>A lost node stays registered with this incarnation, which no data directory has. So it is shown as
@@ -44,13 +45,14 @@ internal sealed record RecoveryRecord(
     /// <summary>The data directories of read-only nodes that this and earlier recoveries have made voters.</summary>
     public ImmutableArray<DrainedNode> Promoted { get; init; } = [];
 
-    /// <summary>Those of <see cref="ShardsAtRisk"/> that go on from the unfinished copy of a move.</summary>
+    /// <summary>The shards in <see cref="ShardsAtRisk"/> that continue from the unfinished copy of a move.</summary>
     public ImmutableArray<ShardId> IncompleteShards { get; init; } = [];
 
-    /// <summary>The <see cref="Lineage"/> of the state that was recovered. Empty below its feature level.</summary>
+    /// <summary>The <see cref="Lineage"/> of the state that was recovered. Empty if the cluster was below the feature
+    /// level for histories.</summary>
     public ImmutableArray<long> Earlier { get; init; } = [];
 
-    /// <summary>The numbers of the recoveries that have led to this state, the oldest first and this one last.</summary>
+    /// <summary>The numbers of the recoveries that have led to this state, from the oldest to this one.</summary>
     public ImmutableArray<long> Lineage =>
     [
         .. Enumerable.Repeat(UnknownNumber, Math.Max(0, (int)(Version / VersionGap) - 1 - Earlier.Length)),
@@ -58,10 +60,12 @@ internal sealed record RecoveryRecord(
         Number,
     ];
 
-    /// <summary>The number for a run that begins when no survivor knows of a higher one than this.</summary>
+    /// <summary>Returns the number for a new run. <paramref name="newest"/> is the highest number that any survivor
+    /// knows.</summary>
     public static long NumberAfter(long newest, ushort salt) => (((newest >> SaltBits) + 1) << SaltBits) + salt;
 
-    /// <summary>Whether the run with this number is another one, and began without knowing of this recovery.</summary>
+    /// <summary>Whether <paramref name="run"/> is the number of a different run that began without knowing of this
+    /// recovery.</summary>
     public bool HasOvertaken(long run) => run != Number && run >> SaltBits <= Number >> SaltBits;
 
     /// <summary>Whether one state comes from a later recovery than another.</summary>
@@ -101,5 +105,6 @@ internal sealed record RecoveryRecord(
     };
 }
 
-/// <summary>The first command of the meta group that a recovery has founded. Any other meta group ignores it.</summary>
+/// <summary>The command that installs the recovered state. It is the first command of the meta group that a recovery
+/// creates, and any other meta group ignores it.</summary>
 internal sealed record RestoreMeta(RequestId Request, MetaState State) : MetaCommand(Request);

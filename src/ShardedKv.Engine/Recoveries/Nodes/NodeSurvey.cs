@@ -10,30 +10,34 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Recoveries;
 
-/// <summary>What a node tells a recovery about itself.</summary>
-/// <param name="Cluster">Null unless its data directory belongs to a cluster and still takes part in it.</param>
-/// <param name="Meta">The state of the meta group that it follows.</param>
-/// <param name="Heard">The nodes that have not been silent for long enough to count as lost.</param>
+/// <summary>A node's report on itself, from which a recovery is planned. It is sent as JSON.</summary>
+/// <param name="Cluster">The node's cluster, or null unless its data directory belongs to a cluster and still takes
+/// part in it.</param>
+/// <param name="Meta">The state of the meta group that the node currently uses.</param>
+/// <param name="Heard">The nodes that this node has heard from too recently for them to count as lost.</param>
 internal sealed record NodeSurvey(
     NodeRecord Node, ClusterId? Cluster, MetaState? Meta, ImmutableArray<NodeName> Heard,
     ImmutableArray<ReplicaSurvey> Replicas)
 {
-    /// <summary>What the node's settings say. The JSON of a <see cref="NodeRecord"/> leaves that out.</summary>
+    /// <summary>Whether the node's settings make it read-only. The JSON of a <see cref="NodeRecord"/> leaves that
+    /// out.</summary>
     public bool IsReadOnly { get; init; } = Node.IsReadOnly;
 
     /// <summary>When a read-only node last heard from each voter, by the voter's name, in milliseconds since 1970.
     /// Null from a version that does not record it.</summary>
     public IReadOnlyDictionary<string, long>? Contacts { get; init; }
 
-    /// <summary>When each replica of a read-only node last had all that its leader had reported as committed. It is the
-    /// oldest of those times, in milliseconds since 1970, or 0 if it is not known.</summary>
+    /// <summary>The last time by which every replica of a read-only node had all entries that its leader had reported
+    /// as committed. It is the oldest of the replicas' times, in milliseconds since 1970, or 0 if it is
+    /// unknown.</summary>
     public long CaughtUpAt { get; init; }
 }
 
-/// <summary>A replica that a node hosts.</summary>
+/// <summary>Describes one replica that a surveyed node hosts.</summary>
 /// <param name="Founders">The members with which its group began.</param>
-/// <param name="IsWithdrawn">Its store is damaged, so it cannot help until it has fetched another.</param>
-/// <param name="State">Null if it is not running.</param>
+/// <param name="IsWithdrawn">True if the replica's store is damaged, so that it is of no use until it has fetched a new
+/// one.</param>
+/// <param name="State">The replica's log and store, or null if it is not running.</param>
 internal sealed record ReplicaSurvey(
     NodeName Node, GroupId Group, ReplicaId Replica, Membership Founders, bool IsWithdrawn, ReplicaFindings? State)
 {
@@ -42,14 +46,16 @@ internal sealed record ReplicaSurvey(
         new(node, replica.Group, replica.Replica, replica.Hosted.Initial, replica.Withdrawn is not null, null);
 }
 
-/// <summary>A running replica's log and store.</summary>
-/// <param name="Leads">It leads its group, has applied what earlier leaders committed, and changes no members.</param>
-/// <param name="Copies">What its store has of shards.</param>
+/// <summary>Describes the log and the store of a running replica.</summary>
+/// <param name="Leads">True if the replica is the leader, has applied what earlier leaders committed, and has no
+/// membership change in progress.</param>
+/// <param name="Copies">The shard generations in its store.</param>
 internal sealed record ReplicaFindings(
     Term Term, LogPosition LastLog, Membership Members, bool Leads, RecoveryMark Mark, ConfigNumber Configuration,
     ImmutableArray<ShardCopyFindings> Copies)
 {
-    /// <summary>The store has the whole log, so taking over will not change <see cref="Copies"/>.</summary>
+    /// <summary>True if the store has applied the whole log, so that a takeover will not change
+    /// <see cref="Copies"/>.</summary>
     public bool IsApplied { get; init; }
 
     /// <inheritdoc cref="GroupRecovery.KnownCommit"/>
@@ -70,7 +76,7 @@ internal sealed record ReplicaFindings(
         };
 }
 
-/// <summary>One generation of a shard. The fields are those of <see cref="ShardRecord"/>.</summary>
+/// <summary>Describes one generation of a shard. The fields are those of <see cref="ShardRecord"/>.</summary>
 internal sealed record ShardCopyFindings(
     ShardId Shard, ConfigNumber Generation, ShardState State, long Revision, ConfigNumber? LostAt, GroupId? To)
 {

@@ -12,8 +12,9 @@ namespace ShardedKv.Engine.Recoveries;
 /// <summary>Builds the meta group's state for a recovered cluster, from groups that are all halted.</summary>
 internal static class RecoveredMeta
 {
-    /// <summary>Shards at risk count on from this far above any revision that survives, so no revision or fencing token
-    /// is given out twice. It is a tenth of a restore's gap, so that a later restore still starts above it.</summary>
+    /// <summary>The revisions of shards at risk continue this far above every surviving revision, so that no revision
+    /// or fencing token is issued twice. It is a tenth of a restore's gap, so that a later restore still starts above
+    /// it.</summary>
     public const long RevisionGap = 100_000_000_000;
 
     public static MetaState Of(Survivors survivors, ImmutableArray<ShardFate> fates, long recovery)
@@ -63,7 +64,8 @@ internal static class RecoveredMeta
         });
     }
 
-    /// <returns>The level that a recovery needs, which its plan must name. Null if the cluster has it.</returns>
+    /// <returns>The feature level to which a recovery must raise the cluster, which its plan must state. Null if the
+    /// cluster already has that level.</returns>
     public static int? RaisedLevel(MetaState state) =>
         state.FeatureLevel < FeatureLevels.Recoveries ? FeatureLevels.Recoveries : null;
 
@@ -84,7 +86,8 @@ internal static class RecoveredMeta
         return needed.Count > 0 ? needed : led;
     }
 
-    /// <summary>An empty shard goes to the group with the fewest shards.</summary>
+    /// <summary>Builds the new shard map. A shard without any surviving copy goes to the group with the fewest
+    /// shards.</summary>
     private static ImmutableArray<ShardAssignment> Assignments(
         MetaState old, List<SurvivingGroup> groups, ImmutableArray<ShardFate> fates)
     {
@@ -100,8 +103,8 @@ internal static class RecoveredMeta
         return [.. old.LastConfiguration().Shards.Select(shard => shard with { Group = owners[shard.Shard]!.Value })];
     }
 
-    /// <summary>The new configuration's number is above any that a group has applied or prepared for. Numbers have no
-    /// gaps, so those before it are filled with the same shard map.</summary>
+    /// <summary>Appends the recovered configuration, with a number above any that a group has applied or prepared for.
+    /// Configuration numbers must have no gaps, so the numbers in between get the same shard map.</summary>
     private static ImmutableArray<Configuration> Configurations(
         Survivors survivors, ImmutableArray<ShardAssignment> shards, long epoch)
     {

@@ -5,7 +5,8 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Recoveries;
 
-/// <summary>Places the replicas of a recovered cluster. Every data group that it is given has a leader.</summary>
+/// <summary>Computes the replica placements of a recovered cluster. Every data group that is passed in must have a
+/// leader.</summary>
 internal sealed class RecoveredPlacements(Survivors survivors)
 {
     /// <summary>The lost meta group may have issued replica numbers and versions that no survivor has seen.</summary>
@@ -22,13 +23,14 @@ internal sealed class RecoveredPlacements(Survivors survivors)
         .Append(survivors.Meta.NextReplica)
         .Max();
 
-    /// <summary>The old meta group may have no replica left, so there always is a new one. It begins with one replica,
-    /// on the node that takes the recovered state first.</summary>
+    /// <summary>Places a new meta group, because the old one may have no replica left. It begins with one replica, on
+    /// the node that receives the recovered state first.</summary>
     public Placement OfMetaGroup() =>
         new(MetaState.MetaGroup, VersionOf(MetaState.MetaGroup), [NewOn(survivors.Voters[0])]);
 
-    /// <remarks>The other replicas of a group that was rolled back are deleted, and made again. One of them may have
-    /// applied an entry that the most advanced log lacks.</remarks>
+    /// <summary>Places a data group.</summary>
+    /// <remarks>If the group was rolled back, all replicas except its leader are deleted and recreated. One of them may
+    /// have applied an entry that the most advanced log lacks.</remarks>
     public Placement Of(SurvivingGroup group) =>
         new(group.Id, VersionOf(group.Id), group.IsIntact ? ReplicasOf(group) : Rebuilt(group))
         {
@@ -40,8 +42,9 @@ internal sealed class RecoveredPlacements(Survivors survivors)
     private static bool IsHosted(ReplicaPlacement replica, SurvivingGroup group) =>
         group.Hosted.Any(hosted => hosted.Replica == replica.Replica);
 
-    /// <summary>A node that stays read-only leads the group only until a voter has copied it. Its replica is placed
-    /// as one that is leaving, so the group replaces it in the usual way.</summary>
+    /// <summary>Places a group that was rolled back on its leader's node. If that node stays read-only, it leads only
+    /// until a voter has copied the group: its replica is marked as leaving, so that the group replaces it in the usual
+    /// way.</summary>
     private ImmutableArray<ReplicaPlacement> Rebuilt(SurvivingGroup group)
     {
         var (source, voters) = (PlaceOf(group.Leader!), survivors.Voters);
@@ -50,19 +53,20 @@ internal sealed class RecoveredPlacements(Survivors survivors)
             : [NewOn(voters[group.Id.Value % voters.Length]), source with { IsLeaving = true }];
     }
 
-    /// <summary>The lost meta group may have promoted a standby.</summary>
+    /// <summary>Lists the group's read-only replicas, without any standby that the lost meta group has promoted to a
+    /// voter.</summary>
     private ImmutableArray<ReplicaPlacement> ReadOnlyOf(SurvivingGroup group) =>
         (survivors.Meta.Placements.GetValueOrDefault(group.Id)?.ReadOnly ?? [])
             .RemoveAll(replica => replica.IsStandby && group.Leader!.State!.Members.HasVoter(replica.Replica));
 
-    /// <summary>The old placement, corrected by what the group has done since. Lost replicas stay in it, and the
-    /// controller replaces them as usual.</summary>
+    /// <summary>Returns the old placement, corrected for the group's later membership changes. Lost replicas stay in
+    /// it, and the controller replaces them as usual.</summary>
     private ImmutableArray<ReplicaPlacement> ReplicasOf(SurvivingGroup group)
     {
         var placed = survivors.Meta.Placements.GetValueOrDefault(group.Id)?.Replicas ?? [];
         var (members, readOnly) = (group.Leader!.State!.Members, ReadOnlyOf(group));
 
-        // A learner that nobody knows may be a read-only node's, and must not be replaced by a voter.
+        // A learner that no survivor knows may belong to a read-only node, and must not be replaced by a voter.
         var allVote = !survivors.Meta.Nodes.Values.Any(node => node.IsReadOnly);
         var replicas = members.Members
             .Except(placed.Concat(readOnly).Select(replica => replica.Replica))
@@ -79,7 +83,7 @@ internal sealed class RecoveredPlacements(Survivors survivors)
         ReplicaPlacement Recalled(ReplicaPlacement replica) =>
             survivors.Promoted.Contains(replica.Node) ? replica with { IsLeaving = false } : replica;
 
-        // A survivor that lacks its replica may have removed it, and never takes that number again.
+        // A survivor that lacks its replica may have removed it, and never reuses that replica number.
         ReplicaPlacement? Corrected(ReplicaPlacement replica) =>
             replica.IsLeaving || HostOf(replica.Replica) is not null
             || incarnations.GetValueOrDefault(replica.Node) != replica.Incarnation ? replica
@@ -87,7 +91,8 @@ internal sealed class RecoveredPlacements(Survivors survivors)
             : NewOn(replica.Node);
     }
 
-    /// <summary>A member that no survivor hosts, and that no surviving state places.</summary>
+    /// <summary>Makes up a placement for a member that no survivor hosts and no surviving state of the meta group
+    /// mentions.</summary>
     private ReplicaPlacement Unknown(ReplicaId member) => new(
         member,
         survivors.Lost.FirstOrDefault(node => !node.IsReadOnly)?.Name ?? new NodeName("unknown"),

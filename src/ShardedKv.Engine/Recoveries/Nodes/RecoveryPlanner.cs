@@ -4,20 +4,22 @@ using ShardedKv.Core.Operations;
 
 namespace ShardedKv.Engine.Recoveries;
 
-/// <summary>A verdict on one round of surveys.</summary>
-/// <param name="Answer">The plan, or why there is none.</param>
-/// <param name="IsFinal">False if waiting may change it, as for a node that has only just gone silent.</param>
-/// <param name="Survivors">What the plan was made of; null without a plan.</param>
+/// <summary>The result of inspecting one round of surveys.</summary>
+/// <param name="Answer">The plan, or the reason why there is none.</param>
+/// <param name="IsFinal">False if a later round may have a different result, for example because a node has only just
+/// gone silent.</param>
+/// <param name="Survivors">The survivors on which the plan is based, or null if there is no plan.</param>
 internal sealed record Inspection(RecoveryAnswer Answer, bool IsFinal, Survivors? Survivors = null);
 
-/// <summary>Says whether a cluster needs a recovery, and what that would cost.</summary>
+/// <summary>Decides from the nodes' surveys whether a cluster needs a recovery, and which data a recovery may lose. It
+/// changes nothing.</summary>
 internal static class RecoveryPlanner
 {
     /// <summary>A node counts as lost only when no survivor has heard it for this long.</summary>
     public static readonly TimeSpan SilenceMin = TimeSpan.FromSeconds(5);
 
-    /// <param name="self">The node that asks, and whose cluster is meant.</param>
-    /// <param name="surveys">Of all nodes that have answered, including that one.</param>
+    /// <param name="self">The node that runs the inspection. Only nodes of its cluster count as survivors.</param>
+    /// <param name="surveys">The surveys of all nodes that have answered, including <paramref name="self"/>.</param>
     public static Inspection Inspect(NodeName self, IReadOnlyCollection<NodeSurvey> surveys)
     {
         if (surveys.FirstOrDefault(survey => survey.Node.Name == self) is not { } own)
@@ -50,7 +52,8 @@ internal static class RecoveryPlanner
             : new Inspection(new RecoveryAnswer.Planned(PlanOf(survivors)), IsFinal: true, survivors);
     }
 
-    /// <returns>How a plan costs more than the one that was confirmed; null if it does not.</returns>
+    /// <returns>A message that says how <paramref name="plan"/> has other survivors or loses more than the plan that
+    /// the operator confirmed. Null if the confirmation covers it.</returns>
     public static string? Excess(RecoveryPlan plan, RecoveryPlan confirmed)
     {
         var (atRisk, empty) =
@@ -67,6 +70,7 @@ internal static class RecoveryPlanner
 
     private static Inspection Refuse(string reason, bool isFinal) => new(new RecoveryAnswer.Refused(reason), isFinal);
 
+    /// <summary>Returns the reason why the surveys are not yet a safe basis for a plan, or null if they are.</summary>
     private static string? Uncertainty(
         Survivors survivors, List<SurvivingGroup> groups, IReadOnlyCollection<NodeSurvey> surveys)
     {
@@ -92,8 +96,9 @@ internal static class RecoveryPlanner
             : null;
     }
 
-    /// <remarks>A replica without a majority has not applied the end of its log, or after a restart much more. So the
-    /// configuration counts too. The recovery checks the plan again once all is applied.</remarks>
+    /// <remarks>A replica without a majority has not applied the end of its log, and after a restart it may lack much
+    /// more. The shards that the configuration assigns to its group therefore count as at risk too. The recovery checks
+    /// the plan again once everything is applied.</remarks>
     private static RecoveryPlan PlanOf(Survivors survivors)
     {
         var owners = survivors.Meta.LastConfiguration().Shards.ToDictionary(

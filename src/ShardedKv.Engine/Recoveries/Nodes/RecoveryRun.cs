@@ -5,19 +5,20 @@ using ShardedKv.Core.Operations;
 
 namespace ShardedKv.Engine.Recoveries;
 
-/// <summary>What one node is to do for a recovery. Any of it may be lost or repeated.</summary>
-/// <param name="State">To keep and follow, if it is from a <see cref="RecoveryRecord.IsLater">later</see> recovery than
-/// the node's own.</param>
+/// <summary>The orders that a recovery sends to one node. They may be lost or repeated.</summary>
+/// <param name="State">A state of the meta group that the node must save and use, if it comes from a
+/// <see cref="RecoveryRecord.IsLater">later</see> recovery than the node's own state.</param>
 internal sealed record RecoveryOrders(NodeName Node, ImmutableArray<HaltOrder> Halts, MetaState? State);
 
 /// <summary>Directs one recovery, in rounds: survey the survivors, send orders, and repeat.</summary>
 /// <remarks>
-/// <para>
-/// First every data group is halted, and a group without a majority is taken over by its most advanced replica. From
-/// the halted groups a new state of the meta group is built. The first voter takes only one such state, so two
-/// recoveries at once cannot split the cluster. That state then spreads, and the groups' leaders resume by it.
-/// </para>
-/// <para>Nothing but this object is lost if it is interrupted. Another run, with a higher number, begins again.</para>
+/// <para>First, every data group is halted, and the most advanced replica of a group without a majority takes that
+/// group over. Then a new state of the meta group is built from the halted groups, unless it would lose more than the
+/// operator confirmed. The first voter accepts only one such state, so concurrent recoveries cannot split the cluster.
+/// Finally the state is sent to all survivors, and the groups' leaders resume their groups from it.</para>
+/// <para>The class does no I/O. <c>ClusterRecovery</c> calls <see cref="Next"/> with each round of surveys and sends
+/// the orders, until <see cref="Outcome"/> is set. An interruption loses nothing but this object, and another run with
+/// a higher number can start again.</para>
 /// </remarks>
 internal sealed class RecoveryRun
 {
@@ -25,9 +26,9 @@ internal sealed class RecoveryRun
     private readonly long number;
     private RecoveryPlan done;
 
-    /// <param name="plan">Made just now, of <paramref name="survivors"/>.</param>
-    /// <param name="confirmed">What the operator has agreed to.</param>
-    /// <param name="salt">Random, so that two runs at once have different numbers.</param>
+    /// <param name="plan">The plan that has just been made from <paramref name="survivors"/>.</param>
+    /// <param name="confirmed">The plan that the operator has confirmed.</param>
+    /// <param name="salt">A random number, so that concurrent runs have different numbers.</param>
     public RecoveryRun(Survivors survivors, RecoveryPlan plan, RecoveryPlan confirmed, ushort salt)
     {
         (done, this.confirmed) = (plan, confirmed);
@@ -37,10 +38,11 @@ internal sealed class RecoveryRun
     /// <summary>Null until the run has ended.</summary>
     public RecoveryAnswer? Outcome { get; private set; }
 
-    /// <summary>What the last round has found missing.</summary>
+    /// <summary>A description of what the run was waiting for after its last round.</summary>
     public string WaitingFor { get; private set; } = "the survivors to answer";
 
-    /// <param name="surveys">Of one round. It must have begun after the last one had ended.</param>
+    /// <summary>Evaluates one round of surveys, and returns the orders to send.</summary>
+    /// <param name="surveys">The surveys of one round, which must have begun after the previous round ended.</param>
     public ImmutableArray<RecoveryOrders> Next(IEnumerable<NodeSurvey> surveys)
     {
         var survivors = Survivors.Of(done.Cluster, surveys.Where(survey => done.Survivors.Contains(survey.Node.Name)));
@@ -74,7 +76,8 @@ internal sealed class RecoveryRun
         return survivors.Meta.Recovery?.Number == number ? Spread(survivors) : Halt(survivors);
     }
 
-    /// <summary>A replica that is still starting may be the most advanced, or may complete a majority.</summary>
+    /// <summary>Whether the group lacks a majority and none of its replicas is still starting. A starting replica may
+    /// be the most advanced one, or may complete a majority.</summary>
     private static bool NeedsTakeOver(SurvivingGroup group) =>
         !group.HasMajority && group.Hosted.All(replica => replica.State is not null || replica.IsWithdrawn);
 
@@ -98,7 +101,7 @@ internal sealed class RecoveryRun
         return Wait($"{string.Join(", ", open.Select(group => group.Id))} to halt", [.. orders]);
     }
 
-    /// <summary>It is halted, or nothing is left of it.</summary>
+    /// <summary>Whether this run has halted the group, or the group has no usable replica left.</summary>
     private bool IsSettled(SurvivingGroup group) =>
         group.Leader?.State!.Mark.HaltedBy == number || group.Hosted.All(replica => replica.IsWithdrawn);
 
@@ -140,7 +143,7 @@ internal sealed class RecoveryRun
         var behind = survivors.Nodes.Where(node => RecoveryRecord.IsLater(meta, node.Meta))
             .Select(node => node.Node.Name).ToList();
 
-        // Any replica may tell. A group that has resumed takes in new nodes, so the survivors may soon be a minority.
+        // One resumed replica is proof enough. A resumed group adds new nodes, so the survivors may soon be a minority.
         var halted = survivors.DataGroups.Values
             .Where(group => meta.Recovery!.Sizes.ContainsKey(group.Id)
                 && group.Hosted.All(replica => replica.State?.Mark.ResumedBy != number))

@@ -5,6 +5,7 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Recoveries;
 
+/// <summary>Says which copy of a shard a recovery continues from.</summary>
 /// <param name="Group">The group with the shard's newest complete copy, or else with an unfinished one. Null if the
 /// shard starts empty.</param>
 /// <param name="IsAtRisk">That copy may lack acknowledged writes.</param>
@@ -14,8 +15,8 @@ internal sealed record ShardFate(ShardId Shard, GroupId? Group, bool IsAtRisk)
     public bool IsIncomplete { get; init; }
 }
 
-/// <summary>Decides where each shard goes on. It goes by what the groups have, because the newest configuration that
-/// survives may be older or newer than they are.</summary>
+/// <summary>Decides which group owns each shard after a recovery. It goes by the data that the groups hold, because the
+/// newest surviving configuration may be older or newer than that data.</summary>
 internal static class ShardFates
 {
     public static ImmutableArray<ShardFate> Of(Survivors survivors)
@@ -34,8 +35,8 @@ internal static class ShardFates
         ];
     }
 
-    /// <summary>Only a read-only node can lag so far that a move has left it nothing but the unfinished copy. It may
-    /// have been promoted by a recovery that was then interrupted.</summary>
+    /// <summary>Falls back to the unfinished copy of a move, if there is one. Only a read-only node can lag so far that
+    /// it has nothing else. An interrupted recovery may since have promoted that node.</summary>
     private static ShardFate WithoutCompleteCopy(ShardId shard, Survivors survivors)
     {
         var wasChosen = survivors.Meta.Recovery?.IncompleteShards.Contains(shard) == true;
@@ -49,6 +50,7 @@ internal static class ShardFates
         return new ShardFate(shard, holder?.Id, IsAtRisk: true) { IsIncomplete = holder is not null };
     }
 
+    /// <summary>Whether a copy is certain to have every acknowledged write of its shard.</summary>
     private static bool IsCurrent(ShardCopyFindings copy, SurvivingGroup group, Survivors survivors)
     {
         // An earlier recovery has found the shard at risk, and was interrupted before it raised its revision.

@@ -5,16 +5,17 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Recoveries;
 
-/// <summary>Keeps a read-only node's <see cref="StandbyRecord"/> up to date. It has one caller.</summary>
+/// <summary>Keeps a read-only node's <see cref="StandbyRecord"/> up to date in memory. It is not thread-safe.</summary>
 internal sealed class StandbyNotes(StandbyRecord saved)
 {
-    /// <summary>Each group has its own time, because under load there may be no moment when all have caught up.
-    /// </summary>
+    /// <summary>When each group's replica was last caught up. Each group has its own time, because under load there may
+    /// be no moment at which all have caught up.</summary>
     private readonly Dictionary<GroupId, long> caughtUpAt = [];
 
     public StandbyRecord Record { get; private set; } = saved;
 
-    /// <summary>The node has heard from a voter.</summary>
+    /// <summary>Records that the node has heard from a voter, and which of the replicas that this voter leads have
+    /// caught up.</summary>
     public void Hear<TActor>(NodeName voter, long time, MetaState meta, LocalReplicas<TActor> replicas)
         where TActor : class
     {
@@ -34,7 +35,8 @@ internal sealed class StandbyNotes(StandbyRecord saved)
         };
     }
 
-    /// <summary>Notes how far all replicas are committed now. One that has not reported keeps its position.</summary>
+    /// <summary>Records the commit position of every replica. A replica that has not reported keeps its old
+    /// position.</summary>
     public void Look<TActor>(LocalReplicas<TActor> replicas)
         where TActor : class
     {

@@ -7,13 +7,13 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Recoveries;
 
-/// <summary>What a read-only node keeps on disk in case the voters are lost. Times are milliseconds since 1970.
-/// </summary>
+/// <summary>The record that a read-only node keeps on disk in case the voters are lost. Times are milliseconds since
+/// 1970.</summary>
 /// <remarks>It is stored as lines of text after a checksum. The node can do without it, so a damaged record, or one of
 /// another data directory, counts as empty.</remarks>
-/// <param name="Contacts">When it last heard from each voter, by the voter's name.</param>
-/// <param name="CaughtUpAt">As in <see cref="NodeSurvey.CaughtUpAt"/>.</param>
-/// <param name="Commits">How far the log of each of its replicas was committed.</param>
+/// <param name="Contacts">When the node last heard from each voter, by the voter's name.</param>
+/// <param name="CaughtUpAt">See <see cref="NodeSurvey.CaughtUpAt"/>.</param>
+/// <param name="Commits">The commit position of each of the node's replicas.</param>
 internal sealed record StandbyRecord(
     ImmutableDictionary<string, long> Contacts,
     long CaughtUpAt,
@@ -22,7 +22,7 @@ internal sealed record StandbyRecord(
     public static readonly StandbyRecord Empty = new(
         ImmutableDictionary<string, long>.Empty, 0, ImmutableDictionary<GroupId, (ReplicaId, LogPosition)>.Empty);
 
-    /// <returns>Null if nothing is recorded for this very replica.</returns>
+    /// <returns>Null if nothing is recorded for the group, or if the record is for another replica.</returns>
     public LogPosition? CommitOf(GroupId group, ReplicaId replica) =>
         Commits.TryGetValue(group, out var known) && known.Replica == replica ? known.Position : null;
 

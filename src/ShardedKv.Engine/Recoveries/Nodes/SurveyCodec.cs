@@ -5,7 +5,8 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Recoveries;
 
-/// <summary>The messages of a recovery between nodes, as JSON. They are never stored.</summary>
+/// <summary>Encodes and decodes the messages that nodes exchange during a recovery, as JSON. They are never
+/// stored.</summary>
 internal static class SurveyCodec
 {
     public static byte[] Encode(NodeSurvey survey) =>
@@ -39,6 +40,7 @@ internal static class SurveyCodec
     }
 }
 
+/// <summary>The source-generated JSON metadata for <see cref="SurveyCodec"/>.</summary>
 [JsonSourceGenerationOptions(
     Converters = [typeof(SurveyCodec.MembershipConverter), typeof(SurveyCodec.StateConverter)],
     IgnoreReadOnlyProperties = true,

@@ -4,7 +4,8 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Recoveries;
 
-/// <summary>What the survivors have of one group.</summary>
+/// <summary>Summarizes the surviving replicas of one group: whether they have a majority, which of them leads, and
+/// which has the newest log.</summary>
 internal sealed class SurvivingGroup
 {
     /// <param name="isReadOnly">Whether a survivor is a read-only node.</param>
@@ -20,8 +21,8 @@ internal sealed class SurvivingGroup
             .ToList();
         MostAdvanced = running.FirstOrDefault();
 
-        // Counting the survivors among a replica's members is not enough, because those members may be out of date.
-        // Then one of them has a longer log, and would not vote for it.
+        // It is not enough to count the survivors among a candidate's members, because its membership may be outdated.
+        // One of those members then has a longer log, and would not vote for it.
         var electable = running.Where((candidate, place) =>
             candidate.State!.Members.IsQuorum(voter => running.Any(other => other.Replica == voter
                 && (running.IndexOf(other) >= place || other.State!.LastLog == candidate.State.LastLog))))
@@ -36,21 +37,23 @@ internal sealed class SurvivingGroup
 
     public GroupId Id { get; }
 
-    /// <summary>Its replicas on survivors, whether they run or not.</summary>
+    /// <summary>The group's replicas on surviving nodes, whether they are running or not.</summary>
     public ImmutableArray<ReplicaSurvey> Hosted { get; }
 
-    /// <summary>The running replica with the newest log, and a voter if several have it; null if none runs.</summary>
+    /// <summary>The running replica with the newest log, or null if none runs. Among equal logs, a replica on a node
+    /// that is not read-only is preferred.</summary>
     public ReplicaSurvey? MostAdvanced { get; }
 
-    /// <summary>The survivors can elect a leader, so they have every entry that was committed.</summary>
+    /// <summary>True if the survivors can elect a leader, which means that they have every committed entry.</summary>
     public bool HasMajority { get; }
 
-    /// <summary>Null while the group has none with a majority.</summary>
+    /// <summary>The current leader, or null unless the group has a leader with a majority among the
+    /// survivors.</summary>
     public ReplicaSurvey? Leader { get; }
 
-    /// <summary>The replica with which the group would go on; null if it is lost.</summary>
+    /// <summary>The replica from which the group would continue, or null if no replica runs.</summary>
     public ReplicaSurvey? Source => Leader ?? MostAdvanced;
 
-    /// <summary>It has every write that it has acknowledged.</summary>
+    /// <summary>True if the group still has every write that it acknowledged.</summary>
     public bool IsIntact => HasMajority && !Source!.State!.Mark.IsRolledBack;
 }

@@ -8,7 +8,8 @@ using ShardedKv.Storage;
 
 namespace ShardedKv.Engine.Recoveries;
 
-/// <summary>What is left of a cluster, by one round of surveys.</summary>
+/// <summary>An immutable view of the nodes and groups that remain of a cluster, built from one round of
+/// surveys.</summary>
 internal sealed class Survivors
 {
     private Survivors(MetaState meta, ImmutableArray<NodeSurvey> nodes)
@@ -29,11 +30,11 @@ internal sealed class Survivors
                 group => group, group => new SurvivingGroup(group, replicas[group], IsReadOnly));
     }
 
-    /// <summary>The newest state of the meta group that any of them follows. The lost nodes may have had newer ones.
-    /// </summary>
+    /// <summary>The newest state of the meta group that any survivor has. The lost nodes may have had newer
+    /// ones.</summary>
     public MetaState Meta { get; }
 
-    /// <summary>In the order of their names.</summary>
+    /// <summary>The surveys of the surviving nodes, ordered by name.</summary>
     public ImmutableArray<NodeSurvey> Nodes { get; }
 
     /// <summary>The read-only nodes that a recovery makes voters. There are none if a voter survives.</summary>
@@ -50,11 +51,11 @@ internal sealed class Survivors
 
     public IEnumerable<NodeRecord> Lost => Meta.Nodes.Values.ExceptBy(Names, node => node.Name);
 
-    /// <summary>Of all running replicas, also those that are about to be deleted.</summary>
+    /// <summary>The findings of all running replicas, including those that are about to be deleted.</summary>
     public IEnumerable<ReplicaFindings> Findings =>
         Nodes.SelectMany(node => node.Replicas).Select(replica => replica.State).OfType<ReplicaFindings>();
 
-    /// <summary>The highest number of a recovery that has left a trace.</summary>
+    /// <summary>The highest recovery number that a replica or the meta group's state has recorded.</summary>
     public long NewestRecovery =>
         Findings.Select(state => state.Mark.HaltedBy).Append(Meta.Recovery?.Number ?? 0).Max();
 
@@ -76,7 +77,8 @@ internal sealed class Survivors
     /// <summary>Whether a survivor is a read-only node now, before any promotion.</summary>
     public bool IsReadOnly(NodeName name) => Nodes.Any(node => node.Node.Name == name && node.Node.IsReadOnly);
 
-    /// <summary>A node's settings may have changed since the loss, so the meta group's record decides.</summary>
+    /// <summary>Sets a node's role from the meta group's record if there is one, because the node's settings may have
+    /// changed since the loss.</summary>
     private static NodeSurvey WithRole(NodeSurvey survey, MetaState meta)
     {
         var node = meta.Nodes.TryGetValue(survey.Node.Name, out var known)
@@ -86,8 +88,8 @@ internal sealed class Survivors
         return survey with { Node = node };
     }
 
-    /// <summary>A temporary host would soon take its vote away again, so it gets one only if no other survives.
-    /// </summary>
+    /// <summary>Chooses the read-only nodes to promote if no voter survives. A temporary node would soon take its vote
+    /// away again, so it is promoted only if all survivors are temporary.</summary>
     private static ImmutableArray<NodeName> ToPromote(List<NodeRecord> nodes)
     {
         if (nodes.Exists(node => !node.IsReadOnly))

@@ -6,27 +6,32 @@ using ShardedKv.Raft;
 namespace ShardedKv.Engine.Recoveries;
 
 /// <summary>Tells a replica to halt its group for a recovery.</summary>
-/// <param name="TakeOverIn">Null asks the leader to log it. Otherwise the replica becomes its group's only member, if
-/// it is still in this term. Taking over raises the term, so a late copy of the order does nothing.</param>
+/// <param name="TakeOverIn">Null asks the leader to propose the halt. Otherwise the replica makes itself the only
+/// member of its group, provided that it is still in this term. A takeover raises the term, so a late duplicate of the
+/// order has no effect.</param>
 internal sealed record HaltOrder(GroupId Group, ReplicaId Replica, long Recovery, Term? TakeOverIn);
 
-/// <summary>One replica's part in recoveries from a lost majority.</summary>
+/// <summary>Performs one replica's part in a recovery from a lost majority: it halts the group when ordered to, and
+/// resumes it once the recovered state of the meta group has arrived. <c>GroupReplica</c> owns it and makes all
+/// calls.</summary>
 internal sealed class GroupRecovery(GroupId group, ReplicaLife life, Action<ReadOnlyMemory<byte>> propose)
 {
-    /// <summary>A proposal may be refused, or lost with its leader.</summary>
+    /// <summary>The interval at which the command to resume is retried, because a proposal may be refused or be lost
+    /// with its leader.</summary>
     private const long RetryMilliseconds = 500;
 
     private MonotonicTime? proposedAt;
 
-    /// <summary>The highest index that a leader has called committed since this replica started. It can lie beyond the
-    /// replica's own log, which shows how much that lacks.</summary>
+    /// <summary>The highest commit index that a leader has reported since this replica started. It can lie beyond the
+    /// replica's own log, and then shows how many entries that log lacks.</summary>
     public LogIndex KnownCommit { get; private set; }
 
-    /// <summary>Whether the group may change its configuration, its shards and its members as a state of the meta group
-    /// says. A state from before the group's last recovery says nothing about it.</summary>
+    /// <summary>Whether the group may change its configuration, shards and members according to this state of the meta
+    /// group. It must not while it is halted, or if the state is older than the group's last recovery.</summary>
     public static bool MayFollow(RecoveryMark mark, MetaState? cluster) =>
         !mark.IsHalted && mark.ResumedBy <= (cluster?.Recovery?.Number ?? 0);
 
+    /// <summary>Updates <see cref="KnownCommit"/> from an incoming Raft message.</summary>
     public void Hear(Message message)
     {
         var commit = message switch
@@ -38,8 +43,8 @@ internal sealed class GroupRecovery(GroupId group, ReplicaLife life, Action<Read
         KnownCommit = commit > KnownCommit ? commit : KnownCommit;
     }
 
-    /// <summary>An order can arrive long after its run has lost to another one and ended. Nobody would resume the
-    /// group then, so such an order is ignored.</summary>
+    /// <summary>Carries out an order to halt. An order is ignored if another recovery has overtaken its run, because
+    /// that run has ended and would never resume the group.</summary>
     public void Halt(HaltOrder order, MetaState? cluster)
     {
         var status = life.Status;
@@ -58,8 +63,8 @@ internal sealed class GroupRecovery(GroupId group, ReplicaLife life, Action<Read
         }
     }
 
-    /// <summary>The leader resumes a halted group once its node follows the state that the recovery has built.
-    /// </summary>
+    /// <summary>Proposes to resume a halted group, if this replica is the leader and its node has the state that the
+    /// recovery built.</summary>
     public void ResumeWhenDue(RecoveryMark mark, MetaState cluster, ReplicaStatus status, MonotonicTime now)
     {
         if (status.Role != ReplicaRole.Leader || !mark.IsHalted
