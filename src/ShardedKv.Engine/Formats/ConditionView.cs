@@ -4,7 +4,8 @@ using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Engine.Formats;
 
-/// <summary>The numbers are in the log's format: RequestMessage.Condition.</summary>
+/// <summary>Identifies the kind of a condition. The numbers are part of the log format:
+/// <c>RequestMessage.Condition</c>.</summary>
 internal enum ConditionKind
 {
     None = 0,
@@ -14,9 +15,9 @@ internal enum ConditionKind
     Present = 4,
 }
 
-/// <summary>A condition as it stands in a request's bytes, without an object.</summary>
-/// <param name="Revision">0 but with <see cref="ConditionKind.Revision"/>.</param>
-/// <param name="Value">Empty but with <see cref="ConditionKind.Value"/>.</param>
+/// <summary>Holds the encoded fields of a request's condition, without allocating a <c>Condition</c>.</summary>
+/// <param name="Revision">The expected revision for <see cref="ConditionKind.Revision"/>, and otherwise 0.</param>
+/// <param name="Value">The expected value for <see cref="ConditionKind.Value"/>, and otherwise empty.</param>
 internal readonly record struct ConditionView(ConditionKind Kind, long Revision, ReadOnlyMemory<byte> Value)
 {
     public const int KindField = 4;

@@ -4,12 +4,15 @@ using System.Text;
 
 namespace ShardedKv.Engine.Formats;
 
-/// <summary>A counter as its key's value: a signed 64-bit number in decimal digits, so that people and programs read and set it as any other value.</summary>
+/// <summary>Encodes a counter's value as a signed 64-bit number in decimal digits, so that people and programs can read
+/// and set it like any other value.</summary>
 internal static class CounterText
 {
-    /// <summary>Without a sign when it is positive, and without zeros in front.</summary>
+    /// <summary>Formats the number without a plus sign or leading zeros.</summary>
     public static byte[] Of(long number) => Encoding.ASCII.GetBytes(number.ToString(CultureInfo.InvariantCulture));
 
-    /// <summary>Takes what <see cref="Of"/> writes, and also zeros and a plus in front; no space and no end of a line.</summary>
-    public static bool TryRead(ReadOnlySpan<byte> text, out long number) => Utf8Parser.TryParse(text, out number, out var read) && read == text.Length;
+    /// <summary>Parses what <see cref="Of"/> writes. It also accepts leading zeros and a plus sign, but no spaces or
+    /// line breaks.</summary>
+    public static bool TryRead(ReadOnlySpan<byte> text, out long number) =>
+        Utf8Parser.TryParse(text, out number, out var read) && read == text.Length;
 }

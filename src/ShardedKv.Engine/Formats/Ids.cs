@@ -3,7 +3,8 @@ using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Engine.Formats;
 
-/// <summary>Ids in generated messages.</summary>
+/// <summary>Converts between GUIDs and the 16 big-endian bytes that represent them in generated protobuf
+/// messages.</summary>
 internal static class Ids
 {
     public static Guid Read(ByteString bytes) => WireReader.IdOf(bytes.Span);

@@ -5,19 +5,20 @@ using ShardedKv.Engine.Transactions;
 
 namespace ShardedKv.Engine.Formats;
 
-/// <summary>The parts and the footprint of a request that is in a log, read from its bytes.</summary>
-/// <remarks>A command may have keys that no <see cref="KvRequest"/> can hold, and every replica must still treat it
-/// alike. So replicas do not make an object of it to ask for <see cref="KvRequest.Footprint"/>.</remarks>
+/// <summary>Reads the operations and keys of a logged request directly from its bytes.</summary>
+/// <remarks>A command may contain invalid keys that no <see cref="KvRequest"/> can hold, and every replica must still
+/// treat it alike. So replicas do not build a request object to ask for its
+/// <see cref="KvRequest.Footprint"/>.</remarks>
 internal static class LoggedFootprint
 {
     /// <summary>Whether requests of this type have a <see cref="RequestView.Step"/>.</summary>
     public static bool IsStep(RequestType type) => type.Kind == RequestKind.Transaction;
 
-    /// <returns>Null if the request is no batch, or a malformed one.</returns>
+    /// <returns>The batch's operations, or null if the request is not a batch or is malformed.</returns>
     public static List<RequestView>? BatchOf(in RequestView request) =>
         request.Kind == RequestKind.Batch && BatchCodec.TryRead(request.Value, out var operations) ? operations : null;
 
-    /// <returns>Null if the request is no step of a range delete, or a malformed one.</returns>
+    /// <returns>The step of a range delete, or null if the request is not such a step or is malformed.</returns>
     public static DeleteKeys? DeletesOf(in RequestView request) =>
         request.Kind == RequestKind.DeleteKeys ? RangeDeleteCodec.ReadStep(request.Key, request.Value) : null;
 
@@ -29,7 +30,8 @@ internal static class LoggedFootprint
     public static IEnumerable<RequestView> PartsOf(in RequestView request) =>
         BatchOf(request) ?? request.Step?.Operations ?? [];
 
-    /// <summary>The keys that the request compares, reads or writes. A lock's name is no key.</summary>
+    /// <summary>The keys that the request compares, reads or writes. The name of a lock does not count as a
+    /// key.</summary>
     public static IEnumerable<ReadOnlyMemory<byte>> KeysOf(in RequestView request) => request.Type.IsOperation
         ? [request.Key]
         : BatchOf(request)?.Select(operation => operation.Key)

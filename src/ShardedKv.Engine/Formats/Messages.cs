@@ -8,7 +8,7 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Formats;
 
-/// <summary>Between the domain's records and the generated messages that several formats share.</summary>
+/// <summary>Converts between domain records and the generated protobuf messages that several formats share.</summary>
 internal static class Messages
 {
     public static LimitsMessage Write(StoreLimits limits) => new()
@@ -70,7 +70,8 @@ internal static class Messages
 
     public static Configuration Read(ConfigurationMessage? message) => message is null
         ? throw new CoreFormatException("the configuration is missing")
-        : SharedConfiguration.Of(new Configuration(new ConfigNumber(message.Number), message.Epoch, Read(message.Shards)));
+        : SharedConfiguration.Of(
+            new Configuration(new ConfigNumber(message.Number), message.Epoch, Read(message.Shards)));
 
     public static NodeMessage Write(NodeRecord node) => new()
     {
@@ -85,7 +86,8 @@ internal static class Messages
     };
 
     public static NodeRecord Read(NodeMessage message) => new(
-        new NodeName(message.Name), new IncarnationId(Ids.Read(message.Incarnation)), message.Address, message.HttpAddress)
+        new NodeName(message.Name), new IncarnationId(Ids.Read(message.Incarnation)), message.Address,
+        message.HttpAddress)
     {
         Zone = message.Zone,
         LinkAddress = message.LinkAddress,
@@ -93,12 +95,13 @@ internal static class Messages
         IsTemporary = message.Temporary,
     };
 
-    /// <summary>The first level is not written, so that what a cluster of that level writes is what it always wrote.</summary>
+    /// <summary>Encodes a feature level. The first level becomes 0, which protobuf omits, so a cluster at that level
+    /// writes the same bytes as versions without this field.</summary>
     public static uint WriteLevel(int level) => level == FeatureLevels.First ? 0 : (uint)level;
 
     public static int ReadLevel(uint level) => level == 0 ? FeatureLevels.First : (int)level;
 
-    /// <summary>Parses a whole message; every fault becomes one exception type.</summary>
+    /// <summary>Parses a whole message, and reports invalid bytes as a <see cref="CoreFormatException"/>.</summary>
     public static T Parse<T>(MessageParser<T> parser, ReadOnlyMemory<byte> bytes)
         where T : IMessage<T>
     {

@@ -4,7 +4,7 @@ using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Engine.Formats;
 
-/// <summary>The numbers are in the format of requests: RequestMessage.Tier.</summary>
+/// <summary>Identifies a read tier. The numbers are part of the wire format: <c>RequestMessage.Tier</c>.</summary>
 internal enum ReadTierKind
 {
     Linearizable = 0,
@@ -14,10 +14,10 @@ internal enum ReadTierKind
     Eventual = 4,
 }
 
-/// <summary>A read's tier as it stands in a request's bytes. A program that does not know the fields passes over them and serves the
-/// read as Linearizable, which is at least as new.</summary>
-/// <param name="StalenessMilliseconds">0 but with <see cref="ReadTierKind.Bounded"/>.</param>
-/// <param name="Token">Empty but with <see cref="ReadTierKind.Session"/>.</param>
+/// <summary>Holds the encoded fields of a read's tier. A version that does not know these fields skips them and serves
+/// the read as linearizable, which is at least as recent.</summary>
+/// <param name="StalenessMilliseconds">The bound for <see cref="ReadTierKind.Bounded"/>, and otherwise 0.</param>
+/// <param name="Token">The encoded session token for <see cref="ReadTierKind.Session"/>, and otherwise empty.</param>
 internal readonly record struct ReadTierView(ReadTierKind Kind, long StalenessMilliseconds, ReadOnlyMemory<byte> Token)
 {
     private const int KindField = 7;
@@ -25,19 +25,22 @@ internal readonly record struct ReadTierView(ReadTierKind Kind, long StalenessMi
     private const int TokenField = 9;
 
     public int Size =>
-        WireWriter.SizeOfNumber((long)Kind) + WireWriter.SizeOfNumber(StalenessMilliseconds) + WireWriter.SizeOfBytes(Token.Length);
+        WireWriter.SizeOfNumber((long)Kind) + WireWriter.SizeOfNumber(StalenessMilliseconds)
+            + WireWriter.SizeOfBytes(Token.Length);
 
     public static ReadTierView Of(KvRequest request) => request.ReadAt switch
     {
         null or ReadTier.LinearizableTier => default,
         ReadTier.LeaseTier => new ReadTierView(ReadTierKind.Lease, 0, default),
         ReadTier.SessionTier session => new ReadTierView(ReadTierKind.Session, 0, session.Token.Encode()),
-        ReadTier.BoundedTier bounded => new ReadTierView(ReadTierKind.Bounded, (long)bounded.StalenessMax.TotalMilliseconds, default),
+        ReadTier.BoundedTier bounded =>
+            new ReadTierView(ReadTierKind.Bounded, (long)bounded.StalenessMax.TotalMilliseconds, default),
         ReadTier.EventualTier => new ReadTierView(ReadTierKind.Eventual, 0, default),
         _ => throw new ArgumentOutOfRangeException(nameof(request), request, "unknown read tier"),
     };
 
-    /// <summary>Apart from the request's other fields, which the apply path reads without these.</summary>
+    /// <summary>Reads only the tier from an encoded request. This is separate from <see cref="RequestView"/>, because
+    /// applying a logged request does not need the tier.</summary>
     public static ReadTierView Of(ReadOnlyMemory<byte> request)
     {
         long kind = 0, staleness = 0;

@@ -16,7 +16,8 @@ using ShardedKv.Engine.Watches;
 
 namespace ShardedKv.Core.Requests;
 
-/// <summary>The numbers are in the wire and stored formats: ReplyMessage.Kind.</summary>
+/// <summary>Identifies the kind of a reply. The numbers are part of the wire and stored formats:
+/// <c>ReplyMessage.Kind</c>.</summary>
 internal enum ReplyKind
 {
     None = 0,
@@ -55,7 +56,8 @@ internal enum ReplyKind
     CutAnswer = 34,
 }
 
-/// <summary>A reply as it goes between nodes: ReplyMessage in reply.proto. Busy's hint is rounded up to milliseconds.</summary>
+/// <summary>Encodes and decodes the replies that nodes send to each other, as <c>ReplyMessage</c> of reply.proto. The
+/// retry delay of a <see cref="Busy"/> is rounded up to whole milliseconds.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class ReplyCodec
 {
@@ -89,9 +91,12 @@ public static class ReplyCodec
         };
 
         var bytes = new byte[WireWriter.SizeOfNumber(Format) + WireWriter.SizeOfNumber((long)kind)
-            + WireWriter.SizeOfNumber(number) + WireWriter.SizeOfBytes(value.Length) + WireWriter.SizeOfBytes(utf8?.Length ?? 0)
-            + WireWriter.SizeOfNumber(leftOut) + WireWriter.SizeOfNumber(mark.Shard.Value) + WireWriter.SizeOfNumber(mark.Revision.Value)
-            + WireWriter.SizeOfNumber(time) + WireWriter.SizeOfNumber(expiry) + WireWriter.SizeOfBytes(next.Length) + WireWriter.SizeOfBytes(seen.Length)];
+            + WireWriter.SizeOfNumber(number) + WireWriter.SizeOfBytes(value.Length)
+            + WireWriter.SizeOfBytes(utf8?.Length ?? 0)
+            + WireWriter.SizeOfNumber(leftOut) + WireWriter.SizeOfNumber(mark.Shard.Value)
+            + WireWriter.SizeOfNumber(mark.Revision.Value)
+            + WireWriter.SizeOfNumber(time) + WireWriter.SizeOfNumber(expiry) + WireWriter.SizeOfBytes(next.Length)
+            + WireWriter.SizeOfBytes(seen.Length)];
         var writer = new WireWriter(bytes);
         writer.Number(1, Format);
         writer.Number(2, (long)kind);
@@ -108,8 +113,9 @@ public static class ReplyCodec
         return bytes;
     }
 
-    /// <summary>A value is a slice of <paramref name="bytes"/>.</summary>
-    /// <exception cref="CoreFormatException">Not a reply, or a kind that this program does not know.</exception>
+    /// <summary>Decodes a reply. Any value in it is a slice of <paramref name="bytes"/>.</summary>
+    /// <exception cref="CoreFormatException">The bytes are not a reply, or have a kind that this version does not
+    /// know.</exception>
     public static KvReply Decode(ReadOnlyMemory<byte> bytes)
     {
         var kind = 0L;
@@ -179,7 +185,8 @@ public static class ReplyCodec
             ReplyKind.Found => new Found(value, new Revision(number)) { ExpiresIn = ExpiryField.ToTime(expiry) },
             ReplyKind.NotFound => new NotFound(),
             ReplyKind.WrongShard => new WrongShard(new ConfigNumber(number)),
-            ReplyKind.NotLeader => new NotLeader(text.IsEmpty ? null : new NodeName(Text(text))) { NothingDone = number == 1 },
+            ReplyKind.NotLeader =>
+                new NotLeader(text.IsEmpty ? null : new NodeName(Text(text))) { NothingDone = number == 1 },
             ReplyKind.TooStale => new TooStale(text.IsEmpty ? null : new NodeName(Text(text))),
             ReplyKind.Busy => new Busy(TimeSpan.FromMilliseconds(number)),
             ReplyKind.Unavailable => UnavailableReplies.Received(Text(text)),
@@ -193,14 +200,18 @@ public static class ReplyCodec
                 or (>= (long)RejectReason.RequestIdReused and <= (long)RejectReason.IsObject)
                 or (long)RejectReason.CollectionChanged => new Rejected((RejectReason)number, Text(text)),
             ReplyKind.ReadOnly => new ReadOnly(Text(text)) { NodeRefusesWrites = number == 1 },
-            ReplyKind.Scanned => new Scanned(ScanCodec.DecodeRows(value), number, ScanCodec.KeyOf(next)) { Seen = SeenOf(seen) },
+            ReplyKind.Scanned =>
+                new Scanned(ScanCodec.DecodeRows(value), number, ScanCodec.KeyOf(next)) { Seen = SeenOf(seen) },
             ReplyKind.ManyAnswered => new ManyAnswered(BatchCodec.Decode(value)) { Seen = SeenOf(seen) },
             ReplyKind.Watched => new Watched(ChangesCodec.Decode(value), SeenOf(seen)),
             ReplyKind.Compacted => new Compacted(),
             ReplyKind.StepDone => new StepDone(number, value),
-            ReplyKind.TransactionDone => new TransactionDone(ScanCodec.KeyOf(next), BatchCodec.Decode(value)) { Seen = SeenOf(seen) },
-            ReplyKind.TransactionRefused when Decode(value) is Rejected why && ScanCodec.KeyOf(next) is { } refused => new TransactionRefused(refused, why),
-            ReplyKind.LockHeld or ReplyKind.LockTaken => LockCodec.ReadReply(kind == (long)ReplyKind.LockHeld, number, value),
+            ReplyKind.TransactionDone =>
+                new TransactionDone(ScanCodec.KeyOf(next), BatchCodec.Decode(value)) { Seen = SeenOf(seen) },
+            ReplyKind.TransactionRefused when Decode(value) is Rejected why && ScanCodec.KeyOf(next) is { } refused =>
+                new TransactionRefused(refused, why),
+            ReplyKind.LockHeld or ReplyKind.LockTaken =>
+                LockCodec.ReadReply(kind == (long)ReplyKind.LockHeld, number, value),
             ReplyKind.LockLost => new LockLost(),
             ReplyKind.LockReleased => new LockReleased(),
             ReplyKind.TokenUnknown => new TokenUnknown(),
@@ -215,14 +226,16 @@ public static class ReplyCodec
         return reply.At(new ShardId((int)shard), new Revision(revision), time == 0 ? null : new LogTime(time - 1));
     }
 
-    /// <summary>Revisions begin at 1: 0 says that the key was absent. A large value is left out like any long one:
-    /// its head is not the value.</summary>
+    /// <summary>Builds the current value that a failed condition reports. Revisions begin at 1, so 0 means that the key
+    /// was absent. A large value is left out like any long one, because the stored head is not its content.</summary>
     internal static PresentValue? Present(long revision, ReadOnlyMemory<byte> value, bool leftOut) => revision == 0
         ? null
-        : new(new Revision(revision), leftOut || ObjectHead.IsHead(value.Span) ? default(ReadOnlyMemory<byte>?) : value);
+        : new(
+            new Revision(revision), leftOut || ObjectHead.IsHead(value.Span) ? default(ReadOnlyMemory<byte>?) : value);
 
-    /// <param name="sum">As a <see cref="CounterText"/>.</param>
-    internal static Counted ReadCounted(long revision, ReadOnlyMemory<byte> sum) => CounterText.TryRead(sum.Span, out var number)
+    /// <param name="sum">The counter's new value, encoded by <see cref="CounterText"/>.</param>
+    internal static Counted ReadCounted(long revision, ReadOnlyMemory<byte> sum) =>
+        CounterText.TryRead(sum.Span, out var number)
         ? new Counted(new Revision(revision), number)
         : throw new CoreFormatException("the reply to an increment has no number");
 
@@ -286,7 +299,8 @@ public static class ReplyCodec
         _ => throw new ArgumentOutOfRangeException(nameof(reply), reply, "unknown reply type"),
     };
 
-    private static SessionToken SeenOf(ReadOnlyMemory<byte> seen) => seen.IsEmpty ? SessionToken.Empty : SessionToken.Decode(seen);
+    private static SessionToken SeenOf(ReadOnlyMemory<byte> seen) =>
+        seen.IsEmpty ? SessionToken.Empty : SessionToken.Decode(seen);
 
     private static string Text(ReadOnlyMemory<byte> utf8) => Encoding.UTF8.GetString(utf8.Span);
 }

@@ -14,7 +14,8 @@ using ShardedKv.Engine.Watches;
 
 namespace ShardedKv.Core.Requests;
 
-/// <summary>A request by itself, as it goes between nodes: RequestMessage in log.proto.</summary>
+/// <summary>Encodes and decodes the requests that nodes send to each other, as <c>RequestMessage</c> of
+/// log.proto.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class RequestCodec
 {
@@ -34,8 +35,9 @@ public static class RequestCodec
         _ => EncodeFields(request),
     };
 
-    /// <summary>The key and value of the result are slices of <paramref name="bytes"/>.</summary>
-    /// <exception cref="CoreFormatException">Not a request, or a kind that this program does not know.</exception>
+    /// <summary>Decodes a request. Its key and value are slices of <paramref name="bytes"/>.</summary>
+    /// <exception cref="CoreFormatException">The bytes are not a request, or have a kind that this version does not
+    /// know.</exception>
     public static KvRequest Decode(ReadOnlyMemory<byte> bytes)
     {
         var request = LeadingKind(bytes) switch
@@ -52,7 +54,8 @@ public static class RequestCodec
         return !request.IsWrite && FoundLockedField.Of(bytes) is { } time ? new RetriedRead(request, time) : request;
     }
 
-    /// <summary>An operation as a batch or a transaction has it. A read's tier means nothing there.</summary>
+    /// <summary>Returns an operation in the form that a batch or a transaction encodes. A get loses its read tier,
+    /// which has no meaning inside those.</summary>
     internal static KvRequest AsPart(KvRequest operation) => operation is Get ? new Get(operation.Key) : operation;
 
     /// <summary>A transaction's comparison is encoded as a conditional delete, which has the same fields.</summary>
@@ -83,7 +86,7 @@ public static class RequestCodec
             : request;
     }
 
-    /// <summary>The fields that requests of all kinds share.</summary>
+    /// <summary>Encodes the fields that requests of all kinds share.</summary>
     private static byte[] EncodeFields(KvRequest request)
     {
         var bytes = new byte[SizeOf(request)];
@@ -135,8 +138,8 @@ public static class RequestCodec
         LockCodec.Write(ref writer, request.Holding);
     }
 
-    /// <summary>Makes an object of a request that is in a log, without its fencing token.</summary>
-    /// <exception cref="CoreFormatException">Its value is not what its kind needs.</exception>
+    /// <summary>Builds the request object for a logged request, without its fencing token.</summary>
+    /// <exception cref="CoreFormatException">The request's value is invalid for its kind.</exception>
     internal static KvRequest ToRequest(in RequestView view, Key key) => view.Kind switch
     {
         _ when view.Type.Create is { } create => create(key, OperandsOf(view)),
@@ -180,7 +183,8 @@ public static class RequestCodec
         return new Operands(view.Value, condition, ExpiryField.ToTime(view.ExpiresAfter), number);
     }
 
-    /// <summary>Numbers, holders, ranges and turns all travel in the field for the value.</summary>
+    /// <summary>Returns the content of the value field, which also carries numbers, lock holders, key ranges and a
+    /// read's priority (<c>ReadTurn</c>).</summary>
     private static ReadOnlyMemory<byte> ValueOf(KvRequest request, in Operands operands) => request switch
     {
         _ when request.Type.Has(OperandKinds.Number) => CounterText.Of(operands.Number),

@@ -8,10 +8,11 @@ using ShardedKv.Engine.Transactions;
 
 namespace ShardedKv.Engine.Formats;
 
-/// <summary>A request as slices of its bytes, without an object: what the apply path works on. The key's bounds are not yet
-/// judged.</summary>
+/// <summary>A decoded request whose key and value are slices of its bytes. Replicas apply this view, so that they need
+/// not allocate a request object. The key's length has not been checked yet.</summary>
 internal readonly struct RequestView(
-    RequestType type, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, ConditionView condition, long expiresAfter, LockToken? holding)
+    RequestType type, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, ConditionView condition, long expiresAfter,
+    LockToken? holding)
 {
     private readonly LazyStep? step = LoggedFootprint.IsStep(type) ? new(value) : null;
 
@@ -26,16 +27,16 @@ internal readonly struct RequestView(
     /// <summary>The condition of a CompareAndSet or CompareAndDelete; no other kind has one.</summary>
     public ConditionView Condition { get; } = condition;
 
-    /// <summary>As <see cref="ExpiryField"/>.</summary>
+    /// <summary>The time to live in milliseconds, or 0 for none. See <see cref="ExpiryField"/>.</summary>
     public long ExpiresAfter { get; } = expiresAfter;
 
-    /// <summary>As <see cref="KvRequest.Holding"/>.</summary>
+    /// <summary>The request's fencing token, if any. See <see cref="KvRequest.Holding"/>.</summary>
     public LockToken? Holding { get; } = holding;
 
-    /// <summary>As <see cref="AcquireLock.Label"/>, in UTF-8.</summary>
+    /// <summary>The <see cref="AcquireLock.Label"/> in UTF-8, if the request has one.</summary>
     public ReadOnlyMemory<byte>? Label { get; private init; }
 
-    /// <summary>Null if the request is no transaction's step, or a malformed one.</summary>
+    /// <summary>The decoded transaction step, or null if the request is not such a step or is malformed.</summary>
     public StepView? Step => step?.Value;
 
     public static RequestView Of(ReadOnlyMemory<byte> bytes)
@@ -120,8 +121,8 @@ internal readonly struct RequestView(
         return RequestCodec.ToRequest(this, key) with { Holding = Holding };
     }
 
-    /// <summary>Several rules look at a step before it is applied, and all copies of its view share one reading.
-    /// </summary>
+    /// <summary>Decodes a step on first use. Several rules inspect a step before it is applied, and all copies of the
+    /// view share this one result.</summary>
     private sealed class LazyStep(ReadOnlyMemory<byte> bytes)
     {
         public StepView? Value => field ??= TransactionCodec.Read(bytes);

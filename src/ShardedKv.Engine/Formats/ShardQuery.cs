@@ -17,13 +17,15 @@ internal abstract record ShardQuery : KvRequest
     public virtual bool WasLocked => false;
 
     /// <summary>Whether it also reads other shards of the same group. A router does not retry such a read if only one
-    /// of the shards is in the way: its coordinator gets <see cref="WrongShard"/>, and asks each shard by itself.
-    /// </summary>
+    /// of the shards blocks it. Instead, its coordinator gets <see cref="WrongShard"/> and asks each shard
+    /// separately.</summary>
     public virtual bool SpansShards => false;
 
-    /// <summary>Whether the replica keeps the request instead of sending this reply (<c>HeldReads</c>).</summary>
+    /// <summary>Whether the replica holds the request for later instead of sending this reply. See
+    /// <c>HeldReads</c>.</summary>
     public virtual bool WaitsAfter(KvReply reply) => false;
 
-    /// <summary>The keys to reserve when transactions keep this read from being answered; null for none.</summary>
+    /// <summary>Returns a test for the keys to reserve if transactions keep blocking this read, or null if it reserves
+    /// none.</summary>
     public virtual Func<Key, bool>? KeysToReserve(KeyHashing hashing) => null;
 }

@@ -7,11 +7,11 @@ using ShardedKv.Engine.Store;
 
 namespace ShardedKv.Engine.Groups;
 
-/// <summary>The answers to writes with IDs that a shard keeps on disk alone, so that only the disk limits them.
-/// </summary>
-/// <remarks>An answer's row is that of a session, sorted by the time at which it was given. So it expires and moves
-/// with the sessions. An index row says under which time the newest answer of a name lies. The index follows from the
-/// answers, so a move leaves it out and its target derives it again.</remarks>
+/// <summary>Stores the replies to writes with request IDs that a shard does not cache in memory, so that only the disk
+/// limits their number.</summary>
+/// <remarks>A reply is stored as a session row, sorted by the time at which it was given, so it expires and moves with
+/// the sessions. An index row maps each request ID to the time of its newest reply. The index is derived from the
+/// replies, so a hand-off leaves it out and the target group rebuilds it.</remarks>
 internal sealed class AnswerRows(byte[] sessionPrefix, ApplyScope scope) : IAnswerRows
 {
     public (SessionKey Key, SessionReplies Answer)? Find(SessionId name)

@@ -6,7 +6,10 @@ using ShardedKv.Engine.Collections;
 
 namespace ShardedKv.Engine.Groups;
 
-/// <summary>One entry's application: the batch that grows, over the store as the entry found it.</summary>
+/// <summary>Collects the writes of one log entry in a batch, and lets the entry's commands read the store as if those
+/// writes had been made.</summary>
+/// <remarks>The store itself does not change until the state machine writes <see cref="Batch"/>. A nested scope holds
+/// tentative writes, such as those of a transaction's trial run. This class is not thread-safe.</remarks>
 internal sealed class ApplyScope : IDisposable
 {
     private readonly IOrderedStore? store;
@@ -16,11 +19,12 @@ internal sealed class ApplyScope : IDisposable
 
     public ApplyScope(IOrderedStore store, StoreBatch batch) => (this.store, Batch) = (store, batch);
 
-    /// <summary>For writes that no store will get. The snapshot stays the caller's.</summary>
+    /// <summary>Creates a scope whose writes are never stored. The caller still owns the snapshot.</summary>
     public ApplyScope(IStoreSnapshot snapshot) =>
         (before, Batch) = (new ReadRows(snapshot), new StoreBatch(snapshot.Applied));
 
-    /// <summary>For writes that go to the entry's only with <see cref="Keep"/>.</summary>
+    /// <summary>Creates a nested scope, whose writes reach <paramref name="parent"/> only if <see cref="Keep"/> is
+    /// called.</summary>
     public ApplyScope(ApplyScope parent) => (this.parent, Batch) = (parent, new StoreBatch(parent.Batch.Applied));
 
     public StoreBatch Batch { get; }
@@ -33,27 +37,28 @@ internal sealed class ApplyScope : IDisposable
         set;
     }
 
-    /// <summary>Null for writes that no store will get.</summary>
+    /// <summary>The group's cache of index coverages. It is null in a scope whose writes are never stored.</summary>
     public KnownCoverages? Coverages
     {
         get => parent?.Coverages ?? field;
         init;
     }
 
-    /// <summary>The writes are those of a transaction that has committed, so nothing may refuse them.</summary>
+    /// <summary>Whether the writes belong to a transaction that has committed, so that no rule may refuse
+    /// them.</summary>
     public bool IsDecided { get; init; }
 
-    /// <summary>How much of stored values the entry has copied into new rows and replies (<see cref="RewriteLimits"/>).
-    /// </summary>
+    /// <summary>The bytes of stored values that the entry has copied into new rows and replies.
+    /// <see cref="RewriteLimits"/> bounds them.</summary>
     public long CopiedBytes => parent?.CopiedBytes ?? copiedBytes;
 
-    /// <summary>Locks that came to somebody who has waited for them.</summary>
+    /// <summary>The named locks that this entry has granted to waiting clients, with their new holders.</summary>
     public List<(Key Lock, LockHolder Holder)> Passed { get; } = [];
 
-    /// <summary>The store without the batch.</summary>
+    /// <summary>A snapshot of the store before this entry, without the writes in <see cref="Batch"/>.</summary>
     public ReadRows Before => parent?.Before ?? (before ??= new ReadRows(store!.Snapshot()));
 
-    /// <summary>As the commands before this one in the entry have left it.</summary>
+    /// <summary>Reads a row, including the changes that the entry has made so far.</summary>
     public bool TryGet(byte[] key, out ReadOnlyMemory<byte> value)
     {
         if (Batch.TryGet(key, out var written))
@@ -65,11 +70,12 @@ internal sealed class ApplyScope : IDisposable
         return parent?.TryGet(key, out value) ?? Before.TryRead(key, out value);
     }
 
-    /// <summary>The same for a row that many entries read and few write.</summary>
+    /// <summary>Like <see cref="TryGet"/>, for a row that many entries read and few write.</summary>
     public bool TryGetPopular(byte[] key, out ReadOnlyMemory<byte> value) =>
         IsWritten(key) ? TryGet(key, out value) : Before.TryGetPopular(key, out value);
 
-    /// <summary>The store has this row, unless the entry has changed it: whoever asks need not look.</summary>
+    /// <summary>Caches a row that the caller knows to be in the store, which saves a later lookup. It does nothing if
+    /// the entry has written that row.</summary>
     public void Know(byte[] key, ReadOnlyMemory<byte> value)
     {
         if (!IsWritten(key))
@@ -78,8 +84,8 @@ internal sealed class ApplyScope : IDisposable
         }
     }
 
-    /// <summary>Writes a row that does not exist. The state's hash then need not search the store's files for it.
-    /// </summary>
+    /// <summary>Writes a row that the caller knows not to exist. The update of the state hash then need not search the
+    /// store's files for an old value.</summary>
     public void PutNew(byte[] key, ReadOnlyMemory<byte> value)
     {
         if (!IsWritten(key))
@@ -90,8 +96,8 @@ internal sealed class ApplyScope : IDisposable
         Batch.Put(key, value);
     }
 
-    /// <summary>Called before a row is written again with its old value. A row that the entry holds already takes no
-    /// more memory then.</summary>
+    /// <summary>Adds to <see cref="CopiedBytes"/> before a row is written again with its old value. A row that is in
+    /// the batch already does not count, because it takes no more memory.</summary>
     public void CountRewrite(byte[] key, int bytes) => CountCopy(IsWritten(key) ? 0 : bytes);
 
     public void CountCopy(int bytes)
@@ -100,6 +106,7 @@ internal sealed class ApplyScope : IDisposable
         parent?.CountCopy(bytes);
     }
 
+    /// <summary>Copies the writes of this nested scope into its parent's batch.</summary>
     public void Keep()
     {
         foreach (var write in Batch)

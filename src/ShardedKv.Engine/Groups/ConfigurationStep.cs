@@ -6,12 +6,13 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Groups;
 
-/// <summary>Takes a group from its configuration to the next one: the point at which what is lost freezes and what is gained
-/// begins to be this group's.</summary>
+/// <summary>Moves a group from its configuration to the next one. In this step the group freezes the shards that it
+/// loses, and starts staging those that it gains.</summary>
 internal static class ConfigurationStep
 {
-    /// <param name="level">Of the command's entry.</param>
-    public static ConfigurationReply Apply(ApplyConfiguration next, int level, GroupState state, LogIndex index, ApplyScope scope)
+    /// <param name="level">The feature level of the command's log entry.</param>
+    public static ConfigurationReply Apply(
+        ApplyConfiguration next, int level, GroupState state, LogIndex index, ApplyScope scope)
     {
         var (current, number) = (state.Configuration, next.Configuration.Number);
         if (next.Configuration.Equals(current))
@@ -27,7 +28,8 @@ internal static class ConfigurationStep
 
         foreach (var lost in moves.Lost)
         {
-            var generation = state.ShardGenerations.Of(lost.Shard).Last(generation => generation.Generation <= current.Number);
+            var generation = state.ShardGenerations.Of(lost.Shard)
+                .Last(generation => generation.Generation <= current.Number);
             Invariant.Holds(
                 generation.LostAt is null,
                 "a shard that is assigned to a group has a current generation in that group");
@@ -51,14 +53,15 @@ internal static class ConfigurationStep
 
     private static void Gain(ShardAssignment gained, Configuration current, ConfigNumber number, GroupState state)
     {
-        // Out of the empty configuration every shard is gained from nobody and is served at once.
+        // The first configuration has no previous owners to copy from, so its shards are served at once.
         if (current.Number.Value == 0)
         {
-            state.ShardGenerations.Add(gained.Shard, new ShardRecord(ShardState.Serving, number, gained.Range, default));
+            state.ShardGenerations.Add(
+                gained.Shard, new ShardRecord(ShardState.Serving, number, gained.Range, default));
             return;
         }
 
-        // One whose coming was announced goes on with what it has.
+        // If the move was announced, the generation exists already and keeps the rows that were copied so far.
         if (state.ShardGenerations.Find(gained.Shard, number) is null)
         {
             state.ShardGenerations.Add(gained.Shard, new ShardRecord(ShardState.Staging, number, gained.Range, default)
@@ -68,7 +71,8 @@ internal static class ConfigurationStep
         }
     }
 
-    private static string? Refusal(Configuration current, Configuration next, ShardMoves moves, int level, GroupState state)
+    private static string? Refusal(
+        Configuration current, Configuration next, ShardMoves moves, int level, GroupState state)
     {
         if (state.Recovery.IsHalted)
         {
@@ -100,7 +104,8 @@ internal static class ConfigurationStep
             return "a shard would come or go without a hand-off";
         }
 
-        // A hand-off waits for those of its shard before it, which go on meanwhile; the one with the lowest number waits for none.
+        // A hand-off waits for earlier hand-offs of the same shard, which continue meanwhile. This cannot deadlock,
+        // because the hand-off with the lowest configuration number waits for none.
         if (moves.Gained.FirstOrDefault(gained => IsFull(gained.Shard, next.Number, state)) is { } full)
         {
             return $"{full.Shard} has {HandOffBounds.TenuresMax} generations here that are not collected";
@@ -112,12 +117,15 @@ internal static class ConfigurationStep
     }
 
     private static bool IsFull(ShardId shard, ConfigNumber number, GroupState state) =>
-        state.ShardGenerations.Of(shard).Count(generation => generation.Generation != number) >= HandOffBounds.TenuresMax;
+        state.ShardGenerations.Of(shard).Count(generation => generation.Generation != number)
+        >= HandOffBounds.TenuresMax;
 
-    /// <summary>What was announced for that number and does not come.</summary>
+    /// <summary>Finds the staging generations whose moves were announced for this configuration, but are not in
+    /// it.</summary>
     private static ShardGeneration[] Unfulfilled(ConfigNumber number, ShardMoves moves, GroupState state) =>
     [
         .. state.ShardGenerations.All.Where(generation =>
-            generation.Generation == number && generation.State == ShardState.Staging && moves.Gained.All(gained => gained.Shard != generation.Shard)),
+            generation.Generation == number && generation.State == ShardState.Staging
+                && moves.Gained.All(gained => gained.Shard != generation.Shard)),
     ];
 }

@@ -5,14 +5,14 @@ using ShardedKv.Engine.Sessions;
 
 namespace ShardedKv.Core.Groups;
 
-/// <summary>EntryBatchMessage of log.proto.</summary>
+/// <summary>Encodes and decodes an <see cref="EntryBatch"/> as <c>EntryBatchMessage</c> of log.proto.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class EntryBatchCodec
 {
     private const int Format = 1;
     private const int CommandsField = 4;
 
-    /// <summary>The header's level is the highest that a command of the batch asks for.</summary>
+    /// <summary>Encodes a batch. Its feature level is the highest that any of the commands needs.</summary>
     public static byte[] Encode(LogTime logTime, IReadOnlyList<ReadOnlyMemory<byte>> commands)
     {
         var level = FeatureLevels.First;
@@ -39,7 +39,7 @@ public static class EntryBatchCodec
         return bytes;
     }
 
-    /// <returns>Null: the bytes are no batch.</returns>
+    /// <returns>The batch's log time, or null if the bytes before its commands are malformed.</returns>
     internal static LogTime? LogTimeOf(ReadOnlyMemory<byte> payload)
     {
         try
@@ -63,8 +63,9 @@ public static class EntryBatchCodec
         return default(LogTime);
     }
 
-    /// <exception cref="CoreFormatException">Not a batch, or one that this program is too old for: the replica must stop, since
-    /// going on would let its state part from the others'.</exception>
+    /// <exception cref="CoreFormatException">The bytes are not a batch, or need a feature level that this version does
+    /// not support. The replica must then stop, because its state would otherwise diverge from that of the other
+    /// replicas.</exception>
     public static EntryBatch Decode(ReadOnlyMemory<byte> payload)
     {
         var level = 0L;

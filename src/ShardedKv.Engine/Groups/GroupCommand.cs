@@ -11,6 +11,7 @@ using ShardedKv.Engine.Watches;
 
 namespace ShardedKv.Engine.Groups;
 
+/// <summary>Lists the kinds of commands that a data group's log can contain.</summary>
 internal enum GroupCommandKind
 {
     Write,
@@ -25,7 +26,9 @@ internal enum GroupCommandKind
     SweepIndexRows,
 }
 
-/// <summary>One command of a data group's log as it is read; a write without an object.</summary>
+/// <summary>One decoded command of a data group's log. A client's write stays a view of the entry's bytes, so no
+/// request object is allocated for it.</summary>
+/// <remarks>Only the property that belongs to <see cref="Kind"/> is valid.</remarks>
 internal readonly struct GroupCommand
 {
     private readonly object? other;
@@ -66,8 +69,9 @@ internal readonly struct GroupCommand
         _ => null,
     };
 
-    /// <param name="level">Of the command's entry. A kind above it is no command: a replica that is too old for the kind takes it for none.</param>
-    /// <returns>False: the bytes are no command.</returns>
+    /// <param name="level">The feature level of the command's entry. A command that needs a higher level is treated as
+    /// invalid, because a replica that is too old to know it would treat it so.</param>
+    /// <returns>False if the bytes are not a valid command.</returns>
     public static bool TryRead(ReadOnlyMemory<byte> bytes, int level, out GroupCommand command)
     {
         CommandView write = default;
@@ -136,7 +140,8 @@ internal readonly struct GroupCommand
         }
 
         if (kind is not { } known
-            || (known == GroupCommandKind.Write && (write.Request.Kind == RequestKind.Get || CommandLevel.Of(write) > level)))
+            || (known == GroupCommandKind.Write
+                && (write.Request.Kind == RequestKind.Get || CommandLevel.Of(write) > level)))
         {
             return false;
         }

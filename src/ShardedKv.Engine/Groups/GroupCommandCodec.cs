@@ -7,7 +7,8 @@ using ShardedKv.Engine.Sessions;
 
 namespace ShardedKv.Core.Groups;
 
-/// <summary>A data group's commands other than those under a session (those: CommandCodec), as GroupCommandMessage of log.proto.</summary>
+/// <summary>Encodes a data group's restore and configuration commands as <c>GroupCommandMessage</c> of log.proto.
+/// <see cref="CommandCodec"/> encodes the writes that belong to a session.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class GroupCommandCodec
 {
@@ -28,11 +29,13 @@ public static class GroupCommandCodec
         return bytes;
     }
 
-    /// <param name="level"><see cref="FeatureLevels.HandOff"/> when a shard has another group than in the configuration before.</param>
+    /// <param name="level">Pass <see cref="FeatureLevels.HandOff"/> if the configuration moves a shard to another
+    /// group.</param>
     public static byte[] Encode(ApplyConfiguration command, int level = FeatureLevels.First) => new GroupCommandMessage
     {
         Format = 1,
-        FeatureLevel = Messages.WriteLevel(command.Limits.Hashing == KeyHashing.WholeKey ? level : Math.Max(level, FeatureLevels.KeyTags)),
+        FeatureLevel = Messages.WriteLevel(
+            command.Limits.Hashing == KeyHashing.WholeKey ? level : Math.Max(level, FeatureLevels.KeyTags)),
         ApplyConfiguration = new ApplyConfigurationMessage
         {
             Configuration = Messages.Write(command.Configuration),
@@ -40,7 +43,7 @@ public static class GroupCommandCodec
         },
     }.ToByteArray();
 
-    /// <param name="bytes">The nested message, as GroupCommandMessage.apply_configuration holds it.</param>
+    /// <param name="bytes">The nested message in the field <c>GroupCommandMessage.apply_configuration</c>.</param>
     internal static ApplyConfiguration ReadApplyConfiguration(ReadOnlyMemory<byte> bytes)
     {
         var message = Messages.Parse(ApplyConfigurationMessage.Parser, bytes);

@@ -12,8 +12,8 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Groups;
 
-/// <summary>What a data group's store says of the group itself: its configuration with the limits that came with it, and its log
-/// time. Two rows, because the log time changes with every entry.</summary>
+/// <summary>Encodes and loads the rows that describe a data group itself. One row holds its configuration, limits and
+/// recovery mark. The log time has a row of its own, because it changes with every entry.</summary>
 internal static class GroupRecord
 {
     public static byte[] Encode(GroupId group, ApplyConfiguration applied, RecoveryMark recovery) => new GroupRow
@@ -32,8 +32,8 @@ internal static class GroupRecord
             ? new RecoveryMark(row.HaltedBy, row.ResumedBy, row.RolledBack)
             : default;
 
-    /// <returns>The empty configuration when the group has applied none.</returns>
-    /// <exception cref="CoreFormatException">The store is not this group's.</exception>
+    /// <returns>The configuration that the group applied last, or the empty one if it has applied none.</returns>
+    /// <exception cref="CoreFormatException">The store belongs to another group, or has an unknown format.</exception>
     public static ApplyConfiguration Load(GroupId group, IStoreSnapshot snapshot)
     {
         if (!snapshot.TryGet(StoreKeys.Group, out var bytes))

@@ -13,8 +13,14 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Groups;
 
-/// <summary>What a data group's machine keeps in memory, and its rules change, while entries are applied. The applying thread's, but for the two
-/// views.</summary>
+/// <summary>The in-memory state of a <see cref="ShardGroupMachine"/>, which the rules change while they apply entries.
+/// It is a cache of the store, and is loaded from a snapshot.</summary>
+/// <remarks>
+/// <para>For each entry with commands, the machine calls <see cref="Advance"/>, runs the commands, calls
+/// <see cref="Flush"/>, writes the batch to the store, and calls <see cref="Publish"/>.</para>
+/// <para>Only the applying thread may change this object. Other threads may read <see cref="Ownership"/>,
+/// <see cref="HandOffs"/>, <see cref="LogTime"/>, <see cref="FirstExpiry"/> and <see cref="FirstUnfinished"/>.</para>
+/// </remarks>
 internal sealed class GroupState
 {
     private volatile Ownership ownership;
@@ -24,8 +30,9 @@ internal sealed class GroupState
     private long firstExpiry = long.MaxValue;
     private long firstUnfinished = long.MaxValue;
 
-    /// <summary>Loads what is small; session tables follow at their shards' first commands.</summary>
-    /// <exception cref="Core.Formats.CoreFormatException">The store is another group's, or of another format.</exception>
+    /// <summary>Loads the state except for the session tables, which each shard loads at its first command.</summary>
+    /// <exception cref="Core.Formats.CoreFormatException">The store belongs to another group, or has an unknown
+    /// format.</exception>
     public GroupState(GroupId group, IStoreSnapshot snapshot)
     {
         Group = group;
@@ -44,6 +51,7 @@ internal sealed class GroupState
 
     public GroupId Group { get; }
 
+    /// <summary>The current configuration and the limits that came with it.</summary>
     public ApplyConfiguration Applied { get; private set; }
 
     public RecoveryMark Recovery { get; private set; }
@@ -52,18 +60,22 @@ internal sealed class GroupState
 
     public StoreLimits Limits => Applied.Limits;
 
-    /// <summary>From any thread.</summary>
+    /// <summary>The log time of the newest entry. It may be read from any thread.</summary>
     public LogTime LogTime
     {
         get => new(Volatile.Read(ref logTime));
         private set => Volatile.Write(ref logTime, value.UnixMilliseconds);
     }
 
-    /// <summary>The log time at which the first key or lock of the served shards expires; null: none does. From any thread.</summary>
-    public LogTime? FirstExpiry => Volatile.Read(ref firstExpiry) is var time && time == long.MaxValue ? null : new LogTime(time);
+    /// <summary>The log time at which the first key or named lock of the served shards expires, or null if none does.
+    /// It may be read from any thread.</summary>
+    public LogTime? FirstExpiry =>
+        Volatile.Read(ref firstExpiry) is var time && time == long.MaxValue ? null : new LogTime(time);
 
-    /// <summary>The log time at which somebody has to see after a transaction of the served shards; null: there is none. From any thread.</summary>
-    public LogTime? FirstUnfinished => Volatile.Read(ref firstUnfinished) is var time && time == long.MaxValue ? null : new LogTime(time);
+    /// <summary>The earliest log time at which a transaction of the served shards needs recovery or cleanup, or null if
+    /// they have no transactions. It may be read from any thread.</summary>
+    public LogTime? FirstUnfinished =>
+        Volatile.Read(ref firstUnfinished) is var time && time == long.MaxValue ? null : new LogTime(time);
 
     public StateHashes Hashes { get; }
 
@@ -73,16 +85,18 @@ internal sealed class GroupState
 
     public IndexSweep IndexSweep { get; }
 
-    /// <summary>At the same places as <see cref="Ownership"/>'s shards.</summary>
+    /// <summary>The generations that the group serves, at the same indexes as the shards in
+    /// <see cref="Ownership"/>.</summary>
     public ImmutableArray<ShardGeneration> Serving { get; private set; }
 
-    /// <summary>From any thread.</summary>
+    /// <summary>The shards that the group serves. It may be read from any thread, and can be ahead of the store while
+    /// an entry is being applied.</summary>
     public Ownership Ownership => ownership;
 
-    /// <summary>From any thread; as the newest applied entry left it.</summary>
+    /// <summary>The hand-offs in progress as of the newest applied entry. It may be read from any thread.</summary>
     public HandOffView HandOffs => handOffs;
 
-    /// <summary>Log time never goes back.</summary>
+    /// <summary>Advances the log time to <paramref name="time"/>, unless it is later already.</summary>
     public void Advance(LogTime time) => LogTime = LogTime.Max(LogTime, time);
 
     public void Take(ApplyConfiguration next, LogIndex at, StoreBatch batch) => Take(next, Recovery, at, batch);
@@ -94,7 +108,8 @@ internal sealed class GroupState
         OwnershipChanged(at);
     }
 
-    /// <summary>At once: the entry's further commands are judged by it.</summary>
+    /// <summary>Rebuilds <see cref="Serving"/> and <see cref="Ownership"/> at once, because the entry's remaining
+    /// commands must see the change.</summary>
     public void OwnershipChanged(LogIndex at)
     {
         Serving = FindServing();
@@ -104,7 +119,8 @@ internal sealed class GroupState
 
     public void HandOffsChanged() => handOffsChanged = true;
 
-    /// <summary>Ends an entry's commands: writes each generation that it touched.</summary>
+    /// <summary>Adds the log time and each touched generation to the batch. Call it after an entry's last
+    /// command.</summary>
     public void Flush(ApplyScope scope)
     {
         scope.Batch.Put(StoreKeys.LogTime, GroupRecord.EncodeLogTime(LogTime));
@@ -121,7 +137,8 @@ internal sealed class GroupState
         FindFirstTimes();
     }
 
-    /// <summary>After the entry's batch is written.</summary>
+    /// <summary>Updates <see cref="HandOffs"/> if the entry has changed it. Call it after the entry's batch is
+    /// written.</summary>
     public void Publish()
     {
         if (handOffsChanged)
@@ -135,13 +152,19 @@ internal sealed class GroupState
 
     private void FindFirstTimes()
     {
-        // Index rows that wait to be swept count as having expired just now, so the leader goes on looking.
+        // Index rows that wait to be swept count as expired now, so that the leader keeps running its expiry sweep.
         var (first, unfinished) = (IndexSweep.IsUnderWay ? LogTime.UnixMilliseconds : long.MaxValue, long.MaxValue);
         foreach (var generation in Serving)
         {
-            first = generation.Values.First is { } time ? Math.Min(first, time.UnixMilliseconds - generation.TimeOffset) : first;
-            first = generation.Locks.First is { } passes ? Math.Min(first, passes.UnixMilliseconds - generation.TimeOffset) : first;
-            unfinished = generation.Transactions.FirstDue(Limits) is { } due ? Math.Min(unfinished, due.UnixMilliseconds - generation.TimeOffset) : unfinished;
+            first = generation.Values.First is { } time
+                ? Math.Min(first, time.UnixMilliseconds - generation.TimeOffset)
+                : first;
+            first = generation.Locks.First is { } passes
+                ? Math.Min(first, passes.UnixMilliseconds - generation.TimeOffset)
+                : first;
+            unfinished = generation.Transactions.FirstDue(Limits) is { } due
+                ? Math.Min(unfinished, due.UnixMilliseconds - generation.TimeOffset)
+                : unfinished;
         }
 
         Volatile.Write(ref firstUnfinished, unfinished);
@@ -164,11 +187,13 @@ internal sealed class GroupState
         [.. Serving.Select(generation => generation.Shard).Order()],
         [
             .. ShardGenerations.All.Where(generation => generation.State == ShardState.Staging)
-                .Select(generation => new StagingShard(generation.Shard, generation.Generation, generation.From!.Value, generation.Copy)),
+                .Select(generation => new StagingShard(
+                    generation.Shard, generation.Generation, generation.From!.Value, generation.Copy)),
         ],
         [
             .. ShardGenerations.All.Where(generation => generation.State == ShardState.Frozen)
-                .Select(generation => new FrozenShard(generation.Shard, generation.Generation, generation.LostAt!.Value, generation.To!.Value)),
+                .Select(generation => new FrozenShard(
+                    generation.Shard, generation.Generation, generation.LostAt!.Value, generation.To!.Value)),
         ],
         Duties.All())
     {

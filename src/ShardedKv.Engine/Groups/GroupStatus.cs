@@ -7,8 +7,9 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Groups;
 
-/// <summary>A data group as its store has it at <paramref name="Applied"/>.</summary>
-/// <param name="Shards">Those the group has a record of, sorted by range.</param>
+/// <summary>The status of a data group, as its store records it at the log position
+/// <paramref name="Applied"/>.</summary>
+/// <param name="Shards">Every shard generation that the group has a record of, sorted by range.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GroupStatus(
     GroupId Group, ConfigNumber Configuration, LogPosition Applied, LogTime LogTime, ImmutableArray<ShardStatus> Shards)
@@ -16,17 +17,21 @@ public sealed record GroupStatus(
     public int Serving => Shards.Count(shard => shard.State == ShardState.Serving);
 }
 
-/// <param name="Revision">How many writes changed the shard.</param>
+/// <summary>The status of one generation of a shard in a group.</summary>
+/// <param name="Revision">The shard's revision, which rises with every write that changes the shard.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ShardStatus(ShardId Shard, RoutingRange Range, ShardState State, ConfigNumber Generation, Revision Revision)
+public sealed record ShardStatus(
+    ShardId Shard, RoutingRange Range, ShardState State, ConfigNumber Generation, Revision Revision)
 {
-    /// <summary>Staging: whose it was. Null when it never was another's.</summary>
+    /// <summary>The group from which the shard came or is being copied. It is null if the shard had no previous
+    /// owner.</summary>
     public GroupId? From { get; init; }
 
-    /// <summary>The group that has it next; null while no configuration gives it away.</summary>
+    /// <summary>The group that owns the shard next. It is null until a configuration moves the shard away.</summary>
     public GroupId? To { get; init; }
 
-    /// <summary>A restore writes keys without raising the revision; this changes with each of its parts.</summary>
+    /// <summary>The progress of the newest restore into the shard, or null if there was none. It changes with each part
+    /// of a restore.</summary>
     internal RestoreMark? Restored { get; init; }
 
     internal static ShardStatus Of(ShardId shard, ShardRecord record) =>

@@ -5,29 +5,36 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Groups;
 
-/// <summary>What one command of an entry answered. <paramref name="Position"/> is the command's place in the entry's batch.</summary>
+/// <summary>The reply to one command of a log entry. <paramref name="Position"/> is the command's index in the entry's
+/// batch.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ApplyResult(int Position, GroupReply Reply);
 
-/// <summary>A group's state machine over its store. One caller; the store is the truth, the machine only caches it.</summary>
+/// <summary>The state machine of a Raft group, which applies committed entries to the group's store.</summary>
+/// <remarks>Only one thread at a time, the applying thread, may call its methods. The store holds the authoritative
+/// state, and the machine only caches it.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IGroupMachine
 {
-    /// <summary>Applies the next entry as one store batch, so that the store is at an entry boundary always. An entry at or below
-    /// the store's applied position is not applied again and answers nothing; one beyond the next breaks an invariant.</summary>
-    /// <returns>One result for each command, in order; empty for a Noop and a Membership entry.</returns>
-    /// <exception cref="Formats.CoreFormatException">An entry that this program is too old for: the replica stops.</exception>
+    /// <summary>Applies the next entry as one store batch, so that the store never holds a part of an entry. An entry
+    /// that the store has applied already is skipped and has no results. An entry that leaves a gap violates an
+    /// invariant.</summary>
+    /// <returns>One result for each command, in order. No-op and membership entries have none.</returns>
+    /// <exception cref="Formats.CoreFormatException">This version is too old for the entry, so the replica must
+    /// stop.</exception>
     ImmutableArray<ApplyResult> Apply(Entry entry);
 
-    /// <summary>Like <see cref="Apply"/>, but with the replies that only nodes know among each other.</summary>
+    /// <summary>Like <see cref="Apply"/>, but keeps internal reply types instead of converting them to public
+    /// ones.</summary>
     internal ImmutableArray<ApplyResult> ApplyEntry(Entry entry) => Apply(entry);
 
-    /// <summary>Of the newest applied entry. May be read from any thread.</summary>
+    /// <summary>The log time of the newest applied entry. It may be read from any thread.</summary>
     LogTime LogTime { get; }
 
-    /// <summary>The store's hashes right after the newest applied entry; the applying thread's.</summary>
+    /// <summary>Returns the store's hashes as of the newest applied entry. Call it on the applying thread.</summary>
     StateCheckpoint Checkpoint();
 
-    /// <summary>Counts the store's rows again while entries are applied; the applying thread's. It ends the one before.</summary>
+    /// <summary>Starts to recompute the hashes from the store's rows while entries continue to be applied, and ends any
+    /// earlier recount. Call it on the applying thread.</summary>
     RunningRecount BeginRecount();
 }

@@ -9,10 +9,10 @@ using ShardedKv.Engine.Store;
 
 namespace ShardedKv.Engine.Groups;
 
-/// <summary>What each operation on one key does, whether it comes alone, in a batch or in a transaction.</summary>
+/// <summary>Applies each operation on a single key, whether it comes alone, in a batch or in a transaction.</summary>
 internal static class KeyRules
 {
-    /// <param name="stored">The key's row. If the key had expired, it has been removed.</param>
+    /// <param name="stored">The store key of the value's row. The caller has removed the row if it had expired.</param>
     /// <param name="time">The shard's time.</param>
     public static StoredReply Apply(
         in RequestView request, byte[] stored, ShardGeneration shard, LogTime time, StoreLimits limits,
@@ -43,9 +43,12 @@ internal static class KeyRules
         ? StoredReply.Found(ValueRow.RevisionOf(row), ValueRow.ValueOf(row))
         : StoredReply.NotFound();
 
-    /// <param name="expiry">In the shard's time; null: the key stays.</param>
+    /// <summary>Stores <paramref name="head"/> followed by <paramref name="tail"/> as the key's value, unless the
+    /// result is too long.</summary>
+    /// <param name="expiry">When the key expires, in the shard's time, or null if it never does.</param>
     private static StoredReply Write(
-        byte[] stored, ReadOnlySpan<byte> head, ReadOnlySpan<byte> tail, LogTime? expiry, ShardGeneration shard, StoreLimits limits, ApplyScope scope)
+        byte[] stored, ReadOnlySpan<byte> head, ReadOnlySpan<byte> tail, LogTime? expiry, ShardGeneration shard,
+        StoreLimits limits, ApplyScope scope)
     {
         if (head.Length + tail.Length > limits.ValueBytesMax)
         {
@@ -55,11 +58,14 @@ internal static class KeyRules
         return StoredReply.Done(shard.Put(stored, head, tail, expiry, scope));
     }
 
-    private static StoredReply Append(byte[] stored, ReadOnlySpan<byte> value, ShardGeneration shard, StoreLimits limits, ApplyScope scope)
+    private static StoredReply Append(
+        byte[] stored, ReadOnlySpan<byte> value, ShardGeneration shard, StoreLimits limits, ApplyScope scope)
     {
         var (previous, expiry) = Previous(stored, scope);
         scope.CountRewrite(stored, previous.Length);
-        return ObjectHead.IsHead(previous.Span) ? StoredReply.Rejected(RejectReason.IsObject) : Write(stored, previous.Span, value, expiry, shard, limits, scope);
+        return ObjectHead.IsHead(previous.Span)
+            ? StoredReply.Rejected(RejectReason.IsObject)
+            : Write(stored, previous.Span, value, expiry, shard, limits, scope);
     }
 
     private static StoredReply Expire(byte[] stored, LogTime? expiry, ShardGeneration shard, ApplyScope scope)
@@ -73,8 +79,9 @@ internal static class KeyRules
         return StoredReply.Done(shard.Put(stored, ValueRow.ValueOf(row).Span, default, expiry, scope));
     }
 
-    /// <param name="condition">Of kind None for a delete without one.</param>
-    private static StoredReply Delete(byte[] stored, in ConditionView condition, ShardGeneration shard, ApplyScope scope)
+    /// <param name="condition">Its kind is <c>None</c> for an unconditional delete.</param>
+    private static StoredReply Delete(
+        byte[] stored, in ConditionView condition, ShardGeneration shard, ApplyScope scope)
     {
         if (!scope.TryGet(stored, out var row))
         {
@@ -104,7 +111,8 @@ internal static class KeyRules
     }
 
     private static StoredReply CompareAndSet(
-        byte[] stored, in RequestView request, LogTime? expiry, ShardGeneration shard, StoreLimits limits, ApplyScope scope)
+        byte[] stored, in RequestView request, LogTime? expiry, ShardGeneration shard, StoreLimits limits,
+        ApplyScope scope)
     {
         if (request.Condition.Value.Length > limits.ValueBytesMax)
         {
@@ -117,11 +125,14 @@ internal static class KeyRules
             return Write(stored, default, request.Value.Span, expiry, shard, limits, scope);
         }
 
-        return present ? StoredReply.FoundOther(ValueRow.RevisionOf(row), ValueRow.ValueOf(row)) : StoredReply.FoundAbsent();
+        return present
+            ? StoredReply.FoundOther(ValueRow.RevisionOf(row), ValueRow.ValueOf(row))
+            : StoredReply.FoundAbsent();
     }
 
-    /// <param name="row">Of a key that is there.</param>
-    public static bool Holds(in ConditionView condition, bool present, ReadOnlyMemory<byte> row, int level) => condition.Kind switch
+    /// <param name="row">The key's row. It is used only if <paramref name="present"/> is true.</param>
+    public static bool Holds(
+        in ConditionView condition, bool present, ReadOnlyMemory<byte> row, int level) => condition.Kind switch
     {
         ConditionKind.Absent => !present,
         ConditionKind.Present => present,
@@ -152,8 +163,9 @@ internal static class KeyRules
         return written.Kind == ReplyKind.Done ? StoredReply.Replaced(new Revision(written.Number), previous) : written;
     }
 
-    /// <param name="by">As a <see cref="CounterText"/>.</param>
-    private static StoredReply Increment(byte[] stored, ReadOnlySpan<byte> by, ShardGeneration shard, StoreLimits limits, ApplyScope scope)
+    /// <param name="by">The number to add, encoded by <see cref="CounterText"/>.</param>
+    private static StoredReply Increment(
+        byte[] stored, ReadOnlySpan<byte> by, ShardGeneration shard, StoreLimits limits, ApplyScope scope)
     {
         if (!CounterText.TryRead(by, out var step))
         {

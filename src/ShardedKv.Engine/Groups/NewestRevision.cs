@@ -3,16 +3,20 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Groups;
 
-/// <summary>A shard's revision as the applying thread knows it, and whether some of its keys are locked, for readers on any thread: without it each read would look up the shard's record
-/// beside its row.</summary>
-/// <remarks>As <see cref="Ownership"/>: it is published before the batch that makes it true is written. Who holds a snapshot and then looks here finds
-/// the revision of his position, or a later one, and then asks the snapshot. Looked up beside the row, it makes a get of a cached page take 1.6 times as
-/// long.</remarks>
+/// <summary>Publishes a shard's newest revision, and whether transactions have locked any of its keys, from the
+/// applying thread to readers on any thread.</summary>
+/// <remarks>
+/// <para>Without this cache every read would also look up the shard's record, which makes a get of a cached page take
+/// 1.6 times as long.</para>
+/// <para>Like <see cref="Ownership"/>, a value is published before its entry's batch is written. A reader that takes a
+/// snapshot first therefore finds either the value for that snapshot or a later one. If it is a later one, the reader
+/// uses the shard's record in the snapshot instead.</para>
+/// </remarks>
 internal sealed class NewestRevision
 {
     private volatile Known? known;
 
-    /// <summary>Of the newest entry that is applied, or about to be.</summary>
+    /// <summary>The revision as of the newest entry that has been applied or is about to be written.</summary>
     public Revision Now => known?.Revision ?? default;
 
     public void Publish(Revision revision, bool hasLocks, LogIndex since)
@@ -23,8 +27,10 @@ internal sealed class NewestRevision
         }
     }
 
-    /// <returns>Null: the snapshot is asked.</returns>
+    /// <returns>The value for a snapshot at <paramref name="index"/>, or null if the caller must read the shard's
+    /// record from the snapshot.</returns>
     public Known? At(LogIndex index) => known is { } newest && newest.Since <= index ? newest : null;
 
+    /// <summary>A published value, which is valid from the log index <paramref name="Since"/> on.</summary>
     public sealed record Known(Revision Revision, bool HasLocks, LogIndex Since);
 }

@@ -8,18 +8,21 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Groups;
 
-/// <summary>A shard that the group serves.</summary>
-/// <param name="RecordKey">Of its record, in this generation.</param>
-/// <param name="ValuePrefix">Of its values' stored keys, in this generation.</param>
-/// <param name="Expiring">Its keys by the times at which they expire.</param>
-/// <param name="ExpiringLocks">Its locks, the same way.</param>
-/// <param name="ChangesPrefix">Of the rows that tell what has changed.</param>
-/// <param name="LockPrefix">Of the rows that name the keys which transactions have locked.</param>
-/// <param name="NamedLockPrefix">Of the locks that clients ask for by name.</param>
-/// <param name="TimeOffset">As <see cref="ShardRecord.TimeOffset"/>.</param>
-/// <param name="Newest">Says nothing in a view that a snapshot was asked for.</param>
+/// <summary>Describes a shard that the group serves, with the store keys and prefixes of its current
+/// generation.</summary>
+/// <param name="RecordKey">The store key of the shard's record.</param>
+/// <param name="ValuePrefix">The prefix of the rows that hold values.</param>
+/// <param name="Expiring">The index of the shard's keys by expiry time.</param>
+/// <param name="ExpiringLocks">The index of the shard's named locks by expiry time.</param>
+/// <param name="ChangesPrefix">The prefix of the change history for watches.</param>
+/// <param name="LockPrefix">The prefix of the rows that mark keys as locked by transactions.</param>
+/// <param name="NamedLockPrefix">The prefix of the locks that clients acquire by name.</param>
+/// <param name="TimeOffset">See <see cref="ShardRecord.TimeOffset"/>.</param>
+/// <param name="Newest">The cached revision. It is empty in a view that was loaded from a snapshot.</param>
 internal sealed record OwnedShard(
-    ShardId Shard, RoutingRange Range, byte[] RecordKey, byte[] ValuePrefix, ExpiryRows Expiring, ExpiryRows ExpiringLocks, byte[] ChangesPrefix, byte[] LockPrefix, byte[] NamedLockPrefix, long TimeOffset, NewestRevision Newest)
+    ShardId Shard, RoutingRange Range, byte[] RecordKey, byte[] ValuePrefix, ExpiryRows Expiring,
+    ExpiryRows ExpiringLocks, byte[] ChangesPrefix, byte[] LockPrefix, byte[] NamedLockPrefix, long TimeOffset,
+    NewestRevision Newest)
 {
     public IndexOwner IndexOwner { get; private init; }
 
@@ -44,10 +47,13 @@ internal sealed record OwnedShard(
     }
 }
 
-/// <summary>Which shards a group serves, as an immutable view for readers on any thread.</summary>
-/// <param name="Since">The view is that of every store position from this one up to the next view's.</param>
-/// <param name="Shards">Sorted by range. What is staged or frozen is not among them: whoever asks for it is sent away.</param>
-internal sealed record Ownership(LogIndex Since, ConfigNumber Number, StoreLimits Limits, ImmutableArray<OwnedShard> Shards)
+/// <summary>An immutable view of the shards that a group serves, for readers on any thread.</summary>
+/// <param name="Since">The log index from which this view is valid. It stays valid until the index of the next
+/// view.</param>
+/// <param name="Shards">The served shards, sorted by range. Staging and frozen shards are left out, so requests for
+/// them get <c>WrongShard</c>.</param>
+internal sealed record Ownership(
+    LogIndex Since, ConfigNumber Number, StoreLimits Limits, ImmutableArray<OwnedShard> Shards)
 {
     public static Ownership Load(GroupId group, IStoreSnapshot snapshot)
     {
@@ -61,17 +67,19 @@ internal sealed record Ownership(LogIndex Since, ConfigNumber Number, StoreLimit
                 stored.Record.TimeOffset,
                 new NewestRevision()));
         return new Ownership(
-            snapshot.Applied.Index, applied.Configuration.Number, applied.Limits, [.. shards.OrderBy(shard => shard.Range.First)]);
+            snapshot.Applied.Index, applied.Configuration.Number, applied.Limits,
+            [.. shards.OrderBy(shard => shard.Range.First)]);
     }
 
-    /// <returns>The shard that has exactly this range; null when it is not served here.</returns>
+    /// <returns>The shard that has exactly this range, or null if the group does not serve it.</returns>
     public OwnedShard? ShardOf(RoutingRange? range)
     {
         var place = range is { } wanted ? Find(new RoutingKey((uint)wanted.First)) : -1;
         return place >= 0 && Shards[place].Range == range ? Shards[place] : null;
     }
 
-    /// <returns>The place in <see cref="Shards"/> of the shard that serves the key; -1 when none does here.</returns>
+    /// <returns>The index in <see cref="Shards"/> of the shard that contains the key, or -1 if the group does not serve
+    /// that shard.</returns>
     public int Find(RoutingKey key)
     {
         var low = 0;

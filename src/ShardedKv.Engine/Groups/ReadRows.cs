@@ -4,18 +4,20 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Groups;
 
-/// <summary>A store as an entry found it, with the small rows that the entry's commands have read: the hashes and the times of keys ask for most of them again, and a look into the
-/// store costs more than all else that is done with a row.</summary>
+/// <summary>Wraps a snapshot of the store before an entry, and caches the small rows that the entry's commands
+/// read.</summary>
+/// <remarks>The updates of the state hashes and the expiry index read most of these rows again, and a lookup in the
+/// store costs more than all other work on a row.</remarks>
 internal sealed class ReadRows(IStoreSnapshot store) : IStoreSnapshot, IReadsManyKeys
 {
-    /// <summary>Longer rows are read again: an entry may name a thousand of them.</summary>
+    /// <summary>Longer rows are not cached, because an entry may read a thousand of them.</summary>
     private const int RowBytesMax = 4096;
 
     private readonly Dictionary<byte[], ReadOnlyMemory<byte>?> rows = new(StoreKeyComparer.Instance);
 
     public LogPosition Applied => store.Applied;
 
-    /// <summary>For a key that will be asked for again.</summary>
+    /// <summary>Reads a row and caches the result. Use it for a key that will be read again.</summary>
     public bool TryRead(byte[] key, out ReadOnlyMemory<byte> value)
     {
         if (TryRecall(key, out var known))
@@ -27,7 +29,7 @@ internal sealed class ReadRows(IStoreSnapshot store) : IStoreSnapshot, IReadsMan
         var isThere = store.TryGet(key, out value);
         if (!isThere || value.Length <= RowBytesMax)
         {
-            // A plain null would be an empty row.
+            // A plain null would be converted to an empty row instead of a missing one.
             rows[key] = isThere ? value : default(ReadOnlyMemory<byte>?);
         }
 
@@ -37,8 +39,8 @@ internal sealed class ReadRows(IStoreSnapshot store) : IStoreSnapshot, IReadsMan
     public bool TryGetPopular(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value) =>
         IListsRows.TryGetPopular(store, key, out value);
 
-    /// <summary>What the store is known to have.</summary>
-    /// <param name="value">Null if it has no such row.</param>
+    /// <summary>Caches a row that the caller knows without reading the store.</summary>
+    /// <param name="value">The row, or null if the store has no such row.</param>
     public void Know(byte[] key, ReadOnlyMemory<byte>? value) => rows[key] = value;
 
     public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value)
@@ -62,14 +64,16 @@ internal sealed class ReadRows(IStoreSnapshot store) : IStoreSnapshot, IReadsMan
         IReadsManyKeys.Read(store, keys, found);
     }
 
-    public IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> Scan(ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> end) => store.Scan(first, end);
+    public IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> Scan(
+        ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> end) => store.Scan(first, end);
 
     public IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> Scan(
-        ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> end, bool descending, int valueBytesMax = int.MaxValue) => store.Scan(first, end, descending, valueBytesMax);
+        ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> end, bool descending,
+        int valueBytesMax = int.MaxValue) => store.Scan(first, end, descending, valueBytesMax);
 
     public void Dispose() => store.Dispose();
 
-    /// <summary>Takes the keys that are known out of the list.</summary>
+    /// <summary>Answers the cached keys from the cache, and removes them from the list.</summary>
     private void Recall(List<byte[]> keys, RowFound found)
     {
         keys.RemoveAll(key =>

@@ -6,21 +6,24 @@ using ShardedKv.Engine.Store;
 
 namespace ShardedKv.Engine.Groups;
 
-/// <summary>What a shard does with rows of a backup.
-/// <list type="bullet">
-/// <item>A restore begins in a shard that was never written to, or that it may overwrite. The shard's revision rises at once above all
-/// that the restore brings: what is written from then on is told by its revision, and stays.</item>
-/// <item>A part is taken when the shard has exactly the rows before it. One that comes again changes nothing; the answer says how
-/// many rows are there, so that a restore that was broken off goes on from that place.</item>
-/// <item>Each part is a revision of the shard. The rows' own are older; without one of its own, replicas before and after the part would pass for
-/// equally new, and a session could see the part's rows at one and not at the next.</item>
-/// </list></summary>
-/// <remarks>A shard that takes rows of several former shards has rows with equal revisions. Those of one key still rise, which is all that a condition asks
-/// about.</remarks>
+/// <summary>Applies the parts of a restore, each of which carries rows of a backup, to a shard.</summary>
+/// <remarks>
+/// <para>A restore can begin only in a shard that was never written to, unless it may overwrite. The shard's revision
+/// rises at once to at least that of every row in the backup. Later writes are thus recognized by their higher
+/// revisions, and the restore does not overwrite them.</para>
+/// <para>A part is applied only if the shard has received exactly the rows before it, so a repeated part changes
+/// nothing. The reply says how many rows the shard has received, which lets an interrupted restore resume.</para>
+/// <para>Each part takes a new revision of the shard, although its rows keep their older ones. Otherwise replicas
+/// before and after the part would seem equally recent, and a session could see the rows at one replica and miss them
+/// at the next.</para>
+/// <para>A shard that receives rows from several former shards can have rows with equal revisions. The revisions of
+/// each key still rise, which is all that conditions rely on.</para>
+/// </remarks>
 internal static class RestoreRules
 {
-    /// <param name="time">The shard's.</param>
-    public static KvReply Apply(Restore restore, ShardGeneration shard, LogTime time, StoreLimits limits, ApplyScope scope)
+    /// <param name="time">The shard's time.</param>
+    public static KvReply Apply(
+        Restore restore, ShardGeneration shard, LogTime time, StoreLimits limits, ApplyScope scope)
     {
         if (Fault(restore, limits) is { } fault)
         {
@@ -32,7 +35,7 @@ internal static class RestoreRules
         {
             if (restore.After != 0)
             {
-                // Another restore has begun since, or the shard is not the one that took the rows before.
+                // Another restore has begun since, or this is not the shard that received the earlier rows.
                 return new Restored(0);
             }
 
@@ -41,7 +44,8 @@ internal static class RestoreRules
                 return Rejections.Of(RejectReason.ShardWritten);
             }
 
-            mark = new RestoreMark(restore.Id, shard.Revision < restore.Floor ? restore.Floor : shard.Revision, Rows: 0, Parts: 0);
+            mark = new RestoreMark(
+                restore.Id, shard.Revision < restore.Floor ? restore.Floor : shard.Revision, Rows: 0, Parts: 0);
             shard.Take(mark);
         }
 

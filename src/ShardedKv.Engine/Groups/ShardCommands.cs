@@ -7,8 +7,8 @@ using ShardedKv.Engine.Transactions;
 
 namespace ShardedKv.Engine.Groups;
 
-/// <summary>Applies a client's write to its shard at most once. An answer is kept for retries only if it is final.
-/// </summary>
+/// <summary>Applies a client's write to its shard at most once. The shard stores a reply for retries only if that reply
+/// is final.</summary>
 internal static class ShardCommands
 {
     public static KvReply Apply(in CommandView command, ShardGeneration shard, GroupState state, ApplyScope scope)
@@ -34,14 +34,19 @@ internal static class ShardCommands
         scope.CountCopy(reply.Value.Length);
         shard.Sessions(scope).Remember(command, reply, state.Limits, scope.Level);
 
-        // The usual reply is made whole, to save a copy.
+        // The most common reply is built with its mark and time, which saves copying the record.
         return reply.Kind == ReplyKind.Done
-            ? new Done(new Revision(reply.Number)) { Mark = KvReply.MarkOf(shard.Shard, shard.Revision), ShardTime = time }
+            ? new Done(new Revision(reply.Number))
+            {
+                Mark = KvReply.MarkOf(shard.Shard, shard.Revision),
+                ShardTime = time
+            }
             : reply.ToReply().At(shard.Shard, shard.Revision, time);
     }
 
-    /// <summary>Answers that are not kept, because the write may be sent again under the same id.</summary>
-    /// <returns>Null: the write can be decided now.</returns>
+    /// <summary>Finds a reason why the write cannot be decided now. Such a reply is not stored, because the write may
+    /// be sent again under the same ID.</summary>
+    /// <returns>The reply, or null if the write can be decided now.</returns>
     private static KvReply? Undecided(in CommandView command, ShardGeneration shard, GroupState state, ApplyScope scope)
     {
         if (shard.Sessions(scope).IsRevoked(command))

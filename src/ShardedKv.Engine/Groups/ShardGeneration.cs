@@ -15,8 +15,15 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Groups;
 
-/// <summary>What the apply path keeps in memory of one group's time with one shard; the store stays the truth. A group can have several of one
-/// shard at once: from one that it gave away and has back, the data of each is its own.</summary>
+/// <summary>The in-memory state of one generation of a shard, which is one period in which a group holds that shard. It
+/// is a cache of the store.</summary>
+/// <remarks>
+/// <para>A generation is numbered by the configuration that assigns the shard to the group. If a shard returns before
+/// its old copy is deleted, the group has several generations of it, each with its own rows.</para>
+/// <para>A generation normally goes from staging to serving (<see cref="Install"/>) and then to frozen
+/// (<see cref="Lose"/>). Whoever changes it must call <see cref="ShardGenerations.Touch"/>, so that <see cref="Flush"/>
+/// writes its record at the end of the entry. Only the applying thread changes it.</para>
+/// </remarks>
 internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
 {
     private readonly byte[] sessionPrefix = StoreKeys.SessionPrefix(KeyspaceId.Default, shard, record.Generation);
@@ -32,17 +39,19 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
 
     public byte[] ValuePrefix { get; } = StoreKeys.ValuePrefix(KeyspaceId.Default, shard, record.Generation);
 
-    /// <summary>The values by the times at which they expire. Only <see cref="WriteRow"/> may write through it.
-    /// </summary>
+    /// <summary>Writes the shard's values and indexes them by expiry time. Only <see cref="WriteRow"/> may write
+    /// through it.</summary>
     public ExpiryRows Values { get; } = new(StoreKeys.ExpiryPrefix(KeyspaceId.Default, shard, record.Generation));
 
     public byte[] LocksPrefix { get; } = StoreKeys.NamedLockPrefix(KeyspaceId.Default, shard, record.Generation);
 
-    /// <summary>As <see cref="LockRow"/>; each has a time at which somebody has to see after it.</summary>
+    /// <summary>Writes the shard's named locks (<see cref="LockRow"/>) and indexes them by the time at which each
+    /// passes on or is forgotten.</summary>
     public ExpiryRows Locks { get; } = new(StoreKeys.NamedLockTimePrefix(KeyspaceId.Default, shard, record.Generation));
 
-    /// <summary>What watchers are told.</summary>
-    public ChangeRows Changes { get; } = new(StoreKeys.ChangesPrefix(KeyspaceId.Default, shard, record.Generation), record.Changes);
+    /// <summary>The history of changes that watches read.</summary>
+    public ChangeRows Changes { get; } = new(
+        StoreKeys.ChangesPrefix(KeyspaceId.Default, shard, record.Generation), record.Changes);
 
     public TransactionRows Transactions { get; } = new(
         StoreKeys.TransactionPrefix(StoreKeys.PreparedKind, KeyspaceId.Default, shard, record.Generation),
@@ -61,47 +70,53 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
 
     public LogIndex FrozenAt { get; private set; } = record.FrozenAt;
 
-    /// <summary>As <see cref="ShardRecord.TimeOffset"/>.</summary>
+    /// <summary>See <see cref="ShardRecord.TimeOffset"/>.</summary>
     public long TimeOffset { get; private set; } = record.TimeOffset;
 
-    /// <summary>How far the copy has come; null when it has not begun, and when there is none.</summary>
+    /// <summary>The progress of the copy from the previous owner. It is null before the copy begins and after it
+    /// ends.</summary>
     public CopyCursor? Copy { get; private set; } = record.Copy;
 
     /// <summary>The revision of the shard's newest write; 0 before the first.</summary>
     public Revision Revision { get; private set; } = record.Revision;
 
-    /// <summary>For readers on any thread.</summary>
+    /// <summary>Publishes the revision to readers on any thread.</summary>
     public NewestRevision Newest { get; } = new();
 
-    /// <summary>The newest restore into the shard; null when there was none.</summary>
+    /// <summary>The progress of the newest restore into the shard, or null if there was none.</summary>
     public RestoreMark? Restored { get; private set; } = record.Restored;
 
-    /// <summary>The entry being applied has changed the generation.</summary>
+    /// <summary>Whether the current entry has changed this generation, so that it must be flushed.</summary>
     public bool IsTouched { get; set; }
 
-    /// <summary>The entry being applied has brought or dropped copied rows: what the store says of them, their hash included, holds no more.</summary>
+    /// <summary>Whether the current entry has added or dropped copied rows. If so, the store's view of those rows and
+    /// their hash is out of date.</summary>
     public bool IsStagedTo { get; private set; }
 
+    /// <summary>Returns the session table, and makes <see cref="Flush"/> write it and drop its expired
+    /// sessions.</summary>
     public SessionTable Sessions(ApplyScope scope)
     {
         sessionsJudged = true;
         return LoadSessions(scope);
     }
 
-    /// <summary>The answers that are on disk alone.</summary>
+    /// <summary>Gives access to the stored replies that are not cached in memory.</summary>
     public AnswerRows Answers(ApplyScope scope) => new(sessionPrefix, scope);
 
-    /// <summary>As <see cref="SessionTable.KeptAnswer"/>. It changes nothing in the store.</summary>
+    /// <summary>Calls <see cref="SessionTable.KeptAnswer"/> without causing any change to the store.</summary>
     public KvReply? KeptAnswer(in CommandView command, LogTime time, StoreLimits limits, ApplyScope scope) =>
         LoadSessions(scope).KeptAnswer(command, time, limits);
 
-    /// <summary>The shard's own time, by which its sessions open and expire. It goes forward with its group's log time, and on from where it was when the
-    /// shard comes to another group, whose log time may be anything.</summary>
+    /// <summary>Converts the group's log time to the shard's own time, by which its sessions open and expire. The log
+    /// times of different groups are unrelated, so the offset lets the shard's time continue when the shard
+    /// moves.</summary>
     public LogTime TimeAt(LogTime logTime) => logTime.After(TimeOffset);
 
+    /// <summary>Increments the shard's revision and returns the new value.</summary>
     public Revision TakeRevision() => Revision = Revision.Next();
 
-    /// <summary>For a new holder.</summary>
+    /// <summary>Allocates a revision as the fencing token of a lock's new holder.</summary>
     public long TakeLockToken(ReadOnlyMemory<byte> name)
     {
         var revision = TakeRevision();
@@ -109,7 +124,8 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
         return revision.Value;
     }
 
-    /// <summary>Before writes that may have to be undone. The writes themselves go to an <see cref="ApplyScope"/> of their own.</summary>
+    /// <summary>Saves the in-memory state that tentative writes change, for <see cref="Undo"/>. The writes themselves
+    /// must go to a nested <see cref="ApplyScope"/>.</summary>
     public SavedShard Save() => new(Revision, Values.Saved, Changes.Added);
 
     public void Undo(in SavedShard saved)
@@ -119,9 +135,12 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
         Changes.Added = saved.Changes;
     }
 
-    /// <param name="stored">The key of the value's row.</param>
-    /// <param name="expiry">In the shard's time; null: the key stays.</param>
-    public Revision Put(byte[] stored, ReadOnlySpan<byte> head, ReadOnlySpan<byte> tail, LogTime? expiry, ApplyScope scope)
+    /// <summary>Stores <paramref name="head"/> followed by <paramref name="tail"/> under a new revision, and records
+    /// the change for watches.</summary>
+    /// <param name="stored">The store key of the value's row.</param>
+    /// <param name="expiry">When the key expires, in the shard's time, or null if it never does.</param>
+    public Revision Put(
+        byte[] stored, ReadOnlySpan<byte> head, ReadOnlySpan<byte> tail, LogTime? expiry, ApplyScope scope)
     {
         var revision = TakeRevision();
         var row = ValueRow.Write(revision, head, tail, expiry);
@@ -130,7 +149,7 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
         return revision;
     }
 
-    /// <summary>Of a key that is there.</summary>
+    /// <summary>Deletes a key under a new revision, and records the change for watches. The key must exist.</summary>
     public Revision Delete(byte[] stored, ChangeKind why, ApplyScope scope)
     {
         var revision = TakeRevision();
@@ -139,8 +158,8 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
         return revision;
     }
 
-    /// <summary>Writes a value's row and the rows that follow from it. It takes no revision.</summary>
-    /// <param name="row">As <see cref="ValueRow"/>; null deletes it.</param>
+    /// <summary>Writes a value's row and the index rows that are derived from it. It allocates no revision.</summary>
+    /// <param name="row">The row as <see cref="ValueRow"/> encodes it, or null to delete it.</param>
     public void WriteRow(byte[] stored, byte[]? row, ApplyScope scope)
     {
         IndexRows.Change(stored, row, IndexOwner, scope);
@@ -154,24 +173,28 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
         }
     }
 
-    /// <summary>The copied values are deleted, so the index rows that were derived from them count no longer.</summary>
+    /// <summary>Invalidates the index rows that were derived from copied values. Call it when those values are
+    /// deleted.</summary>
     public void DisownIndexRows() => IndexOwner = IndexOwner with { Restarts = IndexOwner.Restarts + 1 };
 
-    /// <summary>A restore has begun or gone on: the shard's revision is never below its base.</summary>
+    /// <summary>Records the progress of a restore, and raises the shard's revision to at least the restore's
+    /// base.</summary>
     public void Take(RestoreMark mark)
     {
         Restored = mark;
         Revision = Revision < mark.Base ? mark.Base : Revision;
     }
 
-    /// <param name="copy">Null: it has to begin again.</param>
+    /// <summary>Records that the current entry has added or dropped copied rows.</summary>
+    /// <param name="copy">The progress of the copy, or null if it must start again.</param>
     public void Staged(CopyCursor? copy)
     {
         Copy = copy;
         IsStagedTo = true;
     }
 
-    /// <summary>Another configuration gives the shard to another group. What is served is frozen at once; what is staged is installed first.</summary>
+    /// <summary>Records that a configuration gives the shard to another group. A serving generation freezes at once. A
+    /// staging one freezes when <see cref="Install"/> completes it.</summary>
     public void Lose(ConfigNumber number, GroupId to, LogIndex at)
     {
         LostAt = number;
@@ -182,8 +205,9 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
         }
     }
 
-    /// <summary>The copy is whole.</summary>
-    /// <param name="logTime">Of this group.</param>
+    /// <summary>Ends a complete copy. The generation starts serving, or freezes if the shard has been given away
+    /// meanwhile.</summary>
+    /// <param name="logTime">This group's log time.</param>
     public void Install(HandOffManifest manifest, LogIndex at, LogTime logTime)
     {
         TimeOffset = manifest.IsShardTime ? manifest.Time.UnixMilliseconds - logTime.UnixMilliseconds : 0;
@@ -210,14 +234,16 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
         Revision = Revision < floor ? floor : Revision;
     }
 
-    /// <summary>A recovery has found no complete copy of the shard, so this one ends where it is.</summary>
-    /// <param name="time">The shard's own time, from which it goes on.</param>
-    /// <param name="logTime">Of this group.</param>
+    /// <summary>Ends an incomplete copy with the rows that it has, because a recovery has found no complete copy of the
+    /// shard.</summary>
+    /// <param name="time">The time from which the shard's own time continues.</param>
+    /// <param name="logTime">This group's log time.</param>
     public void KeepUnfinished(Revision revision, LogTime time, LogTime logTime) =>
         (Revision, TimeOffset, Copy) = (revision, time.UnixMilliseconds - logTime.UnixMilliseconds, null);
 
-    /// <summary>Ends an entry.</summary>
-    /// <param name="logTime">Of this group.</param>
+    /// <summary>Adds the generation's pending changes and its record to the batch, at the end of an entry that touched
+    /// it.</summary>
+    /// <param name="logTime">This group's log time.</param>
     public void Flush(LogTime logTime, StoreLimits limits, ApplyScope scope)
     {
         var batch = scope.Batch;
@@ -227,8 +253,8 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
         IsTouched = false;
         IsStagedTo = false;
 
-        // Only an entry that had a session judged forgets those that have expired: whether the table is in memory besides depends on when the
-        // replica was started.
+        // Expired sessions are dropped only by an entry that has used the session table. It is not enough that the
+        // table is in memory, because that depends on when the replica started, so replicas would diverge.
         if (sessionsJudged)
         {
             sessionsJudged = false;
@@ -262,7 +288,8 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
         Changes = Changes.Kept,
         Restarts = IndexOwner.Restarts,
 
-        // Of a copy nothing is known until it is installed, but to a replica that was started meanwhile.
+        // The locks of a staging copy are loaded only at its installation, or when a replica restarts. Ignoring them
+        // until the installation keeps this record equal on all replicas.
         HasLocks = State != ShardState.Staging && Transactions.HasLocks,
     };
 
@@ -273,5 +300,6 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
     }
 }
 
-/// <summary>What a generation keeps in memory of its writes' effects.</summary>
+/// <summary>The in-memory state of a generation that <see cref="ShardGeneration.Undo"/> restores after tentative
+/// writes.</summary>
 internal readonly record struct SavedShard(Revision Revision, (byte[]? Start, bool IsFirstGone) Values, int Changes);

@@ -7,7 +7,7 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Groups;
 
-/// <summary>All generations of shards that a group has, by shard and number.</summary>
+/// <summary>Holds all shard generations of a group, and tracks which of them the current entry has changed.</summary>
 internal sealed class ShardGenerations
 {
     private readonly SortedDictionary<(ShardId Shard, ConfigNumber Generation), ShardGeneration> generations = [];
@@ -30,8 +30,9 @@ internal sealed class ShardGenerations
         return loaded;
     }
 
-    /// <summary>As a snapshot has them, in the order of shard and generation.</summary>
-    /// <exception cref="CoreFormatException">The store is of a build before the first release, whose records had no generation in their keys.</exception>
+    /// <summary>Reads all shard records from a snapshot, ordered by shard and generation.</summary>
+    /// <exception cref="CoreFormatException">A record's key does not name its generation, as in a store that a
+    /// pre-release build wrote.</exception>
     public static IEnumerable<(ShardId Shard, ShardRecord Record)> Records(IStoreSnapshot snapshot) =>
         Read(snapshot, StoreKeys.ShardsFirst, StoreKeys.ShardsEnd);
 
@@ -41,15 +42,18 @@ internal sealed class ShardGenerations
         StoreKeys.Shard(KeyspaceId.Default, shard, default),
         StoreKeys.Shard(KeyspaceId.Default, shard, new ConfigNumber(long.MaxValue))).Select(stored => stored.Record);
 
-    /// <returns>Null: there is none.</returns>
-    public ShardGeneration? Find(ShardId shard, ConfigNumber generation) => generations.GetValueOrDefault((shard, generation));
+    /// <returns>The generation, or null if the group does not have it.</returns>
+    public ShardGeneration? Find(ShardId shard, ConfigNumber generation) =>
+        generations.GetValueOrDefault((shard, generation));
 
-    /// <summary>The oldest first.</summary>
-    public IEnumerable<ShardGeneration> Of(ShardId shard) => generations.Values.Where(generation => generation.Shard == shard);
+    /// <summary>Returns the generations of one shard, the oldest first.</summary>
+    public IEnumerable<ShardGeneration> Of(ShardId shard) =>
+        generations.Values.Where(generation => generation.Shard == shard);
 
     public IEnumerable<ShardGeneration> All => generations.Values;
 
-    /// <returns>The generation that a configuration ended; null: it ended none, or that is collected.</returns>
+    /// <returns>The generation that the configuration took away from this group, or null if there is none or it has
+    /// been deleted.</returns>
     public ShardGeneration? LostBy(ShardId shard, ConfigNumber number) => Of(shard).FirstOrDefault(generation => generation.LostAt == number);
 
     public ShardGeneration Add(ShardId shard, ShardRecord record)
@@ -60,7 +64,7 @@ internal sealed class ShardGenerations
         return generation;
     }
 
-    /// <summary>With all its data, at a cost that does not depend on how much that is.</summary>
+    /// <summary>Deletes a generation with all its data, at a cost that does not depend on the amount of data.</summary>
     public void Remove(ShardGeneration generation, StoreBatch batch)
     {
         Invariant.Holds(!generation.IsStagedTo, "an entry that writes to a shard does not delete it as well");
@@ -81,7 +85,8 @@ internal sealed class ShardGenerations
         batch.DeleteRange(first, end);
     }
 
-    /// <summary>Its record, and what else the entry changes of it, is written when the entry ends.</summary>
+    /// <summary>Marks a generation as changed, so that its record and other pending changes are written when the entry
+    /// ends.</summary>
     public void Touch(ShardGeneration generation)
     {
         if (!generation.IsTouched)
@@ -91,7 +96,8 @@ internal sealed class ShardGenerations
         }
     }
 
-    /// <summary>In the order in which the entry touched them.</summary>
+    /// <summary>Returns the touched generations in the order in which the entry touched them, and clears the
+    /// list.</summary>
     public IReadOnlyList<ShardGeneration> TakeTouched()
     {
         if (touched.Count == 0)
@@ -112,11 +118,12 @@ internal sealed class ShardGenerations
         return had;
     }
 
-    /// <summary>Sorted by range.</summary>
+    /// <summary>Returns the generations that are serving, sorted by range.</summary>
     public ImmutableArray<ShardGeneration> Serving() =>
         [.. generations.Values.Where(generation => generation.State == ShardState.Serving).OrderBy(generation => generation.Range.First)];
 
-    private static IEnumerable<(ShardId Shard, ShardRecord Record)> Read(IStoreSnapshot snapshot, byte[] first, byte[] end)
+    private static IEnumerable<(ShardId Shard, ShardRecord Record)> Read(
+        IStoreSnapshot snapshot, byte[] first, byte[] end)
     {
         foreach (var (key, row) in snapshot.Scan(first, end))
         {

@@ -24,12 +24,28 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Groups;
 
-/// <summary>A data group's state machine: users' commands under their sessions, the group's configuration, and the shards that come and go with
-/// it. Everything that decides an outcome is in the log or the store, so that replicas fed the same entries hold equal bytes.</summary>
+/// <summary>The state machine of a data group. It applies committed log entries to the group's store, and answers reads
+/// from snapshots of that store.</summary>
+/// <remarks>
+/// <para>An entry is a batch of commands: clients' writes, restores, configuration changes, steps of shard hand-offs
+/// and recoveries, and cleanup such as the removal of expired keys. This class decodes each command and passes it to
+/// the rules of its feature.</para>
+/// <para>Three invariants hold. First, every outcome depends only on the log and the store, never on a local clock or
+/// setting, so replicas that have applied the same entries hold the same bytes. Second, entries are applied in order
+/// and without gaps, each as one store batch, so the store never holds a part of an entry. Third, the state in memory
+/// only caches the store, so a new machine over the same store gives the same results.</para>
+/// <para>In a node, <c>StoreGeneration</c> creates the machine for its store, and <c>ApplierActor</c> passes it the
+/// committed entries one at a time. That caller is the applying thread, which alone may also call
+/// <see cref="Checkpoint"/>, <see cref="BeginRecount"/> and <see cref="TakePassedLocks"/>.</para>
+/// <para>The methods that take a snapshot may run on any thread while entries are applied, and the caller must hold the
+/// snapshot meanwhile. The machine knows nothing of leadership, so the caller must also make sure that the snapshot is
+/// recent enough for a read's tier.</para>
+/// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ShardGroupMachine : IGroupMachine
 {
-    /// <summary>Of earlier entries. Who misses one asks again some seconds later.</summary>
+    /// <summary>The most lock grants of earlier entries that are kept for <see cref="TakePassedLocks"/>. A waiter whose
+    /// grant is dropped learns of it when it asks again some seconds later.</summary>
     private const int PassedLocksMax = 1_000;
 
     private readonly IOrderedStore store;
@@ -37,8 +53,9 @@ public sealed class ShardGroupMachine : IGroupMachine
     private readonly KnownCoverages coverages = new();
     private IReadOnlyList<(Key Lock, LockHolder Holder)> passedLocks = [];
 
-    /// <summary>Loads what is small; session tables follow at their shards' first commands.</summary>
-    /// <exception cref="CoreFormatException">The store is another group's, or of another format.</exception>
+    /// <summary>Loads the group's state except for the session tables, which each shard loads at its first
+    /// command.</summary>
+    /// <exception cref="CoreFormatException">The store belongs to another group, or has an unknown format.</exception>
     public ShardGroupMachine(GroupId group, IOrderedStore store)
     {
         this.store = store;
@@ -46,19 +63,22 @@ public sealed class ShardGroupMachine : IGroupMachine
         state = new GroupState(group, snapshot);
     }
 
-    /// <summary>May be read from any thread.</summary>
+    /// <summary>The number of the group's current configuration. It may be read from any thread.</summary>
     public ConfigNumber ConfigurationAt => state.Ownership.Number;
 
-    /// <summary>Another object after each entry that changed it. May be read from any thread; as the newest applied entry left it.</summary>
+    /// <summary>The hand-offs in progress as of the newest applied entry. Each entry that changes them publishes a new
+    /// object. It may be read from any thread.</summary>
     public HandOffView HandOffs => state.HandOffs;
 
-    /// <summary>Of the newest applied entry. May be read from any thread.</summary>
+    /// <summary>The log time of the newest applied entry. It may be read from any thread.</summary>
     public LogTime LogTime => state.LogTime;
 
-    /// <summary>The log time at which the first key expires that is stored and served; null: none does. May be read from any thread.</summary>
+    /// <summary>The log time at which the first key or named lock of the served shards expires, or null if none does.
+    /// It may be read from any thread.</summary>
     internal LogTime? FirstExpiry => state.FirstExpiry;
 
-    /// <summary>The log time from which on <see cref="FindUnfinished"/> finds something; null: there is nothing. May be read from any thread.</summary>
+    /// <summary>The log time from which <see cref="FindUnfinished"/> finds a transaction, or null if the served shards
+    /// have none. It may be read from any thread.</summary>
     internal LogTime? FirstUnfinished => state.FirstUnfinished;
 
     public ImmutableArray<ApplyResult> Apply(Entry entry) =>
@@ -88,7 +108,7 @@ public sealed class ShardGroupMachine : IGroupMachine
         state.Publish();
         if (scope.Passed.Count > 0)
         {
-            // Where nobody asks, nobody waits here.
+            // The list is bounded, because nobody may be collecting it if no client waits for a lock at this replica.
             passedLocks = [.. passedLocks.TakeLast(PassedLocksMax), .. scope.Passed];
         }
 
@@ -99,19 +119,20 @@ public sealed class ShardGroupMachine : IGroupMachine
 
     public RunningRecount BeginRecount() => state.Hashes.BeginRunningRecount();
 
-    /// <summary>Answers a read without regard to keys that have expired since the newest entry.</summary>
-    /// <param name="request">A read.</param>
+    /// <summary>Answers a read as of the newest entry's log time, so a key that has expired since then is still
+    /// found.</summary>
+    /// <param name="request">The request, which must be a read.</param>
     public KvReply Read(KvRequest request, IStoreSnapshot snapshot) => Read(request, snapshot, default);
 
-    /// <summary>Answers a read from one snapshot, from any thread and while entries are applied.</summary>
-    /// <param name="now">The group's log time, as the replica carries it on from its newest entry.</param>
+    /// <summary>Answers a read from one snapshot. It may be called from any thread while entries are applied.</summary>
+    /// <param name="now">The group's current log time, which the replica extrapolates from its newest entry.</param>
     public KvReply Read(KvRequest request, IStoreSnapshot snapshot, LogTime now) =>
         KeyLocked.ToReleased(Serve(request, snapshot, now));
 
     /// <inheritdoc cref="Read(KvRequest, IStoreSnapshot)"/>
     public KvReply Read(Get request, IStoreSnapshot snapshot) => Read(request, snapshot, default);
 
-    /// <summary>Always true: a client's watch is never held by a replica.</summary>
+    /// <summary>Always returns true, because a replica never holds a client's watch.</summary>
     [Obsolete("Replicas hold requests of an internal type."), EditorBrowsable(EditorBrowsableState.Never)]
     [SuppressMessage("Performance", "CA1822", Justification = "It was released as an instance member.")]
     public bool HasNews(Watch request) => true;
@@ -121,13 +142,14 @@ public sealed class ShardGroupMachine : IGroupMachine
     internal KvReply Serve(KvRequest request, IStoreSnapshot snapshot, LogTime now) =>
         ShardRules.Read(request, new ShardReads(OwnershipAt(snapshot), snapshot, now) { Coverages = coverages });
 
-    /// <summary>What lookups need of a snapshot. From any thread.</summary>
+    /// <summary>Returns the served shards of a snapshot, for index lookups. It may be called from any thread.</summary>
     internal IndexSource IndexSourceAt(IStoreSnapshot snapshot) =>
         new ShardReads(OwnershipAt(snapshot), snapshot, now: default) { Coverages = coverages }.AsIndexSource();
 
-    /// <summary>Answers a get from the rows that are in memory. From any thread.</summary>
-    /// <param name="reached">The index that the snapshot must have applied.</param>
-    /// <returns><see cref="Found"/> or <see cref="NotFound"/>; null if it takes <see cref="Serve"/> to answer.</returns>
+    /// <summary>Answers a get if the rows that it needs are in memory. It may be called from any thread.</summary>
+    /// <param name="reached">The log index that the snapshot must have applied.</param>
+    /// <returns><see cref="Found"/> or <see cref="NotFound"/>, or null if the caller must use <see cref="Serve"/>
+    /// instead.</returns>
     internal KvReply? ServeFromMemory(
         Get request, IResidentSnapshot snapshot, LogIndex reached, LogTime now, ClusterId? cluster)
     {
@@ -141,13 +163,14 @@ public sealed class ShardGroupMachine : IGroupMachine
         return reply is Found or NotFound && !snapshot.IsIncomplete ? reply : null;
     }
 
-    /// <summary>Whether the shard has changed since the poll's position, or is no longer served here. From any thread.
-    /// </summary>
+    /// <summary>Whether the shard has changed since the poll's position, or this group no longer serves it. It may be
+    /// called from any thread.</summary>
     internal bool HasNews(PollChanges request) =>
         state.Ownership.ShardOf(request.Shard) is not { } served
         || served.Newest.Now > request.From.Of(served.Shard);
 
-    /// <summary>Locks that came to somebody who waits for them, since it was last asked. The applying thread's.</summary>
+    /// <summary>Returns the named locks that were granted to waiting clients since the last call. Call it on the
+    /// applying thread.</summary>
     internal IReadOnlyList<(Key Lock, LockHolder Holder)> TakePassedLocks()
     {
         var taken = passedLocks;
@@ -155,35 +178,41 @@ public sealed class ShardGroupMachine : IGroupMachine
         return taken;
     }
 
-    /// <summary>The encoded command that removes keys which have expired and are still stored, as many as one takes. From any thread.</summary>
-    /// <remarks>If there are none, it is the command that sweeps the index rows of shards that have left.</remarks>
-    /// <param name="now">As in Read.</param>
-    /// <param name="keysMax">At least one.</param>
-    /// <returns>Null: there are none.</returns>
+    /// <summary>Builds the command that removes expired keys which are still stored, as many as fit in one command. It
+    /// may be called from any thread.</summary>
+    /// <remarks>If no key has expired, it builds the command that sweeps the index rows of shards that have
+    /// left.</remarks>
+    /// <param name="now">The group's current log time.</param>
+    /// <param name="keysMax">The most keys to remove. It must be at least one.</param>
+    /// <returns>The encoded command, or null if there is nothing to remove.</returns>
     public byte[]? FindExpired(IStoreSnapshot snapshot, LogTime now, int keysMax = RemoveExpired.KeysMax) =>
         ExpiryRules.Find(OwnershipAt(snapshot).Shards, now, keysMax, snapshot) is { IsEmpty: false } keys
             ? new RemoveExpired(keys).Encode()
             : IndexSweep.NextCommand(snapshot, keysMax);
 
-    /// <summary>Transactions that nobody seems to go on with, for a region to finish. From any thread.</summary>
-    /// <param name="now">As in Read.</param>
+    /// <summary>Finds the transactions that their coordinators seem to have abandoned, so that a region can finish
+    /// them. It may be called from any thread.</summary>
+    /// <param name="now">The group's current log time.</param>
     internal IReadOnlyList<UnfinishedTransaction> FindUnfinished(IStoreSnapshot snapshot, LogTime now) =>
         OwnershipAt(snapshot) is var view ? TransactionWrites.Find(view.Shards, view.Limits, now, snapshot) : [];
 
-    /// <summary>From any thread.</summary>
+    /// <summary>Returns the group's status as of the snapshot. It may be called from any thread.</summary>
     public GroupStatus Status(IStoreSnapshot snapshot) => new(
         state.Group,
         OwnershipAt(snapshot).Number,
         snapshot.Applied,
         GroupRecord.LoadLogTime(snapshot),
-        [.. ShardGenerations.Records(snapshot).Select(stored => ShardStatus.Of(stored.Shard, stored.Record)).OrderBy(shard => shard.Range.First)]);
+        [.. ShardGenerations.Records(snapshot).Select(stored => ShardStatus.Of(stored.Shard, stored.Record))
+            .OrderBy(shard => shard.Range.First)]);
 
-    /// <summary>Everything of one shard as the snapshot has it. From any thread; the snapshot is the caller's to hold meanwhile.</summary>
-    /// <returns>Null when the shard is not served here.</returns>
+    /// <summary>Exports one shard from the snapshot, for a backup. It may be called from any thread. The caller must
+    /// hold the snapshot until it has read the export.</summary>
+    /// <returns>The export, or null if this group does not serve the shard.</returns>
     public ShardExport? Export(ShardId shard, ClusterId cluster, IStoreSnapshot snapshot) =>
         Export(shard, cluster, snapshot, []);
 
-    /// <summary>The same for the snapshot of a cut, with the transactions that had committed by then.</summary>
+    /// <summary>Exports one shard from the snapshot of a consistent cut. The export includes the writes of prepared
+    /// transactions that had committed by the time of the cut.</summary>
     internal ShardExport? Export(
         ShardId shard, ClusterId cluster, IStoreSnapshot snapshot, ImmutableArray<CutDecision> decisions)
     {
@@ -207,24 +236,30 @@ public sealed class ShardGroupMachine : IGroupMachine
         };
     }
 
-    /// <summary>From any thread.</summary>
+    /// <summary>Returns the shards that the group serves in the snapshot. It may be called from any thread.</summary>
     internal ImmutableArray<OwnedShard> ServedAt(IStoreSnapshot snapshot) => OwnershipAt(snapshot).Shards;
 
-    /// <summary>Answers a <see cref="PullRows"/> or a <see cref="PullChanges"/> as the source. From any thread. The answer's rows end with the
-    /// snapshot: it is encoded while that is held.</summary>
-    /// <param name="log">As ReplicaLife.LogFor says. For a PullChanges, the entries after its Since, without gap: all that this replica has applied, or as many as it
-    /// pleases. Null: the log begins later. The snapshot is taken after them.</param>
-    /// <param name="bytesMax">Of the rows, as they are encoded; one there is whatever its size. At most <see cref="HandOffBounds.ChunkBytesMax"/>.</param>
+    /// <summary>Answers a <see cref="PullRows"/> or a <see cref="PullChanges"/> as the source of a hand-off. It may be
+    /// called from any thread. The reply's rows are valid only while the snapshot is held, so encode the reply before
+    /// releasing it.</summary>
+    /// <param name="log">The entries that <c>ReplicaLife.LogFor</c> returns. For a <see cref="PullChanges"/> they
+    /// follow its <c>Since</c> without a gap, and may end before the newest applied entry. Pass null if the log no
+    /// longer reaches back that far. The snapshot must be taken after the entries are read.</param>
+    /// <param name="bytesMax">The limit on the encoded size of the rows, at most
+    /// <see cref="HandOffBounds.ChunkBytesMax"/>. The first row is sent whatever its size.</param>
     public HandOffMessage Answer(
-        HandOffMessage pull, IStoreSnapshot snapshot, IReadOnlyList<Entry>? log, int bytesMax = HandOffBounds.ChunkBytesMax) => pull switch
+        HandOffMessage pull, IStoreSnapshot snapshot, IReadOnlyList<Entry>? log,
+        int bytesMax = HandOffBounds.ChunkBytesMax) => pull switch
         {
-            PullRows rows => HandOffSource.Answer(rows, OwnershipAt(snapshot).Number, snapshot, hasLog: log is not null, bytesMax),
+            PullRows rows =>
+                HandOffSource.Answer(rows, OwnershipAt(snapshot).Number, snapshot, hasLog: log is not null, bytesMax),
             PullChanges changes => HandOffSource.Answer(changes, OwnershipAt(snapshot), snapshot, log, bytesMax),
             _ => throw new ArgumentException("only rows and changes can be pulled", nameof(pull)),
         };
 
-    /// <summary>A view is published before the batch that makes it true is written. So whoever holds a snapshot finds here either
-    /// the view of its position, or a later one; then the snapshot itself is asked.</summary>
+    /// <summary>Returns the shards that the group serves at the snapshot's position.</summary>
+    /// <remarks>A view is published before its entry's batch is written, so the cached view is never older than the
+    /// snapshot. If it is newer, the view is loaded from the snapshot instead.</remarks>
     private Ownership OwnershipAt(IStoreSnapshot snapshot)
     {
         var view = state.Ownership;
@@ -238,7 +273,8 @@ public sealed class ShardGroupMachine : IGroupMachine
         scope.Level = content.FeatureLevel;
         var results = new ApplyResult[content.Commands.Count];
 
-        // A row for each command; a session, a record and a hash for each shard; and the group's time and hash.
+        // Reserve a row for each command, three for each shard (session, record and hash), and two for the group's log
+        // time and hash.
         scope.Batch.Reserve(results.Length + (3 * Math.Min(results.Length, state.Serving.Length)) + 2);
         for (var i = 0; i < results.Length; i++)
         {
@@ -249,7 +285,8 @@ public sealed class ShardGroupMachine : IGroupMachine
         return ImmutableCollectionsMarshal.AsImmutableArray(results);
     }
 
-    /// <summary>Bytes that are no command are refused and not thrown over: they would stop every replica, again at each start.</summary>
+    /// <summary>Applies one command. Invalid bytes are rejected with a reply, because an exception would stop every
+    /// replica, and would do so again after each restart.</summary>
     private GroupReply ApplyOne(ReadOnlyMemory<byte> bytes, int level, LogIndex index, ApplyScope scope)
     {
         if (!GroupCommand.TryRead(bytes, level, out var command))
@@ -261,7 +298,8 @@ public sealed class ShardGroupMachine : IGroupMachine
         {
             GroupCommandKind.Write => Apply(command.Write, scope),
             GroupCommandKind.Restore => Apply(command.Restore, scope),
-            GroupCommandKind.Configuration => ConfigurationStep.Apply(command.Configuration!, level, state, index, scope),
+            GroupCommandKind.Configuration =>
+                ConfigurationStep.Apply(command.Configuration!, level, state, index, scope),
             GroupCommandKind.HandOff => HandOffRules.Apply(command.HandOff!, state, index, scope),
             GroupCommandKind.RemoveExpired => ExpiryRules.Apply(command.Expired!, state, scope),
             GroupCommandKind.KeepChanges => ShardWatch.Keep(command.Keep, state),
@@ -274,7 +312,8 @@ public sealed class ShardGroupMachine : IGroupMachine
         };
     }
 
-    /// <summary>Judged by whether the shard is Serving here, never by a number the request carries.</summary>
+    /// <summary>Applies a client's write if this group serves the key's shard. Only the group's own state decides that,
+    /// never a configuration number from the request.</summary>
     private KvReply Apply(in CommandView command, ApplyScope scope)
     {
         var place = state.Ownership.Find(RoutingKey.Of(command.Request.Key.Span, state.Limits.Hashing));
@@ -296,6 +335,7 @@ public sealed class ShardGroupMachine : IGroupMachine
 
         var shard = state.Serving[place];
         state.ShardGenerations.Touch(shard);
-        return RestoreRules.Apply(restore, shard, shard.TimeAt(state.LogTime), state.Limits, scope).At(shard.Shard, shard.Revision);
+        return RestoreRules.Apply(restore, shard, shard.TimeAt(state.LogTime), state.Limits, scope)
+            .At(shard.Shard, shard.Revision);
     }
 }

@@ -15,19 +15,19 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Groups;
 
-/// <summary>Answers reads from one snapshot of a group's store, ownership and revision included.</summary>
-/// <remarks>
-/// The caller has made sure that the snapshot is new enough, except for a session's read. Its token is compared with
-/// the shard's revision in this snapshot, because an index of this group's log would mean nothing in the next group
-/// that has the shard. A read that is too old is refused at once and goes on to the leader.
-/// </remarks>
-/// <param name="now">The group's log time, as the replica carries it on from its newest entry.</param>
+/// <summary>Answers reads from one snapshot of a group's store. Shard ownership and revisions are also those of that
+/// snapshot.</summary>
+/// <remarks>The caller has made sure that the snapshot is recent enough, except for a session read. A session's token
+/// is compared with the shard's revision in this snapshot, because an index of this group's log would mean nothing
+/// after the shard has moved. If the snapshot is too old, the read is refused at once and goes on to the
+/// leader.</remarks>
+/// <param name="now">The group's current log time, which the replica extrapolates from its newest entry.</param>
 internal readonly struct ShardReads(Ownership view, IStoreSnapshot snapshot, LogTime now)
 {
-    /// <summary>Goes into the marks of gets; null leaves that to the region.</summary>
+    /// <summary>The cluster ID to put into the marks of gets. If it is null, the region adds it.</summary>
     public ClusterId? Cluster { get; init; }
 
-    /// <summary>Only lookups need it.</summary>
+    /// <summary>The group's cache of index coverages. Only index lookups need it.</summary>
     public KnownCoverages? Coverages { get; init; }
 
     public static ShardRecord RecordOf(OwnedShard owned, IStoreSnapshot snapshot) =>
@@ -35,7 +35,7 @@ internal readonly struct ShardReads(Ownership view, IStoreSnapshot snapshot, Log
             ? ShardRecord.Decode(row)
             : throw new InvariantException("a shard that is served has a record");
 
-    /// <param name="foundLockedAt">As <see cref="RetriedRead.FoundLockedAt"/>; null for a first attempt.</param>
+    /// <param name="foundLockedAt">See <see cref="RetriedRead.FoundLockedAt"/>. It is null for a first attempt.</param>
     public KvReply Get(Get request, LogTime? foundLockedAt = null)
     {
         var place = view.Find(RoutingKey.Of(request.Key.Span, view.Limits.Hashing));
@@ -66,8 +66,10 @@ internal readonly struct ShardReads(Ownership view, IStoreSnapshot snapshot, Log
         return ValueOf(request, owned, revision, lockedSince);
     }
 
-    /// <summary>The plain case of <see cref="Get"/>, which reads no row that must exist.</summary>
-    /// <returns>Null if the shard is not served here or is too stale, or if a transaction has locked the key.</returns>
+    /// <summary>Answers the simple case of <see cref="Get"/>. It needs no row to exist, so it can run on a snapshot
+    /// that sees only rows in memory.</summary>
+    /// <returns>The reply, or null if the full <see cref="Get"/> is needed, for example because the shard is not served
+    /// here or is too stale, or because a transaction has locked the key.</returns>
     public KvReply? PlainGet(Get request)
     {
         var place = view.Find(RoutingKey.Of(request.Key.Span, view.Limits.Hashing));
@@ -132,7 +134,7 @@ internal readonly struct ShardReads(Ownership view, IStoreSnapshot snapshot, Log
         return listed with { Mark = KvReply.MarkOf(only.Owned.Shard, only.Revision) };
     }
 
-    /// <summary>All served shards, for lookups.</summary>
+    /// <summary>Returns all served shards with their revisions, for index lookups.</summary>
     public IndexSource AsIndexSource()
     {
         var shards = new ListedShard[view.Shards.Length];
@@ -145,7 +147,9 @@ internal readonly struct ShardReads(Ownership view, IStoreSnapshot snapshot, Log
         return new(shards, snapshot, Coverages!);
     }
 
-    /// <param name="waiter">The holder of an <see cref="AwaitLock"/>; null for a <see cref="GetLock"/>.</param>
+    /// <summary>Reads the state of a named lock.</summary>
+    /// <param name="waiter">The waiting client of an <see cref="AwaitLock"/>, or null for a
+    /// <see cref="GetLock"/>.</param>
     public KvReply Lock(Key name, LockHolder? waiter, long? owner = null)
     {
         var place = view.Find(RoutingKey.Of(name.Span, view.Limits.Hashing));
@@ -172,8 +176,8 @@ internal readonly struct ShardReads(Ownership view, IStoreSnapshot snapshot, Log
         ? ShardWatch.Read(request, served, StateOf(served).Revision, snapshot)
         : new WrongShard(view.Number);
 
-    /// <summary>Whether a read of this tier must show what others have been told already. It must then not show a key
-    /// as it was before a transaction that is visible in another shard.</summary>
+    /// <summary>Whether a read of this tier must reflect what other clients have seen already. Such a read must not
+    /// return a locked key's old value, because the transaction may be visible in another shard.</summary>
     private static bool IsCurrent(ReadTier tier) => tier is not (ReadTier.EventualTier or ReadTier.SessionTier);
 
     private static bool IsTooStale(ReadTier tier, ShardId shard, Revision revision) =>
@@ -220,7 +224,8 @@ internal readonly struct ShardReads(Ownership view, IStoreSnapshot snapshot, Log
         : RecordOf(owned, snapshot) is var record ? (record.Revision, record.HasLocks)
         : default;
 
-    /// <summary>A session must not see a key expire that a transaction then renews.</summary>
+    /// <summary>Whether a scan must wait for a transaction's locks. A session read waits only for locked keys that have
+    /// expired, because it must not see a key disappear that the transaction then renews.</summary>
     private bool MustWait(Scan scan, OwnedShard shard) => scan.Tier is ReadTier.SessionTier
         ? LockedKeys.AnyExpired(shard, scan.Range, LoggedTime(shard), snapshot)
         : IsCurrent(scan.Tier) && ShardScan.HasLocks(scan, shard.LockPrefix, snapshot);

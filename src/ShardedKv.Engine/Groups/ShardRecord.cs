@@ -11,12 +11,12 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Groups;
 
-/// <summary>The record, in its group's store, of one generation of a shard (ShardRow of store.proto).</summary>
+/// <summary>The stored record of one generation of a shard: <c>ShardRow</c> of store.proto.</summary>
 /// <remarks>
 /// This is a hot path: every log entry writes the records of the shards that it touches, and a read decodes one if its
 /// snapshot is older than the last write. The codec is hand-written because the generated one encodes more slowly.
 /// </remarks>
-/// <param name="Restored">The newest restore into the shard; null when there was none.</param>
+/// <param name="Restored">The progress of the newest restore into the shard, or null if there was none.</param>
 internal sealed record ShardRecord(
     ShardState State, ConfigNumber Generation, RoutingRange Range, Revision Revision, RestoreMark? Restored = null)
 {
@@ -28,32 +28,34 @@ internal sealed record ShardRecord(
     private const int LocksField = 15;
     private const int RestartsField = 16;
 
-    /// <summary>The configuration that took the shard away; null while none has.</summary>
+    /// <summary>The configuration that moved the shard away from this group, or null if none has.</summary>
     public ConfigNumber? LostAt { get; init; }
 
-    /// <summary>To whom; null with <see cref="LostAt"/>.</summary>
+    /// <summary>The shard's next owner. It is null if <see cref="LostAt"/> is null.</summary>
     public GroupId? To { get; init; }
 
-    /// <summary>From whom the shard came, or comes; null when nobody had it.</summary>
+    /// <summary>The group from which the shard came or is being copied. It is null if the shard had no previous
+    /// owner.</summary>
     public GroupId? From { get; init; }
 
-    /// <summary>While staging: how far the copy has come; null when it has not begun.</summary>
+    /// <summary>The progress of a staging shard's copy, or null if the copy has not begun.</summary>
     public CopyCursor? Copy { get; init; }
 
-    /// <summary>The shard's time less its group's log time, in milliseconds; 0 for a shard that has never moved.</summary>
+    /// <summary>The shard's time minus its group's log time, in milliseconds. It is 0 for a shard that has never
+    /// moved.</summary>
     public long TimeOffset { get; init; }
 
-    /// <summary>Frozen: the entry that made it so. No later one touches the shard's rows.</summary>
+    /// <summary>The log entry that froze the shard, if it is frozen. No later entry changes the shard's rows.</summary>
     public LogIndex FrozenAt { get; init; }
 
-    /// <summary>How much is kept for watchers; null: nothing is.</summary>
+    /// <summary>Describes the change history that is kept for watches. It is null if none is kept.</summary>
     public KeptChanges? Changes { get; init; }
 
-    /// <summary>A transaction has locked some of its keys.</summary>
+    /// <summary>Whether a transaction has locked any of the shard's keys.</summary>
     public bool HasLocks { get; init; }
 
-    /// <summary>How often the copy has begun again while the group had index rows. It tells the rows of the present
-    /// attempt from those that wait to be swept.</summary>
+    /// <summary>How often the copy has restarted while the group had index rows. It distinguishes the index rows of the
+    /// current attempt from those that wait to be swept.</summary>
     public int Restarts { get; init; }
 
     public byte[] Encode()
@@ -145,15 +147,17 @@ internal sealed record ShardRecord(
         var state = (ShardState)numbers[2];
         var lost = numbers[8] > 0;
 
-        // A shard that is served was not lost; a frozen one was.
-        if (state is < ShardState.Serving or > ShardState.Frozen || (state != ShardState.Staging && lost != (state == ShardState.Frozen)))
+        // A serving shard must not have been lost, and a frozen one must have been. A staging one may be either.
+        if (state is < ShardState.Serving or > ShardState.Frozen
+            || (state != ShardState.Staging && lost != (state == ShardState.Frozen)))
         {
             throw new CoreFormatException(
                 $"a shard's record is invalid: state {numbers[2]}{(lost ? $", lost at {numbers[8]}" : "")}");
         }
 
         return new ShardRecord(
-            state, new ConfigNumber(numbers[3]), new RoutingRange(numbers[4], numbers[5]), new Revision(numbers[6]), restored)
+            state, new ConfigNumber(numbers[3]), new RoutingRange(numbers[4], numbers[5]), new Revision(numbers[6]),
+            restored)
         {
             LostAt = lost ? new ConfigNumber(numbers[8]) : null,
             To = GroupOf(numbers[9]),
@@ -167,13 +171,15 @@ internal sealed record ShardRecord(
         };
     }
 
-    // g0 holds no shard.
+    // Zero can stand for no group, because g0 is the meta group and holds no shards.
     private static GroupId? GroupOf(long number) => number == 0 ? null : new GroupId((int)number);
 
     private int SizeOfNumbers() =>
-        WireWriter.SizeOfNumber(Format) + WireWriter.SizeOfNumber((long)State) + WireWriter.SizeOfNumber(Generation.Value)
-        + WireWriter.SizeOfNumber(Range.First) + WireWriter.SizeOfNumber(Range.End) + WireWriter.SizeOfNumber(Revision.Value)
-        + WireWriter.SizeOfNumber(LostAt?.Value ?? 0) + WireWriter.SizeOfNumber(To?.Value ?? 0) + WireWriter.SizeOfNumber(From?.Value ?? 0)
+        WireWriter.SizeOfNumber(Format) + WireWriter.SizeOfNumber((long)State)
+        + WireWriter.SizeOfNumber(Generation.Value) + WireWriter.SizeOfNumber(Range.First)
+        + WireWriter.SizeOfNumber(Range.End) + WireWriter.SizeOfNumber(Revision.Value)
+        + WireWriter.SizeOfNumber(LostAt?.Value ?? 0) + WireWriter.SizeOfNumber(To?.Value ?? 0)
+        + WireWriter.SizeOfNumber(From?.Value ?? 0)
         + WireWriter.SizeOfNumber(FrozenAt.Value) + WireWriter.SizeOfNumber(TimeOffset)
         + WireWriter.SizeOfNumber(HasLocks ? 1 : 0) + (Restarts > 0 ? 1 + WireWriter.SizeOfNumber(Restarts) : 0);
 }

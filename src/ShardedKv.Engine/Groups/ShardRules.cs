@@ -33,10 +33,11 @@ internal static class ShardRules
     };
 
     /// <summary>Applies a logged request whose session has been checked already.</summary>
-    /// <param name="time">The shard's.</param>
-    public static StoredReply Apply(in RequestView request, ShardGeneration shard, LogTime time, StoreLimits limits, ApplyScope scope)
+    /// <param name="time">The shard's time.</param>
+    public static StoredReply Apply(
+        in RequestView request, ShardGeneration shard, LogTime time, StoreLimits limits, ApplyScope scope)
     {
-        // The key of a range delete's step only routes it.
+        // The key of a range delete's step is used only for routing, so its bounds are not checked.
         var deletesRange = request.Type == RequestTypes.DeleteKeys;
         if (!deletesRange && (request.Key.Length == 0 || request.Key.Length > limits.KeyBytesMax))
         {

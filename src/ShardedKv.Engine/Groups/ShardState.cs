@@ -1,15 +1,17 @@
 namespace ShardedKv.Core.Groups;
 
-/// <summary>What a shard is in a generation of its group; without a record the group has none. The numbers are in the store's format.</summary>
+/// <summary>The state of one generation of a shard in a group. The numbers are part of the stored format.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum ShardState
 {
-    /// <summary>Requests for it are answered here.</summary>
+    /// <summary>The group answers requests for the shard.</summary>
     Serving = 1,
 
-    /// <summary>It is being copied from the group that has it, or had it. A generation above the group's configuration: the move is only announced.</summary>
+    /// <summary>The shard is being copied from its current or previous owner. If the generation's number is above the
+    /// group's configuration, the move has only been announced.</summary>
     Staging = 2,
 
-    /// <summary>Another configuration has given it away; it stays as it is until its next group has it.</summary>
+    /// <summary>A configuration has moved the shard to another group. Its data stays unchanged until that group has
+    /// received it.</summary>
     Frozen = 3,
 }

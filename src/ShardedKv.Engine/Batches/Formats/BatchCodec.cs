@@ -6,7 +6,8 @@ using ShardedKv.Engine.Formats;
 
 namespace ShardedKv.Engine.Batches;
 
-/// <summary>The operations of a batch, which stand in the place of a request's value, and their replies between nodes: BatchMessage in log.proto and BatchDoneMessage in reply.proto.</summary>
+/// <summary>Encodes and decodes a batch's operations (<c>BatchMessage</c> of log.proto), which fill the request's value
+/// field, and their replies between nodes (<c>BatchDoneMessage</c> of reply.proto).</summary>
 internal static class BatchCodec
 {
     private const int ItemsField = 1;
@@ -35,8 +36,8 @@ internal static class BatchCodec
         }
     }
 
-    /// <param name="operations">Slices of <paramref name="bytes"/>.</param>
-    /// <returns>False: not the operations of a batch.</returns>
+    /// <param name="operations">The operations, as slices of <paramref name="bytes"/>.</param>
+    /// <returns>False unless the bytes are a non-empty list of operations on single keys.</returns>
     public static bool TryRead(ReadOnlyMemory<byte> bytes, out List<RequestView> operations)
     {
         operations = [];
@@ -71,10 +72,11 @@ internal static class BatchCodec
         return bytes;
     }
 
-    /// <exception cref="CoreFormatException">Not the replies of a batch.</exception>
-    public static ImmutableArray<KvReply> Decode(ReadOnlyMemory<byte> replies) => [.. Items(replies).Select(ReplyCodec.Decode)];
+    /// <exception cref="CoreFormatException">The bytes are not a valid list of replies.</exception>
+    public static ImmutableArray<KvReply> Decode(ReadOnlyMemory<byte> replies) =>
+        [.. Items(replies).Select(ReplyCodec.Decode)];
 
-    /// <exception cref="CoreFormatException">Not a list.</exception>
+    /// <exception cref="CoreFormatException">The bytes are not a valid list.</exception>
     internal static List<ReadOnlyMemory<byte>> Items(ReadOnlyMemory<byte> bytes)
     {
         var items = new List<ReadOnlyMemory<byte>>();

@@ -5,8 +5,9 @@ using ShardedKv.Engine.Formats;
 
 namespace ShardedKv.Engine.Batches;
 
-/// <summary>Reads keys of one shard. The reply is <see cref="ManyAnswered"/>, for at least the first key.</summary>
-/// <param name="BytesMax">The most bytes of values in the reply, apart from its first one.</param>
+/// <summary>Reads several keys of one shard. The reply is a <see cref="ManyAnswered"/>, which may cover only the first
+/// few keys, but at least one.</summary>
+/// <param name="BytesMax">The reply ends with the key at which its values reach this many bytes.</param>
 internal sealed record GetShardKeys(ImmutableArray<Key> Keys, ReadTier Tier, int BytesMax) : ShardQuery(Keys[0])
 {
     /// <summary>A replica reads this many keys about as quickly as one.</summary>

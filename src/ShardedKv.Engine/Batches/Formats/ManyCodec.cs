@@ -7,14 +7,16 @@ using ShardedKv.Engine.Formats;
 
 namespace ShardedKv.Engine.Batches;
 
-/// <summary>Requests for many keys, which are never in a log: KeysMessage and BatchMessage of log.proto, in the place of a request's value.</summary>
+/// <summary>Encodes and decodes the requests for many keys, which are never logged. Their value field holds a
+/// <c>KeysMessage</c> or a <c>BatchMessage</c> of log.proto.</summary>
 internal static class ManyCodec
 {
     private const int ValueField = 3;
     private const int KeyField = 1;
     private const int BytesMaxField = 2;
 
-    /// <param name="bytesMax">As <see cref="GetShardKeys.BytesMax"/>; 0 for a client's <see cref="GetMany"/>.</param>
+    /// <param name="bytesMax">The <see cref="GetShardKeys.BytesMax"/>, or 0 for a client's
+    /// <see cref="GetMany"/>.</param>
     public static byte[] Encode(ImmutableArray<Key> keys, int bytesMax, ReadTierView tier)
     {
         var size = WireWriter.SizeOfNumber(bytesMax);

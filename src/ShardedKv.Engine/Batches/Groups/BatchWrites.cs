@@ -10,18 +10,21 @@ using ShardedKv.Engine.Store;
 
 namespace ShardedKv.Engine.Batches;
 
-/// <summary>What a batch does to its shard: one operation after the other, each as if it had come alone.</summary>
+/// <summary>Applies a batch to its shard. The operations run in order, each as if it had been sent alone.</summary>
 internal static class BatchWrites
 {
-    /// <param name="batch">As <see cref="BatchCodec"/> writes it. What is none, or has a key of another shard, is refused as a whole.</param>
-    public static StoredReply Apply(ReadOnlyMemory<byte> batch, ShardGeneration shard, LogTime time, StoreLimits limits, ApplyScope scope)
+    /// <param name="batch">The operations as <see cref="BatchCodec"/> encodes them. The whole batch is rejected if it
+    /// is malformed or has a key of another shard.</param>
+    public static StoredReply Apply(
+        ReadOnlyMemory<byte> batch, ShardGeneration shard, LogTime time, StoreLimits limits, ApplyScope scope)
     {
         if (!BatchCodec.TryRead(batch, out var operations))
         {
             return StoredReply.Rejected(RejectReason.Malformed);
         }
 
-        if (!operations.TrueForAll(operation => shard.Range.Contains(RoutingKey.Of(operation.Key.Span, limits.Hashing))))
+        if (!operations.TrueForAll(
+            operation => shard.Range.Contains(RoutingKey.Of(operation.Key.Span, limits.Hashing))))
         {
             return StoredReply.Rejected(RejectReason.SeveralShards);
         }
@@ -39,9 +42,10 @@ internal static class BatchWrites
         return StoredReply.BatchDone(replies);
     }
 
-    /// <summary>One after the other, up to the first that is refused.</summary>
-    /// <param name="replies">Of those that were done.</param>
-    /// <returns>The one that was refused; null: none was.</returns>
+    /// <summary>Applies a transaction's operations in order, and stops at the first that is rejected. The caller must
+    /// then undo the earlier ones.</summary>
+    /// <param name="replies">Receives the replies of the operations that were applied.</param>
+    /// <returns>The key and the reply of the rejected operation, or null if none was rejected.</returns>
     public static (Key Key, StoredReply Why)? Do(
         List<RequestView> operations,
         List<StoredReply> replies,
@@ -67,17 +71,18 @@ internal static class BatchWrites
         return null;
     }
 
-    /// <param name="room">For values in replies.</param>
+    /// <param name="room">How many more bytes of values fit in the batch's replies.</param>
     /// <param name="rewritesEnd">See <see cref="RewriteLimits.EndOfBatch"/>.</param>
     private static StoredReply Apply(
-        in RequestView operation, int room, long rewritesEnd, ShardGeneration shard, LogTime time, StoreLimits limits, ApplyScope scope)
+        in RequestView operation, int room, long rewritesEnd, ShardGeneration shard, LogTime time, StoreLimits limits,
+        ApplyScope scope)
     {
         if (operation.Type.Has(RequestTraits.RewritesValue) && scope.CopiedBytes >= rewritesEnd)
         {
             return StoredReply.Rejected(RejectReason.BatchBounds);
         }
 
-        // What it replaces is its answer: that it has room must be known before.
+        // This operation returns the value that it replaces, so check that the value fits before changing the key.
         if (operation.Type.Gives == ReplyShape.PreviousValue)
         {
             var stored = StoreKeys.Value(shard.ValuePrefix, operation.Key.Span);

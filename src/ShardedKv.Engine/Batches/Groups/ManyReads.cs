@@ -4,10 +4,11 @@ using ShardedKv.Engine.Groups;
 
 namespace ShardedKv.Engine.Batches;
 
-/// <summary>Reads the keys of one shard, one after the other, each as if it had been asked for alone.</summary>
+/// <summary>Reads several keys of one shard in order, each as if it had been requested alone.</summary>
 internal static class ManyReads
 {
-    /// <returns>Of the first keys, at least one: the answer ends where the room for values does, and before a key that cannot be read now. That one's refusal when it is the first.</returns>
+    /// <returns>The replies for a prefix of the keys. The prefix ends when the values reach the request's byte limit,
+    /// or before a key that cannot be read now. If that is the first key, its refusal is returned instead.</returns>
     public static KvReply Read(GetShardKeys request, ShardReads reads)
     {
         var replies = ImmutableArray.CreateBuilder<KvReply>(request.Keys.Length);
@@ -20,7 +21,7 @@ internal static class ManyReads
                 return replies.Count == 0 ? reply : Answered();
             }
 
-            // One key may tell of a later revision than the others: that its time has passed.
+            // Keep the highest mark. The reply for a key that has expired may carry a later revision than the others.
             mark = mark is { } newest && !(reply.Mark?.Revision > newest.Revision) ? newest : reply.Mark;
             bytes += reply is Found found ? found.Value.Length : 0;
             replies.Add(reply with { Mark = null });

@@ -13,7 +13,8 @@ namespace ShardedKv.Engine.Batches;
 /// </remarks>
 internal static class RewriteLimits
 {
-    /// <summary>After this many bytes, an entry's remaining rewrites are sent again for a later entry.</summary>
+    /// <summary>Once an entry has copied this many bytes, its remaining rewrites get <see cref="Postponed"/> and are
+    /// sent again for a later entry.</summary>
     public const long EntryBytesMax = 16 << 20;
 
     public static Busy Postponed { get; } = new(TimeSpan.FromMilliseconds(20));
@@ -22,8 +23,8 @@ internal static class RewriteLimits
         scope is { CopiedBytes: >= EntryBytesMax, Level: >= FeatureLevels.BoundedRewrites }
         && (write.Type.Subject == Subject.Operations || write.Type is { LoadsValue: true, Access: not Access.Read });
 
-    /// <returns>The value of <see cref="ApplyScope.CopiedBytes"/> from which a batch that begins now rewrites no more.
-    /// </returns>
+    /// <returns>The value of <see cref="ApplyScope.CopiedBytes"/> at which a batch that begins now must stop rewriting
+    /// values.</returns>
     public static long EndOfBatch(ApplyScope scope) =>
         scope.Level >= FeatureLevels.BoundedRewrites ? scope.CopiedBytes + Batch.RewrittenBytesMax : long.MaxValue;
 }

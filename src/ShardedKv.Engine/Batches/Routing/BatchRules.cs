@@ -5,13 +5,13 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Engine.Batches;
 
-/// <summary>What a batch must be for the door to take it.</summary>
+/// <summary>Validates a batch before the region accepts it.</summary>
 internal static class BatchRules
 {
     private const string Together =
         ". Keys with the same text in braces are in one shard, such as {cart17}/items and {cart17}/owner";
 
-    /// <returns>Null: nothing is wrong with it, as far as it shows by itself.</returns>
+    /// <returns>The rejection, or null if the batch passes the checks that need no cluster state.</returns>
     public static Rejected? Refusal(Batch batch)
     {
         if (batch.Operations.IsDefaultOrEmpty)
@@ -35,8 +35,8 @@ internal static class BatchRules
             : null;
     }
 
-    /// <param name="first">Of the first operation.</param>
-    /// <returns>Null: all keys are of this shard.</returns>
+    /// <param name="first">The shard of the first operation.</param>
+    /// <returns>The rejection, or null if all keys are in that shard.</returns>
     public static Rejected? Refusal(Batch batch, Configuration configuration, ShardAssignment first, KeyHashing hashing)
     {
         foreach (var operation in batch.Operations)

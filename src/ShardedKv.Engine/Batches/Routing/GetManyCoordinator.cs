@@ -3,10 +3,12 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Engine.Batches;
 
-/// <summary>Reads many keys. A shard may answer for the first of its keys only, and is asked again for the others.</summary>
+/// <summary>Coordinates a <see cref="GetMany"/>. A shard may answer only the first few of its keys, and is then asked
+/// again for the rest.</summary>
 internal sealed class GetManyCoordinator(GetMany whole) : ManyKeysCoordinator(whole.Keys.Length)
 {
-    /// <summary>Of the values that one shard shows at once: there may be many shards, or one.</summary>
+    /// <summary>The bounds on the bytes of values in one reply of a shard. Within them, the shards share the limit of
+    /// the whole reply equally.</summary>
     private const int ShardBytesMin = 64 * 1024;
     private const int ShardBytesMax = 1024 * 1024;
 
@@ -25,8 +27,8 @@ internal sealed class GetManyCoordinator(GetMany whole) : ManyKeysCoordinator(wh
 
     public override KvRequest? Take(int part, KvReply reply)
     {
-        // The token is refused for all keys, as one of another cluster is. Client nodes could not decode this reason
-        // in the reply for one key.
+        // A session token from another cluster fails the whole request. Client nodes could not decode this reason in
+        // the reply for a single key.
         tokenRefusal ??= reply is Rejected { Reason: RejectReason.OtherCluster } ? reply : null;
         return tokenRefusal is null ? base.Take(part, reply) : null;
     }

@@ -6,9 +6,11 @@ using ShardedKv.Engine.Transactions;
 
 namespace ShardedKv.Engine.Batches;
 
-/// <summary>Many keys, each with an answer at its own place. Those of one shard are asked together, in as few requests as their bounds allow.</summary>
-/// <remarks>A shard's requests go out one after the other, so that puts of one key stay in their order. Once one of them has failed, the shard is asked nothing more: it may still be done
-/// later, and must not be done after those that follow it.</remarks>
+/// <summary>Coordinates a request for many keys, each of which gets its own reply at its own index. The keys of each
+/// shard are sent together, in as few requests as the size limits allow.</summary>
+/// <remarks>Each shard has one request in flight at a time, so that puts of the same key stay in order. After a request
+/// has failed, its shard gets no further ones, because the failed request may still be applied later and must not
+/// follow them.</remarks>
 internal abstract class ManyKeysCoordinator : Coordinator
 {
     private readonly KvReply?[] replies;
@@ -17,8 +19,9 @@ internal abstract class ManyKeysCoordinator : Coordinator
     private int missing;
     private SessionToken seen = SessionToken.Empty;
 
-    /// <param name="count">Of the keys.</param>
-    protected ManyKeysCoordinator(int count) => (replies, marks, missing) = (new KvReply?[count], new Revision?[count], count);
+    /// <param name="count">The number of keys.</param>
+    protected ManyKeysCoordinator(int count) =>
+        (replies, marks, missing) = (new KvReply?[count], new Revision?[count], count);
 
     public override bool IsScan => false;
 
@@ -26,16 +29,20 @@ internal abstract class ManyKeysCoordinator : Coordinator
         missing > 0 ? null
         : new ManyAnswered([.. replies.Select(reply => KeyLocked.ToReleased(reply!))]) { Seen = seen };
 
-    /// <summary>All keys were in one answer of one shard.</summary>
+    /// <summary>Whether a single reply of one shard covered all keys, so that they were read from one
+    /// snapshot.</summary>
     public bool IsOfOneMoment => shards is [{ Requests: 1 }];
 
-    /// <summary>A shard did not answer.</summary>
+    /// <summary>Whether any key of a read has no definite result, for example because its shard did not
+    /// answer.</summary>
     public bool HasFailed => replies.Any(reply => reply is not (Found or NotFound or Rejected));
 
-    /// <summary>Keys were locked, and nothing else has failed.</summary>
+    /// <summary>Whether some keys were locked by transactions, and nothing else has failed.</summary>
     public bool IsHeldUp => HasFailed && replies.All(reply => reply is Found or NotFound or Rejected or KeyLocked);
 
-    /// <summary>Nothing has changed since then; keys that could not be read do not count. One that is absent both times may have been there in between, unless its shard has stood still.</summary>
+    /// <summary>Whether no key has changed since the earlier read <paramref name="before"/>. Keys that could not be
+    /// read are ignored. A key that was absent both times may have existed in between, so it counts as unchanged only
+    /// if its shard's revision is unchanged.</summary>
     public bool IsAs(ManyKeysCoordinator before) => replies.Zip(before.replies).Index().All(both => both.Item switch
     {
         (Found now, Found then) => now.Revision == then.Revision,
@@ -91,18 +98,21 @@ internal abstract class ManyKeysCoordinator : Coordinator
         return null;
     }
 
-    /// <summary>Set once no further key can be answered.</summary>
+    /// <summary>The reply for all remaining keys once the whole reply is full. It is null until then.</summary>
     protected virtual KvReply? Full => null;
 
     protected abstract Key KeyAt(int place);
 
-    /// <summary>Asks for the keys from <see cref="ShardKeys.Answered"/> on, and says in <see cref="ShardKeys.Asked"/> how far.</summary>
-    /// <param name="shardCount">That are asked in all.</param>
+    /// <summary>Builds a shard's next request, for the keys from <see cref="ShardKeys.Answered"/> on, and sets
+    /// <see cref="ShardKeys.Asked"/> to where it ends.</summary>
+    /// <param name="shardCount">The number of shards that the whole request involves.</param>
     protected abstract KvRequest Next(ShardKeys keys, int shardCount);
 
+    /// <summary>Lets a subclass replace the reply for one key, for example to enforce a size limit.</summary>
     protected virtual KvReply Judge(KvReply reply) => reply;
 
-    /// <summary>Of keys that were to be asked for after others, which have failed.</summary>
+    /// <summary>Returns the reply for keys that were never sent because an earlier request to their shard
+    /// failed.</summary>
     private static KvReply NotAsked(KvReply failed) =>
         failed is OutcomeUnknown
             ? new Unavailable("an earlier put to the same shard has an unknown outcome; nothing was done for this one")
@@ -114,21 +124,22 @@ internal abstract class ManyKeysCoordinator : Coordinator
         missing--;
     }
 
-    /// <summary>The keys of one shard.</summary>
-    /// <param name="places">In the whole request, ascending.</param>
+    /// <summary>Tracks the progress of the keys of one shard.</summary>
+    /// <param name="places">The indexes of these keys in the whole request, in ascending order.</param>
     protected sealed class ShardKeys(ShardId shard, int[] places)
     {
         public ShardId Shard => shard;
 
         public int[] Places => places;
 
-        /// <summary>So many of the places have their answer.</summary>
+        /// <summary>How many of these keys have a reply.</summary>
         public int Answered { get; set; }
 
-        /// <summary>So many of them have been asked for.</summary>
+        /// <summary>How many of these keys have been sent.</summary>
         public int Asked { get; set; }
 
-        /// <summary>Requests that were answered.</summary>
+        /// <summary>Counts the shard's replies. <see cref="PutManyCoordinator"/> also increments it for each batch that
+        /// it sends, and derives the batch's request ID from it.</summary>
         public int Requests { get; set; }
     }
 }

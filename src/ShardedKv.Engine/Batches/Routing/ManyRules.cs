@@ -4,10 +4,10 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Engine.Batches;
 
-/// <summary>What a request for many keys must be for the door to take it.</summary>
+/// <summary>Validates a <see cref="GetMany"/> or a <see cref="PutMany"/> before the region accepts it.</summary>
 internal static class ManyRules
 {
-    /// <returns>Null: nothing is wrong with it, as far as it shows by itself.</returns>
+    /// <returns>The rejection, or null if the request passes the checks that need no cluster state.</returns>
     public static Rejected? Refusal(GetMany get)
     {
         if (get.Keys.IsDefaultOrEmpty)
@@ -30,7 +30,9 @@ internal static class ManyRules
             }
         }
 
-        return bytes > GetMany.KeyBytesMax ? TooMany($"keys of {bytes} bytes together", $"{GetMany.KeyBytesMax}") : null;
+        return bytes > GetMany.KeyBytesMax
+            ? TooMany($"keys of {bytes} bytes together", $"{GetMany.KeyBytesMax}")
+            : null;
     }
 
     /// <inheritdoc cref="Refusal(GetMany)"/>
@@ -54,7 +56,8 @@ internal static class ManyRules
                 case null or { Key.Memory.IsEmpty: true }:
                     return Malformed($"put {place + 1} of the request has no key");
                 case { Id: not null }:
-                    return Malformed($"put {place + 1} of the request has an id of its own; give the id to the request");
+                    return Malformed(
+                        $"put {place + 1} of the request has an id of its own; give the id to the request");
                 case { Holding: not null }:
                     return Malformed(
                         $"put {place + 1} of the request has a lock token; use a batch or a transaction to fence puts");
@@ -66,11 +69,15 @@ internal static class ManyRules
             }
         }
 
-        return bytes > PutMany.BytesMax ? TooMany($"keys and values of {bytes} bytes together", $"{PutMany.BytesMax}") : null;
+        return bytes > PutMany.BytesMax
+            ? TooMany($"keys and values of {bytes} bytes together", $"{PutMany.BytesMax}")
+            : null;
     }
 
     private static Rejected Malformed(string detail) => new(RejectReason.Malformed, detail);
 
     private static Rejected TooMany(string what, string most) =>
-        new(RejectReason.BatchBounds, $"the request has {what}, at most {most} are allowed; nothing was done. Send it in parts");
+        new(
+            RejectReason.BatchBounds,
+            $"the request has {what}, at most {most} are allowed; nothing was done. Send it in parts");
 }

@@ -2,11 +2,11 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Engine.Batches;
 
-/// <summary>What can stand in a list of operations that are done together.</summary>
+/// <summary>Validates the operations inside a batch or a transaction.</summary>
 internal static class PartRules
 {
-    /// <param name="whole">What the list belongs to, in a word.</param>
-    /// <returns>Null: nothing is wrong with them, as far as it shows by itself.</returns>
+    /// <param name="whole">The word for the enclosing request in error messages: "batch" or "transaction".</param>
+    /// <returns>The rejection of the first invalid operation, or null if all are valid.</returns>
     public static Rejected? Refusal(IEnumerable<KvRequest> operations, string whole)
     {
         foreach (var (place, operation) in operations.Index())
@@ -22,7 +22,8 @@ internal static class PartRules
                 case var _ when operation.Operands.ExpiresAfter is { } after && !ExpiryBounds.Hold(after):
                     return Rejections.Of(RejectReason.ExpiryBounds);
                 case KvWrite { Id: not null }:
-                    return Malformed($"operation {place + 1} of the {whole} has an id of its own; give the id to the {whole}");
+                    return Malformed(
+                        $"operation {place + 1} of the {whole} has an id of its own; give the id to the {whole}");
             }
         }
 

@@ -5,9 +5,11 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Engine.Batches;
 
-/// <summary>Sets many keys: those of one shard in a <see cref="Batch"/>, or several.</summary>
-/// <remarks>A batch's id follows from that of the whole and its number within its shard. Shards keep their keys wherever they move, so the same request makes the same batches at any
-/// node. It would not after a change of the bounds below, and within a session's lifetime of one, puts that were done could be done again.</remarks>
+/// <summary>Coordinates a <see cref="PutMany"/> by sending the puts of each shard in one or more batches.</summary>
+/// <remarks>A batch's request ID is derived from the ID of the whole request and from the batch's position among those
+/// of its shard. A key stays in its shard when the shard moves, so a retry produces the same batches at any node.
+/// Changing the limits below would break that: for one session lifetime after such a change, a retry could apply puts
+/// again.</remarks>
 internal sealed class PutManyCoordinator(PutMany whole) : ManyKeysCoordinator(whole.Puts.Length)
 {
     private const int BatchPutsMax = Batch.OperationsMax;
@@ -31,7 +33,7 @@ internal sealed class PutManyCoordinator(PutMany whole) : ManyKeysCoordinator(wh
             puts.Add(put);
         }
 
-        // The client's number is for one write in each shard.
+        // A client's write number can be used for only one write in each shard, so only the first batch carries it.
         keys.Requests++;
         return new Batch(puts.ToImmutable())
         {

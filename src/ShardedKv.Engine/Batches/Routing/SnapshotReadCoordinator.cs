@@ -7,16 +7,18 @@ using ShardedKv.Engine.Transactions;
 
 namespace ShardedKv.Engine.Batches;
 
-/// <summary>
-/// Reads keys of several shards as they all are at one moment. They are read twice: what has not changed from one time to the next was so in between. Keys that are written all the time, or
-/// stay locked, are read by a transaction in the end, which keeps writers away from them.
-/// </summary>
+/// <summary>Reads keys of several shards as a consistent snapshot.</summary>
+/// <remarks>The keys are read repeatedly until two consecutive reads agree, which proves that all keys had these values
+/// at one moment between the reads. If the keys keep changing or stay locked, a transaction reads them instead, and its
+/// locks keep writers out.</remarks>
 internal sealed class SnapshotReadCoordinator(GetMany whole, Func<SessionId> newId, int level) : Coordinator
 {
-    /// <summary>Then a transaction reads them: it writes to the log of each shard, and no read does.</summary>
+    /// <summary>After this many reads a transaction takes over. Reads are tried first because a transaction writes to
+    /// the log of every shard.</summary>
     private const int ReadsMax = 4;
 
-    /// <summary>About a tenth of a second. A read that has waited for its key finds it written, and the next one would wait again: a transaction waits once.</summary>
+    /// <summary>How often a read tries a locked key, which takes about a tenth of a second. A read that waits longer
+    /// finds the key changed, and the next read would wait again, whereas a transaction waits only once.</summary>
     private const int AttemptsWhileLocked = 4;
 
     private static readonly Unavailable NoMoment = new(
@@ -62,7 +64,7 @@ internal sealed class SnapshotReadCoordinator(GetMany whole, Func<SessionId> new
                 Ask(++reads <= ReadsMax ? new GetManyCoordinator(whole) : Transaction());
                 break;
             case TransactionRefused { Why.Reason: RejectReason.BatchBounds } when !isTooLarge && reads <= ReadsMax:
-                // The reads that are left may show what no transaction can.
+                // The values are too large for a transaction, but the remaining plain reads may still succeed.
                 isTooLarge = true;
                 Ask(new GetManyCoordinator(whole));
                 break;
@@ -73,8 +75,11 @@ internal sealed class SnapshotReadCoordinator(GetMany whole, Func<SessionId> new
                 answer = many;
                 break;
             case var refusal:
-                // It is a read, whatever the transaction was refused for. Only that the values are too large for one is said as it is.
-                KvReply why = refusal is TransactionRefused { Why: { Reason: RejectReason.BatchBounds } bounds } ? bounds with { Mark = null } : NoMoment;
+                // The client sent a read, so it should not see a transaction's errors. Only the error that the values
+                // are too large is passed on.
+                KvReply why = refusal is TransactionRefused { Why: { Reason: RejectReason.BatchBounds } bounds }
+                    ? bounds with { Mark = null }
+                    : NoMoment;
                 answer = new ManyAnswered([.. whole.Keys.Select(_ => why)]);
                 break;
         }

@@ -6,8 +6,10 @@ using ShardedKv.Engine.Sessions;
 
 namespace ShardedKv.Engine.Batches;
 
-/// <summary>The replies of a batch's operations as its shard keeps them, in one value: StoredBatchMessage of store.proto. Without the words of refusals, which another version may put
-/// differently: replicas would part.</summary>
+/// <summary>Encodes the replies of a batch's operations as the one value that the shard stores for retries:
+/// <c>StoredBatchMessage</c> of store.proto.</summary>
+/// <remarks>Error messages are not stored, because another version may word them differently, and replicas would then
+/// diverge.</remarks>
 internal static class BatchReplies
 {
     private const int RepliesField = 1;
@@ -26,7 +28,7 @@ internal static class BatchReplies
         return bytes;
     }
 
-    /// <exception cref="CoreFormatException">Not the replies of a batch.</exception>
+    /// <exception cref="CoreFormatException">The bytes are not a valid list of stored replies.</exception>
     public static ImmutableArray<KvReply> Decode(ReadOnlyMemory<byte> bytes) =>
         [.. BatchCodec.Items(bytes).Select(item => KeptReply.Decode(item).Reply.ToReply())];
 }

@@ -40,7 +40,7 @@ internal sealed record ConditionalPuts(Key Key, ReadOnlyMemory<byte> Encoded) : 
     internal override IEnumerable<Touch> OwnFootprint => (Read(Encoded) ?? [])
         .Select(part => Touch.OfKey(Key.Of(part.Key), part.IsComparison ? Access.Read : Access.Write));
 
-    /// <param name="transaction">It has only comparisons and puts without a time to live.</param>
+    /// <param name="transaction">A transaction that has only comparisons, and puts without a time to live.</param>
     public static ConditionalPuts Of(Transaction transaction)
     {
         var parts = new List<PutsPart>(transaction.If.Length + transaction.Then.Length);
@@ -57,7 +57,7 @@ internal sealed record ConditionalPuts(Key Key, ReadOnlyMemory<byte> Encoded) : 
         return new ConditionalPuts(Key.Of(parts[0].Key), Encode(CollectionsMarshal.AsSpan(parts)));
     }
 
-    /// <returns>Slices of the bytes, or null if those are malformed.</returns>
+    /// <returns>The parts as slices of the bytes, or null if the bytes are malformed.</returns>
     public static List<PutsPart>? Read(ReadOnlyMemory<byte> bytes)
     {
         try

@@ -3,8 +3,8 @@ using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Engine.Transactions;
 
-/// <summary><see cref="RetriedRead.FoundLockedAt"/> in RequestMessage of log.proto. It is never in a log, and a replica
-/// that does not know the field skips it, so it needs no feature level.</summary>
+/// <summary>Encodes <see cref="RetriedRead.FoundLockedAt"/> as a field of <c>RequestMessage</c> in log.proto. The field
+/// is never logged, and a replica that does not know it skips it, so it needs no feature level.</summary>
 internal static class FoundLockedField
 {
     private const int Number = 15;
@@ -19,7 +19,7 @@ internal static class FoundLockedField
         return bytes;
     }
 
-    /// <returns>Null: the read does not have the field.</returns>
+    /// <returns>The time, or null if the read does not have the field.</returns>
     public static LogTime? Of(ReadOnlyMemory<byte> read)
     {
         var reader = new WireReader(read);

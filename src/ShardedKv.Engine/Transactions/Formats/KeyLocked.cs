@@ -2,13 +2,10 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Engine.Transactions;
 
-/// <summary>From a shard to a router: a transaction has locked a key of the request, or an older update has claimed
-/// it (<see cref="KeyClaims"/>). Nothing was done.</summary>
-/// <remarks>
-/// For a read, <see cref="KvReply.ShardTime"/> is the time that its next attempt brings back
-/// (<see cref="RetriedRead"/>). Clients, the bytes between nodes and the released API know this reply as a
-/// <see cref="Busy"/> of 5 ms.
-/// </remarks>
+/// <summary>A shard's reply to a router when a transaction has locked a key of the request, or an older update has
+/// claimed it (<see cref="KeyClaims"/>). Nothing was done.</summary>
+/// <remarks>For a read, <see cref="KvReply.ShardTime"/> is the time that its retry carries (<see cref="RetriedRead"/>).
+/// Clients, the wire format and the public API represent this reply as a <see cref="Busy"/> of 5 ms.</remarks>
 internal sealed record KeyLocked : KvReply
 {
     /// <summary>About how long a transaction keeps its keys.</summary>

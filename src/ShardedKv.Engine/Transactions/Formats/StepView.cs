@@ -3,21 +3,22 @@ using ShardedKv.Engine.Formats;
 
 namespace ShardedKv.Engine.Transactions;
 
-/// <summary>A step as slices of its bytes.</summary>
+/// <summary>A decoded <see cref="TransactionStep"/> whose keys and values are slices of its bytes. Replicas apply this
+/// view.</summary>
 internal sealed class StepView
 {
     public StepKind Kind { get; set; }
 
     public Guid Transaction { get; set; }
 
-    /// <summary>Each as a <see cref="CompareAndDelete"/>.</summary>
+    /// <summary>The comparisons, each encoded as a <see cref="CompareAndDelete"/>.</summary>
     public required List<RequestView> If { get; init; }
 
     public required List<RequestView> Then { get; init; }
 
     public required List<RequestView> Else { get; init; }
 
-    /// <summary>As <see cref="TransactionStep.Keys"/>.</summary>
+    /// <summary>See <see cref="TransactionStep.Keys"/>.</summary>
     public List<ReadOnlyMemory<byte>> Keys { get; } = [];
 
     public Decision Decision { get; set; }
@@ -26,23 +27,24 @@ internal sealed class StepView
 
     public bool ElseIsRefused { get; set; }
 
-    /// <summary>As <see cref="TransactionStep.IsAttempt"/>.</summary>
+    /// <summary>See <see cref="TransactionStep.IsAttempt"/>.</summary>
     public bool IsAttempt { get; set; }
 
-    /// <summary>As <see cref="TransactionStep.IsParallel"/>.</summary>
+    /// <summary>See <see cref="TransactionStep.IsParallel"/>.</summary>
     public bool IsParallel { get; set; }
 
-    /// <summary>As <see cref="TransactionStep.Reserved"/>.</summary>
+    /// <summary>See <see cref="TransactionStep.Reserved"/>.</summary>
     public ReservedId? Reserved { get; set; }
 
-    /// <summary>As <see cref="TransactionStep.Found"/>.</summary>
+    /// <summary>See <see cref="TransactionStep.Found"/>.</summary>
     public ReadOnlyMemory<byte> Found { get; set; }
 
-    /// <summary>Those of both branches. Read it only when the lists are complete.</summary>
+    /// <summary>The operations of both branches. The result is cached, so read it only when the lists are
+    /// complete.</summary>
     public IReadOnlyList<RequestView> Operations => Else.Count == 0 ? Then : field ??= [.. Then, .. Else];
 
-    /// <summary>The keys of the comparisons and then of the operations. Read it only when the lists are complete.
-    /// </summary>
+    /// <summary>The keys of the comparisons and then of the operations. The result is cached, so read it only when the
+    /// lists are complete.</summary>
     public ReadOnlyMemory<byte>[] PartKeys => field ??= CollectKeys();
 
     private ReadOnlyMemory<byte>[] CollectKeys()

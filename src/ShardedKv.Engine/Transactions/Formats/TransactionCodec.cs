@@ -8,7 +8,8 @@ using ShardedKv.Engine.Formats;
 
 namespace ShardedKv.Engine.Transactions;
 
-/// <summary>A transaction, or its step at one shard, as it stands in the place of a request's value: TransactionMessage in log.proto.</summary>
+/// <summary>Encodes and decodes a transaction, or its step at one shard, as <c>TransactionMessage</c> of log.proto.
+/// That message fills the request's value field.</summary>
 internal static class TransactionCodec
 {
     private const int IfField = 3;
@@ -16,9 +17,16 @@ internal static class TransactionCodec
     private const int ElseField = 5;
     private const int KeysField = 6;
 
-    /// <summary>Of a whole transaction, which has no id yet.</summary>
+    /// <summary>Represents a whole transaction as a commit step with an empty attempt ID, which is how it is
+    /// encoded.</summary>
     public static TransactionStep StepOf(Transaction transaction) =>
-        new(transaction.Key, StepKind.Commit, default) { If = transaction.If, Then = transaction.Then, Else = transaction.Else, Decision = Decision.Then };
+        new(transaction.Key, StepKind.Commit, default)
+        {
+            If = transaction.If,
+            Then = transaction.Then,
+            Else = transaction.Else,
+            Decision = Decision.Then
+        };
 
     public static int SizeOf(TransactionStep step)
     {
@@ -78,8 +86,8 @@ internal static class TransactionCodec
         }
     }
 
-    /// <summary>Keys and values are slices of <paramref name="value"/>.</summary>
-    /// <returns>Null: no step that this program knows.</returns>
+    /// <summary>Decodes a step. Its keys and values are slices of <paramref name="value"/>.</summary>
+    /// <returns>The step, or null if it is malformed or of a kind that this version does not know.</returns>
     public static StepView? Read(ReadOnlyMemory<byte> value)
     {
         try
@@ -143,7 +151,8 @@ internal static class TransactionCodec
             step.Kind = (StepKind)kind;
             step.Decision = (Decision)decision;
             step.Reserved = id == default ? null : new ReservedId(new RequestId(id), digest);
-            return kind is >= (long)StepKind.Commit and <= (long)StepKind.Ask && decision is >= 0 and <= (long)Decision.Abort
+            return kind is >= (long)StepKind.Commit and <= (long)StepKind.Ask
+                && decision is >= 0 and <= (long)Decision.Abort
                 && step.If.TrueForAll(RequestCodec.IsComparison)
                 && step.Then.TrueForAll(IsOperation) && step.Else.TrueForAll(IsOperation)
                 ? step
@@ -155,7 +164,8 @@ internal static class TransactionCodec
         }
     }
 
-    /// <exception cref="CoreFormatException">No step that this program knows.</exception>
+    /// <exception cref="CoreFormatException">The step is malformed, or of a kind that this version does not
+    /// know.</exception>
     public static KvWrite Decode(Key key, ReadOnlyMemory<byte> value)
     {
         var view = Read(value) ?? throw new CoreFormatException("the bytes are not a valid transaction");
@@ -173,7 +183,9 @@ internal static class TransactionCodec
             Reserved = view.Reserved,
             Found = view.Found,
         };
-        return view is { Kind: StepKind.Commit, Transaction: var id } && id == default ? new Transaction(step.If, step.Then, step.Else) : step;
+        return view is { Kind: StepKind.Commit, Transaction: var id } && id == default
+            ? new Transaction(step.If, step.Then, step.Else)
+            : step;
     }
 
     private static int SizeOf(ImmutableArray<KvRequest> operations)
@@ -193,8 +205,8 @@ internal static class TransactionCodec
         RequestCodec.Write(ref writer, part);
     }
 
-    /// <summary>Counts the parts first. Their views are large, so lists that grow would be most of what a replica
-    /// allocates for a transaction.</summary>
+    /// <summary>Creates an empty view whose lists have the capacity for the step. The elements are large, so growing
+    /// the lists would be most of what a replica allocates for a transaction.</summary>
     private static StepView WithRoom(ReadOnlyMemory<byte> value)
     {
         int compares = 0, then = 0, otherwise = 0;
@@ -209,7 +221,7 @@ internal static class TransactionCodec
 
         return new StepView { If = new(Room(compares)), Then = new(Room(then)), Else = new(Room(otherwise)) };
 
-        // Malformed bytes must not make a large list.
+        // Malformed bytes must not cause a large allocation.
         static int Room(int count) => Math.Min(count, Transaction.OperationsMax);
     }
 

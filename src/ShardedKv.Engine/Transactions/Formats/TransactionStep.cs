@@ -6,29 +6,35 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Engine.Transactions;
 
-/// <summary>The numbers are in the log's format: TransactionMessage.Kind.</summary>
+/// <summary>Lists the steps of the commit protocol. The numbers are part of the log format:
+/// <c>TransactionMessage.Kind</c>.</summary>
 internal enum StepKind
 {
-    /// <summary>Compares and does the shard's part. Of several shards it is the last one's, and decides for all of them.</summary>
+    /// <summary>Evaluates the shard's comparisons, decides the transaction, and applies the shard's part. If there are
+    /// several shards, it goes to the last one, which decides for all.</summary>
     Commit = 1,
 
-    /// <summary>Compares, and locks the part's keys until it is resolved.</summary>
+    /// <summary>Evaluates the shard's comparisons, tries its operations without applying them, and locks their keys
+    /// until a <see cref="Resolve"/>.</summary>
     Prepare = 2,
 
-    /// <summary>Does the part as it was decided, or gives it up, and unlocks its keys.</summary>
+    /// <summary>Applies or discards a prepared part according to the decision, and unlocks its keys.</summary>
     Resolve = 3,
 
-    /// <summary>Asks the shard that decides how it was decided. Was it not, then it is aborted from now on.</summary>
+    /// <summary>Asks the deciding shard for the decision. If there is none yet, that shard records an abort.</summary>
     Settle = 4,
 
-    /// <summary>To the shard that decides: these have resolved their parts. Once all have, the decision is forgotten.</summary>
+    /// <summary>Tells the deciding shard which shards have resolved their parts. Once all have, it can forget the
+    /// decision.</summary>
     Confirm = 5,
 
-    /// <summary>Asks whether the shard's part still waits: then the answer is Abort, else None.</summary>
+    /// <summary>Asks whether the shard's part is still prepared. The reply's decision is <c>Abort</c> if it is, and
+    /// <c>None</c> otherwise.</summary>
     Ask = 6,
 }
 
-/// <summary>The numbers are in the log's and the store's formats.</summary>
+/// <summary>The outcome of a transaction: undecided, committed with one of its two branches, or aborted. The numbers
+/// are part of the log and store formats.</summary>
 internal enum Decision
 {
     None = 0,
@@ -37,12 +43,13 @@ internal enum Decision
     Abort = 3,
 }
 
-/// <summary>The request id and the digest under which the last shard of a parallel commit must keep its answer, whoever
-/// applies its part. No other request can use that id while the part is prepared.</summary>
+/// <summary>The request ID and the digest under which the last shard of a parallel commit must store its reply,
+/// whichever node resolves its part. No other request can use that ID while the part is prepared.</summary>
 internal sealed record ReservedId(RequestId Id, Guid Digest);
 
-/// <summary>What a transaction asks of one shard.</summary>
-/// <param name="Key">Any of that shard.</param>
+/// <summary>One step of the commit protocol, which a coordinator sends to one shard.</summary>
+/// <param name="Key">Any key of that shard, by which the step is routed.</param>
+/// <param name="Transaction">The ID of the attempt that the step belongs to.</param>
 internal sealed record TransactionStep(Key Key, StepKind Kind, Guid Transaction) : KvWrite(Key)
 {
     public ImmutableArray<Compare> If { get; init; } = [];
@@ -51,42 +58,50 @@ internal sealed record TransactionStep(Key Key, StepKind Kind, Guid Transaction)
 
     public ImmutableArray<KvRequest> Else { get; init; } = [];
 
-    /// <summary>Prepare: of the shard that decides. Commit, Confirm: one of each shard that is prepared. Resolve: all of the part's, so that the log itself says what an entry changes.</summary>
+    /// <summary>Keys whose meaning depends on <see cref="Kind"/>. A prepare has one key of the deciding shard. A commit
+    /// has one key of each prepared shard, and a confirm one of each shard that has resolved its part. A resolve has
+    /// all keys of the part, so that the log alone shows what the entry changes. A settle may have the keys of the part
+    /// that asks.</summary>
     public ImmutableArray<Key> Keys { get; init; } = [];
 
-    /// <summary>Commit: what the shards before it leave open: Then, or Else where a comparison does not hold. Resolve: as it was decided.</summary>
+    /// <summary>In a commit, the branch that the prepared shards allow: <c>Then</c>, or <c>Else</c> if one of their
+    /// comparisons failed. In a resolve, the final decision.</summary>
     public Decision Decision { get; init; }
 
-    /// <summary>Commit: branches that cannot be done, since another shard has refused an operation of theirs.</summary>
+    /// <summary>In a commit, whether another shard has refused an operation of <see cref="Then"/>, so that this branch
+    /// cannot be applied.</summary>
     public bool ThenIsRefused { get; init; }
 
-    /// <summary>As <see cref="ThenIsRefused"/>.</summary>
+    /// <summary>Like <see cref="ThenIsRefused"/>, for <see cref="Else"/>.</summary>
     public bool ElseIsRefused { get; init; }
 
-    /// <summary>Follows the rules of <see cref="FeatureLevels.TransactionAttempts"/>. Prepare: the keys do not
-    /// expire while they are locked. Commit: the answer names the attempt; the decision Abort stands for a lost lock.
-    /// Resolve: the prepare may still be on its way, and must then do nothing.</summary>
+    /// <summary>Whether the step follows the rules of <see cref="FeatureLevels.TransactionAttempts"/>. A prepare then
+    /// keeps its keys from expiring while they are locked. A commit's reply names the attempt, and a commit with the
+    /// decision <c>Abort</c> means that the fencing token was refused. A resolve may overtake its prepare, which must
+    /// then do nothing.</summary>
     public bool IsAttempt { get; init; }
 
-    /// <summary>Follows the rules of <see cref="FeatureLevels.ParallelCommits"/>. Prepare: <see cref="Keys"/> has one
-    /// key of every other shard, any of which may decide. Resolve: it decides the transaction, unless a Settle has come
-    /// first.</summary>
+    /// <summary>Whether the step follows the rules of <see cref="FeatureLevels.ParallelCommits"/>. In a prepare,
+    /// <see cref="Keys"/> then has one key of every other shard, any of which may decide. A resolve decides the
+    /// transaction, unless a settle has arrived first.</summary>
     public bool IsParallel { get; init; }
 
-    /// <summary>Set in the Prepare and the Resolve of a parallel commit's last shard, if the transaction has an id.
-    /// </summary>
+    /// <summary>The reserved request ID. It is set in the prepare and the resolve of a parallel commit's last shard, if
+    /// the transaction has an ID.</summary>
     public ReservedId? Reserved { get; init; }
 
-    /// <summary>Commit, and Resolve in a parallel commit: an encoded StepResult with what the prepared shards have
-    /// found. The last shard keeps it with its answer, for retries.</summary>
+    /// <summary>In a commit, or in the resolve of a parallel commit, an encoded <c>StepResult</c> with the conflicts
+    /// and refusals that the prepared shards have found. The last shard stores it with its reply, for
+    /// retries.</summary>
     public ReadOnlyMemory<byte> Found { get; init; }
 
-    /// <summary>Set: a retry is recognized by the digest of the whole transaction, which all attempts share. It is sent
-    /// in the session stamp, not in the step.</summary>
+    /// <summary>The digest of the whole transaction, which all attempts share. If it is set, the shard recognizes a
+    /// retry by it. It is sent in the session stamp, not in the step.</summary>
     public Guid? TransactionDigest { get; init; }
 
-    /// <summary>All keys that it compares, reads or writes.</summary>
-    public IEnumerable<Key> PartKeys => If.Select(compare => compare.Key).Concat(Then.Concat(Else).Select(operation => operation.Key)).Distinct();
+    /// <summary>All keys that the step compares, reads or writes.</summary>
+    public IEnumerable<Key> PartKeys =>
+        If.Select(compare => compare.Key).Concat(Then.Concat(Else).Select(operation => operation.Key)).Distinct();
 
     internal override RequestType Type => RequestTypes.Transaction;
 
@@ -101,17 +116,21 @@ internal sealed record TransactionStep(Key Key, StepKind Kind, Guid Transaction)
         : IsAttempt ? FeatureLevels.TransactionAttempts
         : 0;
 
-    /// <summary>This Resolve, sent under the id that its part has reserved.</summary>
+    /// <summary>Returns a copy of this resolve that is sent under the request ID which its part has reserved.</summary>
     public TransactionStep Under(ReservedId reserved, ReadOnlyMemory<byte> found) =>
         this with { Reserved = reserved, Id = reserved.Id, TransactionDigest = reserved.Digest, Found = found };
 }
 
-/// <summary>What a shard answers to a <see cref="TransactionStep"/>: as it is stored (StepResult), without the words of refusals.</summary>
+/// <summary>A shard's reply to a <see cref="TransactionStep"/>, in the form in which the shard stores it.
+/// <c>StepResult</c> decodes it.</summary>
+/// <param name="Number">The <see cref="Decision"/>.</param>
+/// <param name="Value">The rest of the encoded result, which contains no error messages.</param>
 internal sealed record StepDone(long Number, ReadOnlyMemory<byte> Value) : KvReply
 {
     public override bool MaySendAgain => false;
 
-    public bool Equals(StepDone? other) => other is not null && Number == other.Number && Value.Span.SequenceEqual(other.Value.Span);
+    public bool Equals(StepDone? other) =>
+        other is not null && Number == other.Number && Value.Span.SequenceEqual(other.Value.Span);
 
     public override int GetHashCode() => HashCode.Combine(Number, Value.Length);
 

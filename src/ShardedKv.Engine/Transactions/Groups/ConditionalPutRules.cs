@@ -9,7 +9,7 @@ using ShardedKv.Engine.Sessions;
 
 namespace ShardedKv.Engine.Transactions;
 
-/// <summary>What <see cref="ConditionalPuts"/> does to its shard.</summary>
+/// <summary>Applies <see cref="ConditionalPuts"/> to its shard.</summary>
 internal static class ConditionalPutRules
 {
     public static StoredReply Apply(
@@ -47,7 +47,7 @@ internal static class ConditionalPutRules
             }
         }
 
-        // The removal of an expired key takes a revision between those of two puts.
+        // Removing an expired key takes a revision too, which can leave a gap between those of two puts.
         var areConsecutive = revisions[^1].Value - revisions[0].Value == puts - 1;
         return areConsecutive
             ? StoredReply.Done(revisions[^1])
@@ -84,7 +84,7 @@ internal static class ConditionalPutRules
     }
 
     /// <summary>Removes the part's key if it has expired.</summary>
-    /// <returns>The key of its row.</returns>
+    /// <returns>The store key of the part's row.</returns>
     private static byte[] LiveRowOf(in PutsPart part, ShardGeneration shard, LogTime time, ApplyScope scope)
     {
         var stored = StoreKeys.Value(shard.ValuePrefix, part.Key.Span);

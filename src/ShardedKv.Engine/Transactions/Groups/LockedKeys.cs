@@ -6,19 +6,19 @@ using ShardedKv.Engine.Store;
 
 namespace ShardedKv.Engine.Transactions;
 
-/// <summary>What a reader of a snapshot learns about keys that transactions have locked.</summary>
+/// <summary>Tells a reader which keys transactions have locked in a snapshot of the store.</summary>
 internal static class LockedKeys
 {
     public static bool Contains(OwnedShard shard, Key key, IStoreSnapshot snapshot) =>
         snapshot.TryGet(StoreKeys.Value(shard.LockPrefix, key.Span), out _);
 
-    /// <returns>The shard's time at which the key was locked; null: it is not locked.</returns>
+    /// <returns>The shard's time at which the key was locked, or null if it is not locked.</returns>
     public static LogTime? Since(OwnedShard shard, Key key, IStoreSnapshot snapshot) =>
         snapshot.TryGet(StoreKeys.Value(shard.LockPrefix, key.Span), out var holder)
             ? PartOf(shard, holder, snapshot).Time
             : null;
 
-    /// <param name="holder">The row of a locked key.</param>
+    /// <param name="holder">The lock row of a key, which contains the ID of the attempt that holds the lock.</param>
     public static PreparedPart PartOf(OwnedShard shard, ReadOnlyMemory<byte> holder, IStoreSnapshot snapshot)
     {
         var prepared = StoreKeys.OfKind(shard.LockPrefix, StoreKeys.PreparedKind);
@@ -27,7 +27,8 @@ internal static class LockedKeys
             : throw new Raft.InvariantException("a locked key belongs to a prepared part");
     }
 
-    /// <summary>Whether a locked key of the range has run out of time. Its transaction may still renew it.</summary>
+    /// <summary>Whether a locked key in the range has passed its expiry time. Its transaction may still renew
+    /// it.</summary>
     /// <param name="time">The shard's time in the snapshot.</param>
     public static bool AnyExpired(OwnedShard shard, KeyRange range, LogTime time, IStoreSnapshot snapshot) =>
         snapshot.Scan(shard.LockPrefix, StoreKeys.EndOf(shard.LockPrefix))
@@ -36,7 +37,7 @@ internal static class LockedKeys
                 && snapshot.TryGet(StoreKeys.Value(shard.ValuePrefix, key.Span), out var row)
                 && ValueRow.ExpiryOf(row) <= time);
 
-    /// <summary>Tells a reader to try again. Its next attempt brings this time back as
+    /// <summary>Builds the reply that tells a reader to retry. The retry carries the reply's time as
     /// <see cref="RetriedRead.FoundLockedAt"/>.</summary>
     public static KeyLocked Refusal(OwnedShard shard, IStoreSnapshot snapshot) =>
         new() { ShardTime = GroupRecord.LoadLogTime(snapshot).After(shard.TimeOffset) };

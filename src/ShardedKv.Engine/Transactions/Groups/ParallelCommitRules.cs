@@ -5,10 +5,11 @@ using ShardedKv.Engine.Sessions;
 
 namespace ShardedKv.Engine.Transactions;
 
-/// <summary>What a shard does for a parallel commit, beyond <see cref="TransactionWrites"/>.</summary>
+/// <summary>Holds the rules that a shard applies to a parallel commit, in addition to those of
+/// <see cref="TransactionWrites"/>.</summary>
 internal static class ParallelCommitRules
 {
-    /// <returns>Null if the Prepare reserves no id.</returns>
+    /// <returns>The session name of the request ID that the prepare reserves, or null if it reserves none.</returns>
     public static SessionId? ReservedNameOf(StepView prepare) =>
         prepare is { Reserved.Id: var id, PartKeys: [var first, ..] } ? SessionStamp.NameOf(id, first.Span) : null;
 
@@ -32,8 +33,9 @@ internal static class ParallelCommitRules
         return false;
     }
 
-    /// <summary>Whether this Resolve must do nothing, not even use up its id. Either its part is gone, or it would
-    /// decide an attempt although the shard has promised a Settle that it never will.</summary>
+    /// <summary>Whether this resolve must do nothing, and must not even use up its request ID. Either its part is no
+    /// longer prepared, or it would decide an attempt that the shard has promised never to commit, in reply to a
+    /// settle.</summary>
     public static bool IsTooLate(in RequestView request, ShardGeneration shard) =>
         request.Step is { Kind: StepKind.Resolve } step
         && (step.IsParallel || step.Reserved is not null)

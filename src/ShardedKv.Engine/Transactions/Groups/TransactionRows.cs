@@ -7,36 +7,43 @@ using ShardedKv.Engine.Groups;
 
 namespace ShardedKv.Engine.Transactions;
 
-/// <summary>A part that waits for its decision: TransactionRow of store.proto.</summary>
-/// <param name="Time">The shard's, when it was prepared.</param>
-/// <param name="Step">The Prepare as it came.</param>
+/// <summary>A shard's part of a transaction that is prepared and waits for the decision. It is stored as
+/// <c>TransactionRow</c> of store.proto.</summary>
+/// <param name="Time">The shard's time at which the part was prepared.</param>
+/// <param name="Step">The encoded prepare step.</param>
 internal sealed record PreparedPart(LogTime Time, ReadOnlyMemory<byte> Step)
 {
-    /// <summary>Every write of a locked key looks at it, so it is read only once.</summary>
+    /// <summary>The decoded step. It is cached, because every write of a locked key needs it.</summary>
     public StepView View => field ??= TransactionCodec.Read(Step)!;
 
-    /// <summary>The name of its <see cref="TransactionStep.Reserved"/> id; null if it has none.</summary>
+    /// <summary>The session name of the part's <see cref="TransactionStep.Reserved"/> ID, or null if it has
+    /// none.</summary>
     public SessionId? ReservedName => field ??= ParallelCommitRules.ReservedNameOf(View);
 }
 
-/// <summary>How a transaction was decided here: DecisionRow of store.proto. Without a decision it says that a part was
-/// given up before its prepare arrived.</summary>
-/// <param name="Time">The shard's, when it was decided.</param>
-/// <param name="Key">One of the shard's, by which it is found.</param>
-/// <param name="Waiting">One key of each shard that has not resolved its part, as far as is known.</param>
+/// <summary>A decision that this shard has recorded, stored as <c>TransactionRow</c> of store.proto. The decision
+/// <c>None</c> means that a part was released before its prepare arrived.</summary>
+/// <param name="Time">The shard's time at which the decision was recorded.</param>
+/// <param name="Key">A key of this shard, by which steps are routed to it.</param>
+/// <param name="Waiting">One key of each shard that is not yet known to have resolved its part.</param>
 internal sealed record DecidedTransaction(
     LogTime Time, ReadOnlyMemory<byte> Key, Decision Decision, List<ReadOnlyMemory<byte>> Waiting)
 {
-    /// <summary>In a parallel commit: as <see cref="TransactionStep.Found"/>.</summary>
+    /// <summary>The <see cref="TransactionStep.Found"/> of a parallel commit. It is empty otherwise.</summary>
     public ReadOnlyMemory<byte> Found { get; init; }
 }
 
-/// <summary>The transactions that one generation has a part in or has decided. They are all in memory, and their rows move with the shard.</summary>
-/// <param name="preparedPrefix">Of the rows by transaction.</param>
-/// <param name="lockPrefix">Of a row for each locked key, for readers of a snapshot.</param>
-/// <param name="decidedPrefix">Of the rows by transaction.</param>
+/// <summary>Holds the prepared parts, key locks and decisions of one shard generation.</summary>
+/// <remarks>All of them are in memory, and each change also goes into the entry's batch, so the rows survive a restart
+/// and move with the shard. Every locked key belongs to exactly one prepared part. Only the applying thread uses an
+/// instance; readers use <see cref="LockedKeys"/>.</remarks>
+/// <param name="preparedPrefix">The prefix of the prepared parts' rows, which are keyed by attempt ID.</param>
+/// <param name="lockPrefix">The prefix of the rows that mark locked keys for readers of a snapshot.</param>
+/// <param name="decidedPrefix">The prefix of the decisions' rows, which are keyed by attempt ID.</param>
 internal sealed class TransactionRows(byte[] preparedPrefix, byte[] lockPrefix, byte[] decidedPrefix)
 {
+    /// <summary>How long a shard waits for a coordinator's next step before the transaction is due for
+    /// recovery.</summary>
     public const long PatienceMilliseconds = 2_000;
 
     private const int AbortLifetimes = 4;
@@ -45,7 +52,8 @@ internal sealed class TransactionRows(byte[] preparedPrefix, byte[] lockPrefix, 
     private readonly Dictionary<Guid, DecidedTransaction> decided = [];
     private readonly Dictionary<byte[], Guid> locks = new(StoreKeyComparer.Instance);
 
-    // The decisions by age. Aborts are kept for hours, so there can be many, and the first is asked for at each entry.
+    // These sets order the decisions by age. Aborts are kept for hours, so there can be many, and the oldest is needed
+    // after every entry.
     private readonly SortedSet<(LogTime Time, Guid Transaction)> aborts = [];
     private readonly SortedSet<(LogTime Time, Guid Transaction)> unconfirmed = [];
 
@@ -74,7 +82,7 @@ internal sealed class TransactionRows(byte[] preparedPrefix, byte[] lockPrefix, 
         }
     }
 
-    /// <summary>All rows of the generation are dropped.</summary>
+    /// <summary>Clears the state in memory. Call it when all rows of the generation are deleted.</summary>
     public void Clear()
     {
         prepared.Clear();
@@ -84,19 +92,23 @@ internal sealed class TransactionRows(byte[] preparedPrefix, byte[] lockPrefix, 
         unconfirmed.Clear();
     }
 
-    /// <param name="by">Who asks; its own locks keep it from nothing.</param>
+    /// <param name="by">The attempt that asks. Its own locks are ignored.</param>
     public bool IsLocked(ReadOnlySpan<byte> key, Guid by = default) =>
-        locks.Count > 0 && locks.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out var holder) && holder != by;
+        locks.Count > 0 && locks.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out var holder)
+            && holder != by;
 
-    /// <returns>The time by which the key's expiry is judged while it is locked; null: it is not locked, or it was
-    /// locked below <see cref="FeatureLevels.TransactionAttempts"/>.</returns>
+    /// <returns>The time at which the key was locked, which replaces the current time in checks of its expiry. It is
+    /// null if the key is not locked, or was locked by a step below
+    /// <see cref="FeatureLevels.TransactionAttempts"/>.</returns>
     public LogTime? PinnedAt(ReadOnlySpan<byte> key) =>
         locks.Count > 0 && locks.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out var holder)
         && prepared[holder] is var part && part.View.IsAttempt
             ? part.Time
             : null;
 
-    /// <param name="step">Copied: a slice would keep the whole entry alive.</param>
+    /// <summary>Stores a prepared part and locks its keys.</summary>
+    /// <param name="bytes">The encoded step. It is copied, because a slice would keep the whole log entry in
+    /// memory.</param>
     public void Prepare(StepView step, ReadOnlySpan<byte> bytes, LogTime time, ApplyScope scope)
     {
         var (part, isNew) = (new PreparedPart(time, bytes.ToArray()), !prepared.ContainsKey(step.Transaction));
@@ -112,7 +124,7 @@ internal sealed class TransactionRows(byte[] preparedPrefix, byte[] lockPrefix, 
         }
     }
 
-    /// <summary>The part is done with, and its keys are free.</summary>
+    /// <summary>Removes a prepared part and unlocks its keys.</summary>
     public void Release(Guid transaction, StepView step, StoreBatch batch)
     {
         prepared.Remove(transaction);
@@ -141,12 +153,13 @@ internal sealed class TransactionRows(byte[] preparedPrefix, byte[] lockPrefix, 
         }
     }
 
-    /// <summary>In the shard's time: from then on somebody has to see after one of them; null: there is none.</summary>
+    /// <summary>Returns the earliest time, in the shard's time, at which a prepared part or a decision needs recovery
+    /// or cleanup. It is null if the shard has neither.</summary>
     public LogTime? FirstDue(StoreLimits limits)
     {
         if (prepared.Count + decided.Count == 0)
         {
-            // Asked for every shard after each entry.
+            // This is the fast path, because the method is called for every shard after each entry.
             return null;
         }
 
@@ -165,15 +178,21 @@ internal sealed class TransactionRows(byte[] preparedPrefix, byte[] lockPrefix, 
         return new PreparedPart(time, step);
     }
 
-    /// <summary>Whoever has prepared it has had time enough.</summary>
+    /// <summary>Returns the time after which the part's coordinator is presumed to have failed.</summary>
     public static LogTime DueOf(Guid transaction, PreparedPart part) =>
         part.Time.After(PatienceMilliseconds + PatientAttempt.ExtraMillisecondsOf(transaction));
 
-    /// <summary>That a transaction was given up is kept for as long as its commit could come.</summary>
-    /// <remarks>That is three lifetimes of a session. For one, the shard that has given its part up tells who asks again under the same id that it is prepared. For another, a region
-    /// goes on with the transaction, and may ask for the commit under a new session. For a third that question is taken. The fourth is for shards whose times run apart.</remarks>
+    /// <summary>Returns the time at which a decision needs cleanup. An abort is kept for as long as a late commit could
+    /// arrive.</summary>
+    /// <remarks>A late commit can arrive for three session lifetimes. During the first, a shard that has released its
+    /// part still answers a retry under the same ID with its stored reply that the part is prepared. During the second,
+    /// a region continues that transaction, and may send the commit under a new session. During the third, the shard
+    /// still accepts that commit. A fourth lifetime allows for drift between the shards' times.</remarks>
     public static LogTime DueOf(DecidedTransaction decision, StoreLimits limits) =>
-        decision.Time.After(decision.Decision == Decision.Abort ? AbortLifetimes * (long)limits.SessionLifetime.TotalMilliseconds : PatienceMilliseconds);
+        decision.Time.After(
+            decision.Decision == Decision.Abort
+                ? AbortLifetimes * (long)limits.SessionLifetime.TotalMilliseconds
+                : PatienceMilliseconds);
 
     private static void Put(byte[] key, byte[] row, bool isNew, ApplyScope scope)
     {
@@ -204,11 +223,13 @@ internal sealed class TransactionRows(byte[] preparedPrefix, byte[] lockPrefix, 
     private SortedSet<(LogTime Time, Guid Transaction)> ByAge(DecidedTransaction decision) =>
         decision.Decision == Decision.Abort ? aborts : unconfirmed;
 
-    /// <summary>A prepared part has the same row as a decision, with its step in the place of the key.</summary>
+    /// <summary>Encodes a decision's row. A prepared part uses the same format, with its step instead of the
+    /// key.</summary>
     private static byte[] Row(DecidedTransaction row)
     {
         var (time, step, decision, waiting) = row;
-        var bytes = new byte[WireWriter.SizeOfNumber(1) + WireWriter.SizeOfNumber(time.UnixMilliseconds) + WireWriter.SizeOfNumber((long)decision)
+        var bytes = new byte[WireWriter.SizeOfNumber(1) + WireWriter.SizeOfNumber(time.UnixMilliseconds)
+            + WireWriter.SizeOfNumber((long)decision)
             + WireWriter.SizeOfBytes(step.Length) + waiting.Sum(key => WireWriter.SizeOfMessage(key.Length))
             + WireWriter.SizeOfBytes(row.Found.Length)];
         var writer = new WireWriter(bytes);

@@ -11,21 +11,23 @@ using ShardedKv.Engine.Sessions;
 
 namespace ShardedKv.Engine.Transactions;
 
-/// <summary>What a transaction does to one shard.</summary>
+/// <summary>Applies the steps of the two-phase commit protocol to one shard.</summary>
 /// <remarks>
-/// <para>Transactions wait for locks in the order of the shards, so no two can wait for each other for ever. All shards but the last one lock their keys; the last one, whose
-/// entry knows what the others have said, decides and does its own part at once. Then the others do theirs.</para>
-/// <para>Where nobody is left to go on, each shard that is prepared asks the one that decides (<see cref="StepKind.Settle"/>). Has that decided nothing, it never will: it notes so, for as long as
-/// a late step could come (<see cref="TransactionRows.DueOf(DecidedTransaction, StoreLimits)"/>).</para>
+/// <para>Every shard but the last one prepares its part, which locks its keys. The last shard gets a commit step with
+/// the others' results, decides, and applies its own part in the same entry. The other shards then resolve their parts.
+/// Transactions wait for locks only in the order of the shards, so they cannot deadlock.</para>
+/// <para>If the coordinator fails, recovery asks the deciding shard for the outcome of each prepared part
+/// (<see cref="StepKind.Settle"/>). If that shard has not decided yet, it records an abort, and keeps it for as long as
+/// a late commit could arrive (<see cref="TransactionRows.DueOf(DecidedTransaction, StoreLimits)"/>).</para>
 /// <para>In a parallel commit the last shard prepares too, and every shard may decide
 /// (<see cref="ParallelCommitRules"/>).</para>
 /// </remarks>
 internal static class TransactionWrites
 {
-    /// <summary>At once; the next look finds the others.</summary>
+    /// <summary>The most transactions that one call of <see cref="Find"/> returns. Later calls find the rest.</summary>
     private const int FoundMax = 256;
 
-    /// <summary>Whether another transaction has locked a key of the request: it has to wait.</summary>
+    /// <summary>Whether the request must wait because another transaction has locked one of its keys.</summary>
     public static bool IsHeldUp(in RequestView request, ShardGeneration shard)
     {
         var transactions = shard.Transactions;
@@ -46,15 +48,16 @@ internal static class TransactionWrites
         return false;
     }
 
-    /// <summary>Whether this is the commit of an attempt that a participant has had aborted. That does not decide the
-    /// transaction: its coordinator begins another attempt.</summary>
+    /// <summary>Whether this is the commit of an attempt that was aborted at a participant's request. Such an abort
+    /// does not decide the transaction, because its coordinator begins another attempt.</summary>
     public static bool IsAbortedAttempt(in RequestView request, ShardGeneration shard) =>
         shard.Transactions.Decided.Count > 0
         && request.Step is { Kind: StepKind.Commit, IsAttempt: true } step
         && step.Decision != Decision.Abort
         && shard.Transactions.Decided.GetValueOrDefault(step.Transaction)?.Decision == Decision.Abort;
 
-    public static StoredReply Apply(in RequestView request, ShardGeneration shard, LogTime time, StoreLimits limits, ApplyScope scope)
+    public static StoredReply Apply(
+        in RequestView request, ShardGeneration shard, LogTime time, StoreLimits limits, ApplyScope scope)
     {
         if (request.Step is not { } step)
         {
@@ -87,12 +90,13 @@ internal static class TransactionWrites
             StepKind.Prepare => Prepare(step, request.Value, shard, time, limits, scope),
             StepKind.Resolve => Resolve(step, request.Key, shard, time, limits, scope),
             StepKind.Settle => Settle(step, request.Key, shard, time, scope),
-            StepKind.Ask => new StepResult(shard.Transactions.Prepared.ContainsKey(step.Transaction) ? Decision.Abort : Decision.None),
+            StepKind.Ask => new StepResult(
+                shard.Transactions.Prepared.ContainsKey(step.Transaction) ? Decision.Abort : Decision.None),
             _ => Confirm(step, shard, time, limits, scope),
         }).ToStored();
     }
 
-    /// <summary>Does a prepared part as it was decided, and unlocks its keys.</summary>
+    /// <summary>Applies or discards a prepared part according to the decision, and unlocks its keys.</summary>
     public static StepResult Finish(
         Guid transaction, Decision decision, ShardGeneration shard, LogTime time, StoreLimits limits, ApplyScope scope)
     {
@@ -105,12 +109,14 @@ internal static class TransactionWrites
             refused = Do(operations, replies, shard, time, limits, scope, isDecided: true);
         }
 
-        // What was prepared can be done, unless a restore has written over it meanwhile.
+        // The operations passed their trial run, so they are refused only if a restore has overwritten a key since.
         shard.Transactions.Release(transaction, prepared, scope.Batch);
         return new StepResult(decision) { Replies = replies, ThenRefused = refused };
     }
 
-    private static StepResult Commit(StepView step, ReadOnlyMemory<byte> key, ShardGeneration shard, LogTime time, StoreLimits limits, ApplyScope scope)
+    private static StepResult Commit(
+        StepView step, ReadOnlyMemory<byte> key, ShardGeneration shard, LogTime time, StoreLimits limits,
+        ApplyScope scope)
     {
         if (shard.Transactions.Decided.TryGetValue(step.Transaction, out var before))
         {
@@ -141,11 +147,13 @@ internal static class TransactionWrites
         return compared with { Decision = decision, Replies = replies };
     }
 
-    private static StepResult Prepare(StepView step, ReadOnlyMemory<byte> bytes, ShardGeneration shard, LogTime time, StoreLimits limits, ApplyScope scope)
+    private static StepResult Prepare(
+        StepView step, ReadOnlyMemory<byte> bytes, ShardGeneration shard, LogTime time, StoreLimits limits,
+        ApplyScope scope)
     {
         if (step.IsAttempt && shard.Transactions.Decided.ContainsKey(step.Transaction))
         {
-            // Its coordinator has given up, or another shard of a parallel commit has.
+            // The coordinator has given up this attempt, or another shard of a parallel commit has.
             return new StepResult(Decision.Abort);
         }
 
@@ -157,13 +165,15 @@ internal static class TransactionWrites
         }
 
         var compared = Compare(step, shard, time, scope);
-        var (then, otherwise) = (Try(step.Then, shard, time, limits, scope), Try(step.Else, shard, time, limits, scope));
+        var (then, otherwise) =
+            (Try(step.Then, shard, time, limits, scope), Try(step.Else, shard, time, limits, scope));
         shard.Transactions.Prepare(step, bytes.Span, time, scope);
         return compared with { ThenRefused = then, ElseRefused = otherwise };
     }
 
     private static StepResult Resolve(
-        StepView step, ReadOnlyMemory<byte> key, ShardGeneration shard, LogTime time, StoreLimits limits, ApplyScope scope)
+        StepView step, ReadOnlyMemory<byte> key, ShardGeneration shard, LogTime time, StoreLimits limits,
+        ApplyScope scope)
     {
         if (!shard.Transactions.Prepared.ContainsKey(step.Transaction))
         {
@@ -181,12 +191,13 @@ internal static class TransactionWrites
             ParallelCommitRules.Decide(step, key, shard, time, scope);
         }
 
-        // A retry's commit will get the answer under a reserved id, so it must read like the answer to a commit.
+        // The reply under a reserved ID is later returned to a retry's commit, so it must look like a commit's reply.
         var done = Finish(step.Transaction, step.Decision, shard, time, limits, scope);
         return step.Reserved is null ? done : done with { Attempt = step.Transaction, FoundBytes = step.Found };
     }
 
-    private static StepResult Settle(StepView step, ReadOnlyMemory<byte> key, ShardGeneration shard, LogTime time, ApplyScope scope)
+    private static StepResult Settle(
+        StepView step, ReadOnlyMemory<byte> key, ShardGeneration shard, LogTime time, ApplyScope scope)
     {
         if (!shard.Transactions.Decided.TryGetValue(step.Transaction, out var decided))
         {
@@ -194,17 +205,22 @@ internal static class TransactionWrites
             shard.Transactions.Decide(step.Transaction, decided, scope);
         }
 
-        // A part that the decision does not wait for is of another transaction that was sent under the same id, and refused.
-        var isPart = step.Keys.Count == 0 || decided.Waiting.Any(waiting => step.Keys.Exists(asking => asking.Span.SequenceEqual(waiting.Span)));
+        // If the decision does not list the asking part, that part belongs to a different transaction, which reused the
+        // ID and was refused.
+        var isPart = step.Keys.Count == 0
+            || decided.Waiting.Any(waiting => step.Keys.Exists(asking => asking.Span.SequenceEqual(waiting.Span)));
         return new StepResult(isPart ? decided.Decision : Decision.Abort) { FoundBytes = decided.Found };
     }
 
-    /// <summary>That it was aborted is kept for as long as somebody may still want to commit.</summary>
-    private static StepResult Confirm(StepView step, ShardGeneration shard, LogTime time, StoreLimits limits, ApplyScope scope)
+    /// <summary>Removes the confirmed shards from a decision, and forgets it when none is left. An abort is kept for as
+    /// long as a late commit could arrive.</summary>
+    private static StepResult Confirm(
+        StepView step, ShardGeneration shard, LogTime time, StoreLimits limits, ApplyScope scope)
     {
         if (shard.Transactions.Decided.TryGetValue(step.Transaction, out var decided))
         {
-            var left = decided.Waiting.Where(key => !step.Keys.Exists(confirmed => confirmed.Span.SequenceEqual(key.Span))).ToList();
+            var left = decided.Waiting
+                .Where(key => !step.Keys.Exists(confirmed => confirmed.Span.SequenceEqual(key.Span))).ToList();
             if (left.Count > 0)
             {
                 shard.Transactions.Decide(step.Transaction, decided with { Waiting = left }, scope);
@@ -218,9 +234,11 @@ internal static class TransactionWrites
         return new StepResult(Decision.None);
     }
 
-    /// <summary>What of these shards' transactions nobody seems to go on with.</summary>
+    /// <summary>Finds the prepared parts and decisions of these shards that are overdue, so that a region can finish
+    /// them.</summary>
     /// <param name="now">The group's log time.</param>
-    public static List<UnfinishedTransaction> Find(ImmutableArray<OwnedShard> shards, StoreLimits limits, LogTime now, IStoreSnapshot snapshot)
+    public static List<UnfinishedTransaction> Find(
+        ImmutableArray<OwnedShard> shards, StoreLimits limits, LogTime now, IStoreSnapshot snapshot)
     {
         var found = new List<UnfinishedTransaction>();
         foreach (var shard in shards)
@@ -244,7 +262,10 @@ internal static class TransactionWrites
                 var decision = TransactionRows.ReadDecided(row);
                 if (TransactionRows.DueOf(decision, limits) <= time)
                 {
-                    found.Add(new UnfinishedTransaction(Key.Of(decision.Key), StoreKeys.TransactionOf(stored.Span), [], [.. decision.Waiting.Select(Key.Of)]));
+                    found.Add(
+                        new UnfinishedTransaction(
+                            Key.Of(decision.Key), StoreKeys.TransactionOf(stored.Span), [],
+                            [.. decision.Waiting.Select(Key.Of)]));
                 }
             }
 
@@ -258,7 +279,7 @@ internal static class TransactionWrites
         return found;
     }
 
-    /// <returns>A result with the first comparison that does not hold, if there is one.</returns>
+    /// <returns>A result that names the first failed comparison, if there is one.</returns>
     private static StepResult Compare(StepView step, ShardGeneration shard, LogTime time, ApplyScope scope)
     {
         foreach (var (place, compare) in step.If.Index())
@@ -276,8 +297,10 @@ internal static class TransactionWrites
         return new StepResult(Decision.None);
     }
 
-    /// <returns>What would be refused; null: nothing. The shard is as before.</returns>
-    private static (Key Key, StoredReply Why)? Try(List<RequestView> operations, ShardGeneration shard, LogTime time, StoreLimits limits, ApplyScope scope)
+    /// <summary>Makes a trial run of the operations, and leaves the shard unchanged.</summary>
+    /// <returns>The key and the reply of the first operation that would be refused, or null if none would.</returns>
+    private static (Key Key, StoredReply Why)? Try(
+        List<RequestView> operations, ShardGeneration shard, LogTime time, StoreLimits limits, ApplyScope scope)
     {
         if (operations.Count == 0)
         {
@@ -290,8 +313,8 @@ internal static class TransactionWrites
         return refused;
     }
 
-    /// <summary>All of them or none.</summary>
-    /// <returns>As <see cref="Try"/>.</returns>
+    /// <summary>Applies all of the operations, or none if one is refused.</summary>
+    /// <returns>The key and the reply of the refused operation, or null if all were applied.</returns>
     private static (Key Key, StoredReply Why)? Do(
         List<RequestView> operations,
         List<StoredReply> replies,

@@ -5,27 +5,29 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Transactions;
 
-/// <summary>The keys that starving updates have claimed at a leader. Younger updates wait before they read them.
-/// </summary>
-/// <remarks>A call that waits at its read holds no locks, and waits only for older calls, so this cannot deadlock.
-/// Holding back its commit instead could, because that may have locked keys in other shards. The commits' comparisons
-/// alone keep the data correct, so nothing of this is in the log, and a new leader begins without it.</remarks>
+/// <summary>Tracks the keys that starving read-modify-write updates have claimed at a leader. Younger updates must wait
+/// before they read those keys.</summary>
+/// <remarks>An update that waits at its read holds no locks, and waits only for older updates, so this cannot deadlock.
+/// Delaying its commit instead could deadlock, because the commit may hold locks in other shards. Correctness depends
+/// only on the commits' comparisons, so claims are not logged, and a new leader starts without them.</remarks>
 internal sealed class KeyClaims
 {
-    /// <summary>For all claims of a group. Further calls make none.</summary>
+    /// <summary>The memory limit for all claims of a group. Beyond it, updates get no claim.</summary>
     public const int BytesMax = 512 * 1024;
 
-    /// <summary>What a claim takes besides its key.</summary>
+    /// <summary>The estimated memory of a claim, without its key.</summary>
     public const int ClaimBytes = 192;
 
-    /// <summary>Calls that began further apart are ordered by their ages, which no wrong clock affects. Closer ones are
-    /// ordered by their callers' clocks, on which all leaders agree however long the reads have travelled.</summary>
+    /// <summary>Updates that began further apart than this are ordered by their ages, which clock skew does not affect.
+    /// Closer ones are ordered by their callers' clocks, so that all leaders agree on the order however long the reads
+    /// were in transit.</summary>
     public const int CloseMilliseconds = 500;
 
-    /// <summary>A claim that is not renewed ends after this, because its caller may have died.</summary>
+    /// <summary>A claim expires after this time unless it is renewed, because its caller may have crashed.</summary>
     public static readonly TimeSpan Lasts = TimeSpan.FromSeconds(1);
 
-    /// <summary>Over distant links, that time has to cover several reads and a commit.</summary>
+    /// <summary>Over distant links a claim lasts this many round trips, which covers several reads and a
+    /// commit.</summary>
     private const int LastsRoundTrips = 16;
 
     private readonly Dictionary<Key, List<Claim>> _claims = [];
@@ -33,15 +35,15 @@ internal sealed class KeyClaims
 
     public bool IsEmpty => _claims.Count == 0;
 
-    /// <summary>Makes, renews or ends the claim of the read's call.</summary>
-    /// <returns>False if the read has to come again, because an older call goes first.</returns>
+    /// <summary>Makes, renews or ends the claim of the update that a read belongs to.</summary>
+    /// <returns>False if the read must be retried, because an older update has claimed the key.</returns>
     public bool Admit(Key key, ReadTurn turn, LinkMap links, MonotonicTime now)
     {
         var began = now.Milliseconds - turn.Age;
         Remove(key, now, turn.Call);
         if (turn.Use == TurnUse.Claim && _bytes + BytesOf(key) <= BytesMax)
         {
-            // The key is copied, because it is a slice of a whole frame.
+            // The key is copied, because a slice would keep a whole network frame in memory.
             var line = _claims.GetValueOrDefault(key) ?? (_claims[Key.Of(key.Memory.ToArray())] = []);
             var ends = now.Milliseconds + (long)links.Fit(Lasts, LastsRoundTrips).TotalMilliseconds;
             line.Add(new Claim(turn.Call, began, ends));
@@ -65,7 +67,7 @@ internal sealed class KeyClaims
 
     private static int BytesOf(Key key) => ClaimBytes + key.Memory.Length;
 
-    /// <summary>Removes the key's claims that have ended, and that of the call.</summary>
+    /// <summary>Removes the key's expired claims, and the claim of <paramref name="call"/> if one is given.</summary>
     private void Remove(Key key, MonotonicTime now, long? call)
     {
         if (_claims.TryGetValue(key, out var line))
@@ -78,6 +80,7 @@ internal sealed class KeyClaims
         }
     }
 
-    /// <summary>Its times are milliseconds of this node's monotonic clock.</summary>
+    /// <summary>One update's claim on a key. <c>Began</c> and <c>Ends</c> are milliseconds of this node's monotonic
+    /// clock.</summary>
     private readonly record struct Claim(long Call, long Began, long Ends);
 }

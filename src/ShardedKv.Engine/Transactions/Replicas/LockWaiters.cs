@@ -5,34 +5,36 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Transactions;
 
-/// <summary>The requests that a leader has refused because a transaction had locked one of their keys, and the keys
-/// that they reserve.</summary>
-/// <remarks>A request for several keys needs all of them free at once, which may never happen by chance. So once it
-/// has waited long, it reserves them: younger transactions cannot lock them, and the older ones end. This cannot
-/// deadlock, because the request only waits for transactions that have already passed its shard.</remarks>
+/// <summary>Tracks the requests that a leader has refused because a transaction had locked one of their keys, and the
+/// keys that those requests reserve.</summary>
+/// <remarks>A request for several keys needs all of them unlocked at once, which may never happen by chance. So after a
+/// long wait it reserves them: younger transactions cannot lock them, and the older ones finish. This cannot deadlock,
+/// because the request waits only for transactions that have already passed its shard.</remarks>
 internal sealed class LockWaiters<TOrigin>
     where TOrigin : notnull
 {
-    /// <summary>Further requests retry like any other.</summary>
+    /// <summary>The most requests that are tracked. Further ones retry without protection from starvation.</summary>
     public const int WaitersMax = 1_024;
 
+    /// <summary>A request counts as starving this long after its first refusal.</summary>
     public static readonly TimeSpan StarvesAfter = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>How long a reservation outlasts an attempt: more than a router pauses before the next one.</summary>
+    /// <summary>How long a reservation lasts after a refused attempt. It is longer than a router's pause before the
+    /// retry.</summary>
     public static readonly TimeSpan ReservedFor = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>A lock that lasts longer belongs to a transaction that is stuck. Those who wait for it must not keep
-    /// their other keys from everybody, so their reservations then hold only in every other period of this length.
-    /// </summary>
+    /// <summary>A lock that lasts longer than this belongs to a stuck transaction. Its waiters must not block their
+    /// other keys for everybody, so their reservations then apply only in every second period of this length.</summary>
     public static readonly TimeSpan StuckAfter = TimeSpan.FromSeconds(1);
 
-    /// <summary>A request that has not been heard of for so long has succeeded or given up.</summary>
+    /// <summary>A request that has not been refused again for this long is assumed to have succeeded or given
+    /// up.</summary>
     private static readonly TimeSpan ForgottenAfter = TimeSpan.FromSeconds(1);
 
-    // Between two attempts lie the confirmation of a read, the refusal's way back and the next attempt's way here.
+    // The time between two attempts covers a read's confirmation, and the transit of the refusal and of the retry.
     private const int ReservedRoundTrips = 4;
 
-    // A write is also kept back and then committed before it is heard of again.
+    // A write is also held back and then committed before it can be refused again.
     private const int ForgottenRoundTrips = 10;
 
     // A request may wait for several transactions, each of which locks its keys for about four round trips.
@@ -47,7 +49,8 @@ internal sealed class LockWaiters<TOrigin>
 
     public bool HasReservations => reserving.Count > 0;
 
-    /// <returns>Null: too many wait already.</returns>
+    /// <summary>Records that a request was refused.</summary>
+    /// <returns>The request's waiter, or null if too many requests are tracked already.</returns>
     public Waiter? Refused(TOrigin origin, MonotonicTime now)
     {
         if (!waiters.TryGetValue(origin, out var waiter) && waiters.Count < WaitersMax)
@@ -63,7 +66,7 @@ internal sealed class LockWaiters<TOrigin>
         return waiter;
     }
 
-    /// <returns>Null: the request has not been refused lately.</returns>
+    /// <returns>The request's waiter, or null if the request has not been refused recently.</returns>
     public Waiter? Find(TOrigin origin) => waiters.GetValueOrDefault(origin);
 
     public void Reserve(Waiter waiter, Func<Key, bool> keys)
@@ -80,11 +83,12 @@ internal sealed class LockWaiters<TOrigin>
     public bool AreReserved(Key[] keys, MonotonicTime since, MonotonicTime now) =>
         reserving.Exists(waiter => waiter.First < since && waiter.Reserves(Links, now) && keys.Any(waiter.Reserved!));
 
-    /// <summary>A transaction unlocks these keys.</summary>
+    /// <summary>Records that these keys are being unlocked.</summary>
     public void Freed(IReadOnlyCollection<Key> keys) =>
         reserving.ForEach(waiter => waiter.WasKeyFreed |= keys.Any(waiter.Reserved!));
 
-    /// <summary>These clients' writes are in a committed entry.</summary>
+    /// <summary>Records that the writes of these origins are in the committed entry at
+    /// <paramref name="index"/>.</summary>
     public void Committed(ImmutableArray<TOrigin?> origins, LogIndex index)
     {
         foreach (var origin in HasReservations ? origins : [])
@@ -96,8 +100,8 @@ internal sealed class LockWaiters<TOrigin>
         }
     }
 
-    /// <summary>Ends the reservations of writes that were applied. Refusals are reported before their entries are.
-    /// </summary>
+    /// <summary>Ends the reservations of the writes that were applied up to <paramref name="index"/>. A refusal is
+    /// reported before its entry is reported as applied, so none of these writes found a key locked.</summary>
     /// <returns>The writes whose reservations have ended.</returns>
     public List<Waiter> Applied(LogIndex index)
     {
@@ -124,6 +128,7 @@ internal sealed class LockWaiters<TOrigin>
         reserving.Remove(waiter);
     }
 
+    /// <summary>Tracks one request across its refused attempts.</summary>
     /// <param name="first">When the request was first refused.</param>
     internal sealed class Waiter(TOrigin origin, MonotonicTime first)
     {
@@ -131,29 +136,32 @@ internal sealed class LockWaiters<TOrigin>
 
         public MonotonicTime First => first;
 
-        /// <summary>When it was last refused.</summary>
+        /// <summary>When the request was last refused.</summary>
         public MonotonicTime Last { get; set; }
 
-        /// <summary>An attempt of a write is kept back or in the log.</summary>
+        /// <summary>Whether an attempt of the write is being held back or is in the log.</summary>
         public bool IsUnderWay { get; set; }
 
-        /// <summary>The committed entry that has this attempt; null: there is none yet.</summary>
+        /// <summary>The committed entry that contains the current attempt, or null if it has not been
+        /// committed.</summary>
         public LogIndex? Entry { get; set; }
 
-        /// <summary>Tells the keys that it reserves; null: it reserves none.</summary>
+        /// <summary>Tests whether the request reserves a key. It is null if the request reserves none.</summary>
         public Func<Key, bool>? Reserved { get; set; }
 
-        /// <summary>The keys that are free after the write: none for a prepare, which locks them.</summary>
+        /// <summary>The keys that are unlocked after the write. A prepare has none, because it locks its
+        /// keys.</summary>
         public Key[] LeavesFree { get; set; } = [];
 
-        /// <summary>One of its reserved keys was unlocked since its last attempt went into the log.</summary>
+        /// <summary>Whether one of the reserved keys was unlocked since the last attempt was submitted to the
+        /// log.</summary>
         public bool WasKeyFreed { get; set; }
 
-        /// <summary>How long its last attempt took to come after the refusal before it.</summary>
+        /// <summary>The time from the previous refusal to the arrival of the latest attempt.</summary>
         private TimeSpan Away { get; set; }
 
-        /// <summary>Another attempt has come. A node does not know how far away a client node is, so this is how a
-        /// reservation comes to last until that one's next attempt.</summary>
+        /// <summary>Records that a retry has arrived. A node does not know its round-trip time to a client node, so it
+        /// measures this interval to make the reservation last until the next retry.</summary>
         public void Returned(MonotonicTime now) => Away = TimeSpan.FromMilliseconds(
             Math.Min(now.Milliseconds - Last.Milliseconds, FittedWaits.RoundTripMax.TotalMilliseconds));
 

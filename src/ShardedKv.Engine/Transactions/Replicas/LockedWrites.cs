@@ -9,31 +9,35 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Transactions;
 
-/// <summary>Keeps requests from starving while one transaction after the other locks their keys. Once a write has been
-/// refused for long, its next attempt is kept back and goes into the log right after the step that frees its key,
-/// oldest first. Requests for several keys also reserve them (<see cref="LockWaiters{TOrigin}"/>).</summary>
-/// <remarks>A network may delay an attempt too, so nothing of this is in the log, and a new leader begins without it.
-/// Rejected: a queue for all that wait. A key would then be idle until the first in the queue asks again, while most
-/// writes succeed at their second attempt.</remarks>
-/// <param name="submit">Hands a write to the log.</param>
+/// <summary>Keeps requests from starving while one transaction after another locks their keys. Once a write has been
+/// refused for a long time, the leader holds back its next attempt, and submits it right after the step that unlocks
+/// its key, oldest first. Requests for several keys also reserve them (<see cref="LockWaiters{TOrigin}"/>).</summary>
+/// <remarks>
+/// <para><c>GroupReplica</c> owns an instance, which is not thread-safe. Holding back a write has the same effect as a
+/// delay in the network, so this state is not logged, and a new leader starts without it.</para>
+/// <para>There is deliberately no queue for all waiters. A key would then be idle until the first in the queue retries,
+/// whereas most writes succeed at their second attempt.</para>
+/// </remarks>
+/// <param name="submit">Submits a write to the log.</param>
 /// <param name="refuse">Answers a write without logging it.</param>
 internal sealed class LockedWrites<TOrigin>(
     Action<TOrigin, ReadOnlyMemory<byte>> submit, Action<TOrigin, KvReply> refuse)
     where TOrigin : notnull
 {
-    /// <summary>A write is kept back no longer, because its key may have been freed just before it came.</summary>
+    /// <summary>A write is held back at most this long, because its key may have been unlocked just before it
+    /// arrived.</summary>
     private static readonly TimeSpan UsualKeptMax = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>The transaction that has the key needs about three to decide and to send the step that frees it.
-    /// </summary>
+    /// <summary>The limit over distant links. The transaction that holds the key needs about three round trips to
+    /// decide and to send the step that unlocks it.</summary>
     private const int KeptRoundTrips = 4;
 
     private readonly LockWaiters<TOrigin> waiters = new();
 
-    // By how long they have waited.
+    // The writes that are held back, the longest waiter first.
     private readonly List<Kept> kept = [];
 
-    /// <summary>Of the writes that are kept back.</summary>
+    /// <summary>The number of writes that are held back.</summary>
     public int Count => kept.Count;
 
     public LinkMap Links
@@ -44,11 +48,11 @@ internal sealed class LockedWrites<TOrigin>(
 
     private TimeSpan KeptMax => Links.Fit(UsualKeptMax, KeptRoundTrips);
 
-    /// <summary>An applied entry has told a write that a key is locked.</summary>
+    /// <summary>Call when applying an entry has refused a write because a key is locked.</summary>
     public void Refused(TOrigin origin, MonotonicTime now) => waiters.Refused(origin, now);
 
-    /// <summary>A read comes again after it found a key locked. A single key needs no reservation: it can be read while
-    /// a later transaction has locked it (<see cref="RetriedRead"/>).</summary>
+    /// <summary>Call when a read is retried after it found a key locked. A read of a single key needs no reservation,
+    /// because it can ignore the locks of later transactions (<see cref="RetriedRead"/>).</summary>
     public void ReadAgain(TOrigin origin, ShardQuery read, KeyHashing hashing, MonotonicTime now)
     {
         waiters.Find(origin)?.Returned(now);
@@ -60,8 +64,8 @@ internal sealed class LockedWrites<TOrigin>(
         }
     }
 
-    /// <summary>Each write is submitted or refused exactly once, now or within <see cref="KeptMax"/> and a tick.
-    /// </summary>
+    /// <summary>Accepts a write. Each write is submitted or refused exactly once, either now or within
+    /// <see cref="KeptMax"/> plus one tick.</summary>
     public void Write(TOrigin origin, ReadOnlyMemory<byte> command, MonotonicTime now)
     {
         var waiter = waiters.IsEmpty ? null : waiters.Find(origin);
@@ -95,7 +99,7 @@ internal sealed class LockedWrites<TOrigin>(
     /// <inheritdoc cref="LockWaiters{TOrigin}.Committed"/>
     public void Committed(ImmutableArray<TOrigin?> origins, LogIndex index) => waiters.Committed(origins, index);
 
-    /// <summary>The store holds every entry up to <paramref name="index"/>.</summary>
+    /// <summary>Call when the store has applied every entry up to <paramref name="index"/>.</summary>
     public void Applied(LogIndex index, MonotonicTime now)
     {
         if (waiters.HasReservations)
@@ -113,7 +117,7 @@ internal sealed class LockedWrites<TOrigin>(
         }
     }
 
-    /// <summary>The replica ends, and is to refuse them.</summary>
+    /// <summary>Submits all held writes when the replica is about to stop, so that it answers them.</summary>
     public void SubmitAll(MonotonicTime now) => Submit(static _ => true, now);
 
     private static bool HasPassed(TimeSpan time, MonotonicTime since, MonotonicTime now) =>
@@ -146,8 +150,8 @@ internal sealed class LockedWrites<TOrigin>(
         }
     }
 
-    /// <summary>A write that would find its key locked again by one that goes before it stays for that one's end.
-    /// </summary>
+    /// <summary>Submits the held writes that wait for these unlocked keys. A write stays held if a prepare that is
+    /// submitted before it would lock one of its keys again.</summary>
     private void Freed(HashSet<Key> free, MonotonicTime now)
     {
         waiters.Freed(free);
@@ -171,7 +175,9 @@ internal sealed class LockedWrites<TOrigin>(
         refuse(origin, KeyLocked.Instance);
     }
 
-    /// <param name="goes">Is asked once about each, in their order.</param>
+    /// <summary>Submits the selected held writes, but refuses a prepare whose keys an older request has
+    /// reserved.</summary>
+    /// <param name="goes">Selects the writes. It is called once for each, the longest waiter first.</param>
     private void Submit(Predicate<Kept> goes, MonotonicTime now) => kept.RemoveAll(write =>
     {
         if (!goes(write))
@@ -192,8 +198,9 @@ internal sealed class LockedWrites<TOrigin>(
         return true;
     });
 
-    /// <param name="Locks">Its keys stay locked when it is done.</param>
-    /// <param name="At">When this attempt came.</param>
+    /// <summary>An attempt of a write that is being held back.</summary>
+    /// <param name="Locks">Whether the write is a prepare, which leaves its keys locked.</param>
+    /// <param name="At">When this attempt arrived.</param>
     private sealed record Kept(
         LockWaiters<TOrigin>.Waiter Waiter, ReadOnlyMemory<byte> Command, Key[] Keys, bool Locks, MonotonicTime At);
 }

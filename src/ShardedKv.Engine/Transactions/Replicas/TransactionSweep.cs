@@ -4,14 +4,15 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Transactions;
 
-/// <summary>When a leader looks for transactions that nobody goes on with.</summary>
-/// <remarks>The parts of one transaction come due one after the other, and others wait for the keys of each, so the next look follows soon. While the same one is left the pauses double: a
-/// group that lags behind would be asked the same ever more often.</remarks>
+/// <summary>Decides when a leader searches for transactions that their coordinators have abandoned.</summary>
+/// <remarks>The parts of one transaction become due one after another, and other requests wait for the keys of each, so
+/// the next search follows soon. While the same transaction stays the oldest, the pause doubles. Otherwise a lagging
+/// group would get more and more copies of the same request.</remarks>
 internal sealed class TransactionSweep
 {
-    /// <summary>A transaction that locks its shards one after another takes two round trips for each of them. If it
-    /// were ended before that, it would start over. One with many shards asks for more (<see cref="PatientAttempt"/>).
-    /// </summary>
+    /// <summary>How many round trips a transaction may take before it is recovered. Locking shards in order takes two
+    /// round trips for each, and a transaction that is aborted sooner has to start over. One with many shards asks for
+    /// more time (<see cref="PatientAttempt"/>).</summary>
     private const int PatienceRoundTrips = 32;
 
     private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(100);
@@ -20,13 +21,13 @@ internal sealed class TransactionSweep
     private (LogTime First, MonotonicTime At)? last;
     private TimeSpan pause;
 
-    /// <summary>For how many milliseconds a leader leaves a transaction alone after its shard has called it due.
-    /// </summary>
+    /// <summary>Returns how many more milliseconds the leader waits, on these links, after a shard considers a
+    /// transaction overdue.</summary>
     public static long DelayOn(LinkMap links) =>
         links.Fit(TransactionRows.PatienceMilliseconds, PatienceRoundTrips) - TransactionRows.PatienceMilliseconds;
 
-    /// <param name="first">Since when the oldest one has been left.</param>
-    /// <returns>True: it is looked now.</returns>
+    /// <param name="first">The log time at which the oldest unfinished transaction became due.</param>
+    /// <returns>True if the caller must search now.</returns>
     public bool IsDue(LogTime first, MonotonicTime now)
     {
         var wait = first == last?.First ? pause : PauseMin;

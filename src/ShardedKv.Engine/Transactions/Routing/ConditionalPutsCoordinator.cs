@@ -7,7 +7,8 @@ using ShardedKv.Engine.Routing;
 
 namespace ShardedKv.Engine.Transactions;
 
-/// <summary>Sends a transaction as <see cref="ConditionalPuts"/>, and gives it the reply of a transaction.</summary>
+/// <summary>Sends a transaction as <see cref="ConditionalPuts"/>, and converts the shard's reply into the reply to a
+/// transaction.</summary>
 /// <remarks>The region chooses this by the transaction's shape. So the journal needs no request of its own in any API,
 /// and does not have to know the cluster's feature level.</remarks>
 internal sealed class ConditionalPutsCoordinator(Transaction transaction) : Coordinator

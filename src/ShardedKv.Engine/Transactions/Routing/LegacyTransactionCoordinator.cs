@@ -7,33 +7,36 @@ namespace ShardedKv.Engine.Transactions;
 
 /// <summary>Coordinates transactions below <see cref="FeatureLevels.TransactionAttempts"/>, and retries of
 /// transactions that were first sent below that level.</summary>
-/// <remarks>Every step of a transaction with an id has an id that follows from it, and every shard keeps its own
-/// answers. When an attempt is aborted, the next one's id follows from that attempt's id, so a retry replays all
-/// attempts in order. The steps must keep their exact bytes, because shards recognize a retry by their digest.
-/// </remarks>
+/// <remarks>If the transaction has a request ID, the ID of every step is derived from it, and every shard stores its
+/// own replies. The ID of each attempt is derived from that of the aborted attempt before it, so a retry replays all
+/// attempts in order. The encoding of the steps must never change, because shards recognize a retry by its
+/// digest.</remarks>
 internal sealed class LegacyTransactionCoordinator : TwoPhaseCommit
 {
-    /// <summary>Derives the id of <see cref="AskWhetherAborted"/>. No kind of step has this number.</summary>
+    /// <summary>The step number from which <see cref="AskWhetherAborted"/> derives its ID. No <see cref="StepKind"/>
+    /// has this number.</summary>
     private const int AbortCheckStep = 100;
 
     private int prepared;
     private bool isFirstAttempt = true;
 
-    /// <summary>A participant's refusal of an operation, while the deciding shard is asked whether it holds.</summary>
+    /// <summary>A participant's refusal of an operation, kept while <see cref="AskWhetherAborted"/> checks that it was
+    /// the reason for the abort.</summary>
     private TransactionRefused? unconfirmed;
 
-    /// <summary>A participant's refusal of the fencing token, while the deciding shard is asked about the id.</summary>
+    /// <summary>A participant's refusal of the fencing token, kept while <see cref="AskWhetherIdIsUsed"/> is
+    /// unanswered.</summary>
     private KvReply? lockLost;
 
-    /// <summary>Parts of an aborted attempt that are still being unlocked.</summary>
+    /// <summary>How many parts of an aborted attempt are still being unlocked.</summary>
     private int releasing;
 
-    /// <param name="firstAttempt">No other transaction has this id.</param>
+    /// <param name="firstAttempt">The ID of the first attempt, which no other transaction may have.</param>
     public LegacyTransactionCoordinator(Transaction transaction, Guid firstAttempt)
         : base(transaction) => Attempt = firstAttempt;
 
-    /// <summary>A <see cref="TransactionCoordinator"/> has already found that the id is not this transaction's.
-    /// </summary>
+    /// <summary>Whether a <see cref="TransactionCoordinator"/> has already been refused because the request ID is in
+    /// use.</summary>
     public bool IsFallback { get; init; }
 
     private bool IsDeciding => prepared == Parts.Count - 1;
@@ -91,14 +94,16 @@ internal sealed class LegacyTransactionCoordinator : TwoPhaseCommit
     private TransactionStep Next() => Named(
         IsDeciding ? Commit(Findings(Participants.Select(part => part.Result))) : Prepare(Parts[prepared]), Attempt);
 
-    /// <summary>A newer coordinator may have committed the transaction while its token was valid. It has then used the
-    /// id of this attempt's commit, which this attempt will never send.</summary>
+    /// <summary>Builds the step that checks whether a newer coordinator committed the transaction while its fencing
+    /// token was valid. That coordinator would have used the ID of this attempt's commit, which this attempt will never
+    /// send.</summary>
     private TransactionStep AskWhetherIdIsUsed() =>
         Named(new TransactionStep(Decider.Key, StepKind.Commit, Attempt), Attempt) with { Kind = StepKind.Ask };
 
-    /// <summary>A commit gets the same answer when a participant's refusal stands and when the attempt had been aborted
-    /// before, without the deciding shard's comparisons. This step changes nothing and has comparisons that cannot both
-    /// hold, so its answer lacks a conflict only if the attempt had been aborted.</summary>
+    /// <summary>Builds the step that checks whether the attempt had been aborted before its commit arrived.</summary>
+    /// <remarks>The commit's reply is the same for an earlier abort as for a participant's refusal, but after an
+    /// earlier abort the deciding shard has not evaluated its comparisons. This step changes nothing and has two
+    /// comparisons that cannot both hold, so its reply lacks a conflict only if the attempt had been aborted.</remarks>
     private TransactionStep AskWhetherAborted() => new(Decider.Key, StepKind.Commit, Attempt)
     {
         If = [new Compare(Decider.Key, new IfAbsent()), new Compare(Decider.Key, new IfPresent())],
@@ -128,7 +133,8 @@ internal sealed class LegacyTransactionCoordinator : TwoPhaseCommit
         return null;
     }
 
-    /// <param name="refusal">Null: a participant had the attempt aborted, and another one follows.</param>
+    /// <param name="refusal">The final reply, or null if the attempt was aborted at a participant's request and another
+    /// attempt follows.</param>
     private void Aborted(TransactionRefused? refusal)
     {
         unconfirmed = null;
@@ -171,7 +177,7 @@ internal sealed class LegacyTransactionCoordinator : TwoPhaseCommit
         }
         else
         {
-            // The shards will tell a retry that these parts are prepared, so the deciding shard must know better.
+            // The shards will tell a retry that these parts are prepared, so the deciding shard must record the abort.
             Settle(locked);
         }
     }

@@ -3,20 +3,22 @@ using ShardedKv.Core.Sessions;
 
 namespace ShardedKv.Engine.Transactions;
 
-/// <summary>The steps of an attempt that takes two rounds instead of three. All shards prepare their parts at once, and
-/// then all of them commit at once.</summary>
+/// <summary>Builds the steps of an attempt that takes two rounds instead of three, and collects the replies to its
+/// commits. All shards prepare their parts at once, and then all of them commit at once.</summary>
 /// <remarks>
-/// <para>The first shard to commit decides the transaction. Each records the decision as the last shard otherwise does,
-/// so recovery, backups and reads keep their rules. Only an abort is harder: every shard must promise not to commit.
-/// </para>
-/// <para>Rejected: to answer after an ordinary commit, and apply the other parts later. Those would need their
-/// revisions in advance, and every watch, session read and backup would have to wait at the gaps.</para>
+/// <para>The first shard to commit decides the transaction. Each shard records the decision as only the last shard
+/// otherwise does, so the rules for recovery, backups and reads stay the same. Only an abort is harder: every shard
+/// must promise not to commit.</para>
+/// <para>A round could also be saved by replying after an ordinary commit and applying the other parts later. But those
+/// parts would need their revisions in advance, and every watch, session read and backup would have to wait at the
+/// gaps.</para>
 /// </remarks>
-/// <param name="reserved">Null if the transaction has no id.</param>
+/// <param name="reserved">The request ID that the last shard reserves, or null if the transaction has no ID.</param>
 internal sealed class ParallelCommit(
     Transaction transaction, List<TransactionPart> parts, Guid attempt, ReservedId? reserved)
 {
-    /// <summary>Every part stores a key of each other part, which grows with the square of their number.</summary>
+    /// <summary>Every part stores a key of each other part, so the cost grows with the square of the number of
+    /// parts.</summary>
     public const int PartsMax = 8;
 
     private int unanswered = parts.Count;
@@ -24,7 +26,7 @@ internal sealed class ParallelCommit(
     /// <summary>The decision and the first conflict, once <see cref="Commits"/> has been called.</summary>
     public StepResult Outcome { get; private set; } = new(Decision.None);
 
-    /// <summary>The least certain reply of the commits that have failed; null if none has.</summary>
+    /// <summary>The least certain reply among the commits that have failed, or null if none has failed.</summary>
     public KvReply? Failure { get; private set; }
 
     /// <summary>The requests that finish or abort every part, whatever has become of the commits.</summary>
@@ -44,11 +46,13 @@ internal sealed class ParallelCommit(
             Reserved = ReservedBy(part),
         };
 
-        // A shard forgets the id of a numbered write early, and then recognizes a late copy only by its number.
+        // A shard forgets the ID of a numbered write early, and then recognizes a late duplicate only by its number.
         return step.Reserved is not null && transaction.Number is not null ? Named(step) : step;
     }
 
-    /// <param name="found">By all parts, none of which has refused an operation of the chosen branch.</param>
+    /// <summary>Builds the second round: for each part, a resolve that also decides the transaction.</summary>
+    /// <param name="found">The combined results of all prepares, none of which has refused an operation of the chosen
+    /// branch.</param>
     public IEnumerable<TransactionStep> Commits(StepResult found)
     {
         Outcome = new StepResult(found.Conflict is null ? Decision.Then : Decision.Else)
@@ -75,7 +79,8 @@ internal sealed class ParallelCommit(
         return ReservedBy(part) is { } id ? step.Under(id, Outcome.Encode()) : step;
     }
 
-    /// <returns>Whether this was the last reply to the commits.</returns>
+    /// <summary>Handles one shard's reply to its commit.</summary>
+    /// <returns>Whether all shards have now replied.</returns>
     public bool Take(TransactionPart part, KvReply reply)
     {
         if (reply is not StepDone done)
@@ -84,7 +89,8 @@ internal sealed class ParallelCommit(
         }
         else if (StepResult.Of(done) is { IsCommit: true } result && (result.Attempt ?? attempt) == attempt)
         {
-            // If this attempt was aborted, the last shard may instead give the answer of one that has the same id.
+            // If this attempt was aborted, the last shard may instead return the reply of another attempt with the same
+            // request ID. The condition above excludes that reply.
             part.Decided(result);
         }
 

@@ -10,36 +10,57 @@ using static ShardedKv.Engine.Transactions.CoordinatorState;
 
 namespace ShardedKv.Engine.Transactions;
 
-/// <summary>Coordinates transactions from <see cref="FeatureLevels.TransactionAttempts"/> on.</summary>
+/// <summary>Coordinates one transaction with two-phase commit, in clusters at
+/// <see cref="FeatureLevels.TransactionAttempts"/> or above. It chooses how to lock the keys, and makes attempts until
+/// the transaction is decided or fails.</summary>
 /// <remarks>
-/// <para>Every attempt has a random id and prepares its parts anew. The deciding shard alone recognizes a retry: it
-/// keeps the answer to the commit under the transaction's id, as it does for any other write, and that answer names the
-/// attempt that was decided. So a retry is applied whole or not at all, and it does not replay aborted attempts.</para>
-/// <para>Rejected: to ask the deciding shard first whether the transaction is a retry. Every transaction with an id
-/// would pay a round for what is rare.</para>
-/// <para>All transitions of <see cref="CoordinatorState"/> are in this one class, because each faster way of locking
-/// falls back to the slower ones.</para>
+/// <para>The transaction has one part for each shard. The last part belongs to the deciding shard, and the others are
+/// the participants. A transaction with a single part is one ordinary write. Otherwise an attempt prepares the
+/// participants, which locks their keys, and then sends the commit to the deciding shard. <see cref="TwoPhaseCommit"/>
+/// handles everything after the decision.</para>
+/// <para>An attempt locks in one of three modes. In parallel, it prepares all participants at once without waiting for
+/// locks, and may be a <see cref="ParallelCommit"/>. In order, it prepares one shard at a time and waits for locks.
+/// With gates, it waits in order at a few shards and then prepares the rest at once (<see cref="LockingPlan"/>). A
+/// parallel attempt that finds a participant's key locked releases its locks and falls back to a slower mode. That is
+/// why all transitions of <see cref="CoordinatorState"/> are in this one class.</para>
+/// <para>Two invariants hold. First, an attempt waits for a lock only while it holds none in a later shard, so
+/// transactions cannot deadlock. Second, once a commit has been sent, the locks are released without applying the parts
+/// only if the attempt is known not to have committed. While the outcome is unknown, <see cref="TransactionRecovery"/>
+/// finishes them.</para>
+/// <para>Every attempt has a random ID and prepares its parts anew. Only the deciding shard recognizes a client's
+/// retry: it stores the reply to the commit under the transaction's request ID, as for any other write, and that reply
+/// names the attempt that was decided. So a retry is applied completely or not at all, and does not replay aborted
+/// attempts. Asking the deciding shard first whether the transaction is a retry would cost every transaction with an ID
+/// an extra round.</para>
+/// <para>This class does no I/O and is not thread-safe. The region's <c>CoordinatorRunner</c> calls <see cref="Begin"/>
+/// once, sends the steps, and passes each reply to <see cref="TwoPhaseCommit.Take"/> until <see cref="Answer"/> is set.
+/// Further steps are returned from that method or queued in <c>Asks</c>, and steps that nobody waits for are queued in
+/// <c>CleanUps</c>.</para>
 /// </remarks>
 internal sealed class TransactionCoordinator(Transaction transaction, Func<SessionId> newId)
     : TwoPhaseCommit(transaction)
 {
-    /// <summary>The place of the step that claims the id. If it is answered last, later steps inherit it.</summary>
+    /// <summary>The part number of the step that claims the request ID in an ordered attempt. If that step is answered
+    /// last, the later steps inherit its number.</summary>
     private const int ClaimPlace = 1;
 
+    /// <summary>The ID from which the commit's request ID is derived. It is the same for all retries of a transaction
+    /// that has a request ID.</summary>
     private readonly Guid name = FirstId(transaction, newId);
     private (Configuration Configuration, KeyHashing Hashing) cluster = (Configuration.Empty, default);
     private CoordinatorState state = new NotBegun();
 
-    /// <summary>Null if the transaction has no id, or only one part.</summary>
+    /// <summary>The digest by which a shard recognizes a retry. It is null if the transaction has no request ID, or
+    /// only one part.</summary>
     private RequestDigest? digest;
 
-    /// <summary>An attempt with gates has yet to send the step that claims the id.</summary>
+    /// <summary>Whether an attempt with gates still has to send the step that claims the request ID.</summary>
     private bool owesClaim;
 
     public override KvReply? Answer => state is RetryingAsLegacy(var legacy) ? legacy.Answer : Result;
 
-    /// <summary>Whether the first attempt may be <see cref="PreparingInParallel"/>. That is wasted where the keys
-    /// are known to be contended.</summary>
+    /// <summary>Whether the first attempt may be <see cref="PreparingInParallel"/>. Such an attempt is wasted if the
+    /// keys are known to be contended.</summary>
     public bool MayPrepareInParallel { get; init; }
 
     /// <summary>Whether the first attempt may be a <see cref="ParallelCommit"/>.</summary>
@@ -52,8 +73,9 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
 
     private int ParticipantCount => Parts.Count - 1;
 
-    /// <summary>The id under which <see cref="LegacyTransactionCoordinator"/> commits its first attempt, so that the
-    /// two coordinators never both apply one transaction. Null if <see cref="digest"/> is.</summary>
+    /// <summary>The request ID of the commit. <see cref="LegacyTransactionCoordinator"/> commits its first attempt
+    /// under the same ID, so the two coordinators never both apply one transaction. It is null if <see cref="digest"/>
+    /// is null.</summary>
     private ReservedId? OwnId =>
         field ??= digest is { } own ? new(SessionStamp.StepId(name, (int)StepKind.Commit), own.Value) : null;
 
@@ -69,7 +91,7 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
     {
         if (Parts.Count == 1)
         {
-            // One ordinary write, whose bytes are the same at every feature level.
+            // A transaction in one shard is one ordinary write, whose bytes are the same at every feature level.
             (Attempt, state) = (name, new Deciding(Prepared: 0, IsLockLost: false));
             return [Named(Commit(Findings()), name)];
         }
@@ -92,7 +114,7 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
                 ? [.. Participants.Select(part => Prepare(part) with { IsAttempt = true })]
                 : [.. Parts.Select(commit.Prepare)];
 
-            // One that gives way has a new random id, which no other transaction can have used.
+            // A transaction with GivesWay has a new random ID, which no other transaction can have used.
             steps.AddRange(claims && !GivesWay ? [Claim()] : []);
             state = new PreparingInParallel([.. Enumerable.Range(0, steps.Count)], []) { Commit = commit };
             return steps;
@@ -142,7 +164,7 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
             return NextGate(prepared);
         }
 
-        // The claim has the place after the prepares.
+        // The claim gets the part number after those of the prepares.
         var others = Enumerable.Range(0, ParticipantCount + (owesClaim ? 1 : 0)).Except(prepared).ToList();
         foreach (var place in others)
         {
@@ -166,7 +188,8 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
             return null;
         }
 
-        // A shard that has no room for the id declines, and the sender must hear that reason instead of a conflict.
+        // A shard also declines a prepare if it cannot store another request ID. The sender must then get that reason
+        // instead of a conflict, so the transaction continues.
         GivesWay &= reply is not StepDone { Number: (long)Decision.Abort };
         if (isPrepare && reply is StepDone { Number: (long)Decision.None } done)
         {
@@ -190,7 +213,7 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
             return BeginCommits(commit, prepared);
         }
 
-        // If only the last shard is not prepared, an ordinary commit can wait there, or recognize a retry.
+        // If only the last shard is not prepared, an ordinary commit can wait for its locks, or recognize a retry.
         if (prepared.Count == ParticipantCount && prepared.Max < ParticipantCount)
         {
             return Decide(ParticipantCount, isLockLost);
@@ -205,7 +228,7 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
         var found = Findings(Parts.Select(part => part.Result));
         if (RefusalIn(found) is not null)
         {
-            // This is rare, and only an ordinary commit keeps a refusal for retries.
+            // Start over with an ordinary commit, because only that stores a refusal for retries. This case is rare.
             GivesWay = false;
             return BeginReleases(prepared, isLockLost: false);
         }
@@ -219,6 +242,8 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
         return null;
     }
 
+    /// <summary>Continues after every shard of a parallel commit has replied. One commit decides the transaction. If
+    /// all shards declined, a new attempt follows. Otherwise the outcome is left to recovery.</summary>
     private TransactionStep? EndCommits(ParallelCommit commit)
     {
         if (Parts.Exists(part => part.HasDecided))
@@ -258,6 +283,7 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
         return null;
     }
 
+    /// <summary>Waits until all parts are unlocked, and then ends the transaction or starts its next attempt.</summary>
     private TransactionStep? AwaitReleases(Releasing releasing)
     {
         state = releasing;
@@ -321,14 +347,16 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
         return Decide(awaiting.Prepared, awaiting.IsLockLost || reply is not StepDone);
     }
 
-    /// <summary>A refused fencing token does not end a transaction that has an id. An earlier attempt may have
-    /// committed while the token was valid, which only the deciding shard knows.</summary>
+    /// <summary>Whether this reply ends the transaction. A refused fencing token does not end one that has a request
+    /// ID, because an earlier attempt may have committed while the token was valid, which only the deciding shard
+    /// knows.</summary>
     private bool IsFailure(KvReply reply) =>
         reply is not StepDone && !(reply is Rejected { Reason: RejectReason.LockLost } && digest is not null);
 
-    /// <summary>Ends the transaction before its commit was sent.</summary>
-    /// <param name="locked">The places of the parts that hold locks.</param>
-    /// <param name="uncertain">The places of the parts whose prepare may still arrive, and must lock nothing.</param>
+    /// <summary>Fails the transaction before its commit was sent, and releases its locks in the background.</summary>
+    /// <param name="locked">The indexes of the parts that hold locks.</param>
+    /// <param name="uncertain">The indexes of the parts whose prepare may still arrive, and must then lock
+    /// nothing.</param>
     private void Fail(KvReply reply, IEnumerable<int> locked, IEnumerable<int> uncertain)
     {
         Result = Failure(reply, mayCommit: false);
@@ -366,10 +394,13 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
         return Prepare(Parts[ordered.Prepared]) with { IsAttempt = true };
     }
 
-    /// <summary>An id belongs to a write's first key, so that key's shard has to refuse another transaction with the
-    /// same id, which may be decided elsewhere. The step changes nothing and runs beside the first prepare.</summary>
+    /// <summary>Builds the step that claims the request ID at the shard of the transaction's first key. A request ID
+    /// belongs to a write's first key, so that shard must refuse a different transaction with the same ID, even if
+    /// another shard decides it. The step changes no keys, and runs concurrently with the prepares.</summary>
     private TransactionStep Claim() => UnderOwnId(new TransactionStep(Transaction.Key, StepKind.Ask, Attempt));
 
+    /// <summary>Builds the commit for the deciding shard. If the fencing token was refused, the step only asks for an
+    /// abort, which still returns the stored reply of an earlier attempt that committed.</summary>
     private TransactionStep Decide(int prepared, bool isLockLost)
     {
         state = new Deciding(prepared, isLockLost);
@@ -390,11 +421,13 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
         TransactionDigest = digest?.Value,
     };
 
+    /// <summary>Handles the deciding shard's result. If it names an earlier attempt, this transaction is a retry: the
+    /// current attempt is abandoned, and the earlier one's outcome is used.</summary>
     private TransactionStep? Decided(Deciding deciding, StepResult commit)
     {
         if (Parts.Count > 1 && commit.Attempt is null)
         {
-            // The attempt took so long that a participant has had it aborted.
+            // The attempt took so long that it was aborted at a participant's request.
             Release(Participants);
             return NewAttempt(isLockLost: deciding.IsLockLost);
         }
@@ -423,7 +456,8 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
         Settle(Parts.Take(deciding.Prepared));
         if (reply is Rejected { Reason: RejectReason.RequestIdReused } && Parts.Count > 1)
         {
-            // This may be a retry from before the cluster's level rose. If not, the other coordinator is refused too.
+            // This may be a retry from before the cluster's feature level rose. If it is not, the legacy coordinator is
+            // refused too.
             var legacy = new LegacyTransactionCoordinator(Transaction, name) { IsFallback = true };
             state = new RetryingAsLegacy(legacy);
             return legacy.Begin(cluster.Configuration, cluster.Hashing)[0];

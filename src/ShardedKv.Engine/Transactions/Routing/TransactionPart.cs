@@ -9,7 +9,7 @@ namespace ShardedKv.Engine.Transactions;
 /// <summary>The comparisons and operations of a transaction that concern one shard.</summary>
 internal sealed class TransactionPart(Transaction transaction, Key key)
 {
-    // Places in the transaction's three lists.
+    // These are indexes into the transaction's If, Then and Else lists.
     private readonly List<int> compares = [];
     private readonly List<int> then = [];
     private readonly List<int> otherwise = [];
@@ -20,18 +20,19 @@ internal sealed class TransactionPart(Transaction transaction, Key key)
     /// <summary>All keys that the part compares, reads or writes.</summary>
     public ImmutableArray<Key> Keys => [.. Step(StepKind.Prepare, default).PartKeys];
 
-    /// <summary>The shard's answer to the latest step; null before the first.</summary>
+    /// <summary>The shard's reply to the latest step, or null before the first reply.</summary>
     public StepResult? Result { get; set; }
 
     public bool IsResolved { get; set; }
 
-    /// <summary>The shard keeps the decision until it is told that all other parts are resolved.</summary>
+    /// <summary>Whether the shard has recorded the decision, which it keeps until it is told that all other parts are
+    /// resolved.</summary>
     public bool HasDecided { get; private set; }
 
-    /// <summary>Another node has resolved the part, and the shard has not kept the results.</summary>
+    /// <summary>Whether another node has resolved the part, and the shard has not kept the results.</summary>
     public bool IsLost => IsResolved && !Result!.IsCommit;
 
-    /// <returns>In the order of the shards.</returns>
+    /// <returns>One part for each shard that the transaction involves, in shard order.</returns>
     public static IEnumerable<TransactionPart> Split(
         Transaction transaction, Configuration configuration, KeyHashing hashing)
     {
@@ -56,13 +57,14 @@ internal sealed class TransactionPart(Transaction transaction, Key key)
         }
     }
 
-    /// <summary>The shard has committed the transaction, and has applied this part.</summary>
+    /// <summary>Records that the shard has committed the transaction and has applied this part.</summary>
     public void Decided(StepResult result) => (Result, IsResolved, HasDecided) = (result, true, true);
 
-    /// <summary>The places of the part's operations in one branch of the transaction.</summary>
+    /// <summary>Returns the indexes of the part's operations in one branch of the transaction.</summary>
     public IReadOnlyList<int> PlacesIn(Decision branch) => branch == Decision.Then ? then : otherwise;
 
-    /// <summary>The shard's answer, with the place of its conflict counted in the whole transaction.</summary>
+    /// <summary>Decodes the shard's reply, and converts the index of its failed comparison to an index in the whole
+    /// transaction.</summary>
     public StepResult Read(StepDone answer)
     {
         var result = StepResult.Of(answer);

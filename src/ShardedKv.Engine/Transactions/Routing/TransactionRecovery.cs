@@ -7,8 +7,15 @@ using ShardedKv.Engine.Routing;
 
 namespace ShardedKv.Engine.Transactions;
 
-/// <summary>Ends what a transaction has left at a shard when nobody else does. Any number of nodes may do so at the same time.</summary>
-/// <remarks>Whoever sends the transaction again wants to know what its operations found. So a part is done under the id that its own sender would use, and the shard keeps the answer.</remarks>
+/// <summary>Finishes a transaction that its coordinator has left unfinished at one shard. Any number of nodes may do so
+/// at the same time.</summary>
+/// <remarks>
+/// <para>For a prepared part, it asks the deciding shards for the outcome, resolves the part, and confirms that. For a
+/// decision, it asks which shards have resolved their parts, and confirms those so that the decision can be
+/// forgotten.</para>
+/// <para>A client that retries the transaction needs the results of its operations. So a part is resolved under the
+/// request ID that its own coordinator would use, and the shard stores the reply.</para>
+/// </remarks>
 /// <param name="level">The cluster's feature level.</param>
 internal sealed class TransactionRecovery(UnfinishedTransaction left, int level) : Coordinator
 {
@@ -16,8 +23,8 @@ internal sealed class TransactionRecovery(UnfinishedTransaction left, int level)
     private int aborts;
     private TransactionStep? named;
 
-    /// <summary>The place of the decider whose answer has told the outcome. The further steps have that place too.
-    /// </summary>
+    /// <summary>The index of the deciding shard whose reply settled the outcome. The further steps use the same part
+    /// number.</summary>
     private int? resolver;
     private bool isResolved;
     private KvReply? answer;
@@ -50,7 +57,8 @@ internal sealed class TransactionRecovery(UnfinishedTransaction left, int level)
 
         if (reply is not StepDone && asked is not null)
         {
-            // A shard can be full of answers that it keeps. Its keys must not stay locked for that.
+            // The shard may be unable to store another reply. Its keys must not stay locked for that, so retry without
+            // an ID.
             return asked with { Id = null };
         }
 
@@ -62,11 +70,14 @@ internal sealed class TransactionRecovery(UnfinishedTransaction left, int level)
     {
         if (left.Deciders.IsEmpty)
         {
-            // A part that still waits is a matter of its own shard.
-            return !left.Keys.IsEmpty && result.Decision == Decision.None && Confirmed.Add(part) ? Confirm(left.Keys[part]) : null;
+            // A part that is still prepared is recovered by its own shard, so only resolved parts are confirmed.
+            return !left.Keys.IsEmpty && result.Decision == Decision.None && Confirmed.Add(part)
+                ? Confirm(left.Keys[part])
+                : null;
         }
 
-        // One shard that has committed decides. An abort needs the promise of every shard that could commit.
+        // One shard that has committed decides the outcome. An abort needs the promise of every shard that could
+        // commit.
         if (resolver is null && (result.IsCommit || ++aborts == left.Deciders.Length))
         {
             resolver = part;

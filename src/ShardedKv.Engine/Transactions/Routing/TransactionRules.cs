@@ -3,13 +3,14 @@ using ShardedKv.Engine.Batches;
 
 namespace ShardedKv.Engine.Transactions;
 
-/// <summary>What a transaction must be for the door to take it.</summary>
+/// <summary>Validates a transaction before the region accepts it.</summary>
 internal static class TransactionRules
 {
-    /// <returns>Null: nothing is wrong with it, as far as it shows by itself.</returns>
+    /// <returns>The rejection, or null if the transaction passes the checks that need no cluster state.</returns>
     public static Rejected? Refusal(Transaction transaction)
     {
-        if (transaction.If.IsDefault || transaction.Then.IsDefault || transaction.Else.IsDefault || transaction.If.Length + transaction.Then.Length + transaction.Else.Length == 0)
+        if (transaction.If.IsDefault || transaction.Then.IsDefault || transaction.Else.IsDefault
+            || transaction.If.Length + transaction.Then.Length + transaction.Else.Length == 0)
         {
             return Malformed(
                 "the transaction is empty; it needs a comparison or an operation, and unused lists must be empty, "
@@ -34,7 +35,9 @@ internal static class TransactionRules
 
         var bytes = TransactionCodec.SizeOf(TransactionCodec.StepOf(transaction));
         return bytes > Transaction.BytesMax
-            ? new(RejectReason.BatchBounds, $"the transaction has {bytes} bytes, at most {Transaction.BytesMax} are allowed; nothing was done")
+            ? new(
+                RejectReason.BatchBounds,
+                $"the transaction has {bytes} bytes, at most {Transaction.BytesMax} are allowed; nothing was done")
             : null;
     }
 

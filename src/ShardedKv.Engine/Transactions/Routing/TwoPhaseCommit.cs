@@ -9,10 +9,12 @@ using ShardedKv.Engine.Routing;
 
 namespace ShardedKv.Engine.Transactions;
 
-/// <summary>Takes a transaction through its shards. Each shard but the last one prepares its part, the last one
-/// decides, and then the others apply their parts (<see cref="TransactionWrites"/>).</summary>
-/// <remarks>This class has what both coordinators share: the split into parts, and everything after the decision.
-/// </remarks>
+/// <summary>The base class of the transaction coordinators. Each shard but the last one prepares its part, the last one
+/// decides, and then the others apply their parts. <see cref="TransactionWrites"/> has the shards' side of this
+/// protocol.</summary>
+/// <remarks>This class splits the transaction into parts and handles everything after the decision. A subclass supplies
+/// <see cref="FirstSteps"/>, and gets each reply in <see cref="TakeBeforeDecision"/> until it calls
+/// <see cref="Committed"/> or <see cref="ApplyTheRest"/>, or sets <see cref="Result"/>.</remarks>
 internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
 {
     private int unresolved;
@@ -24,13 +26,14 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
 
     public override KvReply? Answer => Result;
 
-    /// <summary>The transaction was applied and all shards have answered, but one of them no longer knows the results
-    /// of its operations.</summary>
+    /// <summary>Whether the transaction was applied and all shards have answered, but one of them no longer knows the
+    /// results of its operations.</summary>
     public virtual bool HasLostReplies => unresolved == 0 && Parts.Exists(part => part.IsLost);
 
     protected Transaction Transaction => transaction;
 
-    /// <summary>In the order of their shards. Transactions wait for locks only in this order, so they cannot deadlock.</summary>
+    /// <summary>The parts in shard order. Transactions wait for locks only in this order, so they cannot
+    /// deadlock.</summary>
     protected List<TransactionPart> Parts { get; } = [];
 
     protected TransactionPart Decider => Parts[^1];
@@ -45,8 +48,8 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
 
     /// <param name="newId">Gives identifiers that are unique in the cluster.</param>
     /// <param name="level">The cluster's feature level.</param>
-    /// <param name="inParallel">As <see cref="TransactionCoordinator.MayPrepareInParallel"/>.</param>
-    /// <param name="inTwoRounds">As <see cref="TransactionCoordinator.MayCommitInParallel"/>.</param>
+    /// <param name="inParallel">See <see cref="TransactionCoordinator.MayPrepareInParallel"/>.</param>
+    /// <param name="inTwoRounds">See <see cref="TransactionCoordinator.MayCommitInParallel"/>.</param>
     public static TwoPhaseCommit For(
         Transaction transaction, Func<SessionId> newId, int level, bool inParallel = false, bool inTwoRounds = false) =>
         level >= FeatureLevels.TransactionAttempts
@@ -75,7 +78,8 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
         return null;
     }
 
-    /// <summary>The same at every node for a transaction that has an id, and random for one that has none.</summary>
+    /// <summary>Returns the ID of the first attempt. It is the same at every node if the transaction has a request ID,
+    /// and random otherwise.</summary>
     protected static Guid FirstId(Transaction transaction, Func<SessionId> newId) =>
         transaction.Id is { } id ? SessionStamp.TransactionId(id, transaction.Key) : newId().Value;
 
@@ -84,7 +88,8 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
     /// <inheritdoc cref="Take"/>
     protected abstract KvRequest? TakeBeforeDecision(int part, KvReply reply);
 
-    /// <summary>What the comparisons and trial runs of several parts have found, taken together.</summary>
+    /// <summary>Combines the results of several parts into the transaction's first failed comparison, and a refused
+    /// operation for each branch that has one.</summary>
     protected StepResult Findings(params IEnumerable<StepResult?> results)
     {
         List<StepResult> known = [.. results.OfType<StepResult>()];
@@ -101,7 +106,7 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
     protected TransactionStep Prepare(TransactionPart part) =>
         part.Step(StepKind.Prepare, Attempt) with { Keys = [Decider.Key] };
 
-    /// <param name="found">By the participants.</param>
+    /// <param name="found">The combined results of the participants' prepares.</param>
     protected TransactionStep Commit(StepResult found) => Decider.Step(StepKind.Commit, Attempt) with
     {
         Keys = [.. Participants.Select(part => part.Key)],
@@ -117,23 +122,24 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
     /// <summary>The step that applies a part after another shard has committed.</summary>
     protected virtual TransactionStep Apply(TransactionPart part) => Named(Resolve(part, decided), Attempt);
 
-    /// <summary>Unlocks the keys of these parts. Only for an attempt that can no longer commit.</summary>
+    /// <summary>Unlocks the keys of these parts in the background. Call it only for an attempt that can no longer
+    /// commit.</summary>
     protected void Release(IEnumerable<TransactionPart> parts) =>
         Leave(parts.Select(part => Resolve(part, Decision.Abort)));
 
-    /// <summary>Unlocks the keys of these parts after asking the deciding shard, which aborts the attempt unless it has
-    /// committed. For an attempt whose commit may still be on its way.</summary>
+    /// <summary>Finishes these parts in the background after asking the deciding shard, which aborts the attempt unless
+    /// it has committed. Call it for an attempt whose commit may still be in flight.</summary>
     protected void Settle(IEnumerable<TransactionPart> parts) =>
         Leave(parts.Select(part => new UnfinishedTransaction(part.Key, Attempt, [Decider.Key], part.Keys)));
 
-    /// <returns>Null: no operation of the chosen branch was refused.</returns>
+    /// <returns>The refusal, or null if no operation of the chosen branch was refused.</returns>
     protected static TransactionRefused? RefusalIn(StepResult found) =>
         (found.Conflict is null ? found.ThenRefused : found.ElseRefused) is var (key, why)
             ? new TransactionRefused(key, (Rejected)why.ToReply())
             : null;
 
-    /// <summary>The answer when a step has failed before any decision is known.</summary>
-    /// <param name="mayCommit">The failed step is the commit.</param>
+    /// <summary>Returns the client's reply for a step that failed before any decision was known.</summary>
+    /// <param name="mayCommit">Whether the failed step was the commit, and so may have taken effect.</param>
     protected KvReply Failure(KvReply reply, bool mayCommit) => reply switch
     {
         // Only the deciding shard knows whether this is a retry of a transaction that has committed.
@@ -144,7 +150,8 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
         _ => reply,
     };
 
-    /// <summary>The attempt has committed: the participants apply their parts.</summary>
+    /// <summary>Asks the participants to apply their parts, after the deciding shard has committed the
+    /// attempt.</summary>
     /// <param name="commit">The deciding shard's answer, with the transaction's first conflict.</param>
     protected void Committed(StepResult commit)
     {
@@ -152,7 +159,8 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
         ApplyTheRest(commit);
     }
 
-    /// <summary>At least one shard has committed the attempt, and the others are to follow.</summary>
+    /// <summary>Asks the remaining shards to apply their parts, after at least one shard has committed the
+    /// attempt.</summary>
     /// <param name="outcome">The decision, with the transaction's first conflict.</param>
     protected void ApplyTheRest(StepResult outcome)
     {
@@ -169,7 +177,8 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
         }
     }
 
-    /// <summary>A step whose keys are locked is answered so when its deadline would pass before the next try.</summary>
+    /// <summary>Whether the reply means that the step ran out of time. A step gets <see cref="KeyLocked"/> if its
+    /// deadline would pass before the next retry.</summary>
     private static bool IsTimeout(KvReply reply) => reply is Unavailable or OutcomeUnknown or KeyLocked;
 
     private int? FirstComparisonOf(Key? key) =>
@@ -194,7 +203,8 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
         }
     }
 
-    /// <summary>It has no id: nobody waits for it, and repeating it changes nothing.</summary>
+    /// <summary>Builds the step that lets a shard forget its decision. It needs no request ID, because nobody waits for
+    /// it and repeating it changes nothing.</summary>
     private TransactionStep Confirm(TransactionPart decider) => new(decider.Key, StepKind.Confirm, Attempt)
     {
         Keys = [.. Parts.Where(part => part != decider).Select(part => part.Key)],

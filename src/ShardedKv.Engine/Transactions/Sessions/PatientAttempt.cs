@@ -3,15 +3,17 @@ using ShardedKv.Core.Sessions;
 
 namespace ShardedKv.Engine.Transactions;
 
-/// <summary>The id of an attempt that asks its shards to wait longer than usual before they have it aborted.</summary>
-/// <remarks>Only the coordinator knows how many shards are still to be locked, and how far away they are. The id takes
-/// that to every shard and into its store. It decides only when a leader looks for unfinished transactions, and never
-/// what an entry does, so a node of an earlier release can take it for any other id.</remarks>
+/// <summary>Encodes extra time in an attempt's ID, so that the shards wait longer than usual before they have the
+/// attempt aborted.</summary>
+/// <remarks>Only the coordinator knows how many shards are still to be locked, and how far away they are. The ID
+/// carries that time to every shard and into its store. It affects only when a leader searches for unfinished
+/// transactions, never what an entry does, so an older release can treat it as an ordinary ID.</remarks>
 internal static class PatientAttempt
 {
     public const int SecondsMax = 3_600;
 
-    /// <summary>It begins with the UUID version 8, which no random id has.</summary>
+    /// <summary>Marks an ID that carries extra time. It begins with the UUID version 8, which no random ID
+    /// has.</summary>
     private const uint Mark = 0x8A71_8E57;
 
     private const int MarkAt = 6;

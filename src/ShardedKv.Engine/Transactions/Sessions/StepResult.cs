@@ -8,33 +8,39 @@ using ShardedKv.Engine.Sessions;
 
 namespace ShardedKv.Engine.Transactions;
 
-/// <summary>What a shard says to its part of a transaction: StepResultMessage of store.proto. Kept with the session, so it has no words of refusals.</summary>
-/// <param name="Decision">Commit, Settle: how it was decided. Prepare: Abort when nothing was prepared, else None. Resolve: None when there is no such part any more.</param>
+/// <summary>A shard's result for one step of a transaction: <c>StepResultMessage</c> of store.proto. It is stored for
+/// retries, so it contains no error messages.</summary>
+/// <param name="Decision">For a commit or a settle, the decision. For a prepare, <c>None</c> on success and
+/// <c>Abort</c> if nothing was prepared. For a resolve, the decision that was applied, or <c>None</c> if the part was
+/// no longer prepared.</param>
 internal sealed record StepResult(Decision Decision)
 {
-    /// <summary>The first key whose comparison does not hold here.</summary>
+    /// <summary>The key of the first comparison that failed, or null if all of them hold.</summary>
     public Key? Conflict { get; init; }
 
-    /// <summary>Of a step with <see cref="TransactionStep.IsAttempt"/>: the place of that comparison, because a key can
-    /// be compared more than once. A shard counts in its part's list, a coordinator in the transaction's.</summary>
+    /// <summary>The index of the failed comparison, because a key can be compared more than once. A shard sets it only
+    /// for a step with <see cref="TransactionStep.IsAttempt"/>, as an index into its part. A coordinator converts it to
+    /// an index into the whole transaction.</summary>
     public int? ConflictPlace { get; init; }
 
-    /// <summary>The first operation of Then that cannot be done.</summary>
+    /// <summary>The first operation of the <c>Then</c> branch that was refused, or null if none was.</summary>
     public (Key Key, StoredReply Why)? ThenRefused { get; init; }
 
     public (Key Key, StoredReply Why)? ElseRefused { get; init; }
 
-    /// <summary>Of the operations that were done, in their order.</summary>
+    /// <summary>The replies of the operations that were applied, in their order.</summary>
     public List<StoredReply> Replies { get; init; } = [];
 
-    /// <summary>Of a commit with <see cref="TransactionStep.IsAttempt"/>: the attempt that was decided, which is an
-    /// earlier one if the transaction is a retry. Null: the attempt had been aborted before its commit came.</summary>
+    /// <summary>For a commit with <see cref="TransactionStep.IsAttempt"/>, the attempt that was decided, which is an
+    /// earlier one if the transaction is a retry. It is null if the attempt had been aborted before its commit
+    /// arrived.</summary>
     public Guid? Attempt { get; init; }
 
-    /// <summary>With <see cref="Attempt"/>: its <see cref="TransactionStep.Found"/>.</summary>
+    /// <summary>The <see cref="TransactionStep.Found"/> of the decided <see cref="Attempt"/>.</summary>
     public ReadOnlyMemory<byte> FoundBytes { get; init; }
 
-    /// <summary>What the other shards found when <see cref="Attempt"/> prepared them.</summary>
+    /// <summary>The conflicts and refusals that the other shards found when <see cref="Attempt"/> prepared
+    /// them.</summary>
     public StepResult Found => Of(new StepDone((long)Decision.None, FoundBytes));
 
     /// <summary>Whether the decision is for one of the two branches.</summary>
@@ -42,7 +48,7 @@ internal sealed record StepResult(Decision Decision)
 
     public StoredReply ToStored() => new(ReplyKind.StepDone, (long)Decision, Encode());
 
-    /// <summary>Everything but the decision.</summary>
+    /// <summary>Encodes everything except the decision, which is stored as the reply's number.</summary>
     public byte[] Encode()
     {
         byte[] then = ThenRefused is var (thenKey, thenWhy) ? Encode(thenKey, thenWhy) : [];
@@ -68,10 +74,11 @@ internal sealed record StepResult(Decision Decision)
         return bytes;
     }
 
-    /// <exception cref="CoreFormatException">Not a result of a step.</exception>
+    /// <exception cref="CoreFormatException">The reply does not contain a valid result.</exception>
     public static StepResult Of(StepDone done)
     {
-        ReadOnlyMemory<byte> conflict = default, then = default, otherwise = default, replies = default, found = default;
+        ReadOnlyMemory<byte> conflict = default, then = default, otherwise = default, replies = default,
+            found = default;
         Guid? attempt = null;
         int? place = null;
         var reader = new WireReader(done.Value);

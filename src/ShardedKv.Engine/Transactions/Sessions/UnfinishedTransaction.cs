@@ -4,15 +4,17 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Engine.Transactions;
 
-/// <summary>To the region of a node that leads a shard: whoever has begun this transaction is gone, or slow. Go on with it.</summary>
-/// <param name="Key">Of the shard that says so.</param>
-/// <param name="Deciders">One key of each shard that may decide. Empty if this shard has decided, and
-/// <paramref name="Keys"/> are of the shards that have not confirmed it.</param>
-/// <param name="Keys">Else all of the part that waits.</param>
+/// <summary>Asks a region to finish a transaction whose coordinator has failed, given up or is too slow.
+/// <c>TransactionRecovery</c> carries it out.</summary>
+/// <param name="Key">A key of the shard that holds the prepared part or the decision.</param>
+/// <param name="Deciders">For a prepared part, one key of each shard that may decide. It is empty for a
+/// decision.</param>
+/// <param name="Keys">For a prepared part, all of its keys. For a decision, one key of each shard that has not
+/// confirmed it.</param>
 internal sealed record UnfinishedTransaction(
     Key Key, Guid Transaction, ImmutableArray<Key> Deciders, ImmutableArray<Key> Keys) : KvRequest(Key)
 {
-    /// <summary>The id that the waiting part has reserved, if any.</summary>
+    /// <summary>The request ID that the prepared part has reserved, if any.</summary>
     public ReservedId? Reserved { get; init; }
 
     public override bool IsWrite => true;
