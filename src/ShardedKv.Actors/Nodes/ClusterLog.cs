@@ -13,7 +13,10 @@ namespace ShardedKv.Actors.Nodes;
 /// <summary>Reports missing nodes to the log and the metrics, and changes of leaders to the log.</summary>
 internal sealed class ClusterLog
 {
-    /// <summary>Nodes that are started together take different times to connect.</summary>
+    /// <summary>
+    /// How long a node may take to connect for the first time before it is logged as down. Nodes that are started
+    /// together take different times to connect.
+    /// </summary>
     private static readonly TimeSpan StartWait = TimeSpan.FromSeconds(15);
 
     private readonly NodeSpec _spec;
@@ -24,7 +27,7 @@ internal sealed class ClusterLog
     // Null without leader leases, and on a node that never leads.
     private readonly DistanceWarning? _leaseDistance;
 
-    // The meter reads them from other threads.
+    // These fields are volatile because the meter reads them from other threads.
     private volatile Dictionary<NodeName, bool> _isUp = [];
     private volatile MetaState? _meta;
 
@@ -58,7 +61,7 @@ internal sealed class ClusterLog
             "{node}",
             "1 if this node reaches the given peer only through other nodes, otherwise 0");
 
-        // A read-only node reports nobody: if it is cut off, that must not look like the loss of the voters.
+        // A read-only node reports no missing peers: if it is cut off, that must not look like a loss of voters.
         IEnumerable<Measurement<int>> Missing(bool areReadOnly) => _isUp
             .Where(peer => !IsReadOnly() && (_meta?.IsReadOnly(peer.Key) ?? false) == areReadOnly)
             .Select(peer => new Measurement<int>(peer.Value ? 0 : 1, new("peer", peer.Key.Value), node));
@@ -67,7 +70,8 @@ internal sealed class ClusterLog
     public void Hear(PeerSeen seen) => _changes.Hear(seen.Peer.Node, seen.Disk.IsStopping);
 
     /// <summary>Call when a link comes up or goes down, and on each tick.</summary>
-    /// <param name="meta">Null before the cluster is formed: then the node expects those in its settings.</param>
+    /// <param name="meta">Null before the cluster is formed. The node then expects the bootstrap nodes in its
+    /// settings.</param>
     public void LookAtNodes(MetaState? meta)
     {
         var members = meta?.Nodes.Keys ?? _spec.Settings.BootstrapNodes.Select(first => first.Name);
@@ -95,7 +99,7 @@ internal sealed class ClusterLog
         Write(_changes.LookAtLeaders(leaders, _spec.Clock.Now));
     }
 
-    /// <summary>This node is stopping or has left the cluster, so it misses nobody.</summary>
+    /// <summary>Stops reporting missing peers, because this node is stopping or has left the cluster.</summary>
     public void Leave() => _isUp = [];
 
     /// <summary>The meta group's record decides, because a recovery can make a read-only node a voter.</summary>

@@ -8,15 +8,20 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Actors.Nodes;
 
-/// <summary>Shows the notes of collections in the node's health, and has one node at a time mend the collections after
-/// a recovery or a restore.</summary>
-/// <remarks>Its regular reads are eventual, so they wake no group.</remarks>
+/// <summary>
+/// Reports problems with collection indexes in the node's health, and repairs the indexes after a recovery or a
+/// restore. A lock lets only one node repair at a time.
+/// </summary>
+/// <remarks>Its periodic reads are eventual, so they wake no idle group.</remarks>
 internal sealed class CollectionCare(IKvStore store, NodeCondition condition, ILoggingAdapter log)
 {
     private const int NamesMax = 5;
     private const int NotesMax = 1_000;
 
-    /// <summary>To look again for a duplicate reads the whole collection. The pause is so many times as long.</summary>
+    /// <summary>
+    /// Rechecking a duplicate reads the whole collection, so the pause before the next check is this many times as long
+    /// as the last repair took.
+    /// </summary>
     private const int PauseFactor = 20;
 
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(10);
@@ -48,7 +53,7 @@ internal sealed class CollectionCare(IKvStore store, NodeCondition condition, IL
            },
     ];
 
-    /// <param name="ended">The node's end.</param>
+    /// <param name="ended">Completes when the node has stopped, which ends the loop.</param>
     public async Task RunAsync(Task ended)
     {
         while (await Task.WhenAny(ended, Task.Delay(LookInterval)).ConfigureAwait(false) != ended)
@@ -103,7 +108,7 @@ internal sealed class CollectionCare(IKvStore store, NodeCondition condition, IL
         }
     }
 
-    /// <returns>The write that ends the mending which is due; null if none is.</returns>
+    /// <returns>The transaction that marks the pending repair as done, or null if no repair is pending.</returns>
     private async Task<Transaction?> WorkAsync(ReadTier tier)
     {
         if (await store.AskAsync(new Get(CollectionMending.Wanted) { Tier = tier }).ConfigureAwait(false)

@@ -14,8 +14,12 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Nodes;
 
-/// <summary>What is known of the nodes' disks: looks at this node's own, and keeps what the others say of theirs. Replicas and other nodes hear of it.</summary>
-/// <param name="logDirectory">Of the segmented log; null: the journal is another.</param>
+/// <summary>
+/// Measures this node's disk, and keeps the disk reports of the other nodes. It sends this node's report to its peers,
+/// and all reports to the local replicas.
+/// </summary>
+/// <param name="logDirectory">The directory of the segmented log, or null if the node uses another kind of
+/// journal.</param>
 internal sealed class DiskMonitor(
     string path,
     string? logDirectory,
@@ -27,14 +31,16 @@ internal sealed class DiskMonitor(
     NodeCondition condition,
     ILoggingAdapter log)
 {
-    // Without a write for this long a slow disk may be quick again, and its node is tried with a leadership.
+    // A write latency is forgotten after this long without writes. A slow disk may have recovered, so its node gets
+    // another chance to lead.
     private static readonly TimeSpan WriteTimeKept = TimeSpan.FromSeconds(30);
 
     private readonly DiskWatch _watch = new(settings.Node.Value, path, settings.DiskFreeBytesMin);
     private ImmutableDictionary<NodeName, int> _ranks = ImmutableDictionary<NodeName, int>.Empty;
     private bool _isStopping;
 
-    public NodeDisks Known { get; private set; } = new(ImmutableDictionary<NodeName, DiskReport>.Empty.Add(settings.Node, DiskReport.Fine));
+    public NodeDisks Known { get; private set; } =
+        new(ImmutableDictionary<NodeName, DiskReport>.Empty.Add(settings.Node, DiskReport.Fine));
 
     public DiskReport Own => Known.Reports[settings.Node];
 
@@ -42,17 +48,19 @@ internal sealed class DiskMonitor(
     public IReadOnlySet<NodeName> Stopping =>
         Known.Reports.Where(report => report.Value.IsStopping).Select(report => report.Key).ToHashSet();
 
-    /// <summary>The bytes of this node's disk at the last look; null if they are unknown.</summary>
+    /// <summary>
+    /// The free and total bytes of this node's disk at the last measurement, or null if they are unknown.
+    /// </summary>
     public (long Free, long Total)? Space { get; private set; }
 
-    /// <summary>This node is about to stop, and says so with how its disk is.</summary>
+    /// <summary>Announces in this node's disk report that the node is about to stop.</summary>
     public void StandDown()
     {
         _isStopping = true;
         Look();
     }
 
-    /// <summary>Called on each tick of the node.</summary>
+    /// <summary>Measures the disk and distributes the result. The node actor calls it on the disk timer.</summary>
     public void Look()
     {
         Space = MeasureSpace();
@@ -74,7 +82,7 @@ internal sealed class DiskMonitor(
             }
         }
 
-        // Said again with each look: the log may have been opened anew since the last one.
+        // This is repeated on each measurement, because the log may have been reopened since the last one.
         if (logDirectory is not null && (_watch.SavesSpace || Known.SavesSpace))
         {
             OpenLogs.Of(logDirectory)?.SaveSpace(_watch.SavesSpace);
@@ -97,7 +105,8 @@ internal sealed class DiskMonitor(
         }
     }
 
-    /// <param name="disk">Null: the node cannot be heard.</param>
+    /// <summary>Stores a node's disk report, and tells the replicas if anything has changed.</summary>
+    /// <param name="disk">The report, or null if the node is unreachable.</param>
     public void Hear(NodeName node, DiskReport? disk)
     {
         var before = Known.Reports;

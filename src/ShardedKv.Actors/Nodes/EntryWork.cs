@@ -7,10 +7,13 @@ using ShardedKv.Storage;
 
 namespace ShardedKv.Actors.Nodes;
 
-/// <summary>Does what a <see cref="ClusterEntry"/> decides: keeps the cluster's record, tells other nodes of it, and tells the operator what is wrong.</summary>
+/// <summary>
+/// Performs the effects of a <see cref="ClusterEntry"/>: it saves the bootstrap record, sends it to other nodes, and
+/// logs problems for the operator.
+/// </summary>
 internal sealed class EntryWork(DataDirectory directory, PeerTable peers, ILoggingAdapter log)
 {
-    /// <returns>False if a passing shortage has kept the record from being saved.</returns>
+    /// <returns>False if a temporary shortage of resources kept the record from being saved.</returns>
     public bool TrySave(BootstrapRecord record)
     {
         try
@@ -31,7 +34,8 @@ internal sealed class EntryWork(DataDirectory directory, PeerTable peers, ILoggi
         switch (effect)
         {
             case SendBootstrap send:
-                peers.Tell(send.To, new PeerMessage(send.To, PeerMessageKind.Bootstrap, BootstrapCodec.Encode(send.Record)));
+                peers.Tell(
+                    send.To, new PeerMessage(send.To, PeerMessageKind.Bootstrap, BootstrapCodec.Encode(send.Record)));
                 break;
             case Bootstrapped { Record: var record }:
                 log.Info(

@@ -6,13 +6,20 @@ using ShardedKv.Engine.Bootstrap;
 
 namespace ShardedKv.Actors.Nodes;
 
-/// <summary>Keeps an emptied first bootstrap node from founding a second cluster. On that node it times the listening.
-/// On the others it calls that node after it has left the cluster, when no link calls it any more. If it has
-/// founded one and its original disk comes back, it objects to the calls of that cluster.</summary>
-/// <param name="isListed">The settings list the bootstrap nodes. With discovery, an empty node asks by itself.</param>
+/// <summary>Keeps a first bootstrap node whose disk was wiped from creating a second cluster.</summary>
+/// <remarks>
+/// On that node, it times the wait for hellos from an existing cluster. On the other nodes, it keeps sending hellos to
+/// that node after it has left the cluster, when no link connects to it any more. If the node did create a second
+/// cluster and then gets its original disk back, it answers that cluster's hellos with an objection. Only the node
+/// actor calls this class.
+/// </remarks>
+/// <param name="isListed">True if the settings list the bootstrap nodes. With discovery, an empty node searches for an
+/// existing cluster by itself.</param>
 internal sealed class FoundingWork(NodeSpec spec, NodeParts node, ITimerScheduler timers, bool isListed)
 {
-    /// <summary>A caller may need this many times as long to say who it is, for example after a TLS handshake.
+    /// <summary>
+    /// The wait is this many times as long once any peer has connected, because the peer may need time to send its
+    /// hello, for example after a TLS handshake.
     /// </summary>
     private const int CallerFactor = 3;
 
@@ -24,15 +31,19 @@ internal sealed class FoundingWork(NodeSpec spec, NodeParts node, ITimerSchedule
     private readonly long _timeAtZero = spec.Clock.Wall - spec.Clock.Now.Milliseconds;
     private long? _begunAt;
 
-    // Its result is the time from which the next call may be made.
+    // The current or last call. Its result is the earliest time for the next call.
     private Task<long> _call = Task.FromResult(0L);
 
-    /// <summary>Milliseconds since 1970. It ignores later changes of the clock, which would make a cluster that this
-    /// process has founded look old.</summary>
+    /// <summary>
+    /// The time in milliseconds since 1970. It ignores changes of the system clock after the start, which could make a
+    /// cluster that this process has created look old.
+    /// </summary>
     public long TimeOfDay => _timeAtZero + Now;
 
-    /// <summary>This node's cluster is more than a leftover without a majority. A drained node has no replica
-    /// that could tell, so a peer that runs is enough for it.</summary>
+    /// <summary>
+    /// True if this node's cluster works, and is not just a leftover without a majority. A drained node has no replica
+    /// that could know a leader, so a reachable member is enough for it.
+    /// </summary>
     public bool IsClusterWorking => !node.Core.Entry.IsHalted && (node.Replicas.Replicas.KnowsLeader
         || (node.Core.Entry.Drained is not null && node.Meta is { } meta
             && node.Peers.There.Any(meta.Nodes.ContainsKey)));
@@ -66,7 +77,7 @@ internal sealed class FoundingWork(NodeSpec spec, NodeParts node, ITimerSchedule
         }
     }
 
-    /// <summary>Somebody says hello who may be of a cluster that this node does not belong to.</summary>
+    /// <summary>Handles a hello from a node that may belong to a different cluster than this one.</summary>
     public void Hear(PeerWire.Hello hello)
     {
         if (hello.AsCall() is not { } call)

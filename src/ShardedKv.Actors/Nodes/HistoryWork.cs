@@ -9,14 +9,19 @@ using ShardedKv.Storage.Directories;
 
 namespace ShardedKv.Actors.Nodes;
 
-/// <summary>To a node, from an operator. Answered with <see cref="HistoryKept"/>.</summary>
+/// <summary>
+/// Tells a node the operator's choice of the history to keep. The node answers with <see cref="HistoryKept"/>.
+/// </summary>
 internal sealed record KeepHistory(string Name) : INoSerializationVerificationNeeded;
 
-/// <param name="Refusal">Null if it is done.</param>
+/// <summary>Answers <see cref="KeepHistory"/>.</summary>
+/// <param name="Refusal">Why the choice was refused, or null if it took effect.</param>
 internal sealed record HistoryKept(string? Refusal, bool IsStopped) : INoSerializationVerificationNeeded;
 
-/// <summary>Gives a node's <see cref="KnownHistories"/> its inputs, saves what it knows, and shows it to the links.
-/// Its only caller is the node actor.</summary>
+/// <summary>
+/// Drives a node's <see cref="KnownHistories"/>, saves its state to disk, and publishes it to the links. The node actor
+/// makes all calls, but periodic saves run on a disk thread.
+/// </summary>
 internal sealed class HistoryWork(NodeSpec spec, NodeParts node, ActorSystem system, ILoggingAdapter log)
 {
     /// <summary>The time of the last write is saved this often while it changes, and when the node stops.</summary>
@@ -29,7 +34,7 @@ internal sealed class HistoryWork(NodeSpec spec, NodeParts node, ActorSystem sys
     private long? _savedWriteAt;
     private bool _isClosed;
 
-    /// <summary>From any thread.</summary>
+    /// <summary>The last published view. Any thread may read it after the first <see cref="Tick"/>.</summary>
     public HistoryView View => _view!;
 
     private KnownHistories Known => node.Core.Entry.Histories;
@@ -59,7 +64,8 @@ internal sealed class HistoryWork(NodeSpec spec, NodeParts node, ActorSystem sys
         var view = _view = Known.View;
         var other = Known.Choice is { IsStopped: true } choice ? choice.Other.History.Cluster : (Guid?)null;
 
-        // An earlier release stops if a node of its cluster says this. So a node that a recovery has given up must not.
+        // A node of an earlier release stops if a node of its cluster sends YieldedTo. So a node that stopped because a
+        // recovery of the same cluster gave it up must not send it.
         var yieldedTo = other is { } id && id != view.Own?.History.Cluster ? new ClusterId(id) : (ClusterId?)null;
         if (node.Self.YieldedTo != yieldedTo)
         {
@@ -104,15 +110,20 @@ internal sealed class HistoryWork(NodeSpec spec, NodeParts node, ActorSystem sys
     /// <summary>Whether a hello comes from a node with which this one must have no link.</summary>
     public bool Refuses(PeerWire.Hello hello) => hello.ContactWith(View) == Contact.None;
 
-    /// <summary>Tells a refused node of this history, so that both sides know of each other. Null if it could not read
-    /// that, or is answering itself.</summary>
+    /// <summary>
+    /// Returns the hello that tells a refused node of this node's history, so that both sides know of each other. Null
+    /// if that node could not read it, or if its hello is itself an answer.
+    /// </summary>
     public PeerWire.Hello? AnswerTo(PeerWire.Hello hello) =>
         hello.History is { IsAnswer: false } && (hello.Callee ?? node.Self.Node) == node.Self.Node
         && View.ReportTo(hello.Identity.Node) is { } own
             ? new(node.Self, 0, 0) { Callee = hello.Identity.Node, History = own with { IsAnswer = true } }
             : null;
 
-    /// <summary>Nothing is written once this has returned, so another process may take the data directory.</summary>
+    /// <summary>
+    /// Saves the time of the last write if it has changed. Nothing is written after this returns, so another process
+    /// may then take the data directory.
+    /// </summary>
     public void Close()
     {
         Known.Tick(node.Founding.TimeOfDay, hasMajority: false, spec.Meter.WrittenAt);
@@ -136,7 +147,9 @@ internal sealed class HistoryWork(NodeSpec spec, NodeParts node, ActorSystem sys
         }
     }
 
-    /// <summary>Any thread. It saves the newest view, so that a late call cannot bring an older choice back.</summary>
+    /// <summary>
+    /// Saves the newest view, so that a delayed call cannot bring back an older choice. Any thread may call it.
+    /// </summary>
     private bool Save()
     {
         try

@@ -5,7 +5,9 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Nodes;
 
-/// <summary>Tells health checks, the log and a stand-alone node's host what <see cref="Liveness"/> decides.</summary>
+/// <summary>
+/// Passes the decisions of <see cref="Liveness"/> to health checks, the log and the host of a stand-alone node.
+/// </summary>
 internal sealed class LivenessWatch(LivenessSettings settings, NodeCondition condition, ILoggingAdapter log)
 {
     private MonotonicTime? _failsSince;

@@ -17,7 +17,14 @@ using ShardedKv.Engine.Recoveries;
 
 namespace ShardedKv.Actors.Nodes;
 
-/// <summary>Parent of everything that this node runs: links, region and replicas. It hands each message to the part of the node that it is for.</summary>
+/// <summary>
+/// Runs a node. It is the parent of the node's links and replicas, and dispatches each message to the component of
+/// <see cref="NodeParts"/> that handles it.
+/// </summary>
+/// <remarks>
+/// It runs on a dedicated thread. It is never restarted: an exception stops the node, unless a shortage of resources
+/// interrupted a message that changes nothing.
+/// </remarks>
 #pragma warning disable CA1001 // What an actor holds is disposed of in PostStop.
 internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
 #pragma warning restore CA1001
@@ -38,7 +45,8 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
 
     private NodeCore<IActorRef, IActorRef> Core => _node.Core;
 
-    // What has a core with state is stopped and looked at, never restarted over the same journal: the two would disagree about what was sent and promised.
+    // A failed child is stopped and reported, never restarted in place. Its new state and its journal could otherwise
+    // disagree about what it had sent and promised.
     protected override SupervisorStrategy SupervisorStrategy() =>
         new ReportingStrategy((child, failure) => Self.Tell(new ChildFailed(child, failure)));
 
@@ -57,7 +65,8 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
 
     protected override void PostStop() => _node.Dispose();
 
-    // Restarted by its guardian it would go on over a closed data directory and without replicas: there for all others, and of no use.
+    // Exceptions are caught here to prevent a restart by the guardian. A restarted actor would have a closed data
+    // directory and no replicas, so it would look alive to its peers and be useless.
     protected override bool AroundReceive(Receive receive, object message)
     {
         try

@@ -4,7 +4,9 @@ using ShardedKv.Engine.Histories;
 
 namespace ShardedKv.Actors.Nodes;
 
-/// <summary>What the node actor has found out, for code that must not wait for that actor. Any thread.</summary>
+/// <summary>
+/// Shares the node's health findings with code that must not wait for the node actor. Any thread may use it.
+/// </summary>
 internal sealed class NodeCondition
 {
     private readonly TaskCompletionSource<string> _gaveUp = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -18,7 +20,7 @@ internal sealed class NodeCondition
 
     public PortWarnings Ports { get; } = new();
 
-    /// <summary>Why only a restart of the process can help; null: nothing calls for one.</summary>
+    /// <summary>Why the process needs a restart, or null if it does not.</summary>
     public string? RestartReason
     {
         get => _restartReason;
@@ -40,16 +42,20 @@ internal sealed class NodeCondition
 
     public IReadOnlyList<Status.HealthFinding> CollectionFindings { get; set; } = [];
 
-    /// <summary>What the application does with Akka.NET that is unsafe beside the store.</summary>
+    /// <summary>
+    /// Returns findings about uses of Akka.NET by the application that are unsafe together with the store.
+    /// </summary>
     public Func<IReadOnlyList<Status.HealthFinding>> CallFindings { get; set; } = () => [];
 
     /// <summary>Takes the last restore point of a single temporary node, and returns whether that has worked.</summary>
     public Func<Task<bool>> TakeLastPoint { get; set; } = () => Task.FromResult(false);
 
-    /// <summary>Says how to enter a restored cluster that has no users; null for any other cluster.</summary>
+    /// <summary>Explains how to log in to a restored cluster that has no users. Null for any other cluster.</summary>
     public string? LoginWarning { get; set; }
 
-    /// <summary>The other history that this node has met while it serves; null if there is none.</summary>
+    /// <summary>
+    /// Describes another history that this node has encountered while it keeps serving. Null if there is none.
+    /// </summary>
     public string? HistoryWarning
     {
         get => _historyWarning;
@@ -59,10 +65,12 @@ internal sealed class NodeCondition
     /// <inheritdoc cref="KnownHistories.Choice"/>
     public HistoryChoice? HistoryChoice { get; set; }
 
-    /// <summary>Those of the links and of HTTPS.</summary>
+    /// <summary>The TLS certificates of the links and of HTTPS.</summary>
     public CertificatesInUse Certificates { get; } = new();
 
-    /// <summary>A group with a replica here refuses writes, because no majority of its nodes has room on disk.
+    /// <summary>
+    /// True if a group with a replica on this node refuses writes, because no majority of its nodes has free disk
+    /// space.
     /// </summary>
     public bool RefusesWrites
     {
@@ -70,7 +78,10 @@ internal sealed class NodeCondition
         set => _refusesWrites = value;
     }
 
-    /// <summary>As of the node's last tick.</summary>
+    /// <summary>
+    /// True if this node led the meta group at its last tick. It is false on a stopping node, unless that is a
+    /// temporary node with the group's only vote.
+    /// </summary>
     public bool LeadsMetaGroup
     {
         get => _leadsMetaGroup;

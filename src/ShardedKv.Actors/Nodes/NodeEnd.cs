@@ -2,8 +2,11 @@ using Akka.Actor;
 
 namespace ShardedKv.Actors.Nodes;
 
-/// <summary>Why a node has ended, in words. The node actor writes it before it ends, others read it afterwards.</summary>
-/// <param name="shutdown">Of the node's actor system; it knows why that system stops.</param>
+/// <summary>
+/// Records why a node has stopped. The node actor sets the reason before it stops, and other threads read it
+/// afterwards.
+/// </summary>
+/// <param name="shutdown">The shutdown of the node's actor system, which knows why that system stops.</param>
 internal sealed class NodeEnd(CoordinatedShutdown? shutdown = null)
 {
     private string? _reason;

@@ -7,15 +7,16 @@ using ShardedKv.Storage;
 
 namespace ShardedKv.Actors.Nodes;
 
-/// <summary>What this node says of itself.</summary>
+/// <summary>Builds the identity that a node or client node sends in its hellos.</summary>
 internal static class NodeIdentity
 {
-    /// <summary>The identity of a client, which no node connects with.</summary>
+    /// <summary>Builds the identity of a client node, which accepts no connections.</summary>
     public static PeerIdentity OfClient(ShardedKvSettings settings, ActorSystem system, ILinkTransport links) =>
         new(settings.Node, new IncarnationId(Guid.NewGuid()), null, AddressOf(system, links), "") { IsClient = true };
 
-    /// <param name="links">Null: it has none.</param>
-    public static PeerIdentity Of(ShardedKvSettings settings, DataDirectory directory, ActorSystem system, ILinkTransport? links) =>
+    /// <param name="links">The transport of the node's links, or null if it has none.</param>
+    public static PeerIdentity Of(
+        ShardedKvSettings settings, DataDirectory directory, ActorSystem system, ILinkTransport? links) =>
         new(settings.Node, directory.Incarnation, directory.Cluster, AddressOf(system, links), settings.HttpAddress)
         {
             Zone = settings.Zone,

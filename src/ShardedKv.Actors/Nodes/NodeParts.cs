@@ -22,11 +22,22 @@ using ShardedKv.Storage.Directories;
 
 namespace ShardedKv.Actors.Nodes;
 
-/// <summary>The shell around a node's <see cref="Core"/>: it creates the node's parts, and gives them and the core
-/// their inputs. Its only caller is the node actor.</summary>
+/// <summary>
+/// Creates and connects the components of a node, and passes each event that concerns several of them to each in the
+/// right order. <see cref="Core"/> makes the decisions, and the other components do the I/O.
+/// </summary>
+/// <remarks>
+/// <para>The class is not thread-safe. <see cref="NodeActor"/> creates it, and calls <see cref="Begin"/> once. It then
+/// calls <see cref="LookAround"/> once a second, and the other methods as messages arrive. To stop, it calls
+/// <see cref="TryClose"/> until that returns true, waits for the replicas to terminate, and calls
+/// <see cref="Dispose"/>, which releases the data directory last.</para>
+/// <para>The inputs of <see cref="Core"/> that return effects are lazy, so each result must be passed to
+/// <see cref="Run"/>. Several components keep a reference to this object and reach each other through it. Their
+/// constructors may use only the properties that are already set.</para>
+/// </remarks>
 internal sealed class NodeParts : IDisposable
 {
-    // Of other nodes, that are there: one that takes longer has nothing to offer to a client.
+    // How long a health check waits for the reports of reachable nodes. A slower node is of no use to a client.
     private static readonly TimeSpan StatusWait = TimeSpan.FromSeconds(1);
 
     private readonly NodeSpec _spec;
@@ -78,7 +89,7 @@ internal sealed class NodeParts : IDisposable
         Stop = new NodeStop(Replicas, timers, Peers.Network);
     }
 
-    /// <summary>What this node says of itself when it meets another.</summary>
+    /// <summary>The identity that this node sends in its hellos.</summary>
     public PeerIdentity Self { get; set; }
 
     public PeerTable Peers { get; }
@@ -101,15 +112,18 @@ internal sealed class NodeParts : IDisposable
 
     public Standby Standby { get; }
 
-    /// <summary>The node speaks with other nodes.</summary>
+    /// <summary>True while the node takes part in the cluster and accepts new peers.</summary>
     public bool IsOpen => !Core.IsClosed && Core.Entry.IsOver is null;
 
     private bool IsStaying => IsOpen && !Replicas.Disks.Own.IsStopping;
 
-    /// <summary>The state of g0 that this node follows.</summary>
+    /// <summary>The newest state of the meta group that the node has applied. Null until the first one.</summary>
     public MetaState? Meta => Core.Meta;
 
-    /// <summary>Goes on with what the data directory says, and lets other nodes in.</summary>
+    /// <summary>
+    /// Starts the node from the contents of its data directory, connects to the bootstrap nodes, and begins to accept
+    /// connections.
+    /// </summary>
     /// <param name="node">The node actor.</param>
     public void Begin(IActorRef node)
     {
@@ -130,7 +144,8 @@ internal sealed class NodeParts : IDisposable
         Founding.Look();
     }
 
-    /// <summary>Carries out the effects of an input of <see cref="Core"/>, which does nothing without this call.
+    /// <summary>
+    /// Performs the effects of an input of <see cref="Core"/>. The input does nothing until it is passed here.
     /// </summary>
     public void Run(IEnumerable<NodeEffect> effects)
     {
@@ -140,6 +155,7 @@ internal sealed class NodeParts : IDisposable
         }
     }
 
+    /// <summary>Handles a hello that a link has received from another node.</summary>
     public void See(PeerSeen seen)
     {
         Greet(seen.Peer, seen.Detour);
@@ -157,7 +173,7 @@ internal sealed class NodeParts : IDisposable
         Stop.Look();
     }
 
-    /// <summary>Somebody without a link here has said hello through Akka.Remote.</summary>
+    /// <summary>Handles a hello that arrived through Akka.Remote from a peer to which this node has no link.</summary>
     public void Answer(PeerWire.Hello stranger, IActorRef sender)
     {
         Founding.Hear(stranger);
@@ -174,7 +190,7 @@ internal sealed class NodeParts : IDisposable
         }
     }
 
-    /// <summary>Somebody has connected to the port of the links.</summary>
+    /// <summary>Handles the hello on an incoming connection to the port of the links.</summary>
     public void Answer(ConnectionSpeaks speaks)
     {
         Founding.Hear(speaks.Hello);
@@ -186,7 +202,7 @@ internal sealed class NodeParts : IDisposable
         }
         else if (Histories.AnswerTo(speaks.Hello) is { } answer)
         {
-            // The connection ends by itself, because no link lets it in.
+            // The connection closes by itself, because no link takes it over.
             speaks.Connection.Say(answer);
         }
         else
@@ -197,6 +213,7 @@ internal sealed class NodeParts : IDisposable
 
     public void SeeClient(PeerIdentity client) => Greet(client, detour: null);
 
+    /// <summary>Tells all components that a peer is no longer reachable.</summary>
     public void Lose(NodeName node)
     {
         _pace.Changed(_spec.Clock.Now);
@@ -208,10 +225,11 @@ internal sealed class NodeParts : IDisposable
         Stop.Look();
     }
 
-    /// <summary>Called on each tick of the node.</summary>
+    /// <summary>Runs the node's periodic work. The node actor calls it once a second.</summary>
     public void LookAround()
     {
-        // A single temporary node has nobody to leave the work to, and takes a last restore point while it stops.
+        // A stopping node leaves the leader's work to its successor. A single temporary node has none, and takes a last
+        // restore point while it stops.
         _spec.Condition.LeadsMetaGroup = Replicas.Replicas.Find(MetaState.MetaGroup) is { Leads: true } leader
             && (IsStaying || (_spec.Settings.IsTemporary && leader.Members?.Voters.Length == 1));
         Histories.Tick();
@@ -256,7 +274,10 @@ internal sealed class NodeParts : IDisposable
         Stop.Look();
     }
 
-    /// <summary>A link is made anew with the next tick. A replica's end follows with Terminated.</summary>
+    /// <summary>
+    /// Handles an exception in a child actor. A failed link is closed, and a later tick creates a new one. For a
+    /// replica, the cause is recorded here and handled when its <c>Terminated</c> message arrives.
+    /// </summary>
     public void Take(ChildFailed failed)
     {
         if (Connections.Failed(failed.Child) is not { } peer)
@@ -276,7 +297,7 @@ internal sealed class NodeParts : IDisposable
         Lose(peer);
     }
 
-    /// <summary>For a region that has begun again.</summary>
+    /// <summary>Sends the links, the replicas and the routing state again to a region that has restarted.</summary>
     public void TellRegionAll()
     {
         _spec.Region.Tell(new PeerLinks(Peers.Links, Peers.Network));
@@ -284,6 +305,9 @@ internal sealed class NodeParts : IDisposable
         Run(Core.RegionRestarted());
     }
 
+    /// <summary>
+    /// Answers a health check, after collecting the other nodes' reports if this node cannot judge alone.
+    /// </summary>
     public void AnswerHealth(HealthQuery query, IActorRef asker)
     {
         var (health, own) = (Core.Health(query.IgnoresRedundancy), Replicas.Replicas);
@@ -309,8 +333,9 @@ internal sealed class NodeParts : IDisposable
         && Meta is { Configurations.IsEmpty: false, Origin.IsRestoring: false } meta
         && meta.Placements.Values.All(group => group.Replicas.All(replica => replica.Node == self));
 
-    /// <summary>Stops the node for good, and logs what it leaves undone.</summary>
-    /// <returns>False if it has to stay for the sake of its replicas.</returns>
+    /// <summary>Stops the node for good if it may stop now, and logs what it leaves undone.</summary>
+    /// <returns>False if the node must keep running, because its replicas are being replaced or it is taking a last
+    /// restore point. The caller tries again later.</returns>
     public bool TryClose()
     {
         var verdict = IsOpen ? Core.Departure() : null;
@@ -321,7 +346,7 @@ internal sealed class NodeParts : IDisposable
 
         if (verdict?.Problem is not null && _lastPoint is null && CanTakeLastPoint())
         {
-            // A write that another node's client made after the point would be lost.
+            // Peers are shut out first, because a write that they forwarded after the restore point would be lost.
             Replicas.CloseToPeers();
             _lastPoint = Task.Run(_spec.Condition.TakeLastPoint);
         }

@@ -5,7 +5,9 @@ using ShardedKv.Engine.Nodes;
 
 namespace ShardedKv.Actors.Nodes;
 
-/// <summary>Writes a node's own part of the cluster's status. The uptime counts from its creation.</summary>
+/// <summary>
+/// Builds a node's own part of the cluster's status. The reported uptime counts from the creation of this object.
+/// </summary>
 internal sealed class NodeReporter(NodeSpec spec)
 {
     private readonly long _startedAt = Stopwatch.GetTimestamp();

@@ -10,13 +10,15 @@ using ShardedKv.Storage;
 
 namespace ShardedKv.Actors.Nodes;
 
-/// <summary>What a node is started with.</summary>
-/// <param name="Directory">Disposed of when the node ends.</param>
-/// <param name="Meter">Disposed of when the node ends.</param>
-/// <param name="End">Written when the node ends.</param>
-/// <param name="Door">Where other nodes connect; null: nowhere.</param>
-/// <param name="Placement">Written by the node, read by the application.</param>
-/// <param name="Condition">Written by the node, read by health checks and by the cleaning of large values.</param>
+/// <summary>Holds the settings and shared objects with which a node is started.</summary>
+/// <param name="Directory">The data directory, which the node disposes of when it stops.</param>
+/// <param name="Meter">The node's metrics, which it disposes of when it stops.</param>
+/// <param name="End">Receives the reason when the node stops.</param>
+/// <param name="Door">The listener for other nodes' connections, or null if the node has no links.</param>
+/// <param name="Placement">The placement that the node publishes to the application.</param>
+/// <param name="Condition">The findings that the node publishes to health checks and to the cleaning of large
+/// values.</param>
 internal sealed record NodeSpec(
-    ShardedKvSettings Settings, DataDirectory Directory, NodeClock Clock, IActorRef Region, SharedFence Fence, NodeMeter Meter, NodeEnd End, LinkDoor? Door, SharedPlacement Placement,
+    ShardedKvSettings Settings, DataDirectory Directory, NodeClock Clock, IActorRef Region, SharedFence Fence,
+    NodeMeter Meter, NodeEnd End, LinkDoor? Door, SharedPlacement Placement,
     NodeCondition Condition, NodeCalls Calls, RegionPartitions Regions, ClientLoads Clients);

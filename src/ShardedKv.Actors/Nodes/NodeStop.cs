@@ -4,11 +4,13 @@ using ShardedKv.Engine.Network;
 
 namespace ShardedKv.Actors.Nodes;
 
-/// <summary>The first step of a node's stop: others come to lead its groups while it still serves. An application puts
-/// its own steps between this one and the closing of the replicas.</summary>
+/// <summary>
+/// Runs the first step of a node's shutdown, in which the node transfers its leaderships while it still serves. An
+/// application's own shutdown steps run between this one and the closing of the replicas.
+/// </summary>
 internal sealed class NodeStop(ReplicaHost replicas, ITimerScheduler timers, SharedLinkMap network)
 {
-    // A transfer takes three until the new leader is known, and there has to be time for a second one.
+    // A transfer takes three round trips until the new leader is known, and there must be time for a second attempt.
     private const int HandOverRoundTrips = 10;
 
     // A transfer takes some tens of milliseconds; one that is lost is tried again after an election timeout.
@@ -16,7 +18,10 @@ internal sealed class NodeStop(ReplicaHost replicas, ITimerScheduler timers, Sha
 
     private readonly List<IActorRef> _waiting = [];
 
-    /// <summary>Has other nodes lead, from now on. The answer comes once they do, as far as they can.</summary>
+    /// <summary>
+    /// Marks the node as stopping, so that its replicas transfer their leaderships. The asker gets its answer when no
+    /// more transfers are expected, or after a timeout.
+    /// </summary>
     public void HandOver(IActorRef asker)
     {
         replicas.Disks.StandDown();
@@ -26,7 +31,9 @@ internal sealed class NodeStop(ReplicaHost replicas, ITimerScheduler timers, Sha
         Look();
     }
 
-    /// <summary>A replica has reported: its leadership may have moved.</summary>
+    /// <summary>
+    /// Answers the askers if the transfers are done. Call it when a replica reports or a peer changes.
+    /// </summary>
     public void Look()
     {
         if (_waiting.Count > 0 && !replicas.IsHandingOver)
@@ -35,7 +42,7 @@ internal sealed class NodeStop(ReplicaHost replicas, ITimerScheduler timers, Sha
         }
     }
 
-    /// <summary>Ends the waiting, whether or not all leaderships have moved.</summary>
+    /// <summary>Answers the askers now, whether or not all leaderships have moved.</summary>
     public void Answer()
     {
         timers.Cancel(HandOverIsOver.Instance);
@@ -44,7 +51,7 @@ internal sealed class NodeStop(ReplicaHost replicas, ITimerScheduler timers, Sha
     }
 }
 
-/// <summary>The node actor to itself: the time to hand over has run out.</summary>
+/// <summary>The timer message that tells the node actor that the time for leadership transfers has run out.</summary>
 internal sealed record HandOverIsOver
 {
     public static readonly HandOverIsOver Instance = new();

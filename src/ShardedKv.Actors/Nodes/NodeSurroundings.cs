@@ -6,7 +6,7 @@ using ShardedKv.Engine.Routing;
 
 namespace ShardedKv.Actors.Nodes;
 
-/// <summary>What the core of a node reads from the node's other parts.</summary>
+/// <summary>Gives a node's core read access to the node's other components.</summary>
 internal sealed class NodeSurroundings(NodeSpec spec, NodeParts node) : INodeSurroundings
 {
     public ClusterView View => new(

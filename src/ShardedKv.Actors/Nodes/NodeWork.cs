@@ -13,7 +13,9 @@ using ShardedKv.Engine.Nodes;
 
 namespace ShardedKv.Actors.Nodes;
 
-/// <summary>Carries out the effects of a node's core, with the node's parts.</summary>
+/// <summary>
+/// Performs each <see cref="NodeEffect"/> by calling the component of the node that is responsible for it.
+/// </summary>
 internal sealed class NodeWork(
     NodeSpec spec,
     NodeParts node,
@@ -23,7 +25,7 @@ internal sealed class NodeWork(
     IdlePace pace,
     ILoggingAdapter log)
 {
-    // While somebody waits for an operation, or a plan for its copies.
+    // The time between controller steps while something is in progress, such as an operation or a shard copy.
     private static readonly TimeSpan SoonInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly EntryWork _entry = new(spec.Directory, node.Peers, log);
@@ -72,7 +74,7 @@ internal sealed class NodeWork(
                 leaders.Tell(node.Replicas.Replicas.Leaders);
                 break;
             case NodeEffect.DirectSoon:
-                // A timer that runs is left alone: put off by each new asker it would never be due.
+                // A running timer is not restarted. If each new request postponed it, it might never fire.
                 if (!timers.IsTimerActive(NodeDue.Direct))
                 {
                     timers.StartSingleTimer(NodeDue.Direct, NodeDue.Direct, SoonInterval);
@@ -123,7 +125,7 @@ internal sealed class NodeWork(
         }
     }
 
-    /// <summary>Some effects of the entry change what this node is to its peers.</summary>
+    /// <summary>Updates the links after an effect that changes this node's identity or membership.</summary>
     private void TellPeers(BootstrapEffect effect)
     {
         switch (effect)

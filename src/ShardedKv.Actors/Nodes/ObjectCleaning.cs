@@ -7,12 +7,12 @@ using ShardedKv.Engine.Nodes;
 
 namespace ShardedKv.Actors.Nodes;
 
-/// <summary>Has one node of the cluster at a time delete what large values have left, now and then.</summary>
+/// <summary>Periodically deletes the unused parts of large values. A lock lets only one node clean at a time.</summary>
 internal sealed class ObjectCleaning(IKvStore store, NodeCondition condition, NodeClock clock, ILoggingAdapter log)
 {
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(1);
 
-    /// <param name="ended">The node's end.</param>
+    /// <param name="ended">Completes when the node has stopped, which ends the loop.</param>
     public async Task RunAsync(Task ended)
     {
         var schedule = new CleaningSchedule(clock.Now);
@@ -36,7 +36,7 @@ internal sealed class ObjectCleaning(IKvStore store, NodeCondition condition, No
 
     private async Task CleanAsync(CleaningPace pace)
     {
-        // Where there are no objects, no group is woken by this.
+        // This eventual scan wakes no idle group, so a cluster without large values stays idle.
         var any = new Scan(ObjectKeys.Records) { Content = ScanContent.Keys, Limit = 1, Tier = ReadTier.Eventual };
         if (await store.AskAsync(any).ConfigureAwait(false) is not Scanned { Rows.IsEmpty: false }
             || await store.TryLockAsync(ObjectKeys.CleaningLock).ConfigureAwait(false) is not { } held)

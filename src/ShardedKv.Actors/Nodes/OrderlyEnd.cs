@@ -5,17 +5,22 @@ using ShardedKv.Actors.Settings;
 
 namespace ShardedKv.Actors.Nodes;
 
-/// <summary>What CoordinatedShutdown does for a node or a client of the store: two steps, and requests are served until the second.</summary>
+/// <summary>
+/// Registers the two shutdown steps of a node or client node with Akka.NET's CoordinatedShutdown. The store serves
+/// requests until the second step.
+/// </summary>
 internal static class OrderlyEnd
 {
-    /// <param name="first">Before the application's services and sharded entities end.</param>
-    /// <param name="last">After them.</param>
-    public static void Register(ActorSystem system, IActorRef region, (string Name, Func<Task> Run) first, (string Name, Func<Task> Run) last)
+    /// <param name="first">The step that runs before the application's services and sharded entities stop.</param>
+    /// <param name="last">The step that runs after they have stopped.</param>
+    public static void Register(
+        ActorSystem system, IActorRef region, (string Name, Func<Task> Run) first, (string Name, Func<Task> Run) last)
     {
         var shutdown = CoordinatedShutdown.Get(system);
         shutdown.AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, first.Name, () =>
         {
-            // Entities here have most of a shutdown left to write in, and run elsewhere already.
+            // The region must know at once that this member was downed. Its entities may already run elsewhere, and the
+            // local ones could otherwise keep writing for most of the shutdown.
             if (shutdown.ShutdownReason is CoordinatedShutdown.ClusterDowningReason)
             {
                 region.Tell(NodeDowned.Instance);

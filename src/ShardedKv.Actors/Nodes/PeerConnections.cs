@@ -17,16 +17,24 @@ using ShardedKv.Engine.Nodes;
 
 namespace ShardedKv.Actors.Nodes;
 
-/// <summary>Makes the links to other nodes: to those that settings and g0 name, and to a node that asks to join.</summary>
-/// <param name="context">The node actor's: links are its children.</param>
-/// <param name="links">Null: the nodes speak through Akka.Remote.</param>
+/// <summary>
+/// Creates and closes a node's links: to the nodes in the settings and in the meta group's state, to nodes that ask to
+/// join, and to clients.
+/// </summary>
+/// <remarks>
+/// Only the actor that owns <paramref name="context"/> calls this class. A link to a peer is not created again until
+/// the previous link's actor has terminated, and no link is created after <see cref="Leave"/>.
+/// </remarks>
+/// <param name="context">The context of the owning actor, whose children the links are.</param>
+/// <param name="links">The transport of the links, or null if the nodes communicate through Akka.Remote.</param>
 internal sealed class PeerConnections(
-    IActorContext context, ShardedKvSettings settings, NodeClock clock, IActorRef region, PeerTable peers, ILinkTransport? links, ILoggingAdapter log)
+    IActorContext context, ShardedKvSettings settings, NodeClock clock, IActorRef region, PeerTable peers,
+    ILinkTransport? links, ILoggingAdapter log)
 {
-    // Their names are taken until their actors have ended.
+    // The links that are stopping. Their actor names cannot be reused until they have terminated.
     private readonly Dictionary<IActorRef, NodeName> _ending = [];
 
-    // The last unusable address of each node, so that it is named once.
+    // The last unusable address of each node, so that it is logged only once.
     private readonly Dictionary<NodeName, string> _unusable = [];
 
     private readonly SparseLog _strangers = new(log);
@@ -44,10 +52,13 @@ internal sealed class PeerConnections(
     /// <inheritdoc cref="PeerLinkOptions.History"/>
     public Func<HistoryView>? History { get; init; }
 
-    /// <param name="address">Of the node's actor system.</param>
+    /// <summary>Creates the link to a peer, unless its old link is still stopping or its address is unusable.</summary>
+    /// <param name="address">The <c>host:port</c> of the peer's actor system.</param>
     /// <param name="linkAddress">As in <see cref="NodeRecord.LinkAddress"/>.</param>
-    /// <param name="isClient">It takes no links.</param>
-    public void Connect(PeerIdentity self, NodeName node, string address, HostedReplicas hosted, string linkAddress = "", bool isClient = false)
+    /// <param name="isClient">True if the peer is a client node, which accepts no connections.</param>
+    public void Connect(
+        PeerIdentity self, NodeName node, string address, HostedReplicas hosted, string linkAddress = "",
+        bool isClient = false)
     {
         if (_isOver || _ending.ContainsValue(node) || Remote(node, address) is not { } remote)
         {
@@ -55,7 +66,8 @@ internal sealed class PeerConnections(
         }
 
         var options = new PeerLinkOptions(
-            self, node, PathAt(remote), (ulong)Random.Shared.NextInt64(1, long.MaxValue), region, settings.Peer, () => clock.Now.Milliseconds)
+            self, node, PathAt(remote), (ulong)Random.Shared.NextInt64(1, long.MaxValue), region, settings.Peer,
+            () => clock.Now.Milliseconds)
         {
             Links = links,
             LinkAddress = isClient || linkAddress.Length > 0 ? linkAddress : links?.AddressOf(address) ?? "",
@@ -68,14 +80,18 @@ internal sealed class PeerConnections(
             History = History,
             Reconnect = Reconnecting(remote),
         };
-        var link = context.ActorOf(Props.Create(() => new PeerLink(options)).OnRequestThreads(), PeerLink.NameFor(node));
+        var link = context.ActorOf(
+            Props.Create(() => new PeerLink(options)).OnRequestThreads(), PeerLink.NameFor(node));
         peers.Add(node, link, address, isClient);
         region.Tell(new PeerLinks(peers.Links, peers.Network));
         link.Tell(hosted);
     }
 
-    /// <summary>Links to the nodes that g0 knows, each held to the incarnation that it knows, and ends those that are <see cref="PeerRules.Over"/>. With each new state, and now and
-    /// then.</summary>
+    /// <summary>
+    /// Reconciles the links with a state of the meta group. It links to every member, tells each link which incarnation
+    /// to expect, and closes the links that <see cref="PeerRules.Over"/> selects. Call it with each new state, and
+    /// periodically.
+    /// </summary>
     public void Follow(MetaState meta, PeerIdentity self, HostedReplicas hosted, bool isDrained)
     {
         var voting = meta.VotingNodes.Count;
@@ -104,6 +120,9 @@ internal sealed class PeerConnections(
         }
     }
 
+    /// <summary>
+    /// Tells the search whether peers are missing, or redirects a link to the address at which its peer was found.
+    /// </summary>
     public void Take(SearchMessage message, PeerIdentity self)
     {
         var present = peers.Heard
@@ -162,10 +181,13 @@ internal sealed class PeerConnections(
         return null;
     }
 
-    /// <summary>Passes over an actor that is no link.</summary>
+    /// <summary>Call when a child actor has terminated. An actor that is not a link is ignored.</summary>
     public void Ended(IActorRef actor) => _ending.Remove(actor);
 
-    /// <summary>A node asks to join, or a client that knows nothing but this address.</summary>
+    /// <summary>
+    /// Handles a hello from a node that asks to join, or from a client that knows only this node's address. A client
+    /// gets a hello in reply once this node has a cluster.
+    /// </summary>
     public void Answer(PeerWire.Hello stranger, PeerIdentity self, HostedReplicas hosted)
     {
         Introduce(stranger.Identity, self, hosted);
@@ -175,7 +197,7 @@ internal sealed class PeerConnections(
         }
     }
 
-    /// <summary>Somebody has said who it is. Who is of another cluster, or says nothing usable of itself, is passed over.</summary>
+    /// <summary>Links to a peer that has sent a hello, unless <see cref="PeerRules.Concerns"/> rules it out.</summary>
     public void Introduce(PeerIdentity stranger, PeerIdentity self, HostedReplicas hosted)
     {
         if (PeerRules.Concerns(self.Cluster, self.IsClient, stranger.Cluster))
@@ -184,7 +206,10 @@ internal sealed class PeerConnections(
         }
     }
 
-    /// <summary>Links to a node or client, unless it is known already or says nothing usable of itself.</summary>
+    /// <summary>
+    /// Links to a node or client, unless it has a link already, its name or address is invalid, or the limit of peers
+    /// is reached.
+    /// </summary>
     public void Meet(PeerIdentity stranger, PeerIdentity self, HostedReplicas hosted)
     {
         if (peers.Contains(stranger.Node))
@@ -212,8 +237,8 @@ internal sealed class PeerConnections(
         Connect(self, node.Name, node.Address, hosted, stranger.LinkAddress, stranger.IsClient);
     }
 
-    /// <summary>A connection that another node made: its link takes it.</summary>
-    /// <param name="isOpen">False: this node speaks with nobody new.</param>
+    /// <summary>Passes an incoming connection to its peer's link, or closes it if there is no such link.</summary>
+    /// <param name="isOpen">False if this node creates no links for new peers.</param>
     public void Greet(ConnectionSpeaks speaks, PeerIdentity self, HostedReplicas hosted, bool isOpen)
     {
         if (isOpen)
@@ -221,7 +246,7 @@ internal sealed class PeerConnections(
             Introduce(speaks.Hello.Identity, self, hosted);
         }
 
-        // A call without a link (FoundingWork) has said all that it has to say.
+        // A hello with link ID 0 is a one-off call from FoundingWork, and nothing follows it on the connection.
         if (!_isOver && speaks.Hello.Link != 0 && peers.LinkTo(speaks.Hello.Identity.Node) is { } link)
         {
             link.Tell(speaks);
@@ -232,7 +257,7 @@ internal sealed class PeerConnections(
         }
     }
 
-    /// <summary>A connection has ended that no link had taken.</summary>
+    /// <summary>Logs why a connection was closed before any link took it over.</summary>
     public void Take(ConnectionOver over)
     {
         if (over.Reason is { } reason)
@@ -241,7 +266,7 @@ internal sealed class PeerConnections(
         }
     }
 
-    /// <summary>Ends all links, after everything that they were told has gone, and makes no other.</summary>
+    /// <summary>Closes all links after they have handled their queued messages, and prevents new links.</summary>
     public void Leave()
     {
         _isOver = true;
@@ -268,21 +293,28 @@ internal sealed class PeerConnections(
 
     private static string PathAt(Address node) => $"{node}/system/{NodeActor.ActorName}";
 
-    /// <summary>All nodes speak the same protocol: akka.tcp, akka.ssl.tcp, or what adapters of the transport make of it.</summary>
-    /// <returns>Null when remoting cannot speak to such an address. It comes from another node, and must not end this one.</returns>
+    /// <summary>
+    /// Builds a peer's Akka.Remote address. All nodes use the same protocol as this one: akka.tcp, akka.ssl.tcp, or a
+    /// variant with transport adapters.
+    /// </summary>
+    /// <returns>Null if Akka.Remote cannot use the address. The address comes from another node, so it must not crash
+    /// this one.</returns>
     private Address? Remote(NodeName node, string address)
     {
         try
         {
             var colon = address.LastIndexOf(':');
             var provider = ((ExtendedActorSystem)context.System).Provider;
-            var remote = new Address(provider.DefaultAddress.Protocol, context.System.Name, address[..colon], int.Parse(address.AsSpan(colon + 1)));
+            var remote = new Address(
+                provider.DefaultAddress.Protocol, context.System.Name, address[..colon],
+                int.Parse(address.AsSpan(colon + 1)));
             provider.RootGuardianAt(remote);
             return ActorPath.TryParse(PathAt(remote), out _)
                 ? remote
                 : throw new FormatException("this is not a valid host and port");
         }
-        catch (Exception refused) when (refused is ArgumentException or FormatException or OverflowException or RemoteTransportException)
+        catch (Exception refused)
+            when (refused is ArgumentException or FormatException or OverflowException or RemoteTransportException)
         {
             if (!_unusable.TryGetValue(node, out var known) || known != address)
             {

@@ -7,7 +7,7 @@ using ShardedKv.Core.Formats;
 
 namespace ShardedKv.Actors.Nodes;
 
-/// <summary>Hands another node's message to the part of this node that it is for.</summary>
+/// <summary>Dispatches a message from another node to the component of this node that handles it.</summary>
 internal static class PeerMail
 {
     public static void Read(PeerMessage peerMessage, NodeParts node, NodeSpec spec, ILoggingAdapter log)

@@ -5,9 +5,11 @@ using ShardedKv.Actors.Settings;
 namespace ShardedKv.Actors.Nodes;
 
 /// <summary>Loads at a node's start the libraries that .NET would load at their first use.</summary>
-/// <remarks>Loading needs a file descriptor, and the runtime remembers a failed load or type initializer until the
-/// process ends. Code that first runs during a shortage, such as the handling of that shortage, would stay broken.
-/// Rejected: to load everything that is referenced in turn, since each assembly keeps two descriptors.</remarks>
+/// <remarks>
+/// Loading needs a file descriptor, and the runtime remembers a failed load or type initializer until the process ends.
+/// Code that first runs during a shortage, such as the handling of that shortage, would stay broken. Indirect
+/// references are not loaded, because each assembly keeps two descriptors open.
+/// </remarks>
 internal static class Preloading
 {
     private static readonly string[] WithTheirReferences =
@@ -37,7 +39,7 @@ internal static class Preloading
         _ = SHA256.HashData([]);
     }
 
-    /// <returns>Null: the application is published without it, and so never uses it.</returns>
+    /// <returns>Null if the application was published without the assembly, and so never uses it.</returns>
     private static Assembly? Load(AssemblyName name)
     {
         try

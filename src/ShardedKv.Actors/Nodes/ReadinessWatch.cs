@@ -9,9 +9,11 @@ using ShardedKv.Engine.Nodes;
 
 namespace ShardedKv.Actors.Nodes;
 
-/// <summary>Follows the health of a node or client node until it is first ready, and passes what it waits for to the
-/// log and to callers. A new kind of wait therefore only has to appear in the health answer. Thread-safe.</summary>
-/// <param name="node">Answers <see cref="HealthQuery"/>.</param>
+/// <summary>
+/// Polls the health of a node or client node until it is first ready, and passes what it waits for to the log and to
+/// callers. A new kind of wait therefore only has to appear in the health answer. The class is thread-safe.
+/// </summary>
+/// <param name="node">The actor that answers <see cref="HealthQuery"/>.</param>
 /// <param name="ended">Completes with the reason when that actor has ended.</param>
 internal sealed class ReadinessWatch(IActorRef node, Task<string> ended, NodeGate gate) : IReportsReadiness
 {
@@ -24,7 +26,7 @@ internal sealed class ReadinessWatch(IActorRef node, Task<string> ended, NodeGat
 
     public bool IsRestoring => gate.Start.IsRestoring && IsStarting;
 
-    /// <summary>Why the node will not serve requests; null if it may.</summary>
+    /// <summary>Why the node will never serve requests, or null if it still may.</summary>
     private string? FinalReason => ended.IsCompletedSuccessfully ? ended.Result : gate.Death ?? gate.Closed;
 
     /// <exception cref="AskTimeoutException">The node's actor did not answer.</exception>

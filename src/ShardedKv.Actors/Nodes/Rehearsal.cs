@@ -11,14 +11,18 @@ using ShardedKv.Engine.Replicas;
 
 namespace ShardedKv.Actors.Nodes;
 
-/// <summary>Has this process go once through what it will have to do when another node stops and its groups come here, so that .NET has compiled it by then. See
-/// <see cref="LeaderRehearsal"/>.</summary>
-/// <remarks>While the node starts, so that it is over when the next one of a rolling restart stops.</remarks>
+/// <summary>
+/// Warms up the JIT compiler by running once through the code that this node needs when it takes over as a leader. See
+/// <see cref="LeaderRehearsal"/>.
+/// </summary>
+/// <remarks>
+/// The warm-up runs while the node starts, so that it is finished before a rolling restart stops the next node.
+/// </remarks>
 internal sealed class Rehearsal(ShardedKvSettings settings, ILoggingAdapter log)
 {
     private bool _hasBegun;
 
-    /// <summary>Begins it, beside all else, when the cluster has a configuration; once.</summary>
+    /// <summary>Starts the warm-up on a background thread, once, as soon as the cluster has a configuration.</summary>
     public void Look(MetaState cluster)
     {
         if (!_hasBegun && !cluster.Configurations.IsEmpty)
@@ -30,7 +34,7 @@ internal sealed class Rehearsal(ShardedKvSettings settings, ILoggingAdapter log)
             }
             catch (OutOfMemoryException)
             {
-                // No thread can be started now. The node does not need the rehearsal to work.
+                // No thread can be started now. The node works without the warm-up, and the next state retries it.
                 _hasBegun = false;
             }
         }
@@ -41,14 +45,17 @@ internal sealed class Rehearsal(ShardedKvSettings settings, ILoggingAdapter log)
         try
         {
             LeaderRehearsal.Run(new Caller(null, default), cluster, settings.Raft, ReplicaSpec.OptionsOf(settings));
-            ControllerRehearsal.Run(settings.Node, cluster, new BootstrapRecord(cluster.Cluster, []), ClusterWork.DirectorSettingsOf(settings));
+            ControllerRehearsal.Run(
+                settings.Node, cluster, new BootstrapRecord(cluster.Cluster, []),
+                ClusterWork.DirectorSettingsOf(settings));
 
-            // What a socket does first of all when its other end has gone: it reads the debugging symbols of every program file on the stack.
+            // A socket captures a stack trace when its peer disconnects. The first capture is slow, because it reads
+            // the debugging symbols of every assembly on the stack.
             ExceptionDispatchInfo.SetCurrentStackTrace(new IOException());
         }
         catch (Exception failure)
         {
-            // The node does not need it to work.
+            // The node works without the warm-up.
             log.Warning(
                 "The warm-up of the leader code failed, so this node's first takeover as leader will be slower: {0}",
                 failure);

@@ -22,8 +22,11 @@ using ShardedKv.Storage.Snapshots;
 
 namespace ShardedKv.Actors.Nodes;
 
-/// <summary>Does what a <see cref="NodeReplicas{TActor}"/> decides: starts and stops the actors of replicas, which are the node actor's children, and keeps on disk which there
-/// are.</summary>
+/// <summary>
+/// Performs the effects of <see cref="NodeReplicas{TActor}"/>: it starts and stops the replicas' actors, which are
+/// children of the node actor, and records on disk which replicas exist. It also runs the node's scrubs, state
+/// comparisons and liveness check. Only the node actor calls it.
+/// </summary>
 internal sealed class ReplicaHost : IDisposable
 {
     private readonly IActorContext _context;
@@ -43,15 +46,18 @@ internal sealed class ReplicaHost : IDisposable
     private bool _isClosedToPeers;
 
     public ReplicaHost(
-        IActorContext context, ShardedKvSettings settings, DataDirectory directory, NodeClock clock, IActorRef region, PeerTable peers, ITimerScheduler timers, ILoggingAdapter log,
+        IActorContext context, ShardedKvSettings settings, DataDirectory directory, NodeClock clock,
+        IActorRef region, PeerTable peers, ITimerScheduler timers, ILoggingAdapter log,
         NodeMeter meter, NodeCondition condition, StandbyRecord? saved = null)
     {
-        (_context, _settings, _clock, _region, _peers, _timers, _log, _meter) = (context, settings, clock, region, peers, timers, log, meter);
+        (_context, _settings, _clock, _region, _peers, _timers, _log, _meter) =
+            (context, settings, clock, region, peers, timers, log, meter);
         _records = new ReplicaRecords(directory, settings.Journal, log);
         _states = new ComparisonWork(peers, log, Withdraw);
         _scrubs = new ScrubRounds(settings.Scrub, clock);
         _node = new NodeReplicas<IActorRef>(
-            settings.Node, directory.Incarnation, _records, UnsyncedJournal.IsMarked(directory.Path), hasServer: settings.Journal == JournalKind.PostgreSql);
+            settings.Node, directory.Incarnation, _records, UnsyncedJournal.IsMarked(directory.Path),
+            hasServer: settings.Journal == JournalKind.PostgreSql);
         var room = Room = new DiskRoom(settings.Node.Value, settings.DiskFreeBytesMin, settings.DiskFreePercentMin);
         var engines = new StoreEngines(settings.Engine, directory, room, log);
         _starter = new ReplicaStarter(context, settings, _records, clock, region, peers, meter, room, engines, saved);
@@ -61,7 +67,7 @@ internal sealed class ReplicaHost : IDisposable
         Disks = new DiskMonitor(directory.Path, logDirectory, settings, clock, Replicas, peers, meter, condition, log);
     }
 
-    /// <summary>For the node's core.</summary>
+    /// <summary>The state machine whose effects this class performs. The node's core also gives it inputs.</summary>
     public NodeReplicas<IActorRef> Hosting => _node;
 
     public LocalReplicas<IActorRef> Replicas => _node.Replicas;
@@ -72,24 +78,30 @@ internal sealed class ReplicaHost : IDisposable
 
     public Liveness Liveness => _liveness.Rules;
 
-    /// <summary>Other nodes are about to lead groups of this one.</summary>
+    /// <summary>True while the leadership of any local replica is still expected to move to another node.</summary>
     public bool IsHandingOver => Replicas.All.Any(replica => replica.IsHandingOver(Disks.Known.Reports));
 
     public HostedReplicas Hosted() => new(Replicas.All
         .Where(replica => replica.Actor is not null)
-        .ToImmutableSortedDictionary(replica => replica.Group, replica => new HostedReplicaRef(replica.Replica, replica.Actor!) { IsStarting = replica.Report is null }))
+        .ToImmutableSortedDictionary(
+            replica => replica.Group,
+            replica => new HostedReplicaRef(replica.Replica, replica.Actor!) { IsStarting = replica.Report is null }))
     {
         AreClosedToPeers = _isClosedToPeers,
     };
 
-    /// <summary>From now on, other nodes and client nodes are told that their replicas are not here.</summary>
+    /// <summary>
+    /// Makes the links tell other nodes and client nodes, from now on, that this node hosts no replicas.
+    /// </summary>
     public void CloseToPeers()
     {
         _isClosedToPeers = true;
         TellHosted();
     }
 
-    /// <summary>Call before the replicas follow this state, so that those which it starts begin with it.</summary>
+    /// <summary>
+    /// Call before <see cref="Hosting"/> applies this state, so that the replicas that it starts begin with this state.
+    /// </summary>
     public void Prepare(MetaState meta) => _starter.Follow(meta);
 
     public void TellAll(MetaState meta)
@@ -101,7 +113,9 @@ internal sealed class ReplicaHost : IDisposable
         }
     }
 
-    /// <summary>Groups that sleep would not notice it by themselves.</summary>
+    /// <summary>
+    /// Tells the replicas that a peer is unreachable. Idle groups would not notice that by themselves.
+    /// </summary>
     public void Lose(NodeName node)
     {
         Disks.Hear(node, null);
@@ -113,7 +127,7 @@ internal sealed class ReplicaHost : IDisposable
 
     public void Take(ReplicaStopped stopped) => _node.Stopped(stopped);
 
-    /// <summary>Passes over an actor that is no replica.</summary>
+    /// <summary>Records why a replica's actor has failed. An actor that is not a replica is ignored.</summary>
     public void Take(ChildFailed failed)
     {
         if (Replicas.All.FirstOrDefault(replica => failed.Child.Equals(replica.Actor)) is { } replica)
@@ -122,7 +136,7 @@ internal sealed class ReplicaHost : IDisposable
         }
     }
 
-    /// <summary>Starts a replica again that is down.</summary>
+    /// <summary>Restarts a replica whose restart delay has passed.</summary>
     public void Take(RestartDue due)
     {
         _node.RestartDue(due.Group);
@@ -169,7 +183,7 @@ internal sealed class ReplicaHost : IDisposable
         _liveness.Look(_clock.Now);
     }
 
-    /// <returns>False: the message is none for replicas.</returns>
+    /// <returns>False if the message is not for the replicas.</returns>
     public bool Read(PeerMessage peerMessage)
     {
         switch (peerMessage.Kind)
@@ -185,7 +199,7 @@ internal sealed class ReplicaHost : IDisposable
         }
     }
 
-    /// <summary>Passes over an actor that is no replica.</summary>
+    /// <summary>Call when a child actor has terminated. An actor that is not a replica is ignored.</summary>
     public void Ended(IActorRef actor)
     {
         if (_node.Ended(actor) is { } group)
@@ -219,7 +233,8 @@ internal sealed class ReplicaHost : IDisposable
 
                 break;
             case HostingEffect.Begin begin:
-                _node.Begun(begin.Group, _starter.Start(Replicas.Find(begin.Group)!, begin.CampaignsFirst, Disks.Known));
+                _node.Begun(
+                    begin.Group, _starter.Start(Replicas.Find(begin.Group)!, begin.CampaignsFirst, Disks.Known));
                 break;
             case HostingEffect.BeginLater later:
                 if (later.Reason is { } reason)
@@ -232,7 +247,9 @@ internal sealed class ReplicaHost : IDisposable
                 _timers.StartSingleTimer($"restart-{later.Group}", new RestartDue(later.Group), later.Pause);
                 break;
             case HostingEffect.StayDown down:
-                _log.Error("Group {0}: {1} stays down: {2}. What to do: {3}", down.Group, down.Replica, down.Reason, down.Remedy);
+                _log.Error(
+                    "Group {0}: {1} stays down: {2}. What to do: {3}",
+                    down.Group, down.Replica, down.Reason, down.Remedy);
                 break;
             case HostingEffect.MarkUnsynced:
                 _records.MarkUnsynced();
@@ -270,7 +287,10 @@ internal sealed class ReplicaHost : IDisposable
         CarryOut();
     }
 
-    /// <summary>After an input that concerns only the replicas. The node's core gives them the other inputs.</summary>
+    /// <summary>
+    /// Performs the queued effects after an input that this class gave to <see cref="Hosting"/>. The effects of other
+    /// inputs arrive through the node's core.
+    /// </summary>
     private void CarryOut()
     {
         while (_node.TryNextEffect(out var effect))

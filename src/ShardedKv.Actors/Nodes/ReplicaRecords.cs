@@ -7,8 +7,11 @@ using ShardedKv.Storage;
 
 namespace ShardedKv.Actors.Nodes;
 
-/// <summary>What the data directory has of this node's replicas. The operator hears of what the disk refuses.</summary>
-internal sealed class ReplicaRecords(DataDirectory directory, JournalKind journal, ILoggingAdapter log) : IReplicaRecords
+/// <summary>
+/// Reads and writes the data directory's records of this node's replicas, and logs the writes that fail.
+/// </summary>
+internal sealed class ReplicaRecords(DataDirectory directory, JournalKind journal, ILoggingAdapter log)
+    : IReplicaRecords
 {
     public IReadOnlyList<HostedReplica> Replicas => directory.ReplicaRecords;
 
@@ -20,7 +23,7 @@ internal sealed class ReplicaRecords(DataDirectory directory, JournalKind journa
 
     public string PathOf(HostedReplica hosted) => directory.StorePath(hosted.Group, hosted.Replica);
 
-    /// <exception cref="DataDirectoryException">The disk has refused what may not wait.</exception>
+    /// <exception cref="DataDirectoryException">The write failed, and may not be retried later.</exception>
     public bool TryAdd(HostingEffect.Record record)
     {
         try
@@ -83,7 +86,10 @@ internal sealed class ReplicaRecords(DataDirectory directory, JournalKind journa
         }
     }
 
-    /// <summary>A sync of the node's journal has failed. Tried at each end: on the disk that has just failed, it may fail as well. The segmented log keeps a mark of its own.</summary>
+    /// <summary>
+    /// Records that an fsync of the node's journal has failed. It is called for each replica that stops for this
+    /// reason, because this write may fail too. The segmented log keeps its own mark.
+    /// </summary>
     public void MarkUnsynced()
     {
         try

@@ -16,12 +16,17 @@ using ShardedKv.Storage.Snapshots;
 
 namespace ShardedKv.Actors.Nodes;
 
-/// <summary>Starts the actors of replicas, or what fetches a store for one, with all that they need.</summary>
+/// <summary>
+/// Starts a replica's actor with its dependencies, or the actor that fetches a new store if the replica's store is
+/// withdrawn.
+/// </summary>
 internal sealed class ReplicaStarter(
     IActorContext context, ShardedKvSettings settings, ReplicaRecords records, NodeClock clock, IActorRef region,
     PeerTable peers, NodeMeter meter, DiskRoom room, StoreEngines engines, StandbyRecord? saved)
 {
-    /// <summary>Of the node's few disk threads the others are left to keys.</summary>
+    /// <summary>
+    /// Limits concurrent scans, so that the rest of the node's few disk threads stay free for requests on single keys.
+    /// </summary>
     private const int ScansAtOnce = 2;
 
     private readonly Action<Action> _onDisk = DiskThreads.Of(context.System);
@@ -82,7 +87,9 @@ internal sealed class ReplicaStarter(
         }
 
         var leader = replica.LastLeader;
-        var props = replica.Withdrawn is null ? Props.Create(() => new ReplicaActor(spec)).OnRequestThreads() : Props.Create(() => new StoreRefetcher(spec, leader)).OnDiskThreads();
+        var props = replica.Withdrawn is null
+            ? Props.Create(() => new ReplicaActor(spec)).OnRequestThreads()
+            : Props.Create(() => new StoreRefetcher(spec, leader)).OnDiskThreads();
         var actor = context.ActorOf(props, $"{group}-{id}-{replica.Lives}");
         context.Watch(actor);
         if (_meta is not null)
@@ -94,6 +101,6 @@ internal sealed class ReplicaStarter(
         return actor;
     }
 
-    // From the stores' threads.
+    // The stores call this from their own threads.
     private bool MayUpgradeStores() => Volatile.Read(ref _meta) is { MayUpgradeStores: true };
 }

@@ -6,22 +6,23 @@ using ShardedKv.Engine.Histories;
 
 namespace ShardedKv.Actors.Nodes;
 
-/// <summary>From the search for missing peers to the actor of a node or client. Closed.</summary>
+/// <summary>A message from the search for missing peers to the actor of a node or client node.</summary>
 internal abstract record SearchMessage : IDeadLetterSuppression
 {
     private SearchMessage()
     {
     }
 
-    /// <summary>Answered with a <see cref="Presence"/>.</summary>
+    /// <summary>Asks whether any peer is missing. The actor answers with a <see cref="Presence"/>.</summary>
     public sealed record WhoIsMissing : SearchMessage;
 
-    /// <summary>A node has spoken from this address.</summary>
+    /// <summary>Reports that a node has answered from this address.</summary>
     /// <param name="Listed">All addresses that discovery returned last.</param>
     public sealed record Found(NodeName Node, string Address, IReadOnlyList<string> Listed) : SearchMessage;
 }
 
-/// <param name="Addresses">Of this actor system and of the peers that are not missing.</param>
+/// <summary>Tells the search for missing peers which peers a node is connected to.</summary>
+/// <param name="Addresses">The addresses of this actor system and of the peers that are not missing.</param>
 internal sealed record Presence(bool IsPeerMissing, IReadOnlyList<string> Addresses) : IDeadLetterSuppression
 {
     /// <summary>The peers that are not missing, without their incarnations.</summary>
@@ -36,5 +37,5 @@ internal sealed record Presence(bool IsPeerMissing, IReadOnlyList<string> Addres
     public HistoryReport? History { get; init; }
 }
 
-/// <summary>To a node or client: nodes that belong to a cluster, or are about to.</summary>
+/// <summary>Tells a node or client node about nodes that belong to a cluster, or are about to.</summary>
 internal sealed record NodesFound(ImmutableArray<FirstNode> Nodes) : IDeadLetterSuppression;

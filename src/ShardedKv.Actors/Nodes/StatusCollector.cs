@@ -13,8 +13,8 @@ using ShardedKv.Raft;
 namespace ShardedKv.Actors.Nodes;
 
 /// <summary>
-/// Answers for the cluster's status: asks all nodes whose link is up for their reports and merges what comes in time. Whoever asks while a
-/// round runs shares it.
+/// Collects the cluster's status. It asks all connected nodes for their reports, and merges those that arrive in time.
+/// A request that arrives during a round shares that round's result. Only the node actor calls it.
 /// </summary>
 internal sealed class StatusCollector(NodeName self, PeerTable peers, ITimerScheduler timers, ILoggingAdapter log)
 {
@@ -27,7 +27,7 @@ internal sealed class StatusCollector(NodeName self, PeerTable peers, ITimerSche
 
     public ReadOnlyLags Lags { get; } = new();
 
-    /// <summary>Call on each tick, so that a status can tell lasting faults from passing ones.</summary>
+    /// <summary>Call on each tick, so that a status can tell lasting faults from transient ones.</summary>
     public void Look(MetaState? meta, LocalReplicas<IActorRef> replicas, MonotonicTime now)
     {
         if (meta is { Configurations: [.., var newest] })
@@ -56,8 +56,8 @@ internal sealed class StatusCollector(NodeName self, PeerTable peers, ITimerSche
         AnswerWhenComplete(picture);
     }
 
-    /// <summary>An answer that comes after its round is in time for no round.</summary>
-    /// <returns>What it says; null when it cannot be read.</returns>
+    /// <summary>Adds a node's report to the current round, if one is running.</summary>
+    /// <returns>The report, even if no round is running, or null if it cannot be decoded.</returns>
     public NodeReport? Take(PeerMessage peerMessage, Func<Picture> picture)
     {
         NodeReport? report = null;
@@ -93,7 +93,8 @@ internal sealed class StatusCollector(NodeName self, PeerTable peers, ITimerSche
         _round = null;
         timers.Cancel(nameof(Due));
         var status = StatusMerge.Of(
-            self, picture.Cluster, picture.Meta, [(self, picture.Address, picture.HttpAddress), .. peers.Addresses()], round.Reports);
+            self, picture.Cluster, picture.Meta, [(self, picture.Address, picture.HttpAddress), .. peers.Addresses()],
+            round.Reports);
         status = _frozen.Mark(status) with
         {
             LinkWarnings = Network.Warnings is [_, ..] warnings ? warnings : null,
@@ -125,7 +126,7 @@ internal sealed class StatusCollector(NodeName self, PeerTable peers, ITimerSche
         }
     }
 
-    /// <summary>To the node actor: the round has waited long enough.</summary>
+    /// <summary>The timer message that tells the node actor that the round has timed out.</summary>
     public sealed class Due
     {
         public static readonly Due Instance = new();

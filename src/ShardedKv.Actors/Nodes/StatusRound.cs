@@ -5,7 +5,9 @@ using ShardedKv.Core.Configurations;
 
 namespace ShardedKv.Actors.Nodes;
 
-/// <summary>One question to all nodes for their reports; whoever asks meanwhile shares it.</summary>
+/// <summary>
+/// Tracks one request to all connected nodes for their reports, and the callers that wait for the result.
+/// </summary>
 internal sealed class StatusRound(IEnumerable<NodeName> asked, TimeSpan wait)
 {
     private readonly HashSet<NodeName> _missing = [.. asked];
@@ -21,7 +23,9 @@ internal sealed class StatusRound(IEnumerable<NodeName> asked, TimeSpan wait)
 
     public TimeSpan TimeLeft => wait - Stopwatch.GetElapsedTime(_begunAt);
 
-    /// <summary>Only read-only nodes are missing, and the round's end has been brought forward.</summary>
+    /// <summary>
+    /// True once only read-only nodes are missing, and the shorter timeout for them has been applied.
+    /// </summary>
     public bool IsShortened { get; set; }
 
     public void Add(NodeName node, NodeReport report)
@@ -30,6 +34,6 @@ internal sealed class StatusRound(IEnumerable<NodeName> asked, TimeSpan wait)
         _missing.Remove(node);
     }
 
-    /// <summary>A node that is away answers nothing; waiting for it would slow every status page.</summary>
+    /// <summary>Stops waiting for an unreachable node, which would otherwise slow down every status page.</summary>
     public void Lost(NodeName node) => _missing.Remove(node);
 }

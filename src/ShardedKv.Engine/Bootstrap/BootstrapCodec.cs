@@ -6,7 +6,10 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Bootstrap;
 
-/// <summary>BootstrapMessage of bootstrap.proto: on disk and between nodes.</summary>
+/// <summary>
+/// Encodes a <see cref="BootstrapRecord"/> as the <c>BootstrapMessage</c> of bootstrap.proto, which is its format on
+/// disk and between nodes.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class BootstrapCodec
 {
@@ -26,7 +29,7 @@ public static class BootstrapCodec
         return message.ToByteArray();
     }
 
-    /// <exception cref="CoreFormatException">Not a bootstrap record, or of a newer format.</exception>
+    /// <exception cref="CoreFormatException">The bytes are not a bootstrap record, or have a newer format.</exception>
     public static BootstrapRecord Decode(ReadOnlyMemory<byte> bytes)
     {
         var message = Messages.Parse(BootstrapMessage.Parser, bytes);

@@ -2,7 +2,10 @@ using ShardedKv.Core.Configurations;
 
 namespace ShardedKv.Core.Bootstrap;
 
-/// <summary>What the shell carries out, in order. Closed.</summary>
+/// <summary>
+/// An action that the bootstrap logic asks its caller to perform. The caller performs the actions in order. Only this
+/// assembly can add cases.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record BootstrapEffect
 {
@@ -11,36 +14,53 @@ public abstract record BootstrapEffect
     }
 }
 
-/// <summary>Make the record durable, then tell Persisted.</summary>
+/// <summary>Asks the caller to write the record durably, and then to call <c>Persisted</c>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PersistBootstrap(BootstrapRecord Record) : BootstrapEffect;
 
-/// <summary>May get lost: it goes again when the peer is seen again.</summary>
+/// <summary>
+/// Asks the caller to send the record to a peer. The message may be lost, because it is sent again after the peer's
+/// next hello.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SendBootstrap(NodeName To, BootstrapRecord Record) : BootstrapEffect;
 
-/// <summary>The cluster that this node would make, or wait for, is there: it was made with this node, whose data directory was lost, or without it. The cluster takes it in
-/// as a new node (<see cref="Joiner"/>). Once.</summary>
-/// <param name="Member">Who says so.</param>
+/// <summary>
+/// Reports that the cluster which this node would create already exists. Either it was created without this node, or
+/// this node has since lost its data directory. The node joins as a new node (see <see cref="Joiner"/>). This is
+/// reported once.
+/// </summary>
+/// <param name="Member">The node that reported the cluster.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClusterIsThere(NodeName Member, ClusterId Cluster) : BootstrapEffect;
 
-/// <summary>Something is wrong that no waiting mends; tell the operator. Once for each node that it is about, until its reason changes.</summary>
+/// <summary>
+/// Reports a problem that waiting cannot fix, for the operator. It is reported once for each node that it concerns, and
+/// again only if the reason changes.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RefuseBootstrap(string Reason) : BootstrapEffect;
 
-/// <summary>The record is durable here: the node starts its replica of g0. Once.</summary>
+/// <summary>
+/// Reports, once, that the bootstrap record is durable on this node. If the record lists the node, it now starts its
+/// replica of the meta group.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Bootstrapped(BootstrapRecord Record) : BootstrapEffect;
 
-/// <summary>Another node is not taken for the member that it says it is; tell the operator. This node goes on.</summary>
+/// <summary>
+/// Warns the operator that a peer is not accepted as the member that it claims to be. This node keeps running.
+/// </summary>
 internal sealed record DistrustPeer(string Reason) : BootstrapEffect;
 
-/// <summary>The replicas here are another process's: nothing that they say may be heard, and nobody may be told what they hold. Once.</summary>
+/// <summary>
+/// Reports, once, that another process runs with a copy of this data directory. This node's replicas must stop sending
+/// messages and serving data.
+/// </summary>
 internal sealed record NodeIsCopied(string Reason) : BootstrapEffect;
 
-/// <summary>This program knows too little to take part. Once.</summary>
+/// <summary>Reports, once, that this version does not support the cluster's feature level.</summary>
 internal sealed record ProgramIsOutdated(string Reason) : BootstrapEffect;
 
-/// <summary>The cluster has let this node go. Once.</summary>
+/// <summary>Reports, once, that this node has been drained and is no longer a member of the cluster.</summary>
 internal sealed record NodeIsDrained(string Reason) : BootstrapEffect;

@@ -4,18 +4,26 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Bootstrap;
 
-/// <summary>What makes a node one of a cluster's first: the cluster's id and the first voters of g0, in the order in which the
-/// settings name them. Written once by the first of them, the same at all.</summary>
+/// <summary>
+/// Records which cluster a node belongs to: the cluster's ID, and the first voters of the meta group in the order of
+/// the settings.
+/// </summary>
+/// <remarks>
+/// The first bootstrap node creates the record once, and all bootstrap nodes store the same one. A node that joins
+/// later stores a record of its own, which <see cref="Joiner"/> builds.
+/// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BootstrapRecord(ClusterId Cluster, ImmutableArray<BootstrapMember> Members)
 {
-    /// <summary>One of the members has asked for a restore, so the cluster serves nothing before that.</summary>
+    /// <summary>
+    /// True if a bootstrap node has asked for a restore, so the cluster serves nothing until that is done.
+    /// </summary>
     internal bool RestoresOnStart { get; init; }
 
     /// <returns>Null when the node is not a member.</returns>
     public BootstrapMember? Find(NodeName node) => Members.FirstOrDefault(member => member.Name == node);
 
-    /// <summary>The first voters of g0.</summary>
+    /// <summary>Returns the initial membership of the meta group.</summary>
     public Membership Voters() => Membership.Of(Members.Select(member => member.Replica));
 
     public bool Equals(BootstrapRecord? other) =>

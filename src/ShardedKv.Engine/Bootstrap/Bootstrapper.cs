@@ -5,9 +5,16 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Bootstrap;
 
-/// <summary>Brings a node into the cluster that its settings name. Only the first named node makes a cluster, and only
-/// when all named nodes are reachable and fresh; the others take the record it sends. One caller; drain the effects after each
-/// input.</summary>
+/// <summary>
+/// Creates a new cluster from the bootstrap nodes that the settings list. Each of those nodes runs one instance.
+/// </summary>
+/// <remarks>
+/// <para>Only the first listed node creates the cluster, and only when all listed nodes are reachable and belong to no
+/// cluster. It saves the <see cref="BootstrapRecord"/> before it sends it, and the other nodes save the record that
+/// they receive. Once set, <see cref="Record"/> never changes.</para>
+/// <para>The class does no I/O and is not thread-safe. After the constructor and after each input, call
+/// <see cref="TryNextEffect"/> until it returns false, and perform the effects in order.</para>
+/// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Bootstrapper
 {
@@ -22,16 +29,18 @@ public sealed class Bootstrapper
     private bool isLate;
 
     /// <param name="self">This node, with the incarnation of its data directory.</param>
-    /// <param name="named">As the settings name them, the same at all of them; first the one that makes the cluster.</param>
-    /// <param name="kept">What this node's data directory holds; null when it is fresh.</param>
-    /// <param name="candidate">The id of the cluster that this node would make; a random one, from the shell.</param>
-    /// <exception cref="ArgumentException">No node is named, or one twice.</exception>
+    /// <param name="named">The bootstrap nodes, in the same order on every node. The first one creates the
+    /// cluster.</param>
+    /// <param name="kept">The record in this node's data directory, or null if it has none.</param>
+    /// <param name="candidate">The ID to use if this node creates the cluster. The caller chooses it at random.</param>
+    /// <exception cref="ArgumentException">The list is empty, or names a node twice.</exception>
     public Bootstrapper(NodeRecord self, ImmutableArray<NodeName> named, BootstrapRecord? kept, ClusterId candidate)
         : this(self, named, kept, candidate, restoresOnStart: false)
     {
     }
 
-    /// <param name="restoresOnStart">As in <see cref="NodeHello"/>.</param>
+    /// <param name="restoresOnStart">True if this node's settings ask for a new cluster to begin with a
+    /// restore.</param>
     internal Bootstrapper(
         NodeRecord self, ImmutableArray<NodeName> named, BootstrapRecord? kept, ClusterId candidate,
         bool restoresOnStart)
@@ -56,14 +65,16 @@ public sealed class Bootstrapper
         }
     }
 
-    /// <summary>What stands here durably; null while the node is fresh.</summary>
+    /// <summary>The record that is durable on this node. It is null until the node belongs to a cluster.</summary>
     public BootstrapRecord? Record { get; private set; }
 
     internal bool IsPersisting => persisting is not null;
 
     private bool IsFirst => named[0] == self.Name;
 
-    /// <summary>A peer is reachable and says this of itself. Repeated at every meeting; the newest counts.</summary>
+    /// <summary>
+    /// Handles a hello from a reachable peer. Call it for every hello; the newest one replaces earlier ones.
+    /// </summary>
     public void PeerSeen(NodeHello hello)
     {
         if (hello.Node.Name == self.Name)
@@ -84,7 +95,10 @@ public sealed class Bootstrapper
 
     public void PeerLost(NodeName peer) => reachable.Remove(peer);
 
-    /// <summary>A record has arrived. Taken when fresh; the same again changes nothing.</summary>
+    /// <summary>
+    /// Handles a record that a peer has sent. A node without a record validates and saves it. A duplicate is ignored,
+    /// and a conflicting record is refused.
+    /// </summary>
     public void BootstrapReceived(NodeName from, BootstrapRecord record)
     {
         if ((Record ?? persisting) is { } here)
@@ -132,7 +146,7 @@ public sealed class Bootstrapper
         }
     }
 
-    /// <summary>The record of the last PersistBootstrap is durable.</summary>
+    /// <summary>Call when the record of the last <see cref="PersistBootstrap"/> is durable.</summary>
     public void Persisted()
     {
         Invariant.Holds(
@@ -141,7 +155,8 @@ public sealed class Bootstrapper
         persisting = null;
         effects.Enqueue(new Bootstrapped(Record));
 
-        // Nothing of the cluster is told before this: a first node that forgot it would make another.
+        // Peers learn of the cluster only now. If the first node sent the record and then crashed before saving it, it
+        // would create a second cluster.
         foreach (var hello in reachable.Values)
         {
             Greet(Record, hello);
@@ -214,7 +229,8 @@ public sealed class Bootstrapper
                 restores |= hello.RestoresOnStart;
             }
 
-            members.Add(new BootstrapMember(name, node.Incarnation, new ReplicaId(members.Count + 1), node.Address, node.HttpAddress)
+            members.Add(new BootstrapMember(
+                name, node.Incarnation, new ReplicaId(members.Count + 1), node.Address, node.HttpAddress)
             {
                 Zone = node.Zone,
             });
@@ -223,8 +239,14 @@ public sealed class Bootstrapper
         Persist(new BootstrapRecord(candidate, members.MoveToImmutable()) { RestoresOnStart = restores });
     }
 
-    /// <summary>Meets a peer as a member of the cluster. One that comes with another data directory has lost the one that the record names: g0 takes it in as a new node,
-    /// and the record, which is what the cluster was founded with, stays as it is.</summary>
+    /// <summary>
+    /// Sends the record to a bootstrap node that lacks it, if this is the first node, and refuses one that belongs to
+    /// another cluster.
+    /// </summary>
+    /// <remarks>
+    /// A peer with a different incarnation has lost the data directory that the record names, and is ignored here. The
+    /// meta group admits it as a new node, and the record does not change.
+    /// </remarks>
     private void Greet(BootstrapRecord record, NodeHello hello)
     {
         if (record.Find(hello.Node.Name) is not { } member || member.Incarnation != hello.Node.Incarnation)

@@ -1,15 +1,18 @@
 namespace ShardedKv.Core.Bootstrap;
 
-/// <summary>What becomes of a process that says hello under a node's name.</summary>
+/// <summary>The decision about a process that sends a hello under a node's name.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum ClaimVerdict
 {
-    /// <summary>Another process has the name and may have ended: the next hello is judged again.</summary>
+    /// <summary>Another process holds the name, but may have exited. The next hello is checked again.</summary>
     Waits = 0,
 
-    /// <summary>The process is the node.</summary>
+    /// <summary>The process is accepted as that node.</summary>
     IsNode = 1,
 
-    /// <summary>Another process has the name, and both run. It stays so until the first is silent.</summary>
+    /// <summary>
+    /// The process is a duplicate: another process holds the name and is still running. This lasts until the holder
+    /// goes silent.
+    /// </summary>
     IsSecond = 2,
 }

@@ -3,7 +3,9 @@ using ShardedKv.Core.Configurations;
 
 namespace ShardedKv.Engine.Bootstrap;
 
-/// <summary>A cluster's ID ends with the time of its founding, so that two clusters agree on which is older.</summary>
+/// <summary>
+/// Stores the creation time in the last 48 bits of a cluster's ID, so that two clusters agree on which is older.
+/// </summary>
 /// <remarks>These are UUIDs of version 8. Earlier releases made random ones, which count as older than all of them.
 /// Version 7 would begin with the time, and IDs of the same day would then look alike.</remarks>
 internal static class ClusterAges
@@ -13,7 +15,7 @@ internal static class ClusterAges
     private const long NewMillisecondsMax = 3_600_000;
     private const long ClockSlackMilliseconds = 60_000;
 
-    /// <param name="founded">Milliseconds since 1970.</param>
+    /// <param name="founded">The creation time, in milliseconds since 1970.</param>
     public static ClusterId NewId(Guid random, long founded)
     {
         var bytes = random.ToByteArray(bigEndian: true);
@@ -25,15 +27,19 @@ internal static class ClusterAges
 
     public static bool IsOlder(ClusterId cluster, ClusterId than) => FoundedAt(cluster) < FoundedAt(than);
 
-    /// <summary>The cluster was founded within the last hour.</summary>
+    /// <summary>Returns whether the cluster was created within the last hour.</summary>
     /// <param name="now">Milliseconds since 1970.</param>
     public static bool IsNew(ClusterId cluster, long now) =>
         IsDated(cluster) && now - FoundedAt(cluster) is > -ClockSlackMilliseconds and < NewMillisecondsMax;
 
-    /// <summary>The IDs alone would let a newcomer whose clock is behind pass for the older. So each cluster's age is
-    /// also measured by its own clock.</summary>
-    /// <param name="itsNow">By the clock of <paramref name="cluster"/>; null if it does not say.</param>
-    /// <param name="now">By the clock of <paramref name="than"/>. Both are milliseconds since 1970.</param>
+    /// <summary>
+    /// Compares the ages of two clusters, each measured by its own clock. By the IDs alone, a new cluster whose clock
+    /// is behind would appear to be the older one.
+    /// </summary>
+    /// <param name="itsNow">The time by the clock of <paramref name="cluster"/>, or null if it was not
+    /// reported.</param>
+    /// <param name="now">The time by the clock of <paramref name="than"/>. Both times are in milliseconds since
+    /// 1970.</param>
     public static bool IsOlder(ClusterId cluster, long? itsNow, ClusterId than, long now)
     {
         if (!IsDated(cluster) || itsNow is null)

@@ -3,23 +3,28 @@ using ShardedKv.Engine.Histories;
 
 namespace ShardedKv.Engine.Bootstrap;
 
-/// <summary>A member of a cluster tries to connect to the node that it expects at this node's address.</summary>
-/// <param name="Callee">The name that it expects. Null if it runs an earlier release, which does not say.</param>
+/// <summary>
+/// Describes a hello from a cluster member (the caller) that tries to connect to the node that it expects at this
+/// node's address (the callee).
+/// </summary>
+/// <param name="Callee">The node name that the caller expects. Null if the caller runs an earlier release, which does
+/// not send it.</param>
 internal sealed record ClusterCall(NodeName From, ClusterId Cluster, NodeName? Callee)
 {
-    /// <summary>The caller's data directory.</summary>
+    /// <summary>The ID of the caller's data directory.</summary>
     public IncarnationId Incarnation { get; init; }
 
-    /// <summary>Null if the caller runs an earlier release.</summary>
+    /// <summary>The caller's report of its history. Null if the caller runs an earlier release.</summary>
     public HistoryReport? History { get; init; }
 
-    /// <summary>The cluster for which the caller's has stopped; null if there is none.</summary>
+    /// <summary>The cluster in whose favor the caller's cluster has stopped, or null if there is none.</summary>
     public ClusterId? YieldedTo { get; init; }
 
     public bool IsStopped => YieldedTo is not null || History is { IsStopped: true };
 
-    /// <summary>What the caller says of its history. An earlier release is taken for one that fits every history of
-    /// its cluster.</summary>
+    /// <summary>
+    /// The caller's history. For an earlier release this is a blank report, which matches every history of its cluster.
+    /// </summary>
     public HistoryReport Report => History ?? new(new History(Cluster.Value))
     {
         Node = From.Value,
@@ -31,18 +36,26 @@ internal sealed record ClusterCall(NodeName From, ClusterId Cluster, NodeName? C
             : null,
     };
 
-    /// <summary>Where the caller's cluster has known the callee as a member. Empty if only settings name it.</summary>
+    /// <summary>
+    /// The address at which the caller's cluster has known the callee as a member. Empty if the caller knows the callee
+    /// only from its settings.
+    /// </summary>
     public string CalleeAddress { get; init; } = "";
 
-    /// <summary>The caller leads a group, so its cluster is more than a leftover node.</summary>
+    /// <summary>True if the caller leads a group, which shows that its cluster is more than a leftover node.</summary>
     public bool Leads { get; init; }
 
-    /// <summary>Null except in an objection, which answers a call that <see cref="MistakesForItsOwn"/>. It is then
-    /// the caller's time, in milliseconds since 1970.</summary>
+    /// <summary>
+    /// The caller's time in milliseconds since 1970 if this hello is an objection, and otherwise null. An objection
+    /// answers a hello for which <see cref="MistakesForItsOwn"/> is true.
+    /// </summary>
     public long? ObjectedAt { get; init; }
 
-    /// <summary>The caller's cluster has known a member with this node's name and address, but the node belongs to
-    /// an older cluster. That happens when the original disk of an accidental founder has come back.</summary>
+    /// <summary>
+    /// Returns whether the caller's cluster had a member with this node's name and address, although the node belongs
+    /// to an older cluster. That happens when a node with an empty disk created a cluster by accident, and then got its
+    /// original disk back.
+    /// </summary>
     public bool MistakesForItsOwn(NodeRecord node, ClusterId cluster) =>
         Callee == node.Name && CalleeAddress == node.Address && ClusterAges.IsOlder(cluster, than: Cluster);
 }

@@ -8,8 +8,24 @@ using ShardedKv.Engine.Histories;
 
 namespace ShardedKv.Engine.Bootstrap;
 
-/// <summary>How a node becomes one of a cluster, and whether it still is: the first nodes make it (<see cref="Bootstrapper"/>), any other joins it (<see cref="Joiner"/>).</summary>
-/// <remarks>Pure. One caller, who carries out what <see cref="TryNextEffect"/> gives after each input and at the start, in that order.</remarks>
+/// <summary>
+/// Tracks this node's membership in a cluster: how the node gets in, which state of the meta group it has applied, and
+/// whether it must stop taking part.
+/// </summary>
+/// <remarks>
+/// <para>A bootstrap node helps to create the cluster through a <see cref="Bootstrapper"/>. Any other node joins
+/// through a <see cref="Joiner"/>. At most one of the two is active. A bootstrap node without a record switches to
+/// joining when it finds that the cluster exists without its data directory, and never switches back. A sole bootstrap
+/// node may first have neither, while it listens for an existing cluster (see <see cref="IsListening"/>).</para>
+/// <para>The version of <see cref="Meta"/> only increases. <see cref="Copied"/>, <see cref="Outdated"/> and
+/// <see cref="Drained"/> are each set at most once, and stay set until the process exits.</para>
+/// <para>The owner first calls <see cref="Recall"/> if the disk has a saved state. It then passes in hellos, bootstrap
+/// records and states as they arrive. A state from another node goes through <see cref="MetaSeen"/>, is saved, and then
+/// goes to <see cref="Follow"/>. After the constructor and after each input, the owner performs the effects from
+/// <see cref="TryNextEffect"/> in order, and answers a <see cref="PersistBootstrap"/> with
+/// <see cref="Persisted"/>.</para>
+/// <para>The class does no I/O and is not thread-safe. The node actor drives it through <c>NodeCore</c>.</para>
+/// </remarks>
 internal sealed class ClusterEntry
 {
     private readonly NodeRecord self;
@@ -21,16 +37,19 @@ internal sealed class ClusterEntry
     private Bootstrapper? bootstrapper;
     private Joiner? joiner;
 
-    // The cluster whose call has kept this node from founding one.
+    // The existing cluster whose hello stopped this node from creating a new one.
     private ClusterId? calledBy;
 
-    /// <param name="first">The cluster's first nodes, as the settings name them.</param>
-    /// <param name="kept">What this node's data directory holds; null when it is fresh.</param>
-    /// <param name="candidate">As for a <see cref="Bootstrapper"/>.</param>
-    /// <param name="directory">The data directory's path, for the operator.</param>
-    /// <param name="listens">The only bootstrap node founds no cluster before <see cref="StopListening"/>.</param>
-    /// <param name="history">Null if the data directory says nothing about it.</param>
-    /// <param name="restoresOnStart">As in <see cref="NodeHello"/>.</param>
+    /// <param name="first">The bootstrap nodes, in the order of the settings.</param>
+    /// <param name="kept">The record in this node's data directory, or null if it has none.</param>
+    /// <param name="candidate">The ID to use if this node creates the cluster.</param>
+    /// <param name="directory">The path of the data directory, for messages to the operator.</param>
+    /// <param name="listens">If true, a sole bootstrap node creates no cluster before <see cref="StopListening"/> is
+    /// called.</param>
+    /// <param name="history">What the data directory records about the node's history, or null if it has
+    /// nothing.</param>
+    /// <param name="restoresOnStart">True if this node's settings ask for a new cluster to begin with a
+    /// restore.</param>
     public ClusterEntry(
         NodeRecord self, ImmutableArray<NodeName> first, BootstrapRecord? kept, ClusterId candidate, string directory,
         bool listens = false, HistoryStart? history = null, bool restoresOnStart = false)
@@ -50,7 +69,8 @@ internal sealed class ClusterEntry
         }
         else if (isNamed && (kept is null || kept.Find(self.Name)?.Incarnation == self.Incarnation))
         {
-            // A wiped node that came back as a new one is named too, but has the record of a joiner.
+            // A wiped node that rejoined as a new node is still listed in the settings. Its record does not name its
+            // incarnation, so it takes the other branch.
             bootstrapper = new Bootstrapper(self, first, kept, candidate, restoresOnStart);
             LookAtBootstrapper();
         }
@@ -64,50 +84,62 @@ internal sealed class ClusterEntry
         }
     }
 
-    /// <summary>The node's history, and the others that it has met.</summary>
+    /// <summary>This node's history, and the other histories that it has encountered.</summary>
     public KnownHistories Histories { get; }
 
-    /// <summary>What the node waits for before it can serve.</summary>
+    /// <summary>What the node waits for before it can serve, as text that follows "waiting for".</summary>
     public string WaitingFor { get; private set; }
 
-    /// <summary>The newest state of g0 that the node follows; null: none.</summary>
+    /// <summary>The newest state of the meta group that the node has applied. Null until the first one.</summary>
     public MetaState? Meta { get; private set; }
 
-    /// <summary>Why this node is of the cluster no more; null: it is, or was not yet.</summary>
+    /// <summary>The message that says that this node was drained from the cluster. Null if it was not.</summary>
     public string? Drained { get; private set; }
 
-    /// <summary>Why the cluster goes on without this data directory: another process runs with a copy of it.
-    /// That holds until this process ends, because it lacks what was acknowledged meanwhile.
-    /// Null: nobody has said so.</summary>
+    /// <summary>
+    /// The message that says that another process runs with a copy of this data directory. Null unless a peer has
+    /// reported that. It stays set until this process exits, because this copy lacks the writes that were acknowledged
+    /// in the meantime.
+    /// </summary>
     public string? Copied { get; private set; }
 
-    /// <summary>The cluster's feature level is above what this program knows; in words. Until another program is started. Null: nobody has said so.</summary>
+    /// <summary>
+    /// The message that says that this version does not support the cluster's feature level. Null unless the node has
+    /// seen such a state. Only a start with a newer version clears it.
+    /// </summary>
     public string? Outdated { get; private set; }
 
-    /// <summary>Why this node takes no part in the cluster any more, whichever it is.</summary>
+    /// <summary>The reason why this node no longer takes part in the cluster, or null if there is none.</summary>
     public string? IsOver => Copied ?? Histories.StopReason ?? Outdated ?? Drained;
 
-    /// <summary>The node neither directs nor joins anything, because it is a copy or its history has stopped.</summary>
+    /// <summary>
+    /// True if the node is a copy or its history has stopped. It then neither runs the controller nor joins a cluster.
+    /// </summary>
     public bool IsHalted => Copied is not null || Histories.IsStopped;
 
-    /// <summary>The node would found a cluster alone, and waits for <see cref="StopListening"/>.</summary>
+    /// <summary>
+    /// True while a sole bootstrap node delays creating a cluster, so that members of an existing cluster can contact
+    /// it first. <see cref="StopListening"/> ends the delay.
+    /// </summary>
     public bool IsListening { get; private set; }
 
     private BootstrapRecord? Record => joiner is null ? bootstrapper?.Record : joiner.Record;
 
-    /// <summary>Why requests are refused at once; null: they go to where they can be answered, or wait for it.</summary>
-    /// <param name="isAlone">No other node is there, which could answer them for a drained one.</param>
+    /// <summary>Returns the reason to refuse requests at once, or null if they may be routed or queued.</summary>
+    /// <param name="isAlone">True if no other node is reachable, so a drained node cannot forward requests.</param>
     public string? Refusal(bool isAlone) =>
         Copied ?? Histories.StopReason ?? Outdated ?? (isAlone ? Drained : null);
 
-    /// <summary>As for a <see cref="Bootstrapper"/>.</summary>
+    /// <summary>Passes a peer's hello to the <see cref="Bootstrapper"/>, if this node has one.</summary>
     public void PeerSeen(NodeHello hello)
     {
         bootstrapper?.PeerSeen(hello);
         LookAtBootstrapper();
     }
 
-    /// <summary>Members of an existing cluster have had their time to call.</summary>
+    /// <summary>
+    /// Ends the wait for an existing cluster. If the node is still listening, it now creates a new cluster.
+    /// </summary>
     public void StopListening()
     {
         if (IsListening)
@@ -118,7 +150,10 @@ internal sealed class ClusterEntry
         }
     }
 
-    /// <summary>A node of some cluster has said hello, on a link or without one.</summary>
+    /// <summary>
+    /// Handles a hello from a member of any cluster, whether or not it came over a link. A node that has a cluster
+    /// compares histories. A node that was about to create a cluster joins the caller's instead.
+    /// </summary>
     /// <returns>True if this node joins the caller's cluster, and so needs a link to the caller.</returns>
     public bool Called(ClusterCall call)
     {
@@ -137,7 +172,7 @@ internal sealed class ClusterEntry
             return false;
         }
 
-        // The bootstrapper hears the other bootstrap nodes by itself.
+        // Hellos from the other bootstrap nodes reach the bootstrapper through PeerSeen.
         var mayFound = IsListening || (bootstrapper is { IsPersisting: false } && first[0] == self.Name);
         if (mayFound && !first.Contains(call.From))
         {
@@ -148,13 +183,19 @@ internal sealed class ClusterEntry
         return calledBy == call.Cluster;
     }
 
-    /// <summary>Whether to object to this call. A process that has founded its cluster knows that it came later.
+    /// <summary>
+    /// Returns whether to tell the caller that its cluster was created by accident, in place of this node's older one.
+    /// A process that created its own cluster never objects, because it knows that its cluster is the newer one.
     /// </summary>
     public bool Objects(ClusterCall call) => !IsHalted && Record is { } record && record.Cluster != candidate
         && first.IndexOf(self.Name) == 0 && call.MistakesForItsOwn(self, record.Cluster);
 
-    /// <summary>The data directory has this state from the last run. Call before the node meets another.</summary>
-    /// <remarks>An earlier release has also saved the state of a recovery that gave it up. That is not its own.
+    /// <summary>
+    /// Restores the history from the state that the previous run saved. Call it before the node contacts any peer.
+    /// </summary>
+    /// <remarks>
+    /// An earlier release also saved the state of a recovery that excluded this node. Such a state belongs to another
+    /// history, and is ignored.
     /// </remarks>
     public void Recall(MetaState saved)
     {
@@ -164,17 +205,17 @@ internal sealed class ClusterEntry
         }
     }
 
-    /// <summary>The node cannot be heard any more.</summary>
+    /// <summary>Call when a peer is no longer reachable.</summary>
     public void PeerLost(NodeName peer) => bootstrapper?.PeerLost(peer);
 
-    /// <summary>A first node sends the cluster's record.</summary>
+    /// <summary>Handles the bootstrap record that a peer has sent.</summary>
     public void BootstrapReceived(NodeName from, BootstrapRecord record)
     {
         bootstrapper?.BootstrapReceived(from, record);
         LookAtBootstrapper();
     }
 
-    /// <summary>The record of the last <see cref="PersistBootstrap"/> is durable.</summary>
+    /// <summary>Call when the record of the last <see cref="PersistBootstrap"/> is durable.</summary>
     public void Persisted(BootstrapRecord record)
     {
         if (joiner is null)
@@ -189,8 +230,9 @@ internal sealed class ClusterEntry
         }
     }
 
-    /// <summary>Another process is heard under this node's name.</summary>
-    /// <param name="peer">Who hears it.</param>
+    /// <summary>Handles a peer's report that another process already runs under this node's name.</summary>
+    /// <param name="peer">The node that is connected to the other process.</param>
+    /// <param name="first">The other process.</param>
     public void NameTaken(NodeName peer, NameClaim first)
     {
         if (Copied is not null)
@@ -201,7 +243,7 @@ internal sealed class ClusterEntry
         var other = $"{peer} is connected to another process that runs as {self.Name}, at {first.Address}";
         if (first.Incarnation == self.Incarnation)
         {
-            // Which of the two is the original nobody can tell.
+            // Both processes have the same incarnation, so it is impossible to tell which one is the original.
             Copied =
                 $"{other} with a copy of the same data directory. Stop this process and move {directory} away. To "
                 + "keep this process instead, stop the other one and restart this one. "
@@ -210,16 +252,22 @@ internal sealed class ClusterEntry
         }
         else
         {
-            // It is only in the way of this one, until it ends.
+            // The other process has its own data directory, so it blocks this one only until it exits.
             Refuse($"{other}: stop that process, or give this node a different name");
         }
     }
 
-    /// <summary>A state of g0 has come that this node has no replica's word for: from another node, or from its own disk.</summary>
-    /// <returns>True: it is to be kept, and then followed. False: it is old, or of another cluster, or this node may not be in it.</returns>
+    /// <summary>
+    /// Checks a state of the meta group before the node applies it. The state comes from another node, from the disk,
+    /// from a recovery, or from the replica of a read-only node. The check can also complete a join, or find that the
+    /// node is drained or outdated.
+    /// </summary>
+    /// <returns>True if the caller should save the state and then pass it to <see cref="Follow"/>. False if the state
+    /// is not newer, belongs to another history of this cluster or needs a newer version, or if <see cref="Joiner"/>
+    /// refuses it.</returns>
     public bool MetaSeen(MetaState meta)
     {
-        // To follow the state of another history would delete replicas that may have the only copies of some writes.
+        // Applying the state of another history would delete replicas that may have the only copies of some writes.
         if (!IsNewer(meta) || (meta.Cluster == Record?.Cluster && !Histories.Meet(meta)))
         {
             return false;
@@ -240,7 +288,7 @@ internal sealed class ClusterEntry
 
         if (Registration.IsDrained(meta, self))
         {
-            // It takes the state all the same: by that it learns that nothing of its own is placed any more.
+            // A drained node still applies the state, which tells it that its replicas are to be removed.
             if (Drained is null)
             {
                 Drained = Registration.Refusal(meta, self)!;
@@ -252,7 +300,7 @@ internal sealed class ClusterEntry
 
         if (joiner is null && Record is null && !Founds(meta))
         {
-            // The cluster is there, and not with this data directory: the one that it was founded with is lost. It comes as a new node.
+            // The cluster exists, but was not created with this data directory. The node joins as a new node.
             (IsListening, bootstrapper, joiner) = (false, null, new Joiner(self, null));
             WaitingFor =
                 "the cluster to admit this node as a new node, because its data directory is empty; "
@@ -262,8 +310,12 @@ internal sealed class ClusterEntry
         return joiner is null || Join(joiner, meta);
     }
 
-    /// <summary>A state of g0 is to be followed: this node's replica of g0 says so, or <see cref="MetaSeen"/> did and it is kept.</summary>
-    /// <returns>False: it is not, since a newer one is followed, or another process goes on in this node's place.</returns>
+    /// <summary>
+    /// Makes a state current. It either comes from this node's own replica of the meta group, or has passed
+    /// <see cref="MetaSeen"/>.
+    /// </summary>
+    /// <returns>False if the state was ignored, because it is not newer than <see cref="Meta"/> or because this node is
+    /// a copy.</returns>
     public bool Follow(MetaState meta)
     {
         if (Copied is not null || !IsNewer(meta))
@@ -280,8 +332,11 @@ internal sealed class ClusterEntry
 
     private bool IsNewer(MetaState meta) => Meta is null || meta.Version > Meta.Version;
 
-    /// <remarks>A replica of g0 is not enough: the controller may place one on a new node before that node has heard
-    /// from the cluster, and nobody sends such a node the founders' record.</remarks>
+    /// <summary>Returns whether this data directory holds one of the meta group's founding replicas.</summary>
+    /// <remarks>
+    /// Any other replica is not enough: the controller may place one on a new node before that node has heard from the
+    /// cluster, and nobody sends such a node the founders' record.
+    /// </remarks>
     private bool Founds(MetaState meta) => meta.Placements[MetaState.MetaGroup] is var placement
         && placement.Replicas.Any(replica => replica.Node == self.Name && replica.Incarnation == self.Incarnation
             && placement.Founders.Contains(replica.Replica));
@@ -326,11 +381,17 @@ internal sealed class ClusterEntry
         }
     }
 
-    /// <summary>A call shows an accident only to a founder that stands where the caller has known a member, and to a
-    /// node whose first bootstrap node objects. Any other may come from an address that has passed to another store.
+    /// <summary>
+    /// Collects the evidence that the history rules need to decide whether this node's cluster must stop for the
+    /// caller's.
     /// </summary>
-    /// <remarks>While the founding process runs, it needs no clock to know that it came later: whoever else knew a
-    /// node here knew it earlier.</remarks>
+    /// <remarks>
+    /// <para>A hello shows that a cluster was created by accident only to its founder, if that has the address at which
+    /// the caller knew a member, and to a node whose first bootstrap node objects. Any other hello may be the result of
+    /// an address that has passed to another store.</para>
+    /// <para>The process that created the cluster needs no clock to know that its cluster is the newer one: a caller
+    /// that knew another node at this address must have known it earlier.</para>
+    /// </remarks>
     private Meeting MeetingOf(ClusterCall call, BootstrapRecord record)
     {
         var isFounderInItsPlace = record.Members is [var founder, ..] && founder.Incarnation == self.Incarnation

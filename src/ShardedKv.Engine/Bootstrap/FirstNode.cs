@@ -2,6 +2,6 @@ using ShardedKv.Core.Configurations;
 
 namespace ShardedKv.Engine.Bootstrap;
 
-/// <summary>A node that takes part in the gathering of a cluster.</summary>
-/// <param name="Address">host:port of its actor system.</param>
+/// <summary>Identifies a node during discovery bootstrap (see <see cref="Gathering"/>).</summary>
+/// <param name="Address">The <c>host:port</c> of the node's actor system.</param>
 internal sealed record FirstNode(NodeName Name, IncarnationId Incarnation, string Address);

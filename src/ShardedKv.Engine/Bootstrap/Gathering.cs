@@ -5,21 +5,38 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Bootstrap;
 
-/// <summary>Has nodes that no list names agree upon the cluster's first nodes, however different the sets of others are that each of them sees.</summary>
+/// <summary>
+/// Runs discovery bootstrap: when the settings list no bootstrap nodes, the nodes that discovery finds agree on such a
+/// list, even if each of them sees a different set of peers.
+/// </summary>
 /// <remarks>
-/// One decree of Paxos among at most <c>total</c> nodes: more than half of them have to accept a list of first nodes, so two lists are never both decided. What follows then is the same
-/// as with a list in the settings (<see cref="Bootstrapper"/>). Rejected: the node with the lowest name says who is in. Two halves that do not see each other each have one.
-/// One caller; drain the effects after each input.
+/// <para>This is single-decree Paxos among at most <c>total</c> nodes, and every voting node is an acceptor. A node
+/// proposes when it has the lowest name among the nodes that it sees. More than half of the nodes must accept a list,
+/// so two lists are never both chosen. The node then starts as if the list were in its settings (see
+/// <see cref="Bootstrapper"/>). Letting the node with the lowest name decide alone would be unsafe, because each side
+/// of a partition has such a node.</para>
+/// <para>A promise or acceptance is saved before the reply is sent. A node that knows the decided list no longer votes,
+/// and answers with the list instead. A node that hears of a running cluster skips Paxos and joins it. A restarted node
+/// only looks up the current addresses of the nodes in its list. <see cref="GatheringEffect.Found"/> is emitted once
+/// per instance.</para>
+/// <para>The class does no I/O and is not thread-safe. One actor calls <see cref="Look"/> on a timer until the list is
+/// found, and <c>Read</c> for each message, also afterwards. After each call it performs the effects from
+/// <see cref="TryNextEffect"/> in order.</para>
 /// </remarks>
 internal sealed class Gathering
 {
-    /// <summary>A node that was not heard of for this long is not counted.</summary>
+    /// <summary>A node that has been silent for longer than this is no longer counted.</summary>
     public static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(3);
 
-    /// <summary>More than half begin without the others once nobody has come for this long.</summary>
+    /// <summary>
+    /// A majority goes ahead without the missing nodes once the set of responding nodes has not changed for this long.
+    /// </summary>
     public static readonly TimeSpan Margin = TimeSpan.FromSeconds(10);
 
-    /// <summary>A node of a cluster that was founded looks for this long where the others are now. Then the addresses that it remembers have to do.</summary>
+    /// <summary>
+    /// How long a node that already knows the list searches for the others' current addresses. After that, it uses the
+    /// saved addresses.
+    /// </summary>
     public static readonly TimeSpan ReturnMax = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan Retry = TimeSpan.FromSeconds(1);
@@ -38,9 +55,10 @@ internal sealed class Gathering
     private bool _hasEntered;
     private bool _hasMetRunningCluster;
 
-    /// <param name="total">Nodes that there are at the first start, at most.</param>
-    /// <param name="kept">As the last <see cref="GatheringEffect.Keep"/> had it.</param>
-    /// <param name="isMember">This node's data directory is a cluster's already, whose first nodes <paramref name="kept"/> has as decided.</param>
+    /// <param name="total">The maximum number of nodes at the cluster's first start.</param>
+    /// <param name="kept">The record of the last <see cref="GatheringEffect.Keep"/>.</param>
+    /// <param name="isMember">True if the data directory already belongs to a cluster. <paramref name="kept"/> must
+    /// then have that cluster's bootstrap nodes as its decided list.</param>
     public Gathering(FirstNode self, int total, GatheringRecord kept, bool isMember, MonotonicTime now)
     {
         Invariant.Holds(
@@ -50,36 +68,48 @@ internal sealed class Gathering
         _sight = new GatheringSight(self, total, now);
     }
 
-    /// <summary>What is missing, in words for an operator; null: nothing.</summary>
+    /// <summary>What the node waits for, as text for the operator. Null once the list is found.</summary>
     public string? WaitingFor { get; private set; } = GatheringSight.FirstLook;
 
     /// <summary>The contacts that must be asked in another way whether they have a cluster, because a node with a
     /// fixed list answers no greeting.</summary>
     public IEnumerable<string> Unanswered => _record.Decided.IsEmpty ? _sight.Unanswered : [];
 
-    /// <summary>The node takes no part in founding a cluster. It asks around until there is one.</summary>
+    /// <summary>
+    /// True if the node takes no part in creating a cluster. It polls its contacts until a cluster exists.
+    /// </summary>
     public bool IsReadOnly { get; init; }
 
-    /// <summary>Such a node sends no greeting, because whoever hears one counts its sender as a founder.</summary>
+    /// <summary>
+    /// True if the node sends questions instead of greetings. The receiver of a greeting would count this read-only
+    /// node as a founder.
+    /// </summary>
     private bool OnlyAsks => IsReadOnly && _record.Decided.IsEmpty;
 
     private bool IsFormed => _isMember || _hasEntered || _record.IsFormed;
 
-    /// <summary>Call now and then once the node runs.</summary>
-    /// <param name="peers">The nodes that it is connected to.</param>
-    /// <param name="hasEntered">It belongs to a cluster.</param>
+    /// <summary>
+    /// Updates what this node's greetings say about its cluster. Call it periodically once the node runs.
+    /// </summary>
+    /// <param name="peers">The nodes that this node is connected to.</param>
+    /// <param name="hasEntered">True if this node belongs to a cluster.</param>
     public void Follow(ImmutableArray<FirstNode> peers, bool hasEntered) => (_peers, _hasEntered) = (peers, hasEntered);
 
-    /// <summary>Time has passed. Several times a second.</summary>
-    /// <param name="contacts">Where nodes may be, <c>host:port</c>, as far as this node can see.</param>
+    /// <summary>
+    /// Expires silent nodes and, until the list is found, greets all known addresses and tries to make progress. Call
+    /// it several times a second.
+    /// </summary>
+    /// <param name="contacts">The <c>host:port</c> addresses that discovery has returned.</param>
     public void Look(IEnumerable<string> contacts, MonotonicTime now)
     {
         _sight.Forget(now);
         if (!_isFound)
         {
             _sight.See([.. contacts], now);
-            foreach (var address in _sight.Contacts.Concat(_sight.Others.Select(node => node.Address)).Concat(_record.Decided.Select(node => node.Address))
-                .Where(address => address != _self.Address).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal))
+            foreach (var address in _sight.Contacts.Concat(_sight.Others.Select(node => node.Address))
+                .Concat(_record.Decided.Select(node => node.Address))
+                .Where(address => address != _self.Address).Distinct(StringComparer.Ordinal)
+                .Order(StringComparer.Ordinal))
             {
                 _effects.Enqueue(new GatheringEffect.Send(address, Greeting(isAnswer: false)));
             }
@@ -88,6 +118,7 @@ internal sealed class Gathering
         }
     }
 
+    /// <summary>Handles a message from another node or a client.</summary>
     public void Read(FirstNode from, GatheringMessage message, MonotonicTime now)
     {
         if (message is GatheringMessage.Question question)
@@ -132,14 +163,20 @@ internal sealed class Gathering
 
     public bool TryNextEffect([NotNullWhen(true)] out GatheringEffect? effect) => _effects.TryDequeue(out effect);
 
-    /// <remarks>Only the first node of a list founds a cluster. The sender comes first, so not even a receiver of an
-    /// earlier release takes the list for a reason to found one.</remarks>
+    /// <summary>Builds the message with which this node announces itself.</summary>
+    /// <remarks>
+    /// Only the first node of a list creates a cluster. A member of a running cluster puts itself first, so that not
+    /// even a receiver of an earlier release creates a cluster from the list.
+    /// </remarks>
     private GatheringMessage Greeting(bool isAnswer) =>
         OnlyAsks ? new GatheringMessage.Question { IsReadOnly = true }
         : IsFormed ? new GatheringMessage.Greeting(_total, [_self, .. _peers], isAnswer) { IsFormed = true }
         : new GatheringMessage.Greeting(_total, _record.Decided, isAnswer);
 
-    /// <summary>A node of an earlier release may name a sole founder whose data directory this node has lost.</summary>
+    /// <summary>
+    /// Returns whether the greeting shows that a cluster already exists. An earlier release does not say so, but it may
+    /// name this node as the sole founder, with a data directory that this node has lost.
+    /// </summary>
     private bool TellsOfFormedCluster(GatheringMessage.Greeting greeting) => greeting.IsFormed
         || (greeting.Cluster is [var only] && only.Name == _self.Name && only.Incarnation != _self.Incarnation);
 
@@ -159,9 +196,14 @@ internal sealed class Gathering
         }
         else if (_record.Decided.IsEmpty && !greeting.Cluster.IsEmpty)
         {
-            // The sender is there, wherever the others are now. Who is none of the first joins through it.
+            // The sender's address is current, whereas the others may have moved. If neither this node nor the sender
+            // is in the list, the sender is added, so that this node can join through it.
             var isFirst = greeting.Cluster.Any(node => node.Name == _self.Name || node.Name == from.Name);
-            Decide([.. greeting.Cluster.Select(node => node.Name == from.Name ? from : node), .. (isFirst ? [] : new[] { from })]);
+            Decide(
+            [
+                .. greeting.Cluster.Select(node => node.Name == from.Name ? from : node),
+                .. (isFirst ? [] : new[] { from })
+            ]);
         }
 
         if (!greeting.IsAnswer)
@@ -170,7 +212,10 @@ internal sealed class Gathering
         }
     }
 
-    /// <summary>Goes on as far as what is known allows.</summary>
+    /// <summary>
+    /// Takes the next step: resolves the addresses of a decided list, or starts a ballot if this node is the proposer
+    /// and nothing is missing.
+    /// </summary>
     private void Go(MonotonicTime now)
     {
         if (!_record.Decided.IsEmpty)
@@ -187,7 +232,8 @@ internal sealed class Gathering
 
         var fresh = _sight.Nodes;
         WaitingFor = _sight.Missing(now);
-        if (WaitingFor is null && fresh[0] == _self && (_attempt is null || now.Milliseconds - _attempt.Since.Milliseconds >= Retry.TotalMilliseconds))
+        if (WaitingFor is null && fresh[0] == _self
+            && (_attempt is null || now.Milliseconds - _attempt.Since.Milliseconds >= Retry.TotalMilliseconds))
         {
             _round = Math.Max(_round, _record.Promised.Round) + 1;
             _attempt = new GatheringAttempt(new Ballot(_round, _self.Name), fresh, _sight.Majority, now);
@@ -197,6 +243,7 @@ internal sealed class Gathering
         WaitingFor ??= $"{fresh[0].Name} to propose the bootstrap nodes";
     }
 
+    /// <summary>Handles a Paxos message, as acceptor or as proposer.</summary>
     private void Vote(FirstNode from, GatheringMessage message, MonotonicTime now)
     {
         switch (message)
@@ -244,7 +291,10 @@ internal sealed class Gathering
         End(nodes);
     }
 
-    /// <summary>The cluster was founded, and the nodes may have moved since.</summary>
+    /// <summary>
+    /// Finishes with a list that was decided earlier, once enough of its nodes have answered or <see cref="ReturnMax"/>
+    /// has passed. Their addresses may have changed since.
+    /// </summary>
     private void Return(MonotonicTime now)
     {
         var there = _record.Decided.Count(node => node.Name == _self.Name || _sight.Find(node.Name) is not null);
@@ -257,9 +307,13 @@ internal sealed class Gathering
             return;
         }
 
-        // Others than the first take part in it by now, perhaps in their place.
+        // Other nodes may have joined the running cluster, or replaced the listed ones, so they are included too.
         var others = IsFormed ? _sight.Others.Where(node => _record.Decided.All(first => first.Name != node.Name)) : [];
-        End([.. _record.Decided.Select(node => _sight.Find(node.Name) ?? (node.Name == _self.Name ? _self : node)), .. others]);
+        End(
+        [
+            .. _record.Decided.Select(node => _sight.Find(node.Name) ?? (node.Name == _self.Name ? _self : node)),
+            .. others
+        ]);
     }
 
     private void End(ImmutableArray<FirstNode> nodes)
@@ -282,7 +336,7 @@ internal sealed class Gathering
         }
     }
 
-    // A node's own vote is a vote like any other.
+    // A message to this node itself is handled at once, so that its own vote follows the same rules as any other.
     private void Tell(FirstNode to, GatheringMessage message, MonotonicTime now)
     {
         if (to != _self)

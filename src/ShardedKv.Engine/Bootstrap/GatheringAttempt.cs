@@ -4,10 +4,12 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Bootstrap;
 
-/// <summary>One ballot of this node's, and who has answered it.</summary>
-/// <param name="fresh">Who is asked.</param>
-/// <param name="majority">So many of them have to promise, and then to accept.</param>
-internal sealed class GatheringAttempt(Ballot ballot, ImmutableArray<FirstNode> fresh, int majority, MonotonicTime since)
+/// <summary>Counts the promises and acceptances for one Paxos ballot that this node has started.</summary>
+/// <param name="fresh">The nodes that are asked to vote. They are also the proposed list, unless one of them has
+/// accepted another list before.</param>
+/// <param name="majority">The number of nodes that must promise, and then accept.</param>
+internal sealed class GatheringAttempt(
+    Ballot ballot, ImmutableArray<FirstNode> fresh, int majority, MonotonicTime since)
 {
     private readonly HashSet<NodeName> _promised = [];
     private readonly HashSet<NodeName> _accepted = [];
@@ -20,7 +22,8 @@ internal sealed class GatheringAttempt(Ballot ballot, ImmutableArray<FirstNode> 
 
     public MonotonicTime Since => since;
 
-    /// <returns>What to propose, once a majority has promised. Null: not yet, or it was said before.</returns>
+    /// <summary>Counts a promise.</summary>
+    /// <returns>The proposal to send if this promise completes the majority, and otherwise null.</returns>
     public Proposal? Promised(FirstNode from, GatheringMessage.Promise promise)
     {
         if (promise.Ballot != ballot || _proposal is not null || !fresh.Contains(from) || !_promised.Add(from.Name))
@@ -33,11 +36,14 @@ internal sealed class GatheringAttempt(Ballot ballot, ImmutableArray<FirstNode> 
             _bound = bound;
         }
 
-        // What any of them has accepted may be decided already.
+        // Paxos requires the accepted list with the highest ballot, because that list may already have been chosen.
         return _promised.Count < majority ? null : _proposal = new Proposal(ballot, _bound?.Nodes ?? fresh);
     }
 
-    /// <returns>What is decided, once a majority has accepted it. Null: not yet.</returns>
+    /// <summary>Counts an acceptance.</summary>
+    /// <returns>The chosen proposal if this acceptance completes the majority, and otherwise null.</returns>
     public Proposal? Accepted(FirstNode from, GatheringMessage.Accepted accepted) =>
-        accepted.Ballot == ballot && fresh.Contains(from) && _accepted.Add(from.Name) && _accepted.Count == majority ? _proposal : null;
+        accepted.Ballot == ballot && fresh.Contains(from) && _accepted.Add(from.Name) && _accepted.Count == majority
+            ? _proposal
+            : null;
 }

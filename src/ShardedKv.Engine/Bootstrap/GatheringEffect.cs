@@ -2,18 +2,21 @@ using System.Collections.Immutable;
 
 namespace ShardedKv.Engine.Bootstrap;
 
-/// <summary>What the shell carries out, in order. Closed.</summary>
+/// <summary>
+/// An action that <see cref="Gathering"/> asks its caller to perform. The caller performs the actions in order.
+/// </summary>
 internal abstract record GatheringEffect
 {
     private GatheringEffect()
     {
     }
 
-    /// <summary>Make it durable before anything that follows.</summary>
+    /// <summary>Asks the caller to write the record durably before it performs any later effect.</summary>
     public sealed record Keep(GatheringRecord Record) : GatheringEffect;
 
+    /// <summary>Asks the caller to send a message, which may be lost.</summary>
     public sealed record Send(string Address, GatheringMessage Message) : GatheringEffect;
 
-    /// <summary>These are the first nodes, here and everywhere. Once.</summary>
+    /// <summary>Gives the bootstrap nodes with which to start this node. It is emitted once.</summary>
     public sealed record Found(ImmutableArray<FirstNode> Nodes) : GatheringEffect;
 }

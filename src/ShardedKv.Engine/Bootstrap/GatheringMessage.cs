@@ -3,7 +3,10 @@ using System.Text.Json.Serialization;
 
 namespace ShardedKv.Engine.Bootstrap;
 
-/// <summary>What nodes tell each other before there is a cluster. May get lost, come late, twice and in any order. Closed.</summary>
+/// <summary>
+/// A message of discovery bootstrap (see <see cref="Gathering"/>). Messages may be lost, delayed, duplicated and
+/// reordered.
+/// </summary>
 [JsonDerivedType(typeof(Question), "question")]
 [JsonDerivedType(typeof(Greeting), "greeting")]
 [JsonDerivedType(typeof(Prepare), "prepare")]
@@ -17,7 +20,10 @@ internal abstract record GatheringMessage
     {
     }
 
-    /// <summary>A client, which has no part in the gathering, asks whether there is a cluster. Answered with a <see cref="Greeting"/>.</summary>
+    /// <summary>
+    /// Asks whether a cluster exists, without counting the sender as a founder. Clients and read-only nodes send it,
+    /// and get a <see cref="Greeting"/> in reply.
+    /// </summary>
     public sealed record Question : GatheringMessage
     {
         /// <summary>The sender is a read-only node that knows of no cluster, so the founders need not wait for its
@@ -26,10 +32,10 @@ internal abstract record GatheringMessage
         public bool IsReadOnly { get; init; }
     }
 
-    /// <summary>The sender is there.</summary>
-    /// <param name="Total">The nodes that there are at the first start, as the sender's settings have it.</param>
-    /// <param name="Cluster">Nodes of the cluster that the sender knows; empty: it knows none.</param>
-    /// <param name="IsAnswer">It wants none.</param>
+    /// <summary>Announces the sender, and the cluster that it knows of.</summary>
+    /// <param name="Total">The number of nodes at the first start, according to the sender's settings.</param>
+    /// <param name="Cluster">Nodes of the cluster that the sender knows of. Empty if it knows of none.</param>
+    /// <param name="IsAnswer">True if this greeting is a reply, which is not answered again.</param>
     public sealed record Greeting(int Total, ImmutableArray<FirstNode> Cluster, bool IsAnswer) : GatheringMessage
     {
         /// <summary>The cluster exists already, and the list has the sender and the nodes that it is connected to.
@@ -47,15 +53,20 @@ internal abstract record GatheringMessage
         public byte[]? History { get; init; }
     }
 
+    /// <summary>Asks an acceptor to reject all lower ballots (Paxos phase 1a).</summary>
     public sealed record Prepare(Ballot Ballot) : GatheringMessage;
 
-    /// <param name="Bound">What the sender has accepted before. Null: nothing.</param>
+    /// <summary>Grants a <see cref="Prepare"/> (Paxos phase 1b).</summary>
+    /// <param name="Bound">The last proposal that the sender has accepted, or null if there is none.</param>
     public sealed record Promise(Ballot Ballot, Proposal? Bound) : GatheringMessage;
 
+    /// <summary>Asks an acceptor to accept a list of bootstrap nodes (Paxos phase 2a).</summary>
     public sealed record Accept(Proposal Proposal) : GatheringMessage;
 
+    /// <summary>Confirms that the sender has accepted the ballot's proposal (Paxos phase 2b).</summary>
     public sealed record Accepted(Ballot Ballot) : GatheringMessage;
 
-    /// <param name="Promised">What the sender has promised to somebody else.</param>
+    /// <summary>Rejects a <see cref="Prepare"/> or an <see cref="Accept"/> whose ballot is too low.</summary>
+    /// <param name="Promised">The highest ballot that the sender has promised.</param>
     public sealed record Refused(Ballot Promised) : GatheringMessage;
 }

@@ -2,13 +2,14 @@ using System.Collections.Immutable;
 
 namespace ShardedKv.Engine.Bootstrap;
 
-/// <param name="Nodes">The first nodes, in the order in which all of them will have them.</param>
+/// <summary>A list of bootstrap nodes that is proposed under a Paxos ballot.</summary>
+/// <param name="Nodes">The bootstrap nodes, in the order that all nodes will use.</param>
 internal sealed record Proposal(Ballot Ballot, ImmutableArray<FirstNode> Nodes);
 
-/// <summary>What a node has to remember of the gathering, or it could help to found two clusters.</summary>
-/// <param name="Promised">It takes part in nothing older.</param>
-/// <param name="Accepted">Null: nothing yet.</param>
-/// <param name="Decided">The first nodes; empty while that is open.</param>
+/// <summary>The durable Paxos state of a node. A node that forgot it could help to create two clusters.</summary>
+/// <param name="Promised">The highest ballot that the node has promised. It rejects lower ones.</param>
+/// <param name="Accepted">The last proposal that the node has accepted, or null if there is none.</param>
+/// <param name="Decided">The chosen bootstrap nodes. Empty until the node knows the decision.</param>
 internal sealed record GatheringRecord(Ballot Promised, Proposal? Accepted, ImmutableArray<FirstNode> Decided)
 {
     public static GatheringRecord None { get; } = new(Ballot.None, null, []);

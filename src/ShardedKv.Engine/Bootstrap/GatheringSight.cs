@@ -4,13 +4,16 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Bootstrap;
 
-/// <summary>What a node sees of the others before there is a cluster: where some may be, who has been heard, and what is missing yet.</summary>
-/// <param name="total">As for a <see cref="Gathering"/>.</param>
+/// <summary>
+/// Tracks the peers that a node sees during discovery bootstrap, and decides whether it has seen enough to vote or to
+/// propose.
+/// </summary>
+/// <param name="total">The maximum number of nodes at the cluster's first start.</param>
 internal sealed class GatheringSight(FirstNode self, int total, MonotonicTime now)
 {
     public const string FirstLook = "the first result of node discovery";
 
-    // More are not remembered: whoever answers is enough.
+    // Limits memory use. Further nodes are ignored, because this many are enough to go on with.
     private const int HeardMax = 1_024;
 
     private readonly SortedDictionary<NodeName, Heard> _heard = [];
@@ -18,34 +21,38 @@ internal sealed class GatheringSight(FirstNode self, int total, MonotonicTime no
     private MonotonicTime _changed = now;
     private Heard? _namesake;
 
-    /// <summary>Where nodes may be, <c>host:port</c>; empty before the first look.</summary>
+    /// <summary>The <c>host:port</c> addresses that discovery returned last. Empty before its first result.</summary>
     public ImmutableArray<string> Contacts { get; private set; } = [];
 
-    /// <summary>Where nodes may be that have not answered. They could know of a cluster.</summary>
+    /// <summary>The contacts that have not answered. Any of them could know of an existing cluster.</summary>
     public IEnumerable<string> Unanswered => Contacts
         .Where(address => address != self.Address && _heard.Values.All(heard => heard.Node.Address != address))
         .Where(address => !_readOnly.ContainsKey(address));
 
-    /// <summary>Who has been heard, in the order of their names.</summary>
+    /// <summary>The other nodes that have sent a greeting recently, sorted by name.</summary>
     public IEnumerable<FirstNode> Others => _heard.Values.Select(heard => heard.Node);
 
     /// <summary>This node and the others, in the order of their names.</summary>
     public ImmutableArray<FirstNode> Nodes => [.. Others.Append(self).OrderBy(node => node.Name)];
 
-    /// <summary>Where more are seen than were stated, more have to agree.</summary>
+    /// <summary>The quorum size. It grows if more nodes are seen than the settings expect.</summary>
     public int Majority => (Math.Max(total, _heard.Count + 1) / 2) + 1;
 
-    /// <returns>Null: it has not been heard.</returns>
+    /// <returns>Null if the node has not sent a greeting recently.</returns>
     public FirstNode? Find(NodeName name) => _heard.GetValueOrDefault(name)?.Node;
 
-    /// <summary>The time for answers counts from the first result of discovery, however late that comes.</summary>
+    /// <summary>
+    /// Stores the result of discovery. The timeout for answers starts with the first non-empty result, however late
+    /// that comes.
+    /// </summary>
     public void See(ImmutableArray<string> contacts, MonotonicTime now)
     {
         _changed = Contacts.IsEmpty ? now : _changed;
         Contacts = contacts;
     }
 
-    /// <param name="stated">The nodes that there are at the first start, as this one's settings have it.</param>
+    /// <summary>Records a greeting from a node.</summary>
+    /// <param name="stated">The number of nodes at the first start, according to that node's settings.</param>
     public void Hear(FirstNode node, int stated, MonotonicTime now)
     {
         var isKnown = _heard.TryGetValue(node.Name, out var known);
@@ -56,7 +63,9 @@ internal sealed class GatheringSight(FirstNode self, int total, MonotonicTime no
         }
     }
 
-    /// <summary>A read-only node knows of no cluster. It has answered, but is not counted.</summary>
+    /// <summary>
+    /// Records a read-only node that knows of no cluster. It counts as having answered, but not towards the quorum.
+    /// </summary>
     public void HearReadOnly(FirstNode node, MonotonicTime now)
     {
         if (_readOnly.Count < HeardMax || _readOnly.ContainsKey(node.Address))
@@ -65,13 +74,14 @@ internal sealed class GatheringSight(FirstNode self, int total, MonotonicTime no
         }
     }
 
-    /// <summary>Another node has this one's name.</summary>
+    /// <summary>Records that another node uses this node's name.</summary>
     public void HearNamesake(FirstNode node, MonotonicTime now) => _namesake = new Heard(node, now, 0);
 
-    /// <summary>Forgets who has been silent for too long.</summary>
+    /// <summary>Forgets the nodes that have been silent for longer than <see cref="Gathering.SilenceMax"/>.</summary>
     public void Forget(MonotonicTime now)
     {
-        foreach (var silent in _heard.Values.Where(heard => IsSilent(heard, now)).Select(heard => heard.Node.Name).ToList())
+        foreach (var silent in _heard.Values.Where(heard => IsSilent(heard, now))
+            .Select(heard => heard.Node.Name).ToList())
         {
             _heard.Remove(silent);
             _changed = now;
@@ -83,10 +93,15 @@ internal sealed class GatheringSight(FirstNode self, int total, MonotonicTime no
         }
     }
 
-    /// <summary>This node has asked around, so that its vote says that nobody whom it sees knows of a cluster.</summary>
-    public bool MayVote(MonotonicTime now) => Mistake(now) is null && !Contacts.IsEmpty && (Silent() is null || IsQuiet(now));
+    /// <summary>
+    /// Returns whether this node may vote: it sees no configuration error, and every contact has answered or timed out.
+    /// Its vote then implies that no node that it reaches knows of a cluster.
+    /// </summary>
+    public bool MayVote(MonotonicTime now) =>
+        Mistake(now) is null && !Contacts.IsEmpty && (Silent() is null || IsQuiet(now));
 
-    /// <returns>What a list of first nodes has to wait for, in words for an operator. Null: nothing.</returns>
+    /// <returns>What a proposal still has to wait for, as text for the operator, or null if nothing is
+    /// missing.</returns>
     public string? Missing(MonotonicTime now)
     {
         if (Mistake(now) is { } mistake)
@@ -109,7 +124,8 @@ internal sealed class GatheringSight(FirstNode self, int total, MonotonicTime no
             : null;
     }
 
-    private static bool IsSilent(Heard heard, MonotonicTime now) => now.Milliseconds - heard.At.Milliseconds > Gathering.SilenceMax.TotalMilliseconds;
+    private static bool IsSilent(Heard heard, MonotonicTime now) =>
+        now.Milliseconds - heard.At.Milliseconds > Gathering.SilenceMax.TotalMilliseconds;
 
     private string? Mistake(MonotonicTime now) =>
         _namesake is { } other && !IsSilent(other, now)
@@ -120,10 +136,12 @@ internal sealed class GatheringSight(FirstNode self, int total, MonotonicTime no
                 + "set the same number on all nodes"
         : null;
 
-    private bool IsQuiet(MonotonicTime now) => now.Milliseconds - _changed.Milliseconds >= Gathering.Margin.TotalMilliseconds;
+    private bool IsQuiet(MonotonicTime now) =>
+        now.Milliseconds - _changed.Milliseconds >= Gathering.Margin.TotalMilliseconds;
 
     private string? Silent() => Unanswered.FirstOrDefault();
 
-    /// <param name="Total">As the node states it.</param>
+    /// <summary>The last message from a node, with the time of its arrival.</summary>
+    /// <param name="Total">The number of nodes that its settings expect.</param>
     private sealed record Heard(FirstNode Node, MonotonicTime At, int Total);
 }

@@ -3,29 +3,32 @@ using ShardedKv.Core.Meta;
 
 namespace ShardedKv.Core.Bootstrap;
 
-/// <summary>The way into a cluster for a node that the settings do not name among the first voters: the members that they name tell it the
-/// state of g0, and it belongs to the cluster once that state names it. One caller.</summary>
+/// <summary>
+/// Decides when a node that does not create the cluster has joined it. Existing members send the node the state of the
+/// meta group, and it has joined once that state lists it. The class is not thread-safe.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Joiner
 {
     private readonly NodeRecord self;
 
     /// <param name="self">This node, with the incarnation of its data directory.</param>
-    /// <param name="kept">What this node's data directory holds; null when it is fresh.</param>
+    /// <param name="kept">The record in this node's data directory, or null if it has none.</param>
     public Joiner(NodeRecord self, BootstrapRecord? kept)
     {
         this.self = self;
         Record = kept;
     }
 
-    /// <summary>What stands here durably; null while the node is fresh.</summary>
+    /// <summary>The record that is durable on this node. It is null until the node belongs to a cluster.</summary>
     public BootstrapRecord? Record { get; private set; }
 
-    /// <summary>Something is wrong that no waiting mends, in words; null: nothing is.</summary>
+    /// <summary>Describes a problem with the last state that waiting cannot fix. Null if there is none.</summary>
     public string? Refusal { get; private set; }
 
-    /// <summary>A state of g0 has come.</summary>
-    /// <returns>What makes the node one of the cluster, to be made durable and then told to <see cref="Persisted"/>; null: nothing new.</returns>
+    /// <summary>Checks whether a state of the meta group admits this node, and updates <see cref="Refusal"/>.</summary>
+    /// <returns>The record that makes the node a member, which the caller writes durably and then passes to
+    /// <see cref="Persisted"/>. Null if the node is not admitted yet, is refused, or already has a record.</returns>
     public BootstrapRecord? MetaSeen(MetaState state)
     {
         if (Record is { } here && here.Cluster != state.Cluster)
@@ -43,7 +46,7 @@ public sealed class Joiner
         return Record is null && Refusal is null && !Registration.IsDue(state, self) ? RecordOf(state) : null;
     }
 
-    /// <summary>The record that <see cref="MetaSeen"/> returned is durable.</summary>
+    /// <summary>Call when the record that <see cref="MetaSeen"/> returned is durable.</summary>
     public void Persisted(BootstrapRecord record) => Record = record;
 
     /// <remarks>The record leaves this node out, even if g0 is already placed on it. A node that finds itself in its

@@ -2,6 +2,9 @@ using ShardedKv.Core.Configurations;
 
 namespace ShardedKv.Core.Bootstrap;
 
-/// <summary>A process that calls itself a node: with which data directory, and where it listens. A copied directory has the same incarnation.</summary>
+/// <summary>
+/// Identifies a process that claims a node's name, by its data directory and its address. A copy of a data directory
+/// has the same incarnation as the original.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NameClaim(IncarnationId Incarnation, string Address);

@@ -2,22 +2,28 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Bootstrap;
 
-/// <summary>Which process is heard at a peer as the node of a name, when two call themselves so. The one that is there stays. One caller.</summary>
-/// <remarks>A node that was started again, here or at another address, is told from a second one by time: its first process is silent. Nothing in the data
-/// directory could tell them apart, for a copy has the same.</remarks>
-/// <param name="proof">The first is heard of for this long after the second's first hello before both are taken to run: what a process sent before its end may come
-/// late.</param>
+/// <summary>
+/// Decides which process a peer accepts when two claim the same node name. The process that holds the name keeps it.
+/// The class is not thread-safe.
+/// </summary>
+/// <remarks>
+/// Only time tells a restarted node, at the same or another address, from a duplicate: after a restart, the first
+/// process is silent. The data directory cannot tell them apart, because a copy has the same contents.
+/// </remarks>
+/// <param name="proof">Both processes count as running only if the holder is still heard this long after the second
+/// one's first hello. Messages that a process sent before it exited may arrive late.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NameClaims(TimeSpan proof)
 {
     private (NameClaim Claim, MonotonicTime Since)? second;
 
-    /// <summary>Null: the name is free.</summary>
+    /// <summary>The process that holds the name, or null if the name is free.</summary>
     public NameClaim? Holder { get; private set; }
 
-    /// <summary>A process says hello.</summary>
-    /// <param name="isKnown">The holder is the node as the cluster knows it: any other has to wait for its end.</param>
-    /// <param name="heardAt">When the holder was last heard.</param>
+    /// <summary>Decides about a process that has sent a hello under this name.</summary>
+    /// <param name="isKnown">True if the holder is the node that the cluster knows, so any other process must wait
+    /// until the holder is lost. If false, the new process takes the name at once.</param>
+    /// <param name="heardAt">The time of the holder's last message.</param>
     public ClaimVerdict Judge(NameClaim claim, bool isKnown, MonotonicTime heardAt, MonotonicTime now)
     {
         if (Holder is null || claim == Holder || !isKnown)
@@ -32,9 +38,13 @@ public sealed class NameClaims(TimeSpan proof)
             return ClaimVerdict.Waits;
         }
 
-        return heardAt.Milliseconds - known.Since.Milliseconds >= proof.TotalMilliseconds ? ClaimVerdict.IsSecond : ClaimVerdict.Waits;
+        return heardAt.Milliseconds - known.Since.Milliseconds >= proof.TotalMilliseconds
+            ? ClaimVerdict.IsSecond
+            : ClaimVerdict.Waits;
     }
 
-    /// <summary>The holder's connection is gone, or it was silent for too long.</summary>
+    /// <summary>
+    /// Frees the name. Call it when the holder's connection has closed, or has been silent for too long.
+    /// </summary>
     public void Lost() => (Holder, second) = (null, null);
 }

@@ -2,8 +2,8 @@ using ShardedKv.Core.Configurations;
 
 namespace ShardedKv.Core.Bootstrap;
 
-/// <summary>What a node says of itself when it meets another, again and again.</summary>
-/// <param name="Cluster">Null while the node is fresh.</param>
+/// <summary>The description of itself that a node sends to its peers, repeatedly.</summary>
+/// <param name="Cluster">The node's cluster, or null if it does not belong to one yet.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeHello(NodeRecord Node, ClusterId? Cluster)
 {

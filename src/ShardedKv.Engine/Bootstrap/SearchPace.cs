@@ -1,13 +1,16 @@
 namespace ShardedKv.Engine.Bootstrap;
 
-/// <summary>Decides when to ask discovery again: at every tick at first, then less often, without end.</summary>
+/// <summary>
+/// Decides when to ask discovery for missing peers. It asks on every tick at first, then backs off to every
+/// <see cref="PauseTicksMax"/> ticks, and never gives up.
+/// </summary>
 internal sealed class SearchPace
 {
     public const int PauseTicksMax = 10;
 
     public static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>The pause grows by one tick after so many look-ups.</summary>
+    /// <summary>The pause grows by one tick after this many look-ups.</summary>
     private const int LookUpsPerStep = 10;
 
     private int _lookUps;

@@ -2,14 +2,18 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Bootstrap;
 
-/// <summary>A node keeps, for each group, the highest replica number that was removed there, so that a late message cannot
-/// revive a removed replica, nor count an empty one that took its number.</summary>
+/// <summary>
+/// Keeps removed replicas from being created again. For each group, a node stores a tombstone: the highest replica ID
+/// that it has removed. A late message therefore cannot revive a removed replica, or start an empty one with its ID.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class Tombstone
 {
-    /// <param name="tombstone">default when none was removed here.</param>
+    /// <summary>Returns whether a replica with this ID may be created on the node.</summary>
+    /// <param name="tombstone">The group's tombstone, or the default value if the node has removed none of its
+    /// replicas.</param>
     public static bool Allows(ReplicaId created, ReplicaId tombstone) => created > tombstone;
 
-    /// <returns>The tombstone after this removal; it never falls.</returns>
+    /// <returns>The tombstone after this removal. It never decreases.</returns>
     public static ReplicaId After(ReplicaId removed, ReplicaId tombstone) => removed > tombstone ? removed : tombstone;
 }

@@ -1,12 +1,20 @@
 namespace ShardedKv.Engine.Bootstrap;
 
-/// <summary>Decides when a node that misses no peer asks discovery all the same, to notice a second cluster.</summary>
+/// <summary>
+/// Decides when a node that has all its peers still asks discovery, in order to detect a second cluster.
+/// </summary>
 internal sealed class WatchPace
 {
-    /// <summary>Five minutes, in which a mistake in a deployment is most likely to be corrected.</summary>
+    /// <summary>
+    /// The length of the first phase with frequent look-ups: five minutes, in which a mistake in a deployment is most
+    /// likely to be corrected.
+    /// </summary>
     private const int EarlyTicks = 600;
 
-    /// <summary>A minute. Akka.Remote logs a warning each time that a listed address does not answer.</summary>
+    /// <summary>
+    /// The pause after the first phase: one minute. It is long because Akka.Remote logs a warning each time that a
+    /// listed address does not answer.
+    /// </summary>
     private const int LatePauseTicks = 120;
 
     private long _ticks;

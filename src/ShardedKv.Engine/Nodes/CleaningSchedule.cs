@@ -3,26 +3,28 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Nodes;
 
-/// <summary>When a node has the parts of deleted large values cleaned up, and at which pace.</summary>
-/// <param name="start">The node's start.</param>
+/// <summary>Decides when a node cleans up the parts of deleted large values, and how urgently.</summary>
+/// <param name="start">The time at which the node started.</param>
 internal sealed class CleaningSchedule(MonotonicTime start)
 {
     public static readonly TimeSpan Interval = TimeSpan.FromMinutes(10);
 
-    /// <summary>After writes have resumed, so that the rest of what was deleted goes before the disks fill again.
+    /// <summary>
+    /// Cleaning stays urgent for this long after writes resume, so that the remaining parts are deleted before the
+    /// disks fill again.
     /// </summary>
     public static readonly TimeSpan StaysUrgent = TimeSpan.FromSeconds(30);
 
-    /// <summary>So long an operator has to add room before unfinished uploads are given up.</summary>
+    /// <summary>The time that an operator has to add disk space before unfinished uploads are discarded.</summary>
     public static readonly TimeSpan LastResortAfter = TimeSpan.FromMinutes(10);
 
     private MonotonicTime lastRound = start;
     private MonotonicTime? refusedSince;
     private MonotonicTime? lastRefused;
 
-    /// <summary>To be asked about once a second.</summary>
-    /// <param name="refusesWrites">Writes are refused for lack of room.</param>
-    /// <returns>The pace of a round that is to run now; null: none is due.</returns>
+    /// <summary>Call about once a second.</summary>
+    /// <param name="refusesWrites">True if writes are being refused because disks are full.</param>
+    /// <returns>The urgency of the round to run now, or null if none is due.</returns>
     public CleaningPace? Next(bool refusesWrites, MonotonicTime now)
     {
         refusedSince = refusesWrites ? refusedSince ?? now : null;

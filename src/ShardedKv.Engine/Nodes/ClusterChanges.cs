@@ -5,25 +5,31 @@ namespace ShardedKv.Engine.Nodes;
 
 /// <summary>Decides what a node logs when other nodes go down or come back, and when groups change leaders.</summary>
 /// <remarks>
-/// Groups that change in the same way between two looks share a line, so a look gives at most one line for each node
-/// and one for the groups without a leader, however many groups there are.
+/// Groups that change in the same way between two checks share a line. A check therefore gives at most one line for
+/// each node and one for the groups without a leader, however many groups there are.
 /// </remarks>
 /// <param name="startWait">How long a node that was never heard may take to connect before it counts as down.</param>
 internal sealed class ClusterChanges(TimeSpan startWait)
 {
-    /// <summary>A line names so many groups, and counts the others.</summary>
+    /// <summary>A line names at most this many groups, and counts the others.</summary>
     public const int GroupsNamedMax = 20;
 
-    /// <summary>An ordinary election is over sooner, and only its result is logged.</summary>
+    /// <summary>
+    /// How long a group may lack a leader before that is logged. An ordinary election takes less time, so only its
+    /// result is logged.
+    /// </summary>
     public static readonly TimeSpan ElectionWait = TimeSpan.FromSeconds(2);
 
     private readonly HashSet<NodeName> stopping = [];
     private Dictionary<NodeName, Seen<bool?>> nodes = [];
     private Dictionary<GroupId, Seen<NodeName?>> groups = [];
 
-    /// <summary>A node has said whether it is about to stop. An orderly stop is no cause for a warning.</summary>
+    /// <summary>
+    /// Records whether a node has announced that it is stopping. An orderly stop is logged without a warning.
+    /// </summary>
     public void Hear(NodeName node, bool isStopping) => _ = isStopping ? stopping.Add(node) : stopping.Remove(node);
 
+    /// <summary>Returns a line for each node whose reachability has changed since it was last logged.</summary>
     /// <param name="peers">Every other node of the cluster, and whether this node is connected to it.</param>
     public IReadOnlyList<Line> LookAtNodes(IReadOnlyDictionary<NodeName, bool> peers, MonotonicTime now)
     {
@@ -56,6 +62,7 @@ internal sealed class ClusterChanges(TimeSpan startWait)
         return lines;
     }
 
+    /// <summary>Returns lines for the groups whose leader has changed since it was last logged.</summary>
     /// <param name="leaders">The groups with a running replica here, each with its leader if that is known.</param>
     public IReadOnlyList<Line> LookAtLeaders(IReadOnlyDictionary<GroupId, NodeName?> leaders, MonotonicTime now)
     {
@@ -64,7 +71,7 @@ internal sealed class ClusterChanges(TimeSpan startWait)
         var changed = new List<(GroupId Group, NodeName? Leader)>();
         foreach (var (group, leader) in leaders.OrderBy(pair => pair.Key))
         {
-            // Since is the first look without a leader; it is null while there is one.
+            // Since is the time of the first check that found no leader. It is null while the group has one.
             var seen = before.GetValueOrDefault(group) ?? new Seen<NodeName?>(Unlogged, null);
             seen = seen with { Since = leader is null ? seen.Since ?? now : null };
             var wait = seen.Logged == Unlogged ? startWait + ElectionWait : ElectionWait;
@@ -80,7 +87,7 @@ internal sealed class ClusterChanges(TimeSpan startWait)
         return [.. changed.GroupBy(change => change.Leader, change => change.Group).Select(LineOf)];
     }
 
-    /// <summary>No node has this name.</summary>
+    /// <summary>Marks a group whose leader has not been logged yet. No node has this name.</summary>
     private static NodeName Unlogged => default;
 
     private static bool HasPassed(TimeSpan wait, MonotonicTime? since, MonotonicTime now) =>
@@ -104,6 +111,6 @@ internal sealed class ClusterChanges(TimeSpan startWait)
 
     public sealed record Line(string Text, bool IsWarning);
 
-    /// <param name="Logged">The state that the log last gave.</param>
+    /// <param name="Logged">The state that was logged last.</param>
     private sealed record Seen<T>(T Logged, MonotonicTime? Since);
 }

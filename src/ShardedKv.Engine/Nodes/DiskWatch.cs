@@ -2,9 +2,11 @@ using ShardedKv.Engine.Life;
 
 namespace ShardedKv.Engine.Nodes;
 
-/// <summary>Whether the data directory's disk has room for writes. Pure. Clients are to write elsewhere while there is some left, which keeps the groups
-/// alive: votes and hard states still find room.</summary>
-/// <param name="freeBytesMin">0: it always has.</param>
+/// <summary>
+/// Decides from measurements of free space whether the data directory's disk can take writes. It reports a shortage
+/// while a reserve is still free, so that replicas can still save their terms and votes. It does no I/O.
+/// </summary>
+/// <param name="freeBytesMin">The size of the reserve. 0 turns the check off.</param>
 internal sealed class DiskWatch(string node, string path, long freeBytesMin)
 {
     // More than the journal and the stores keep for reuse on most nodes.
@@ -13,17 +15,21 @@ internal sealed class DiskWatch(string node, string path, long freeBytesMin)
     /// <summary>How much of the reserve is left.</summary>
     public ReserveLevel Reserve { get; private set; }
 
-    /// <summary>Journal and stores are to give back all the space that they can. This begins well before the reserve
-    /// is reached, so that writes are refused only when data fills the disk.</summary>
+    /// <summary>
+    /// True if the journal and the stores should release all the space that they can. This begins well before the
+    /// reserve is reached, so that writes are refused only when data fills the disk.
+    /// </summary>
     public bool SavesSpace { get; private set; }
 
-    /// <summary>What is missing, and the remedy; null: nothing.</summary>
+    /// <summary>Describes the shortage of space and its remedy. Null if the disk has enough space.</summary>
     public string? Shortage { get; private set; }
 
-    /// <param name="freeBytes">Null: it could not be found out, and nothing changes.</param>
-    /// <param name="keptBytes">The part of them that is not for writes, as sharded-kv.disk.free-percent-min says.
-    /// </param>
-    /// <returns>Whether there is a shortage from now on that was none, or the other way round.</returns>
+    /// <summary>Updates the properties from a new measurement.</summary>
+    /// <param name="freeBytes">The free space, or null if it could not be measured, in which case nothing
+    /// changes.</param>
+    /// <param name="keptBytes">The part of the free space that sharded-kv.disk.free-percent-min withholds from
+    /// writes.</param>
+    /// <returns>True if a shortage has just begun or ended.</returns>
     public bool Observe(long? freeBytes, long keptBytes = 0)
     {
         if (freeBytes is not { } free || freeBytesMin == 0)
@@ -39,7 +45,8 @@ internal sealed class DiskWatch(string node, string path, long freeBytesMin)
             : ReserveLevel.Ample;
         var wasShort = Shortage is not null;
 
-        // A quarter more than what began it: a disk that is being filled and tidied does not make leaders flicker.
+        // A shortage ends only at a quarter above the limit. Without this hysteresis, a disk that is being filled and
+        // compacted would make leaders move back and forth.
         var isShort = usable < (wasShort ? freeBytesMin + (freeBytesMin / 4) : freeBytesMin);
         Shortage = !isShort ? null : Shortage ??
             $"The disk of node {node} has {free >> 20} MiB free at {path}, "

@@ -5,10 +5,15 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Nodes;
 
-/// <summary>Tells a shard that is stuck between two groups from one whose hand-off takes the usual moment.</summary>
+/// <summary>
+/// Detects shards that are stuck between two groups, as opposed to those in a hand-off of normal length.
+/// </summary>
 internal sealed class FrozenShards
 {
-    /// <summary>Requests wait through a shorter hand-off well within their default deadline.</summary>
+    /// <summary>
+    /// A shard counts as stuck after this long. Requests wait out a shorter hand-off well within their default
+    /// deadline.
+    /// </summary>
     private static readonly TimeSpan HandOffMax = TimeSpan.FromSeconds(5);
 
     private Dictionary<int, (GroupId Group, MonotonicTime Since)> _owners = [];
@@ -31,6 +36,7 @@ internal sealed class FrozenShards
         }
     }
 
+    /// <summary>Returns the status with the stuck shards marked as frozen.</summary>
     public ClusterStatus Mark(ClusterStatus status) => status with
     {
         Shards = [.. status.Shards.Select(shard => IsFrozen(status, shard) ? shard with { IsFrozen = true } : shard)],

@@ -7,15 +7,19 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Nodes;
 
-/// <summary>What a node says of its own health.</summary>
+/// <summary>Computes a node's answer to a health check.</summary>
 internal static class HealthRules
 {
-    /// <param name="isMember">The cluster has taken the node in, with the data directory that it has.</param>
-    /// <param name="waitingFor">What the node waits for while it is no member, or knows no configuration.</param>
-    /// <param name="leaderless">Of the groups that it hosts a voter of.</param>
-    /// <param name="behind">Of them, those where it has not caught up yet since its start.</param>
-    /// <param name="drained">Why the node is of the cluster no more; null: it is.</param>
-    public static NodeHealth Of(MetaState? meta, bool isMember, string waitingFor, IReadOnlyList<GroupId> leaderless, IReadOnlyList<GroupId> behind, string? drained = null)
+    /// <summary>Judges a node by its membership and its own replicas.</summary>
+    /// <param name="isMember">True if the cluster has admitted the node with its current data directory.</param>
+    /// <param name="waitingFor">What the node waits for while it is not a member, or knows no configuration.</param>
+    /// <param name="leaderless">The groups that have a voter on this node and no known leader.</param>
+    /// <param name="behind">The groups whose voter on this node has not caught up since it started.</param>
+    /// <param name="drained">The reason why the node no longer takes part in the cluster, or null if there is
+    /// none.</param>
+    public static NodeHealth Of(
+        MetaState? meta, bool isMember, string waitingFor, IReadOnlyList<GroupId> leaderless,
+        IReadOnlyList<GroupId> behind, string? drained = null)
     {
         if (drained is not null)
         {
@@ -41,11 +45,15 @@ internal static class HealthRules
             : new NodeHealth.Serving();
     }
 
-    /// <summary>The health of a node whose own replicas know no leader, mostly because it has none. The other nodes say what it could do for a client.</summary>
+    /// <summary>
+    /// Judges a node whose own replicas know no leader, usually because it has no replicas. It serves if the other
+    /// nodes report a reachable leader of any data group.
+    /// </summary>
     public static NodeHealth Of(ClusterStatus status)
     {
         var there = status.Nodes.Where(node => node.Reachable).Select(node => node.Name).ToHashSet();
-        return status.Groups.Any(group => group.Group != MetaState.MetaGroup.Value && group.LeaderNode is { } leader && there.Contains(leader))
+        return status.Groups.Any(group =>
+            group.Group != MetaState.MetaGroup.Value && group.LeaderNode is { } leader && there.Contains(leader))
             ? new NodeHealth.Serving()
             : new NodeHealth.NotServing("no group has a leader that this node can reach");
     }
@@ -57,7 +65,8 @@ internal static class HealthRules
         where TActor : class => !meta.IsReadOnly(self) && (!replicas.KnowsLeader || (serving.Warning is not null
             && meta.Placements.Values.Any(placement => placement.Replicas.Any(replica => replica.IsLeaving))));
 
-    /// <summary>Corrects a node's own answer by the status that it has collected after <see cref="NeedsReports"/>.
+    /// <summary>
+    /// Corrects a node's own answer with the status that it has collected because <see cref="NeedsReports"/> was true.
     /// </summary>
     public static NodeHealth WithReports(NodeHealth.Serving serving, ClusterStatus status, bool knowsLeader)
     {
@@ -112,17 +121,23 @@ internal static class HealthRules
     }
 
     /// <summary>Adds what a rollout needs to know before it stops the next node.</summary>
-    /// <param name="waitingFor">As <see cref="Engine.Controller.ClusterNode{TAsker}.WaitingFor"/>.</param>
-    /// <param name="fragility">As <see cref="Engine.Controller.ClusterNode{TAsker}.Fragility"/>.</param>
+    /// <param name="waitingFor">What the node's first readiness waits for, or null. It makes the node not
+    /// serving.</param>
+    /// <param name="fragility">The warning that the loss of one more node would stop some groups, or null.</param>
     public static NodeHealth ForRollouts(this NodeHealth health, string? waitingFor, string? fragility) =>
         health is not NodeHealth.Serving serving ? health
         : waitingFor is not null ? new NodeHealth.NotServing($"waiting for {waitingFor}")
         : serving with { Warning = fragility };
 
-    /// <summary>A node that refuses its application serves nothing, whatever else it could. Where a quarantine refuses nothing it still is the likely cause of what is missing.</summary>
+    /// <summary>
+    /// Applies the application fence to a node's health. The node is not serving while the fence refuses requests or
+    /// waits for a membership lease. A fault that refuses nothing, such as a quarantine, is added to an existing reason
+    /// as its likely cause.
+    /// </summary>
     public static NodeHealth Behind(this NodeHealth health, ApplicationFence fence) =>
         fence.Refusal is { } refusal ? new NodeHealth.NotServing(refusal)
-        : health is NodeHealth.NotServing missing && fence.Fault is { } fault ? new NodeHealth.NotServing($"{missing.Reason}; {fault}")
+        : health is NodeHealth.NotServing missing && fence.Fault is { } fault
+            ? new NodeHealth.NotServing($"{missing.Reason}; {fault}")
         : health is NodeHealth.Serving && fence.AwaitsLease ? new NodeHealth.NotServing(
             "waiting for a membership lease from the meta group (g0), which needs a majority of its nodes, and all nodes "
             + "upgraded to a version with failover")

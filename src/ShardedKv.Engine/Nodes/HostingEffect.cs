@@ -5,46 +5,74 @@ using ShardedKv.Storage;
 
 namespace ShardedKv.Engine.Nodes;
 
-/// <summary>What a <see cref="NodeReplicas{TActor}"/> has done. Closed.</summary>
+/// <summary>An action that <see cref="NodeReplicas{TActor}"/> asks its caller to perform.</summary>
 internal abstract record HostingEffect
 {
     private HostingEffect()
     {
     }
 
-    /// <summary>Make the replica's record durable, and its directory; then tell <see cref="NodeReplicas{TActor}.Recorded"/>.</summary>
-    /// <param name="Known">The same with the members that it was recorded with before, if it was.</param>
-    /// <param name="MayWait">What the disk refuses is tried again. False: the node cannot go on, unless
-    /// the cause is a passing shortage of resources.</param>
+    /// <summary>
+    /// Asks the caller to create the replica's record and directory durably, and then to call
+    /// <see cref="NodeReplicas{TActor}.Recorded"/>.
+    /// </summary>
+    /// <param name="Known">The replica's existing record on disk, which may have another initial membership. It equals
+    /// <paramref name="Hosted"/> if the disk has none.</param>
+    /// <param name="MayWait">True if a failed write is retried later. If false, a failure ends the node, unless its
+    /// cause is a temporary shortage of resources.</param>
     public sealed record Record(
-        HostedReplica Hosted, HostedReplica Known, ImmutableSortedDictionary<ReplicaId, NodeName> Nodes, bool CampaignsFirst, bool MayWait) : HostingEffect;
+        HostedReplica Hosted, HostedReplica Known, ImmutableSortedDictionary<ReplicaId, NodeName> Nodes,
+        bool CampaignsFirst, bool MayWait) : HostingEffect;
 
-    /// <summary>Begin a life of the group's replica from its disk, or, where its store is withdrawn, fetch another one for it; then tell <see cref="NodeReplicas{TActor}.Begun"/>.</summary>
-    /// <param name="CampaignsFirst">On an empty log it stands for election at once.</param>
+    /// <summary>
+    /// Asks the caller to start the group's replica from its disk, or to fetch a new store for it if its store is
+    /// withdrawn, and then to call <see cref="NodeReplicas{TActor}.Begun"/>.
+    /// </summary>
+    /// <param name="CampaignsFirst">True if the replica starts an election at once when its log is empty.</param>
     public sealed record Begin(GroupId Group, bool CampaignsFirst) : HostingEffect;
 
-    /// <summary>Tell <see cref="NodeReplicas{TActor}.RestartDue"/> after the pause.</summary>
-    /// <param name="Reason">What the replica is down for, for the operator; null: that was said already.</param>
+    /// <summary>Asks the caller to call <see cref="NodeReplicas{TActor}.RestartDue"/> after the pause.</summary>
+    /// <param name="Reason">Why the replica is down, for the log. Null if that has been logged already.</param>
     public sealed record BeginLater(GroupId Group, ReplicaId Replica, TimeSpan Pause, string? Reason) : HostingEffect;
 
-    /// <summary>The replica stays down until an operator has done what <paramref name="Remedy"/> says.</summary>
+    /// <summary>
+    /// Reports that the replica stays down until an operator has done what <paramref name="Remedy"/> says.
+    /// </summary>
     public sealed record StayDown(GroupId Group, ReplicaId Replica, string Reason, string Remedy) : HostingEffect;
 
-    /// <summary>Mark the node's journal, durably, as one whose sync has failed: no replica may begin from it, also after the node's next start.</summary>
+    /// <summary>
+    /// Asks the caller to record durably that an fsync of the node's journal has failed. No replica may start from that
+    /// journal, even after the node restarts.
+    /// </summary>
     public sealed record MarkUnsynced : HostingEffect;
 
-    /// <summary>Mark the replica's store, durably, as one that must not be used; then tell <see cref="NodeReplicas{TActor}.StoreWithdrawn"/>.</summary>
+    /// <summary>
+    /// Asks the caller to mark the replica's store durably as unusable, and then to call
+    /// <see cref="NodeReplicas{TActor}.StoreWithdrawn"/>.
+    /// </summary>
     public sealed record WithdrawStore(HostedReplica Hosted, string Reason) : HostingEffect;
 
-    /// <summary><see cref="NodeReplicas{TActor}.Ended"/> follows.</summary>
+    /// <summary>
+    /// Asks the caller to stop a replica's actor, and to call <see cref="NodeReplicas{TActor}.Ended"/> when it has
+    /// terminated.
+    /// </summary>
     public sealed record Stop<TActor>(TActor Actor) : HostingEffect;
 
-    /// <summary>Mark the replica as removed, durably, and only then delete its journal; <see cref="NodeReplicas{TActor}.JournalRemoved"/> follows.</summary>
+    /// <summary>
+    /// Asks the caller to mark the replica durably as removed, only then to delete its journal, and finally to call
+    /// <see cref="NodeReplicas{TActor}.JournalRemoved"/>.
+    /// </summary>
     public sealed record RemoveJournal(HostedReplica Hosted) : HostingEffect;
 
-    /// <summary>Delete the rest, and leave a tombstone; then tell <see cref="NodeReplicas{TActor}.Removed"/>.</summary>
+    /// <summary>
+    /// Asks the caller to delete the replica's remaining files and leave a tombstone, and then to call
+    /// <see cref="NodeReplicas{TActor}.Removed"/>.
+    /// </summary>
     public sealed record Remove(GroupId Group, ReplicaId Replica) : HostingEffect;
 
-    /// <summary>Other replicas run here than before, or one of them has read its journal.</summary>
+    /// <summary>
+    /// Asks the caller to announce the running replicas, because their set has changed or one of them has finished
+    /// reading its journal.
+    /// </summary>
     public sealed record TellHosted : HostingEffect;
 }

@@ -4,10 +4,14 @@ using ShardedKv.Engine.Routing;
 
 namespace ShardedKv.Engine.Nodes;
 
-/// <summary>What a <see cref="NodeCore{TActor, TAsker}"/> reads from its shell. Reading changes nothing.</summary>
+/// <summary>
+/// Gives <see cref="NodeCore{TActor, TAsker}"/> read access to the rest of the node. Reading has no side effects.
+/// </summary>
 internal interface INodeSurroundings
 {
-    /// <summary>The time, the peers and the data directory's record. The core adds its own replica of g0.</summary>
+    /// <summary>
+    /// The time, the peers and the bootstrap record. The core adds the state of its replica of the meta group.
+    /// </summary>
     ClusterView View { get; }
 
     /// <summary>What this node knows of the links between nodes.</summary>

@@ -3,18 +3,24 @@ using ShardedKv.Storage;
 
 namespace ShardedKv.Engine.Nodes;
 
-/// <summary>What a node's disk says of its replicas. Asked each time, since a write that the disk refused may have been done in part.</summary>
+/// <summary>
+/// Reads what a node's disk records about its replicas. Callers do not cache the answers, because a failed write may
+/// have taken effect in part.
+/// </summary>
 internal interface IReplicaRecords
 {
-    /// <summary>In the order of the groups, at most one of each.</summary>
+    /// <summary>The recorded replicas, sorted by group, with at most one for each group.</summary>
     IReadOnlyList<HostedReplica> Replicas { get; }
 
-    /// <summary>The highest number of the group's replicas that were removed here; default when none was.</summary>
+    /// <summary>
+    /// Returns the highest ID among the group's replicas that this node has removed, or the default value if it has
+    /// removed none.
+    /// </summary>
     ReplicaId Tombstone(GroupId group);
 
-    /// <summary>The replica has begun to be removed, here or before the node's last start.</summary>
+    /// <summary>Returns whether the replica's removal has begun, in this run of the node or an earlier one.</summary>
     bool IsLeaving(HostedReplica hosted);
 
-    /// <summary>Why the replica's store must not be used any more; null: it may be.</summary>
+    /// <summary>Returns why the replica's store must no longer be used, or null if it is usable.</summary>
     string? WithdrawnFor(HostedReplica hosted);
 }

@@ -4,7 +4,8 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Nodes;
 
-/// <summary>Decides whether a node needs a restart of its process: whether waiting cannot help, and a restart can.
+/// <summary>
+/// Decides whether a node's process needs a restart, which is the case when waiting cannot help and a restart can.
 /// </summary>
 /// <remarks>A failed sync, damaged data, a broken invariant, a full disk and a missing quorum never count. A restart
 /// does not cure them, and it would take the node's other replicas down again and again.</remarks>
@@ -15,15 +16,18 @@ internal sealed class Liveness(TimeSpan shortageMax)
     /// <summary>Failures that lie further apart belong to different shortages.</summary>
     public static readonly TimeSpan GapMax = TimeSpan.FromMinutes(1);
 
-    /// <summary>A shortage counts as over when nothing has met it for this long, which is several restarts.
+    /// <summary>
+    /// A shortage counts as over when it has caused no failure for this long, which covers several restarts of a
+    /// replica.
     /// </summary>
     public static readonly TimeSpan OverAfter = 4 * Restart.ShortagePauseMax;
 
     private readonly SortedDictionary<string, Shortage> shortages = new(StringComparer.Ordinal);
     private readonly SortedDictionary<GroupId, string> unexpected = [];
 
-    /// <param name="hadCaughtUp">The replica had caught up with its group. One that fails before that would fail at
-    /// the same log entry after a restart, so it does not ask for one.</param>
+    /// <summary>Records that a replica has stopped.</summary>
+    /// <param name="hadCaughtUp">True if the replica had caught up with its group. One that fails before that would
+    /// fail at the same log entry after a restart, so it does not call for one.</param>
     public void Ended(ReplicaStopped stopped, bool hadCaughtUp, MonotonicTime now)
     {
         if (stopped.End == LifeEnd.ResourceShortage)
@@ -36,13 +40,13 @@ internal sealed class Liveness(TimeSpan shortageMax)
         }
     }
 
-    /// <summary>The node hosts the group's replica no more.</summary>
+    /// <summary>Call when the node no longer hosts the group's replica.</summary>
     public void Forget(GroupId group) => unexpected.Remove(group);
 
     public void LinkMetShortage(NodeName peer, string reason, MonotonicTime now) =>
         MetShortage($"the link to {peer}", reason, now);
 
-    /// <returns>Why the process should be restarted; null: it should not.</returns>
+    /// <returns>Why the process should be restarted, or null if it should not.</returns>
     public string? RestartReason(MonotonicTime now)
     {
         foreach (var (group, reason) in unexpected)

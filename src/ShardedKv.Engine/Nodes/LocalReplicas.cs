@@ -5,36 +5,48 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Nodes;
 
-/// <summary>The replicas that a node hosts, at most one of a group; also those that have stopped since the node's start.</summary>
+/// <summary>
+/// Holds the replicas that a node hosts, at most one for each group. It includes those that are down.
+/// </summary>
 internal sealed class LocalReplicas<TActor>
     where TActor : class
 {
     private readonly SortedDictionary<GroupId, LocalReplica<TActor>> replicas = [];
 
-    /// <summary>In the order of their groups.</summary>
+    /// <summary>All replicas, sorted by group.</summary>
     public IReadOnlyCollection<LocalReplica<TActor>> All => replicas.Values;
 
-    /// <summary>What runs the replicas that are not down, in the order of their groups.</summary>
+    /// <summary>The actors of the replicas that are not down, sorted by group.</summary>
     public IEnumerable<TActor> Actors => replicas.Values.Select(replica => replica.Actor).OfType<TActor>();
 
-    /// <summary>Groups that have a voter here and no leader that is known here, in order. A replica that learns, or goes, keeps nobody waiting.</summary>
-    public IReadOnlyList<GroupId> Leaderless => [.. replicas.Values.Where(replica => replica is { Leader: null, Counts: true }).Select(replica => replica.Group)];
+    /// <summary>
+    /// The groups whose voter on this node knows no leader, in order. Learners and leaving replicas are left out, so
+    /// that they do not delay readiness.
+    /// </summary>
+    public IReadOnlyList<GroupId> Leaderless =>
+        [.. replicas.Values.Where(replica => replica is { Leader: null, Counts: true })
+            .Select(replica => replica.Group)];
 
-    /// <summary>Groups whose voter here lacks something yet that they had when it began, in order.</summary>
+    /// <summary>The groups whose voter on this node has not caught up since it started, in order.</summary>
     public IReadOnlyList<GroupId> Behind =>
-        [.. replicas.Values.Where(replica => replica is { Actor: not null, Counts: true, Report.IsLevel: false }).Select(replica => replica.Group)];
+        [.. replicas.Values.Where(replica => replica is { Actor: not null, Counts: true, Report.IsLevel: false })
+            .Select(replica => replica.Group)];
 
-    /// <summary>A replica here knows the leader of a group with data.</summary>
-    public bool KnowsLeader => replicas.Values.Any(replica => replica.Group != MetaState.MetaGroup && replica.Leader is not null);
+    /// <summary>True if a replica on this node knows the leader of a data group.</summary>
+    public bool KnowsLeader =>
+        replicas.Values.Any(replica => replica.Group != MetaState.MetaGroup && replica.Leader is not null);
 
     /// <summary>The leaders of the groups that have a replica here, as far as they are known.</summary>
-    public IReadOnlyCollection<GroupLeader> Leaders => [.. replicas.Values.Select(replica => replica.GroupLeader).OfType<GroupLeader>()];
+    public IReadOnlyCollection<GroupLeader> Leaders =>
+        [.. replicas.Values.Select(replica => replica.GroupLeader).OfType<GroupLeader>()];
 
-    /// <summary>How many replicas are down, by what ended them.</summary>
+    /// <summary>Counts the replicas that are down, by the cause of their stop.</summary>
     public IReadOnlyDictionary<LifeEnd, int> Down() =>
-        replicas.Values.Where(replica => replica is { Actor: null, Stopped: not null }).GroupBy(replica => replica.Stopped!.End).ToDictionary(end => end.Key, end => end.Count());
+        replicas.Values.Where(replica => replica is { Actor: null, Stopped: not null })
+            .GroupBy(replica => replica.Stopped!.End)
+            .ToDictionary(end => end.Key, end => end.Count());
 
-    /// <summary>Null: the node hosts none of the group.</summary>
+    /// <summary>Returns the group's replica, or null if the node hosts none.</summary>
     public LocalReplica<TActor>? Find(GroupId group) => replicas.GetValueOrDefault(group);
 
     public void Add(LocalReplica<TActor> replica) => replicas.Add(replica.Group, replica);

@@ -7,16 +7,22 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Nodes;
 
-/// <summary>Says which running nodes cannot reach each other, and whether a group depends on a relay.</summary>
+/// <summary>Reports which running nodes cannot reach each other, and whether a group depends on a relay.</summary>
 internal sealed class NetworkHealth
 {
-    /// <summary>A message names so many links or nodes, and counts the others.</summary>
+    /// <summary>A message names at most this many links or nodes, and counts the others.</summary>
     private const int NamedMax = 10;
 
-    /// <summary>A node that has just started, or was busy, has all its links again sooner.</summary>
+    /// <summary>
+    /// A broken link without a relay is reported only after this long. A node that has just started, or was busy,
+    /// restores its links sooner.
+    /// </summary>
     private static readonly TimeSpan Lasting = TimeSpan.FromSeconds(10);
 
-    /// <summary>The connection of a link that carries nothing at all has been closed long before.</summary>
+    /// <summary>
+    /// After this long, a relayed link that still has a direct connection suggests an MTU problem. A connection that
+    /// carries nothing at all would have been closed much earlier.
+    /// </summary>
     private static readonly TimeSpan MtuHintAfter = TimeSpan.FromSeconds(30);
 
     private Dictionary<(NodeName One, NodeName Other), Fault> _faults = [];
@@ -126,7 +132,10 @@ internal sealed class NetworkHealth
         return fault.Relays.Count == 0 ? "" : $" directly, so their messages go through {Listed(fault.Relays)}{hint}";
     }
 
-    /// <summary>A node reports only its first relay, so this follows each relay's own way to the destination.</summary>
+    /// <summary>
+    /// Lists the relays on the path between two nodes. Each node reports only its first relay, so this follows the path
+    /// hop by hop.
+    /// </summary>
     private List<NodeName> RelaysBetween(NodeName from, NodeName to)
     {
         List<NodeName> relays = [];
@@ -174,6 +183,8 @@ internal sealed class NetworkHealth
         return sides;
     }
 
-    /// <param name="Relays">Those of both directions; none if the ends do not reach each other at all.</param>
+    /// <summary>Describes a broken link between two nodes.</summary>
+    /// <param name="Relays">The relays of both directions. Empty if the nodes do not reach each other at all.</param>
+    /// <param name="IsCut">True if an end reports that the link is relayed and has no direct connection.</param>
     private sealed record Fault(List<NodeName> Relays, MonotonicTime Since, bool IsCut);
 }

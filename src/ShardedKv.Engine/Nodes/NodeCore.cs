@@ -9,13 +9,25 @@ using Effects = System.Collections.Generic.IEnumerable<ShardedKv.Engine.Nodes.No
 
 namespace ShardedKv.Engine.Nodes;
 
-/// <summary>Decides in which order the parts of a node learn what happens, and whether the node serves. The product's
-/// node actor and the simulator both run this class, and only carry out its effects.</summary>
-/// <remarks>An input does its work while its effects are enumerated. The caller must enumerate them once, and carry out
-/// each before it takes the next, because a later step can depend on whether the disk took an earlier one. A queue
-/// would need a stored continuation for each such step. The caller stops early only if its process has died.</remarks>
-/// <typeparam name="TActor">Runs a replica.</typeparam>
-/// <typeparam name="TAsker">Asks the node for something, and gets the answer.</typeparam>
+/// <summary>
+/// Coordinates the three state machines of a node: its cluster membership (<see cref="ClusterEntry"/>), its dealings
+/// with the meta group (<see cref="ClusterNode{TAsker}"/>) and its replicas (<see cref="NodeReplicas{TActor}"/>). It
+/// decides in which order they see each event, and whether the node serves requests.
+/// </summary>
+/// <remarks>
+/// <para>The class does no I/O and is not thread-safe. The node actor and the simulator both run it, and only perform
+/// its effects. They call <see cref="Begin"/> first, then <see cref="Tick"/> once a second and the other inputs as
+/// events arrive, and <see cref="Close"/> to stop.</para>
+/// <para>An input is lazy: it does its work while its effects are enumerated. The caller must enumerate them exactly
+/// once, and perform each effect before it takes the next, because a later step can depend on whether an earlier disk
+/// write succeeded. A queue would need a stored continuation for each such step. The caller stops early only if its
+/// process has died.</para>
+/// <para>A state from another node is saved before it is applied. While a bootstrap record is unsaved, the later
+/// effects of <see cref="Entry"/> are held back. Every input that returns effects ends by checking whether the region
+/// may accept requests.</para>
+/// </remarks>
+/// <typeparam name="TActor">The handle of the actor that runs a replica.</typeparam>
+/// <typeparam name="TAsker">The handle of a caller that waits for an answer from the node.</typeparam>
 internal sealed class NodeCore<TActor, TAsker>(
     NodeRecord self,
     ClusterEntry entry,
@@ -29,28 +41,35 @@ internal sealed class NodeCore<TActor, TAsker>(
     private bool _isRouting = !cluster.MayHaveBeenReplaced;
     private bool _isLeaving;
 
-    // The disk has refused this record. The entry's later effects wait until it is saved.
+    // The record that could not be saved. Each tick retries it, and the entry's later effects wait until then.
     private BootstrapRecord? _unsaved;
 
-    /// <summary>For reading. Its inputs go through <see cref="TellEntry"/>.</summary>
+    /// <summary>
+    /// The node's cluster membership. Pass inputs to it through <see cref="TellEntry"/>, so that their effects are
+    /// performed.
+    /// </summary>
     public ClusterEntry Entry => entry;
 
-    /// <summary>For reading. Its inputs go through <see cref="TellCluster"/>.</summary>
+    /// <summary>
+    /// The node's dealings with the meta group. Pass inputs to it through <see cref="TellCluster"/>, so that their
+    /// effects are performed.
+    /// </summary>
     public ClusterNode<TAsker> Cluster => cluster;
 
-    /// <summary>The newest state of g0 that the node follows; null if it has none.</summary>
+    /// <summary>The newest state of the meta group that the node has applied. Null until the first one.</summary>
     public MetaState? Meta => entry.Meta;
 
-    /// <summary>The node has stopped for good, and its replicas are closing.</summary>
+    /// <summary>True once the node has stopped for good. Its replicas may still be closing.</summary>
     public bool IsClosed { get; private set; }
 
     /// <summary>Why the node does not serve; null if it does. It is cheaper than <see cref="Health"/>.</summary>
     public string? Obstacle => (HealthOf(cluster.WaitingFor, fragility: null) as NodeHealth.NotServing)?.Reason;
 
-    /// <summary>The first input.</summary>
-    /// <param name="saved">The state that the data directory has from the last run, if any.</param>
-    /// <remarks>The entry must have been told it by <see cref="ClusterEntry.Recall"/> before any link was made.
+    /// <summary>Starts the node. This must be the first input.</summary>
+    /// <remarks>
+    /// The caller must already have passed that state to <see cref="ClusterEntry.Recall"/>, before it created any link.
     /// </remarks>
+    /// <param name="saved">The state that the previous run saved in the data directory, if any.</param>
     public Effects Begin(MetaState? saved) =>
         Input(EntryEffects, () => saved is null ? [] : IfWanted(saved, () => Follow(saved)));
 
@@ -67,8 +86,8 @@ internal sealed class NodeCore<TActor, TAsker>(
         () => _isRouting ? [] : Route(),
         () => ReplicaEffects(replicas.Tick));
 
-    /// <summary>Another node has said hello.</summary>
-    /// <param name="call">The same hello; null if that node has no cluster.</param>
+    /// <summary>Handles a hello from another node.</summary>
+    /// <param name="call">The cluster and history in the same hello, or null if that node has no cluster.</param>
     public Effects PeerSeen(NodeHello hello, ClusterCall? call) => Input(
         () =>
         {
@@ -84,18 +103,26 @@ internal sealed class NodeCore<TActor, TAsker>(
 
     public Effects PeerLost(NodeName peer) => TellEntry(node => node.PeerLost(peer));
 
-    /// <summary>Another node has reported on itself. That has no effects before the next tick or step.</summary>
+    /// <summary>
+    /// Records another node's report about itself. It has no effects until the next <see cref="Tick"/> or
+    /// <see cref="Direct"/>.
+    /// </summary>
     public void Heard(NodeFacts report) => cluster.Heard(report);
 
-    /// <summary>This node's own replica of g0 has applied a state.</summary>
-    /// <remarks>A voter has left the meta group before its drain ends, but a read-only node may apply that end.
+    /// <summary>Handles a state that this node's own replica of the meta group has applied.</summary>
+    /// <remarks>
+    /// A read-only node checks the state first, because its replica may apply the end of the node's own drain. A voter
+    /// has left the meta group before its drain ends.
     /// </remarks>
     public Effects Applied(MetaState state) =>
         Input(() => self.IsReadOnly ? IfWanted(state, () => FollowApplied(state)) : FollowApplied(state));
 
-    /// <summary>A recovery has given this node a state.</summary>
+    /// <summary>Saves and applies the state that a recovery has produced.</summary>
     public Effects Recovered(MetaState state) => Input(() => Adopt(state, MetaStateCodec.Encode(state)));
 
+    /// <summary>
+    /// Handles a report from a local replica. A new leader of the meta group runs the controller at once.
+    /// </summary>
     public Effects Reported(ReplicaReport report)
     {
         var isElected = false;
@@ -105,31 +132,33 @@ internal sealed class NodeCore<TActor, TAsker>(
             () => isElected && report.Group == MetaState.MetaGroup ? DirectNow() : []);
     }
 
-    /// <summary>Takes the next step of the controller, of this node's arrival and of its departure.</summary>
+    /// <summary>Runs the next step of the controller, of the readiness check and of a graceful shutdown.</summary>
     public Effects Direct() => Input(DirectNow);
 
-    /// <summary>An input that concerns only the node's entry, such as a founder's record.</summary>
+    /// <summary>Runs an input that concerns only <see cref="Entry"/>, such as a received bootstrap record.</summary>
     public Effects TellEntry(Action<ClusterEntry> input) => Input(() =>
     {
         input(entry);
         return EntryEffects();
     });
 
-    /// <summary>An input that concerns only the node's dealings with g0, such as an operator's request.</summary>
+    /// <summary>Runs an input that concerns only <see cref="Cluster"/>, such as an operator's request.</summary>
     public Effects TellCluster(Action<ClusterNode<TAsker>> input) => Input(() => ClusterEffects(() => input(cluster)));
 
-    /// <summary>The node is about to stop. It is no longer ready, but serves the requests that still come.</summary>
+    /// <summary>Marks the node as stopping. It then reports that it is not ready, but still serves requests.</summary>
     public void Leave() => _isLeaving = true;
 
-    /// <summary>Whether this stopping node may <see cref="Close"/> now.</summary>
+    /// <summary>Decides whether this stopping node may <see cref="Close"/> now.</summary>
     public DepartureVerdict Departure()
     {
         See();
         return cluster.Departure;
     }
 
-    /// <summary>The other nodes hear of the stop before the stores close, which may take long, so that they send their
-    /// requests elsewhere at once.</summary>
+    /// <summary>
+    /// Stops the node for good. The other nodes are told before the stores close, which may take long, so that they
+    /// send their requests elsewhere at once.
+    /// </summary>
     public Effects Close() => Input(
         () =>
         {
@@ -139,11 +168,12 @@ internal sealed class NodeCore<TActor, TAsker>(
         () => [new NodeEffect.SayGoodbye()],
         () => ReplicaEffects(replicas.Stop));
 
-    /// <summary>What a region that has restarted must be told again.</summary>
+    /// <summary>Repeats the routing state and the admission decision for a region that has restarted.</summary>
     public Effects RegionRestarted() => Input(Route, () => [_admission]);
 
-    /// <summary>What this node can say of its health without asking another.</summary>
-    /// <param name="ignoresRedundancy">A new node counts as serving before the cluster can lose another.</param>
+    /// <summary>Returns the node's health as far as the node can judge it without asking other nodes.</summary>
+    /// <param name="ignoresRedundancy">If true, a new node counts as serving even before the cluster can afford to lose
+    /// another node.</param>
     public NodeHealth Health(bool ignoresRedundancy = false)
     {
         See();
@@ -154,10 +184,16 @@ internal sealed class NodeCore<TActor, TAsker>(
     /// <summary>Each step begins only when the effects of the one before have been carried out.</summary>
     private static Effects InOrder(params Func<Effects>[] steps) => steps.SelectMany(step => step());
 
-    /// <summary>Any input can change whether the node takes requests, so each ends with that question.</summary>
+    /// <summary>
+    /// Runs the steps of an input, and then <see cref="Admit"/>, because any input can change whether the node accepts
+    /// requests.
+    /// </summary>
     private Effects Input(params Func<Effects>[] steps) => InOrder([.. steps, Admit]);
 
-    /// <summary>The region refuses at once what could only wait in vain.</summary>
+    /// <summary>
+    /// Tells the region when the node starts or stops refusing requests. The region then fails requests at once that
+    /// could otherwise only time out.
+    /// </summary>
     private Effects Admit()
     {
         var isDrained = entry.Drained is not null;
@@ -167,8 +203,11 @@ internal sealed class NodeCore<TActor, TAsker>(
         return now == _admission ? [] : [_admission = now];
     }
 
-    /// <summary>Links come first, because a replica that starts needs them. Logins come after the cluster's step, which
-    /// saves a state whose users have changed.</summary>
+    /// <summary>
+    /// Applies a new state to all parts of the node. Links are created first, because a starting replica needs them.
+    /// The state is published for logins only after <see cref="Cluster"/> has seen it, because that step saves a state
+    /// whose users have changed.
+    /// </summary>
     private Effects Follow(MetaState state) => !entry.Follow(state) ? [] : InOrder(
         () => [new NodeEffect.Connect(state)],
         () => ReplicaEffects(() => replicas.Follow(state)),
@@ -178,11 +217,18 @@ internal sealed class NodeCore<TActor, TAsker>(
         () => [new NodeEffect.Publish(state)],
         DirectNow);
 
-    /// <summary>A node that restarts after the meta group has lost its majority cannot apply its last states again. So
-    /// a state is saved first if a recovery needs it: one with the first shard map, or with a new replica here, which
-    /// the node would not start otherwise, although it may be the last copy of its shards. So is one in which
-    /// a group goes on with a single voter. By an older state, that voter could give a vote back to a replica that is
-    /// about to be deleted, and the group would stop for good.</summary>
+    /// <summary>
+    /// Applies a state from the local replica of the meta group, and saves it first if the node could not do without
+    /// it.
+    /// </summary>
+    /// <remarks>
+    /// <para>A node that restarts after the meta group has lost its majority cannot apply its last states again. Three
+    /// kinds of state are therefore saved. A recovery needs the state with the first shard map. It also needs a state
+    /// that places a new replica here, which the node would otherwise not start, although it may be the last copy of
+    /// its shards.</para>
+    /// <para>The third is a state in which a group continues with a single voter. With an older state, that voter could
+    /// give a vote back to a replica that is about to be deleted, and the group would stop for good.</para>
+    /// </remarks>
     private Effects FollowApplied(MetaState state)
     {
         var hasFirstShardMap = !state.Configurations.IsEmpty && Meta is not { Configurations.IsEmpty: false };
@@ -196,20 +242,25 @@ internal sealed class NodeCore<TActor, TAsker>(
             () => Follow(state));
     }
 
-    /// <summary>A state from another node is saved before it is followed. A node that followed it and then forgot it
-    /// would serve by an older one after its next start.</summary>
+    /// <summary>
+    /// Saves a state from another node, and applies it only if the save succeeded. Otherwise the node could fall back
+    /// to an older state after its next start.
+    /// </summary>
     private Effects Adopt(MetaState state, ReadOnlyMemory<byte> bytes)
     {
         var save = new NodeEffect.SaveState(bytes);
         return IfWanted(state, () => InOrder(() => [save], () => save.IsSaved ? Follow(state) : []));
     }
 
-    /// <summary>The entry first checks that the state is newer, and that this node may be in it.</summary>
+    /// <summary>Runs <paramref name="step"/> only if <see cref="ClusterEntry.MetaSeen"/> accepts the state.</summary>
     private Effects IfWanted(MetaState state, Func<Effects> step) =>
         entry.MetaSeen(state) ? InOrder(EntryEffects, step) : EntryEffects();
 
-    /// <summary>A node whose replicas may have been replaced could answer eventual reads from them. So its requests wait
-    /// until it knows, and has stopped those replicas.</summary>
+    /// <summary>
+    /// Passes the current state to the region, once routing is safe. A node whose replicas may have been replaced could
+    /// answer eventual reads from stale data. Its requests therefore wait until it knows which replicas were replaced,
+    /// and has stopped them.
+    /// </summary>
     private Effects Route()
     {
         _isRouting |= !cluster.MayHaveBeenReplaced && !replicas.Replicas.All.Any(replica => replica.IsLeaving);
@@ -239,7 +290,7 @@ internal sealed class NodeCore<TActor, TAsker>(
                 PersistBootstrap persist => Save(persist.Record),
                 Bootstrapped entered => told.Concat(ReplicaEffects(() => replicas.Enter(entered.Record))),
 
-                // The replicas here are no longer the cluster's, and nothing that they say may be heard.
+                // Another process has taken over these replicas, so they must stop sending messages.
                 NodeIsCopied => told.Concat(ReplicaEffects(replicas.Stop)),
                 _ => told,
             };
@@ -256,7 +307,7 @@ internal sealed class NodeCore<TActor, TAsker>(
         input();
         while (cluster.TryNextEffect(out var effect))
         {
-            // The replicas of a stopped history run, but it must not change its nodes or its groups any more.
+            // The replicas of a stopped history keep running, but it must no longer change its nodes or groups.
             foreach (var next in effect is ClusterEffect.Adopt adopt ? Adopt(adopt.State, adopt.Bytes)
                 : effect is ClusterEffect.Propose && entry.Histories.IsStopped ? []
                 : [new NodeEffect.OfCluster(effect)])

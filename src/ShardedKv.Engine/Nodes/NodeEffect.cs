@@ -5,57 +5,76 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Nodes;
 
-/// <summary>What a <see cref="NodeCore{TActor, TAsker}"/> has its shell do.</summary>
+/// <summary>An action that <see cref="NodeCore{TActor, TAsker}"/> asks its caller to perform.</summary>
 internal abstract record NodeEffect
 {
     private NodeEffect()
     {
     }
 
-    /// <summary>Any effect of the node's entry, except that it is to save a record.</summary>
+    /// <summary>
+    /// Wraps an effect of the node's cluster membership. A request to save a record becomes <see cref="SaveBootstrap"/>
+    /// instead.
+    /// </summary>
     public sealed record OfEntry(BootstrapEffect Effect) : NodeEffect;
 
-    /// <summary>Any effect of the node's dealings with g0, except that it is to adopt a state.</summary>
+    /// <summary>
+    /// Wraps an effect of the node's dealings with the meta group. The core itself handles a request to adopt a state.
+    /// </summary>
     public sealed record OfCluster(ClusterEffect Effect) : NodeEffect;
 
-    /// <summary>An effect of the node's replicas, whose outcome the shell tells them directly.</summary>
+    /// <summary>
+    /// Wraps an effect of <see cref="NodeReplicas{TActor}"/>. The caller reports the outcome directly to that class.
+    /// </summary>
     public sealed record OfReplicas(HostingEffect Effect) : NodeEffect;
 
-    /// <summary>Make the record durable, and set <see cref="IsSaved"/> if the disk has taken it.</summary>
+    /// <summary>
+    /// Asks the caller to write the record durably, and to set <see cref="IsSaved"/> if that succeeded.
+    /// </summary>
     public sealed record SaveBootstrap(BootstrapRecord Record) : NodeEffect
     {
         public bool IsSaved { get; set; }
     }
 
-    /// <summary>Make this state of g0 durable, and set <see cref="IsSaved"/> if the disk has taken it.</summary>
+    /// <summary>
+    /// Asks the caller to write an encoded state of the meta group durably, and to set <see cref="IsSaved"/> if that
+    /// succeeded.
+    /// </summary>
     public sealed record SaveState(ReadOnlyMemory<byte> Bytes) : NodeEffect
     {
         public bool IsSaved { get; set; }
     }
 
-    /// <summary>The node has begun to follow this state. Link it to the nodes that the state names.</summary>
+    /// <summary>
+    /// Asks the caller to create links to the nodes in a new state. This is the first effect of applying a state.
+    /// </summary>
     public sealed record Connect(MetaState State) : NodeEffect;
 
-    /// <summary>Tell the state to the replicas that run now.</summary>
+    /// <summary>Asks the caller to send the state to the running replicas.</summary>
     public sealed record TellReplicas(MetaState State) : NodeEffect;
 
-    /// <summary>The region may route requests by this state.</summary>
+    /// <summary>Asks the caller to give the state to the region, which routes requests by it.</summary>
     public sealed record Route(MetaState State) : NodeEffect;
 
-    /// <summary>The state is as durable as it has to be. Show it to the code outside the node, such as logins.</summary>
+    /// <summary>
+    /// Asks the caller to publish the state to code outside the node actor, such as logins. Any save that the state
+    /// needs comes before this effect.
+    /// </summary>
     public sealed record Publish(MetaState State) : NodeEffect;
 
-    /// <summary>This node's replica has become the leader of the group.</summary>
+    /// <summary>Reports that this node's replica has become the leader of the group.</summary>
     public sealed record Elected(GroupId Group) : NodeEffect;
 
-    /// <summary>Call <see cref="NodeCore{TActor, TAsker}.Direct"/> before the next tick, unless that is planned.
+    /// <summary>
+    /// Asks the caller to call <see cref="NodeCore{TActor, TAsker}.Direct"/> before the next tick, unless such a call
+    /// is already scheduled.
     /// </summary>
     public sealed record DirectSoon : NodeEffect;
 
-    /// <summary>Tell the region whether to take requests.</summary>
-    /// <param name="Refusal">Why it refuses them at once; null if it takes them.</param>
+    /// <summary>Asks the caller to tell the region whether to accept requests.</summary>
+    /// <param name="Refusal">The reason to refuse requests at once, or null to accept them.</param>
     public sealed record Admit(string? Refusal, bool IsDrained = false) : NodeEffect;
 
-    /// <summary>Tell the other nodes that this one stops, and end the links.</summary>
+    /// <summary>Asks the caller to tell the other nodes that this one is stopping, and to close the links.</summary>
     public sealed record SayGoodbye : NodeEffect;
 }

@@ -10,17 +10,36 @@ using ShardedKv.Storage;
 
 namespace ShardedKv.Engine.Nodes;
 
-/// <summary>Which replicas a node hosts, and what becomes of each: begun where g0 places it, begun again when its life has ended, removed when g0 places it no more. At most one of
-/// a group.</summary>
-/// <remarks>Pure but for what it asks <paramref name="disk"/>. One caller, who carries out what <see cref="TryNextEffect"/> gives after each input, in that order.</remarks>
-/// <param name="self">This node, with the incarnation of its data directory.</param>
-/// <param name="isUnsynced">A sync of the node's journal failed in an earlier run: no replica may begin from it. In this run, the journal fails who has to know.</param>
-/// <param name="hasServer">As in <see cref="Restart"/>.</param>
-/// <typeparam name="TActor">Runs a replica.</typeparam>
-internal sealed class NodeReplicas<TActor>(NodeName self, IncarnationId incarnation, IReplicaRecords disk, bool isUnsynced, bool hasServer)
+/// <summary>
+/// Supervises a node's replicas. It starts those that the meta group places on this node, restarts those that fail, and
+/// removes those that are no longer placed here.
+/// </summary>
+/// <remarks>
+/// <para>A node hosts at most one replica of each group. A new replica waits until the group's previous one is
+/// completely removed, and a tombstone keeps a removed replica from starting again. After <see cref="Stop"/>, no
+/// replica is created or restarted.</para>
+/// <para>A start takes two steps, each an effect that the caller answers: <see cref="HostingEffect.Record"/> with
+/// <see cref="Recorded"/>, and <see cref="HostingEffect.Begin"/> with <see cref="Begun"/>. When a replica's actor
+/// terminates, the caller calls <see cref="Ended"/>, and <see cref="Restart"/> decides whether the replica restarts
+/// after a pause, fetches a new store, or stays down. A removal takes three steps: stop the actor
+/// (<see cref="Ended"/>), delete the journal (<see cref="JournalRemoved"/>), and delete the rest
+/// (<see cref="Removed"/>). <see cref="Tick"/> retries a creation or removal that failed on disk.</para>
+/// <para>The class only reads <paramref name="disk"/>, does no other I/O, and is not thread-safe. All calls come from
+/// the node actor. After each input, the caller takes the effects from <see cref="TryNextEffect"/> and performs each
+/// one before it takes the next.</para>
+/// </remarks>
+/// <param name="self">This node's name.</param>
+/// <param name="isUnsynced">True if an fsync of the node's journal failed in an earlier run, so no replica may start
+/// from it. If an fsync fails in this run, the journal itself fails the replicas that use it.</param>
+/// <param name="hasServer">True if a database server holds the journal, which shortens the restart backoff.</param>
+/// <typeparam name="TActor">The handle of the actor that runs a replica.</typeparam>
+internal sealed class NodeReplicas<TActor>(
+    NodeName self, IncarnationId incarnation, IReplicaRecords disk, bool isUnsynced, bool hasServer)
     where TActor : class
 {
-    /// <summary>Ticks only repeat what has failed. A node with more groups does that less often, to idle cheaply.
+    /// <summary>
+    /// A tick only retries what has failed. A node with more groups than this reconciles on fewer ticks, to stay cheap
+    /// while idle.
     /// </summary>
     private const int GroupsTidiedPerTick = 64;
 
@@ -35,10 +54,13 @@ internal sealed class NodeReplicas<TActor>(NodeName self, IncarnationId incarnat
     /// <summary>The replicas that the node hosts now.</summary>
     public LocalReplicas<TActor> Replicas { get; } = new();
 
-    /// <summary>The replicas that run over stores of their own; none any more while the node stops.</summary>
+    /// <summary>The replicas that are running on their own stores. Empty once the node is stopping.</summary>
     public IEnumerable<LocalReplica<TActor>> Whole => isStopping ? [] : Replicas.All.Where(replica => replica.IsWhole);
 
-    /// <summary>The node is in the cluster of this record: it hosts its replica of g0, if it founds it.</summary>
+    /// <summary>
+    /// Call when the node has entered a cluster. If the record lists this node, it starts its founding replica of the
+    /// meta group.
+    /// </summary>
     public void Enter(BootstrapRecord record)
     {
         entered = record;
@@ -51,7 +73,10 @@ internal sealed class NodeReplicas<TActor>(NodeName self, IncarnationId incarnat
         }
     }
 
-    /// <summary>Hosts what g0 places here, and removes what it places no more.</summary>
+    /// <summary>
+    /// Applies a new state: starts the replicas that it places on this node, and removes those that it no longer
+    /// places.
+    /// </summary>
     public void Follow(MetaState newest)
     {
         meta = newest;
@@ -63,7 +88,7 @@ internal sealed class NodeReplicas<TActor>(NodeName self, IncarnationId incarnat
         Tidy();
     }
 
-    /// <summary>Now and then: what the disk or a journal has refused is tried again.</summary>
+    /// <summary>Retries the creations and removals that failed on disk. Call it periodically.</summary>
     public void Tick()
     {
         if (meta is null && entered is not null)
@@ -77,7 +102,7 @@ internal sealed class NodeReplicas<TActor>(NodeName self, IncarnationId incarnat
         }
     }
 
-    /// <summary>The disk has done <see cref="HostingEffect.Record"/>. Not told when it has refused.</summary>
+    /// <summary>Call when <see cref="HostingEffect.Record"/> has succeeded. Do not call it after a failure.</summary>
     public void Recorded(HostingEffect.Record done)
     {
         var replica = new LocalReplica<TActor>(done.Hosted, done.Nodes);
@@ -96,14 +121,14 @@ internal sealed class NodeReplicas<TActor>(NodeName self, IncarnationId incarnat
         }
     }
 
-    /// <summary>A life has begun.</summary>
+    /// <summary>Call with the actor that was started for <see cref="HostingEffect.Begin"/>.</summary>
     public void Begun(GroupId group, TActor actor)
     {
         Replicas.Find(group)!.Actor = actor;
         effects.Enqueue(new HostingEffect.TellHosted());
     }
 
-    /// <summary>The pause of <see cref="HostingEffect.BeginLater"/> is over.</summary>
+    /// <summary>Call when the pause of <see cref="HostingEffect.BeginLater"/> is over.</summary>
     public void RestartDue(GroupId group)
     {
         if (!isStopping && Replicas.Find(group) is { Actor: null } replica)
@@ -113,7 +138,8 @@ internal sealed class NodeReplicas<TActor>(NodeName self, IncarnationId incarnat
         }
     }
 
-    /// <returns>True: the replica has become its group's leader.</returns>
+    /// <summary>Stores a replica's report, and resets its restart backoff if it knows a leader.</summary>
+    /// <returns>True if the replica has just become its group's leader.</returns>
     public bool Reported(ReplicaReport report)
     {
         if (Replicas.Find(report.Group) is not { } replica)
@@ -136,7 +162,9 @@ internal sealed class NodeReplicas<TActor>(NodeName self, IncarnationId incarnat
         return replica.Leads && !led;
     }
 
-    /// <summary>A replica says why its life ends; <see cref="Ended"/> follows.</summary>
+    /// <summary>
+    /// Records why a replica is stopping. The first reason is kept. A call of <see cref="Ended"/> follows.
+    /// </summary>
     public void Stopped(ReplicaStopped stopped)
     {
         if (Replicas.Find(stopped.Group) is { } replica)
@@ -145,13 +173,13 @@ internal sealed class NodeReplicas<TActor>(NodeName self, IncarnationId incarnat
         }
     }
 
-    /// <summary>A majority has another state than the replica here.</summary>
+    /// <summary>Withdraws the replica's store because its state differs from that of a majority of its group.</summary>
     public void Withdraw(GroupId group, StateVerdict.SelfDiffers differs) => Withdraw(
         group,
         $"its state at {differs.At} differs from that of the majority "
         + $"({string.Join(", ", differs.Agreeing)}) in {string.Join(", ", differs.Sections)}");
 
-    /// <summary>The replica's store is not what its log made it, and must serve no more.</summary>
+    /// <summary>Stops a replica whose store does not match its log, and so must no longer serve.</summary>
     public void Withdraw(GroupId group, string reason)
     {
         if (Replicas.Find(group) is { Actor: { } actor } replica)
@@ -161,8 +189,8 @@ internal sealed class NodeReplicas<TActor>(NodeName self, IncarnationId incarnat
         }
     }
 
-    /// <summary>What ran a replica has stopped.</summary>
-    /// <returns>The replica's group; null: it ran none.</returns>
+    /// <summary>Call when an actor has terminated. Its replica is then removed, restarted or left down.</summary>
+    /// <returns>The replica's group, or null if the actor ran no replica.</returns>
     public GroupId? Ended(TActor actor)
     {
         if (Replicas.All.FirstOrDefault(replica => actor.Equals(replica.Actor)) is not { } ended)
@@ -188,7 +216,7 @@ internal sealed class NodeReplicas<TActor>(NodeName self, IncarnationId incarnat
             }
             else
             {
-                // Its store was fetched, or the fetch is begun again.
+                // The actor was fetching a store. The next start either uses the new store or repeats the fetch.
                 effects.Enqueue(new HostingEffect.BeginLater(ended.Group, ended.Replica, Restart.PauseMin, null));
             }
         }
@@ -196,13 +224,17 @@ internal sealed class NodeReplicas<TActor>(NodeName self, IncarnationId incarnat
         return ended.Group;
     }
 
-    /// <summary>The disk has done <see cref="HostingEffect.WithdrawStore"/>, or has refused.</summary>
-    /// <param name="isMarked">False: it is marked at the next end. Until then the same store is found wanting again.</param>
+    /// <summary>Call after <see cref="HostingEffect.WithdrawStore"/>, whether or not it succeeded.</summary>
+    /// <param name="isMarked">False if the mark could not be written. The replica then restarts on the same store after
+    /// the longest pause, and the mark is tried again when it next fails.</param>
     public void StoreWithdrawn(HostedReplica hosted, bool isMarked) =>
-        effects.Enqueue(new HostingEffect.BeginLater(hosted.Group, hosted.Replica, isMarked ? Restart.PauseMin : Restart.PauseMax, null));
+        effects.Enqueue(new HostingEffect.BeginLater(
+            hosted.Group, hosted.Replica, isMarked ? Restart.PauseMin : Restart.PauseMax, null));
 
-    /// <summary>The journal of a removed replica is gone, or could not be marked or deleted.</summary>
-    /// <param name="isGone">False: it waits for the next <see cref="Tick"/>. Tried again at once, a journal that has stopped would be asked without a pause.</param>
+    /// <summary>Call after <see cref="HostingEffect.RemoveJournal"/>, whether or not it succeeded.</summary>
+    /// <param name="isGone">False if the replica could not be marked or its journal could not be deleted. The retry
+    /// waits for a <see cref="Tick"/>, because immediate retries against a stopped journal would be a busy
+    /// loop.</param>
     public void JournalRemoved(GroupId group, ReplicaId replica, bool isGone)
     {
         removing.Remove(group);
@@ -212,10 +244,13 @@ internal sealed class NodeReplicas<TActor>(NodeName self, IncarnationId incarnat
         }
     }
 
-    /// <summary>The disk has done <see cref="HostingEffect.Remove"/>. Not told when it has refused: that, too, waits for the next <see cref="Tick"/>.</summary>
+    /// <summary>
+    /// Call when <see cref="HostingEffect.Remove"/> has succeeded. Do not call it after a failure, which a later
+    /// <see cref="Tick"/> retries.
+    /// </summary>
     public void Removed() => Tidy();
 
-    /// <summary>The node ends, or must serve no more: for good.</summary>
+    /// <summary>Stops all replicas for good, because the node is shutting down or must no longer serve.</summary>
     public void Stop()
     {
         isStopping = true;
@@ -227,7 +262,7 @@ internal sealed class NodeReplicas<TActor>(NodeName self, IncarnationId incarnat
 
     public bool TryNextEffect([NotNullWhen(true)] out HostingEffect? effect)
     {
-        // One after the other: what is recorded begins before the next is recorded.
+        // Placements are handled one at a time, so that each replica starts before the next one is recorded.
         while (effects.Count == 0 && placed.TryDequeue(out var placement))
         {
             HostOwn(placement);
@@ -236,6 +271,10 @@ internal sealed class NodeReplicas<TActor>(NodeName self, IncarnationId incarnat
         return effects.TryDequeue(out effect);
     }
 
+    /// <summary>
+    /// Reconciles the disk with the current state: begins to remove obsolete replicas, and queues every placement for
+    /// <see cref="TryNextEffect"/> to check for a replica to start.
+    /// </summary>
     private void Tidy()
     {
         placed.Clear();
@@ -245,7 +284,8 @@ internal sealed class NodeReplicas<TActor>(NodeName self, IncarnationId incarnat
             return;
         }
 
-        foreach (var hosted in disk.Replicas.Where(hosted => IsMarkedLeaving(hosted) || ReplicaRemovals.IsOver(meta, hosted)).ToList())
+        foreach (var hosted in disk.Replicas
+            .Where(hosted => IsMarkedLeaving(hosted) || ReplicaRemovals.IsOver(meta, hosted)).ToList())
         {
             Part(hosted);
         }
@@ -260,7 +300,9 @@ internal sealed class NodeReplicas<TActor>(NodeName self, IncarnationId incarnat
     private bool IsMarkedLeaving(HostedReplica hosted) =>
         Replicas.Find(hosted.Group)?.Actor is null && disk.IsLeaving(hosted);
 
-    /// <summary>Ends what nobody needs any more, as far as it can be ended now.</summary>
+    /// <summary>
+    /// Takes the next step in removing a replica: stops its actor if it runs, and otherwise deletes its journal.
+    /// </summary>
     private void Part(HostedReplica hosted)
     {
         if (Replicas.Find(hosted.Group) is { Actor: { } actor } replica)
@@ -280,9 +322,11 @@ internal sealed class NodeReplicas<TActor>(NodeName self, IncarnationId incarnat
     private void HostOwn(Placement placement)
     {
         if (Replicas.Find(placement.Group) is null
-            && placement.Hosted.FirstOrDefault(placed => placed.Node == self && placed.Incarnation == incarnation) is { } own)
+            && placement.Hosted.FirstOrDefault(placed => placed.Node == self && placed.Incarnation == incarnation)
+                is { } own)
         {
-            // Also one that comes later begins with the founders: its log tells it how the members have changed since.
+            // A replica that is added later also starts with the founding membership. Its log then tells it how the
+            // membership has changed.
             Host(
                 new HostedReplica(placement.Group, own.Replica, Membership.Of(placement.Founders)),
                 placement.Hosted.ToImmutableSortedDictionary(placed => placed.Replica, placed => placed.Node),
@@ -292,16 +336,18 @@ internal sealed class NodeReplicas<TActor>(NodeName self, IncarnationId incarnat
 
     private void Host(HostedReplica hosted, ImmutableSortedDictionary<ReplicaId, NodeName> nodes, bool campaignsFirst)
     {
-        if (isStopping || Replicas.Find(hosted.Group) is not null || !Tombstone.Allows(hosted.Replica, disk.Tombstone(hosted.Group)))
+        if (isStopping || Replicas.Find(hosted.Group) is not null
+            || !Tombstone.Allows(hosted.Replica, disk.Tombstone(hosted.Group)))
         {
             return;
         }
 
-        // Where something is left of a replica that was here before, the next one waits.
+        // If files of the group's previous replica remain, the new replica waits until they are removed.
         var known = disk.Replicas.FirstOrDefault(known => known.Group == hosted.Group);
         if (known is null || (known.Replica == hosted.Replica && !disk.IsLeaving(known)))
         {
-            effects.Enqueue(new HostingEffect.Record(hosted, known ?? hosted, nodes, campaignsFirst, MayWait: meta is not null));
+            effects.Enqueue(new HostingEffect.Record(
+                hosted, known ?? hosted, nodes, campaignsFirst, MayWait: meta is not null));
         }
     }
 
@@ -313,6 +359,9 @@ internal sealed class NodeReplicas<TActor>(NodeName self, IncarnationId incarnat
         effects.Enqueue(new HostingEffect.Begin(replica.Group, campaignsFirst));
     }
 
+    /// <summary>
+    /// Queues what follows a replica's failure: a delayed restart, a fetch of a new store, or a wait for the operator.
+    /// </summary>
     private void GoOn(LocalReplica<TActor> replica, ReplicaStopped stopped)
     {
         if (stopped.End == LifeEnd.JournalNotSynced)
@@ -322,8 +371,10 @@ internal sealed class NodeReplicas<TActor>(NodeName self, IncarnationId incarnat
 
         effects.Enqueue(Restart.After(stopped.End, replica.Restarts, replica.IsAlone, hasServer) switch
         {
-            Restart.Later later => new HostingEffect.BeginLater(replica.Group, replica.Replica, later.Pause, stopped.Reason),
-            Restart.Repair repair => new HostingEffect.StayDown(replica.Group, replica.Replica, stopped.Reason, repair.Remedy),
+            Restart.Later later =>
+                new HostingEffect.BeginLater(replica.Group, replica.Replica, later.Pause, stopped.Reason),
+            Restart.Repair repair =>
+                new HostingEffect.StayDown(replica.Group, replica.Replica, stopped.Reason, repair.Remedy),
             Restart.FetchStore => new HostingEffect.WithdrawStore(replica.Hosted, stopped.Reason),
             _ => throw new InvalidOperationException("unhandled kind of restart"),
         });

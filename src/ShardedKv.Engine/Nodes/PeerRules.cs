@@ -3,26 +3,37 @@ using ShardedKv.Core.Meta;
 
 namespace ShardedKv.Engine.Nodes;
 
-/// <summary>Whom a node speaks with: the nodes that g0 knows, whoever asks to join, and clients.</summary>
+/// <summary>
+/// Decides which peers a node keeps links to: the cluster's members, nodes that ask to join, and clients.
+/// </summary>
 internal static class PeerRules
 {
-    /// <summary>Nodes and clients that this node speaks with; one more is not let in.</summary>
+    /// <summary>
+    /// The maximum number of nodes and clients that a node keeps links to. Further ones are rejected.
+    /// </summary>
     public const int PeersMax = 1_024;
 
-    /// <summary>Nodes whose links end: those that g0 does not know, once they are silent. They were drained and stopped, or asked to join and did not come.</summary>
-    /// <param name="isDrained">This node is of the cluster no more. It speaks with the cluster's nodes, to which it takes its clients' requests, and with no other: two
-    /// that were drained would keep each other's links up for ever.</param>
-    public static NodeName[] Over(MetaState cluster, IEnumerable<NodeName> peers, IEnumerable<NodeName> silent, bool isDrained) =>
+    /// <summary>
+    /// Returns the peers whose links should be closed: those that are silent and not members of the cluster. They were
+    /// drained and stopped, or asked to join and never did.
+    /// </summary>
+    /// <param name="isDrained">True if this node has been drained. It then keeps links only to members, to which it
+    /// forwards its clients' requests. Otherwise two drained nodes would keep each other's links open for ever.</param>
+    public static NodeName[] Over(
+        MetaState cluster, IEnumerable<NodeName> peers, IEnumerable<NodeName> silent, bool isDrained) =>
         [.. (isDrained ? peers : silent).Where(node => !cluster.Nodes.ContainsKey(node))];
 
-    /// <summary>Whether one that has said who it is concerns this node at all. Who is of another cluster does not, and a node that is of none yet knows whom it waits for.</summary>
-    /// <param name="own">Null: this node is of no cluster yet.</param>
-    /// <param name="isClient">This node is a client, which is never of one.</param>
-    /// <param name="theirs">Null: the other is of none yet.</param>
+    /// <summary>
+    /// Returns whether to consider a link to an unknown peer that has sent a hello. A peer of another cluster is
+    /// ignored. A node without a cluster ignores all unknown peers, because it already knows which nodes it waits for.
+    /// </summary>
+    /// <param name="own">This node's cluster, or null if it has none yet.</param>
+    /// <param name="isClient">True if this node is a client node, which is never a member of a cluster.</param>
+    /// <param name="theirs">The peer's cluster, or null if it has none yet.</param>
     public static bool Concerns(ClusterId? own, bool isClient, ClusterId? theirs) =>
         (own is not null || isClient) && (theirs is null || own is null || theirs == own);
 
-    /// <returns>Why a newcomer is not let in; null: it is.</returns>
+    /// <returns>Why a new peer is rejected, or null if it is accepted.</returns>
     public static string? Refusal(NodeName self, NodeName newcomer, int peers) =>
         newcomer == self ? "it has the same name as this node"
         : peers >= PeersMax ? $"the limit of {PeersMax} known nodes is reached"

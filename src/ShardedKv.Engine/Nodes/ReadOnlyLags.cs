@@ -17,7 +17,7 @@ internal sealed class ReadOnlyLags
 
     private volatile IReadOnlyList<ReadOnlyLag> _current = [];
 
-    /// <summary>The greatest lag of each read-only node at the last look. Any thread may read it.</summary>
+    /// <summary>The greatest lag of each read-only node at the last measurement. Any thread may read it.</summary>
     public IReadOnlyList<ReadOnlyLag> Current => _current;
 
     /// <summary>Call on each tick.</summary>
@@ -69,7 +69,7 @@ internal sealed class ReadOnlyLags
     private readonly record struct Mark(LogIndex Commit, MonotonicTime At);
 }
 
-/// <summary>What a read-only node has not confirmed to a leader. The member names are sent as JSON.</summary>
+/// <summary>Describes how far a read-only node lags behind a leader. The member names are sent as JSON.</summary>
 /// <param name="Entries">The committed entries that it lacks, in the group in which it lacks the most.</param>
 /// <param name="Milliseconds">The oldest entry that it lacks has been committed for at least this long.</param>
 internal sealed record ReadOnlyLag(string Node, long Entries, long Milliseconds);

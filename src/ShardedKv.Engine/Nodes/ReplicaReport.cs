@@ -7,10 +7,11 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Nodes;
 
-/// <summary>What a replica says of itself, when it changes.</summary>
-/// <param name="HandOffs">Null for the meta group.</param>
-/// <param name="Copies">How far its copies are, where it leads.</param>
-/// <param name="Sizes">Keys and bytes of the shards that it serves, as it last counted them while it led.</param>
+/// <summary>The status that a replica sends to its node whenever it changes.</summary>
+/// <param name="HandOffs">The state of the group's shard hand-offs. Null for the meta group.</param>
+/// <param name="Copies">The progress of incoming shard copies, if the replica is the leader.</param>
+/// <param name="Sizes">The keys and bytes of each shard that it serves, as it last counted them while it was the
+/// leader.</param>
 internal sealed record ReplicaReport(
     GroupId Group,
     ReplicaStatus Status,
@@ -21,13 +22,20 @@ internal sealed record ReplicaReport(
     /// <summary>The shortest time between two reports, unless a change is urgent.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>The version of the placement that it brings its group's members to when it leads; 0: it knows none.</summary>
+    /// <summary>
+    /// The version of the placement to which the replica adjusts its group's membership when it leads. It is 0 if the
+    /// replica knows no placement.
+    /// </summary>
     public long PlacementVersion { get; init; }
 
-    /// <summary>As in <see cref="Engine.Replicas.CatchUp"/>.</summary>
+    /// <summary>
+    /// True once the replica has caught up with its group since it started (see <see cref="Engine.Replicas.CatchUp"/>).
+    /// </summary>
     public bool IsLevel { get; init; }
 
-    /// <summary>It is null unless the node's settings make it read-only.</summary>
+    /// <summary>
+    /// The replication progress of a replica on a read-only node. Null unless the node's settings make it read-only.
+    /// </summary>
     public CopyStanding? Standing { get; init; }
 
     /// <summary>Whether the node must get a new report at once.</summary>

@@ -13,7 +13,7 @@ internal static class ReplicaRows
     public static ImmutableArray<ReplicaReportRow> Of<TActor>(LocalReplicas<TActor> replicas)
         where TActor : class => [.. replicas.All.Select(Of).OfType<ReplicaReportRow>()];
 
-    /// <summary>What the controller reads from a row.</summary>
+    /// <summary>Extracts from a row the facts that the controller needs.</summary>
     public static ReplicaFacts FactsOf(ReplicaReportRow row)
     {
         var (group, leads) = (new GroupId(row.Group), row.Role == "leader");

@@ -3,9 +3,9 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Nodes;
 
-/// <summary>A replica's life has ended, and why.</summary>
+/// <summary>Reports that a replica has stopped running, and why.</summary>
 internal sealed record ReplicaStopped(GroupId Group, ReplicaId Replica, LifeEnd End, string Reason)
 {
-    /// <summary>It ended with an exception that is neither a known failure nor a broken invariant.</summary>
+    /// <summary>True if the cause was an exception that is neither a known failure nor a broken invariant.</summary>
     public bool IsUnexpected { get; init; }
 }

@@ -3,18 +3,20 @@ using ShardedKv.Engine.Histories;
 
 namespace ShardedKv.Engine.Nodes;
 
-/// <summary>What a member of Akka.Cluster says of its store.</summary>
-/// <param name="Store">Null while it belongs to none.</param>
-/// <param name="Uses">What it has in the store that must be in one store only, in words.</param>
-/// <param name="IsRefused">It has found that its store is not that of an older member.</param>
+/// <summary>Describes the store that a member of Akka.Cluster uses.</summary>
+/// <param name="Store">The cluster ID of the store, or null while the member belongs to none.</param>
+/// <param name="Uses">Names the features for which members must share one store, such as a journal or failover.</param>
+/// <param name="IsRefused">True if the member has found that its store differs from that of an older member.</param>
 internal sealed record MemberStore(
     string Address, Guid? Store, ImmutableArray<string> Uses, ImmutableArray<string> Roles, bool IsRefused)
 {
     /// <summary>An encoded <see cref="HistoryReport"/>. Null from a client node or an earlier release.</summary>
     public byte[]? History { get; init; }
 
-    /// <summary>The shard regions that host entities there, by their names. Each has the shards of some sample IDs,
-    /// or null if its entities do not run next to their data. Null from an earlier release.</summary>
+    /// <summary>
+    /// The shard regions that host entities on the member, by name. Each has the shards of some sample IDs, or null if
+    /// its entities do not run next to their data. Null from an earlier release.
+    /// </summary>
     public Dictionary<string, Dictionary<string, string>?>? Regions { get; init; }
 
     /// <summary>Call only if the member has a store. Without a report, it fits every history of its cluster.</summary>
@@ -35,7 +37,8 @@ internal static class StoreRules
 
     /// <summary>For each use, the oldest member that has it decides which store is the right one.</summary>
     /// <param name="older">The members that are older than this one, oldest first.</param>
-    /// <returns>Why this member must not serve, and else what the operator should know. Each may be null.</returns>
+    /// <returns>The reason why this member must not serve, or else a warning for the operator. Both may be
+    /// null.</returns>
     public static (string? Refusal, string? Warning) Judge(MemberStore own, IEnumerable<MemberStore> older)
     {
         var open = own.Uses.ToList();

@@ -3,7 +3,10 @@ namespace ShardedKv.Engine.Nodes;
 /// <summary>Decides what a node logs until it is first ready. All times count from the node's start.</summary>
 internal sealed class WaitLog
 {
-    /// <summary>An ordinary start is over sooner. It is also the shortest time between two warnings.</summary>
+    /// <summary>
+    /// The delay before the first warning, which an ordinary start does not reach. It is also the shortest time between
+    /// two warnings.
+    /// </summary>
     private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(5);
 
     /// <summary>The same reason is repeated when the wait has doubled, but within these bounds.</summary>
@@ -13,7 +16,8 @@ internal sealed class WaitLog
     private string? loggedReason;
     private TimeSpan loggedAt;
 
-    /// <param name="servesRequests">Only the node's health check still waits.</param>
+    /// <param name="servesRequests">True if the node already serves requests, and only its health check still
+    /// fails.</param>
     /// <returns>Null if there is nothing to log now.</returns>
     public ClusterChanges.Line? Waits(string reason, bool servesRequests, TimeSpan waited)
     {

@@ -11,12 +11,17 @@ using ShardedKv.Raft;
 namespace ShardedKv.Engine.Deployments;
 
 /// <summary>
-/// Decides when a starting node is first ready, and which nodes a new one succeeds. The store cannot tell a restart
-/// from a departure, but it can see a successor: a node that joins while another is away takes that node's place.
+/// Decides when a starting node first reports that it is ready, and which absent nodes a new node replaces.
 /// </summary>
-/// <remarks>A rollout stops the next host as soon as the new one is ready. So a new node is not ready until the cluster
-/// can lose another. A node that has been ready stays so, because the cluster would otherwise leave its load balancer
-/// just when it is weak.</remarks>
+/// <remarks>
+/// <para>A rollout stops the next host as soon as the new one is ready. So a new node is not ready until the cluster
+/// can lose another node. A node that has been ready stays ready, because the cluster would otherwise drop out of its
+/// load balancer just when it is weak.</para>
+/// <para>The store cannot tell whether an absent node is restarting or has gone for good, but it can see a successor. A
+/// node that joins while another is absent therefore asks the meta group to retire the absent node.</para>
+/// <para><see cref="ClusterNode{TAsker}"/> owns the instance. It passes the nodes' reports to <see cref="Heard"/>, and
+/// calls <see cref="Look"/> on each of its steps. The class does no I/O and is not thread-safe.</para>
+/// </remarks>
 internal sealed class Arrival(
     NodeRecord self,
     DirectorSettings settings,
@@ -41,8 +46,10 @@ internal sealed class Arrival(
     private bool isConfirming;
     private long? confirmedVersion;
 
-    /// <summary>The node has come back although its host was not meant to, and does not know yet whether its replicas
-    /// still count.</summary>
+    /// <summary>
+    /// True while a temporary node that has restarted does not know whether the cluster has replaced its replicas in
+    /// the meantime.
+    /// </summary>
     public bool MayHaveBeenReplaced { get; private set; } = host is { IsTemporary: true, IsRestarted: true };
 
     /// <summary>What the node's first readiness waits for. Null once it waits for nothing.</summary>
@@ -50,7 +57,9 @@ internal sealed class Arrival(
         ? "the meta group (g0) to confirm that this node's data is still current"
         : readOnly?.WaitingFor ?? shortfall;
 
-    /// <summary>The node is new, or has joined so lately that a rollout may not have stopped its predecessor yet.
+    /// <summary>
+    /// True if the node is new and not ready yet, or became ready so recently that a rollout may not have stopped its
+    /// predecessor yet.
     /// </summary>
     private bool IsSuccessor => shortfall is not null
         || now.Milliseconds - readyAt?.Milliseconds < settings.ReplaceAfter?.TotalMilliseconds;
@@ -63,7 +72,8 @@ internal sealed class Arrival(
         }
     }
 
-    /// <param name="own">What this node says of itself.</param>
+    /// <summary>Checks whether the node has become ready, and proposes to retire the nodes that it replaces.</summary>
+    /// <param name="own">Builds this node's own report.</param>
     public void Look(MetaState? meta, ClusterView view, Func<NodeFacts> own)
     {
         now = view.Now;
@@ -72,7 +82,7 @@ internal sealed class Arrival(
         ForgetOldReports(view);
         if (shortfall is not null && view.Bootstrap?.Find(self.Name)?.Incarnation == self.Incarnation)
         {
-            // A founder succeeds nobody.
+            // A node that created the cluster replaces no other node.
             Arrive();
         }
 
@@ -86,7 +96,11 @@ internal sealed class Arrival(
         }
     }
 
-    /// <summary>The answer alone is not enough, because the node follows a state only after it has saved it.</summary>
+    /// <summary>
+    /// Asks for a linearizable read of the meta group's state, and clears <see cref="MayHaveBeenReplaced"/> once the
+    /// node has applied that version. The answer alone is not enough, because the node applies a state only after
+    /// saving it.
+    /// </summary>
     private void Confirm(MetaState? meta)
     {
         MayHaveBeenReplaced &= !(meta?.Version >= confirmedVersion);
@@ -98,6 +112,10 @@ internal sealed class Arrival(
         }
     }
 
+    /// <summary>
+    /// Polls the nodes' reports, proposes to retire the nodes that have left, and updates what readiness still waits
+    /// for.
+    /// </summary>
     private void Succeed(MetaState meta, ClusterView view, Func<NodeFacts> own)
     {
         // The nodes that a recovery has given up stay, so that the operator sees what is missing.
@@ -106,7 +124,7 @@ internal sealed class Arrival(
             .Select(node => node.Name).Except(meta.Draining()).ToList();
         absences.Look(now, others.Except(view.There));
 
-        // An older version drains for good, which is too harsh for a node that may only be slow to restart.
+        // An older version can only drain a node permanently, which is too harsh if it is just slow to restart.
         var suspects = shortfall is not null ? others
             : meta.FeatureLevel < FeatureLevels.Deployments ? []
             : others.FindAll(node => absences.GoneFor.GetValueOrDefault(node) >= host.RestartMax);
@@ -169,7 +187,7 @@ internal sealed class Arrival(
 
     private List<NodeFacts> FreshReports(ClusterView view)
     {
-        // A hello is newer than a report.
+        // A node's hello is newer than its report, so the hello decides whether it is stopping.
         return
         [
             .. reports.Values.Select(report => view.Stopping.Contains(report.Facts.Node)
@@ -178,17 +196,25 @@ internal sealed class Arrival(
         ];
     }
 
-    /// <summary>Such a node may only be restarting, and must then be able to run without this one.</summary>
+    /// <summary>
+    /// Returns whether the node is the meta group's only voter. Such a node is not retired: it may only be restarting,
+    /// and must then be able to run without this one.
+    /// </summary>
     private static bool IsOnlyVoter(NodeName node, MetaState meta) => meta.FeatureLevel >= FeatureLevels.SmallClusters
         && meta.Placements[MetaState.MetaGroup].Replicas.All(replica => replica.Node == node);
 
-    /// <summary>This node's own links may not be up yet, so a node is away only if nobody hears it.</summary>
+    /// <summary>
+    /// Returns whether the node is stopping, or no reporting node hears it. This node's own links are not enough to
+    /// judge by, because they may not be up yet.
+    /// </summary>
     private static bool HasLeft(NodeName node, List<NodeFacts> reports, ClusterView view) =>
         view.Stopping.Contains(node)
         || !reports.Any(report => report.Node == node || report.Heard.Any(heard => heard.Key == node));
 
-    /// <summary>The node is silent or stopping, and not being drained yet. Even if it holds nothing now, the controller
-    /// could still give it a replica, and one more loss would then stop that group.</summary>
+    /// <summary>
+    /// Returns whether the node is silent or stopping, and not being drained yet. Even if it holds nothing now, the
+    /// controller could still give it a replica, and one more loss would then stop that group.
+    /// </summary>
     private bool IsUnaccountedFor(NodeName node, List<NodeFacts> fresh, MetaState meta) =>
         !fresh.Any(report => report.Node == node && !report.Disk.IsStopping)
         && settings.ReplaceAfter is not null && Retirements.DrainOf(node, Retirement.IsReplaced, meta) is not null;

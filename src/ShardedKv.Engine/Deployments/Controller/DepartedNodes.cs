@@ -4,12 +4,12 @@ using ShardedKv.Core.Meta;
 
 namespace ShardedKv.Engine.Deployments;
 
-/// <summary>The nodes that this one has lately seen leave the cluster.</summary>
+/// <summary>Remembers the nodes that this node has recently seen leave the cluster.</summary>
 /// <remarks>Below <see cref="FeatureLevels.Histories"/> the meta group forgets the nodes that it has retired. A script
 /// that stops a node and then drains it must succeed all the same, whereas a mistyped name must not.</remarks>
 internal sealed class DepartedNodes
 {
-    /// <summary>The oldest name is forgotten for the newest.</summary>
+    /// <summary>The number of nodes to remember. The oldest entry is dropped first.</summary>
     private const int NamesMax = 64;
 
     private readonly Queue<DrainedNode> departed = [];
@@ -26,11 +26,15 @@ internal sealed class DepartedNodes
         }
     }
 
-    /// <summary>All nodes of the drain have left already, and the meta group has nothing left to record.</summary>
+    /// <summary>
+    /// Returns whether all nodes of the drain have already left, so that the meta group has nothing to record.
+    /// </summary>
     public bool WasDone(MetaState state, Drain drain) => !drain.Nodes.IsEmpty && drain.Nodes.All(node =>
         state.IsKeptOut(node) || (IsForgotten(state, node) && LastOf(node) is not null));
 
-    /// <summary>Says which nodes of a successful drain are not kept out. Null if all are.</summary>
+    /// <summary>
+    /// Names the nodes of a successful drain that could still rejoin the cluster. Null if there are none.
+    /// </summary>
     public string? Warning(MetaState state, Drain drain) =>
         drain.Nodes.Where(node => IsForgotten(state, node)).ToList() is [_, ..] forgotten
             ? $"the drain does not keep out {string.Join(", ", forgotten)}, which the cluster had already replaced "

@@ -6,15 +6,19 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Deployments;
 
-/// <summary>
-/// Decides how long a stopping node stays. A temporary node drains itself. Any other node stays only while its stop
-/// would cost a group its majority and a replacement is under way. Neither waits for what cannot happen, so a whole
-/// cluster stops at once.
-/// </summary>
+/// <summary>Decides how long a stopping node delays its shutdown so that its replicas can be replaced.</summary>
+/// <remarks>
+/// <para>A temporary node drains itself. Any other node waits only while its stop would cost a group its majority and a
+/// replacement is under way. Neither waits for something that cannot happen, so a whole cluster stops without delay.
+/// The wait ends after <see cref="HostTraits.HandOverMax"/> at the latest.</para>
+/// <para><see cref="ClusterNode{TAsker}"/> calls <see cref="Look"/> on each of its steps, and the stopping node polls
+/// <see cref="Judge"/>.</para>
+/// </remarks>
 internal sealed class Departure(NodeRecord self, HostTraits host, Retirements retirements)
 {
     private MonotonicTime? since;
 
+    /// <summary>Starts the timeout once the node is stopping, and proposes the drain of a temporary node.</summary>
     public void Look(MetaState? meta, ClusterView view)
     {
         if (!view.Stopping.Contains(self.Name))
@@ -29,8 +33,9 @@ internal sealed class Departure(NodeRecord self, HostTraits host, Retirements re
         }
     }
 
-    /// <param name="mayBeStale">A temporary node has started again, and its state may lack replicas that it holds.
-    /// </param>
+    /// <summary>Decides whether the node must keep running, and what to log if it stops now.</summary>
+    /// <param name="mayBeStale">True if a temporary node has restarted, and its state may not list all replicas that it
+    /// holds.</param>
     public DepartureVerdict Judge(MetaState? meta, ClusterView view, bool mayBeStale)
     {
         var hasTime = !(view.Now.Milliseconds - since?.Milliseconds >= host.HandOverMax.TotalMilliseconds);
@@ -59,7 +64,7 @@ internal sealed class Departure(NodeRecord self, HostTraits host, Retirements re
                 + "In that case, start it again.");
         }
 
-        // Where the meta group refuses the drain, as older versions do if too few nodes remain, waiting is in vain.
+        // Waiting is pointless if the meta group refuses the drain, as older versions do if too few nodes remain.
         var isDrained = meta.Draining().Contains(self.Name);
         var isPossible = isDrained || Retirements.DrainOf(self.Name, Retirement.HandsOver, meta) is not null;
         if (held.Count == 0)
@@ -82,7 +87,10 @@ internal sealed class Departure(NodeRecord self, HostTraits host, Retirements re
             + "It keeps its data, which these groups need if their other nodes are down too.");
     }
 
-    /// <summary>The operator may take this stop for the last step of a rollout, and delete the disk.</summary>
+    /// <summary>
+    /// Returns a warning if this node has a group's only vote while a standby keeps running. The operator might
+    /// otherwise take this stop for the last step of a rollout, and delete the disk.
+    /// </summary>
     private static string? OnlyVote(List<Placement> held, ClusterView view) => held
         .Where(placement => placement.Replicas.Length == 1).SelectMany(placement => placement.Standbys)
         .FirstOrDefault(standby => view.There.Except(view.Stopping).Contains(standby.Node)) is { } left
@@ -93,7 +101,8 @@ internal sealed class Departure(NodeRecord self, HostTraits host, Retirements re
     private static string Named(List<Placement> placements) =>
         Redundancy.Named([.. placements.Select(placement => placement.Group)]);
 
-    private bool IsOwn(ReplicaPlacement replica) => replica.Node == self.Name && replica.Incarnation == self.Incarnation;
+    private bool IsOwn(ReplicaPlacement replica) =>
+        replica.Node == self.Name && replica.Incarnation == self.Incarnation;
 
     private bool IsRegistered(MetaState meta) =>
         meta.Nodes.GetValueOrDefault(self.Name)?.Incarnation == self.Incarnation;
@@ -118,15 +127,19 @@ internal sealed class Departure(NodeRecord self, HostTraits host, Retirements re
             open = [.. running.Intersect(meta.VotingNodes.Keys).Except(draining)];
         }
 
+        /// <summary>True if the meta group has a reachable majority, and some node can take a replica.</summary>
         public bool CanDecide => open.Count > 0 && HasMajority(meta.Placements[MetaState.MetaGroup], reached);
 
-        /// <summary>The group would have a majority without the nodes that are stopping.</summary>
+        /// <summary>Returns whether the group would have a majority without the nodes that are stopping.</summary>
         public bool KeepsMajority(Placement placement) => HasMajority(placement, running);
 
         public bool IsBeingRepaired(Placement placement) =>
             placement.Replicas.Any(replica => replica.IsLeaving || draining.Contains(replica.Node))
             && CanMove(placement);
 
+        /// <summary>
+        /// Returns whether the group can complete a membership change, by replacing a replica or by shrinking.
+        /// </summary>
         /// <param name="leaves">A node that gives up its votes, even if the meta group does not know that yet.</param>
         public bool CanMove(Placement placement, NodeName? leaves = null)
         {
@@ -143,7 +156,8 @@ internal sealed class Departure(NodeRecord self, HostTraits host, Retirements re
         /// <summary>A successor does not count before its predecessor is gone, because it may not vote yet.</summary>
         private bool HasMajority(Placement placement, HashSet<NodeName> nodes)
         {
-            var voters = placement.Replicas.OrderBy(replica => replica.Replica).Take(placement.Staying.Count()).ToList();
+            var voters = placement.Replicas.OrderBy(replica => replica.Replica)
+                .Take(placement.Staying.Count()).ToList();
             return voters.Count(replica => Redundancy.IsOn(nodes, meta, replica)) > voters.Count / 2;
         }
     }

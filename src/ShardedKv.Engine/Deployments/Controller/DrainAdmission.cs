@@ -5,16 +5,18 @@ using ShardedKv.Engine.Meta;
 namespace ShardedKv.Engine.Deployments;
 
 /// <summary>
-/// Judges each drain once, when the controller first sees it, by the nodes that are running. The meta group's log cannot
-/// do that, because it does not know who is down. A drain that was possible at first waits for a node that fails later.
+/// Checks each drain once, when the controller first sees it, against the nodes that are running. The meta group's
+/// state machine cannot do that, because it does not know which nodes are down. A drain that was admitted is not
+/// refused if a node fails later; it waits for that node.
 /// </summary>
-/// <param name="atFirst">The state when the leadership began. An earlier controller has judged its drains.</param>
+/// <param name="atFirst">The state when this leadership began. An earlier controller has checked its drains.</param>
 internal sealed class DrainAdmission(MetaState? atFirst)
 {
     private readonly HashSet<RequestId> admitted = [.. Asked(atFirst)];
 
     /// <summary>The drains that are to be refused, each with the reason.</summary>
-    public IReadOnlyDictionary<RequestId, string> Impossible { get; private set; } = new Dictionary<RequestId, string>();
+    public IReadOnlyDictionary<RequestId, string> Impossible { get; private set; } =
+        new Dictionary<RequestId, string>();
 
     public void Look(MetaState meta, IEnumerable<NodeName> down)
     {

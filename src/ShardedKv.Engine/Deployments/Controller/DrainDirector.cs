@@ -8,14 +8,20 @@ using ShardedKv.Engine.Recoveries;
 
 namespace ShardedKv.Engine.Deployments;
 
-/// <summary>The controller's steps that end drains, and that retire nodes which have left for good.</summary>
+/// <summary>
+/// Computes the controller's steps that finish drains, and that retire nodes which have left for good.
+/// </summary>
 internal static class DrainDirector
 {
-    /// <summary>Only an operator's drain makes the meta group smaller, because it could then lose no further node.
+    /// <summary>
+    /// An automatic retirement does not shrink the meta group below this size, because it could then lose no further
+    /// node. Only an operator's drain does.
     /// </summary>
     private const int MetaReplicasMin = 3;
 
-    /// <summary>Ends a drain before it moves anything: one that is impossible, or the retirement of a running node.
+    /// <summary>
+    /// Returns the command that refuses an impossible drain, or the retirement of a running node, before it moves
+    /// anything. Null if there is no such drain.
     /// </summary>
     public static FinishOperation? Refusal(MetaState state, DirectorSettings settings, ControllerFacts facts)
     {
@@ -33,8 +39,14 @@ internal static class DrainDirector
         return null;
     }
 
-    /// <summary>A drain ends by itself, whatever waits before it. An operator's drain of a node goes before its
-    /// retirement, so that the node stays out.</summary>
+    /// <summary>
+    /// Returns the command that finishes a completed drain, or else one that retires a long-absent node. Null if
+    /// neither is due.
+    /// </summary>
+    /// <remarks>
+    /// A drain finishes regardless of earlier pending operations. An operator's drain of a node finishes before that
+    /// node's retirement, so that the node cannot rejoin.
+    /// </remarks>
     public static MetaCommand? Next(MetaState state, DirectorSettings settings, ControllerFacts facts)
     {
         var done = DrainRules.Pending(state).OrderBy(one => one.Drain.Retirement is not null)
@@ -52,14 +64,18 @@ internal static class DrainDirector
             .FirstOrDefault();
     }
 
-    /// <summary>The node has been away for so long that its replicas were replaced.</summary>
+    /// <summary>Returns whether the node has been absent for so long that its replicas were replaced.</summary>
     /// <remarks>A founder that still votes in the meta group does not count, although that group could shrink. It
     /// could return with an older version, and would then vote on a log that it cannot apply.</remarks>
-    public static bool HasLeftForGood(MetaState state, DirectorSettings settings, ControllerFacts facts, NodeName node) =>
+    public static bool HasLeftForGood(
+        MetaState state, DirectorSettings settings, ControllerFacts facts, NodeName node) =>
         IsLongGone(state, settings, facts, node) && DrainRules.IsDone(state, new Drain([node]));
 
-    /// <summary>The nodes that a recovery has given up stay, so that the operator sees what is missing. A read-only
-    /// node may be away for any time, unless its host is temporary.</summary>
+    /// <summary>
+    /// Returns whether the node has been absent long enough to be retired. The nodes that a recovery has given up stay,
+    /// so that the operator sees what is missing. A read-only node may be absent for any time, unless its host is
+    /// temporary.
+    /// </summary>
     private static bool IsLongGone(MetaState state, DirectorSettings settings, ControllerFacts facts, NodeName node) =>
         facts.GoneFor.TryGetValue(node, out var gone) && gone >= settings.ReplaceAfter
         && state.Nodes.TryGetValue(node, out var record) && record.Incarnation != RecoveryRecord.NoDirectory

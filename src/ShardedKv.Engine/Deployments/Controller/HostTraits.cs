@@ -2,13 +2,15 @@ using ShardedKv.Core.Groups;
 
 namespace ShardedKv.Engine.Deployments;
 
-/// <summary>What a node knows about the coming and going of its own host.</summary>
+/// <summary>
+/// Describes how a node's host was started and how it will stop, for the readiness and shutdown logic.
+/// </summary>
 internal sealed record HostTraits
 {
-    /// <summary>The node has never been ready with this data directory.</summary>
+    /// <summary>True if the node has never been ready with this data directory.</summary>
     public bool IsNew { get; init; }
 
-    /// <summary>The data directory belonged to a cluster when the process started.</summary>
+    /// <summary>True if the data directory already belonged to a cluster when the process started.</summary>
     public bool IsRestarted { get; init; }
 
     /// <summary>The highest feature level that the node's version supports.</summary>
@@ -17,13 +19,15 @@ internal sealed record HostTraits
     /// <summary>How long the node had waited for that level before it restarted. Null if it had not.</summary>
     public TimeSpan? SavedLevelWait { get; init; }
 
-    /// <summary>The host and its disk do not come back after a stop.</summary>
+    /// <summary>True if the host and its disk do not come back after a stop.</summary>
     public bool IsTemporary { get; init; }
 
-    /// <summary>How long after the start of its shutdown the node stays for the sake of its replicas.</summary>
+    /// <summary>The longest time that a stopping node waits for its replicas to be replaced.</summary>
     public TimeSpan HandOverMax { get; init; } = TimeSpan.FromSeconds(25);
 
-    /// <summary>A node that has joined lately succeeds one that has been away for so long. A restart is quicker.
+    /// <summary>
+    /// The longest time that a restart is expected to take. A node that has joined recently replaces one that has been
+    /// absent for this long.
     /// </summary>
     public TimeSpan RestartMax { get; init; } = TimeSpan.FromSeconds(30);
 }

@@ -13,7 +13,7 @@ namespace ShardedKv.Engine.Deployments;
 /// no leader, or is led by an older version.</remarks>
 internal sealed class OperationWaits
 {
-    /// <summary>A text names so many causes, and counts the others.</summary>
+    /// <summary>A text names at most this many causes, and counts the others.</summary>
     private const int CausesMax = 3;
 
     private static readonly Cause NextStep = new(Urgency.Turn, "the next step of the meta group's leader");
@@ -23,7 +23,10 @@ internal sealed class OperationWaits
     private readonly Dictionary<string, NodeRow> nodes;
     private readonly Dictionary<int, GroupRow> groups;
 
-    /// <summary>The nodes that may get replicas, if they are fit for it.</summary>
+    /// <summary>
+    /// The voting nodes that are neither draining nor given up by a recovery. They may get replicas if they are
+    /// healthy.
+    /// </summary>
     private readonly List<NodeName> staying;
 
     private OperationWaits(MetaState meta, ClusterStatus status)
@@ -38,7 +41,7 @@ internal sealed class OperationWaits
         ];
     }
 
-    /// <summary>Only the most urgent causes of an operation are named.</summary>
+    /// <summary>Ranks the causes of a wait, most urgent first. Only the causes of the highest rank are named.</summary>
     private enum Urgency
     {
         Obstacle,
@@ -167,7 +170,7 @@ internal sealed class OperationWaits
         return candidates.Count - troubles.Count >= needed ? null : new Cause(Urgency.Obstacle, $"{what} ({why})");
     }
 
-    /// <returns>Null if the node is fit to take a replica.</returns>
+    /// <returns>Why the node cannot take a replica, or null if it can.</returns>
     private string? Trouble(NodeName node) => nodes.GetValueOrDefault(node.Value) switch
     {
         null or { Reachable: false } => $"{node} is unreachable",

@@ -6,14 +6,18 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Deployments;
 
-/// <summary>Decides when a starting read-only node is first ready, which is when its copies have caught up. It succeeds
-/// no other node.</summary>
+/// <summary>
+/// Decides when a starting read-only node is first ready, which is when its replicas have caught up. Unlike a voting
+/// node, it never replaces another node.
+/// </summary>
 /// <remarks>A node that has been ready before does not wait for groups that it cannot reach, because it is meant to
 /// serve from its own disk while it is cut off.</remarks>
-/// <param name="isNew">As <see cref="HostTraits.IsNew"/>.</param>
+/// <param name="isNew">True if the node has never been ready with this data directory.</param>
 internal sealed class ReadOnlyArrival(NodeRecord self, bool isNew, Queue<ClusterEffect> effects)
 {
-    /// <summary>Until so long after the start, a node that is not heard may still be connecting.</summary>
+    /// <summary>
+    /// For this long after the start, an unreachable node may still be connecting, so all groups are awaited.
+    /// </summary>
     private const int ConnectingMilliseconds = 3_000;
 
     private const int LookMilliseconds = 250;
@@ -25,7 +29,8 @@ internal sealed class ReadOnlyArrival(NodeRecord self, bool isNew, Queue<Cluster
     /// <summary>Null once the node waits for nothing.</summary>
     public string? WaitingFor { get; private set; } = Admission;
 
-    /// <param name="own">What this node says of itself.</param>
+    /// <summary>Checks whether the node has become ready, and updates <see cref="WaitingFor"/>.</summary>
+    /// <param name="own">Builds this node's own report.</param>
     public void Look(MetaState? meta, ClusterView view, Func<NodeFacts> own)
     {
         startedAt ??= view.Now;

@@ -8,17 +8,20 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Deployments;
 
-/// <summary>Whether every group would keep its majority if one more node were lost. A stopping node counts as lost.
+/// <summary>
+/// Checks whether every group would keep its majority if one more node were lost. A stopping node counts as lost.
 /// </summary>
 internal static class Redundancy
 {
     /// <summary>A smaller group or cluster can never lose a node, so nothing is expected of it.</summary>
     private const int SizeMin = GroupSizes.TolerantMin;
 
-    /// <summary>A message names so many groups, and counts the others.</summary>
+    /// <summary>A message names at most this many groups, and counts the others.</summary>
     private const int GroupsNamedMax = 8;
 
-    /// <summary>Judges by the node's own links, so it is cheap enough for every health check.</summary>
+    /// <summary>
+    /// Describes the groups at risk, judging only by this node's links, which is cheap enough for every health check.
+    /// </summary>
     /// <param name="wanted">As <see cref="NodeFacts.ReplicasWanted"/>.</param>
     /// <param name="votersOf">A group's voters as its leader has just reported them, or null if it has not. Without
     /// them, every replica that is placed in a group counts as needed.</param>
@@ -47,14 +50,17 @@ internal static class Redundancy
                 return !HasSpare(size - lost.Count, size);
             }
 
-            // A learner that is stopping can still become a voter before it goes. One that is away cannot.
+            // A learner that is stopping can still become a voter before it exits. An unreachable one cannot.
             var lostVoters = lost.Count(replica => voters.Contains(replica.Replica)
                 || (!replica.IsLeaving && view.Stopping.Contains(replica.Node)));
             return !HasSpare(voters.Count - lostVoters, voters.Count);
         });
     }
 
-    /// <summary>Judges by the nodes' reports, which also tell who votes and who has caught up.</summary>
+    /// <summary>
+    /// Describes the groups at risk, judging by the nodes' reports, which also show which replicas vote and which have
+    /// caught up.
+    /// </summary>
     /// <param name="wanted">The controller's <see cref="NodeFacts.ReplicasWanted"/>.</param>
     /// <returns>Null if the cluster can lose another node, or is too small for that.</returns>
     public static string? Shortfall(MetaState meta, IReadOnlyCollection<NodeFacts> reports, int wanted)
@@ -81,8 +87,10 @@ internal static class Redundancy
         });
     }
 
-    /// <summary>The groups of which the second node of a cluster still lacks its copy. A rollout stops the first node
-    /// as soon as there is none.</summary>
+    /// <summary>
+    /// Returns the groups for which the second node of a cluster has no up-to-date replica yet. A rollout stops the
+    /// first node as soon as this list is empty.
+    /// </summary>
     /// <param name="wanted">The controller's <see cref="NodeFacts.ReplicasWanted"/>.</param>
     public static List<GroupId> MissingCopies(MetaState meta, NodeFacts own, int wanted)
     {
@@ -99,7 +107,9 @@ internal static class Redundancy
     public static string Named(IReadOnlyCollection<GroupId> groups) => string.Join(", ", groups.Take(GroupsNamedMax))
         + (groups.Count > GroupsNamedMax ? $" and {groups.Count - GroupsNamedMax} more" : "");
 
-    /// <summary>The replica is on one of these nodes, which still has the data directory with it.</summary>
+    /// <summary>
+    /// Returns whether the replica is on one of these nodes, and that node still has the data directory that holds it.
+    /// </summary>
     public static bool IsOn(IReadOnlySet<NodeName> nodes, MetaState meta, ReplicaPlacement replica) =>
         nodes.Contains(replica.Node) && meta.Nodes.GetValueOrDefault(replica.Node)?.Incarnation == replica.Incarnation;
 

@@ -7,7 +7,9 @@ using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Engine.Deployments;
 
-/// <summary>What the controller does about a replica that has to go when no node is free for its successor.</summary>
+/// <summary>
+/// Computes the controller's step for a replica that has to be removed when no node is free to take its successor.
+/// </summary>
 internal sealed class ReplicaDrops(MetaState state, DirectorSettings settings, ControllerFacts facts, NodeLoads loads)
 {
     public DropReplica? Next(PlacedGroup[] groups) => state.FeatureLevel < FeatureLevels.Deployments ? null : groups
@@ -17,7 +19,9 @@ internal sealed class ReplicaDrops(MetaState state, DirectorSettings settings, C
             : GiveUpVote(group.Placement) ?? Shrink(group.Placement))
         .FirstOrDefault(drop => drop is not null);
 
-    /// <summary>The successor's node has gone before the successor could vote, so the replica before it stays.</summary>
+    /// <summary>
+    /// Cancels a replacement whose new node was lost before its replica could vote. The old replica stays.
+    /// </summary>
     private DropReplica? TakeBack(PlacedGroup group)
     {
         // The meta group need not wait for a drained replica's successor, because it can shrink instead.
@@ -36,7 +40,7 @@ internal sealed class ReplicaDrops(MetaState state, DirectorSettings settings, C
         return coming is null || kept is null ? null : Drop(group.Placement, coming, kept);
     }
 
-    /// <summary>The group was to grow by a replica whose node has gone and is drained.</summary>
+    /// <summary>Cancels the addition of a replica whose node is down and being drained.</summary>
     private DropReplica? StopGrowing(PlacedGroup group)
     {
         var placement = group.Placement;
@@ -54,8 +58,10 @@ internal sealed class ReplicaDrops(MetaState state, DirectorSettings settings, C
             ? Drop(placement, dropped, kept: null)
             : null;
 
-    /// <summary>The meta group can shrink to the size of the data groups. A replica that is down goes first, so that
-    /// the smaller group is no weaker than it must be.</summary>
+    /// <summary>
+    /// Shrinks the meta group for a drain, at most to the size of the data groups. A replica that is down is dropped
+    /// first, so that the smaller group is no weaker than it must be.
+    /// </summary>
     private DropReplica? Shrink(Placement placement)
     {
         var replicas = placement.Replicas;

@@ -16,7 +16,8 @@ internal sealed class Retirements(MetaProposals proposals, Func<RequestId> newRe
     private readonly MetaTurns turns = new();
     private MonotonicTime? proposedAt;
 
-    /// <returns>Null if the meta group would refuse it.</returns>
+    /// <summary>Builds the drain that retires a node.</summary>
+    /// <returns>Null if the meta group would refuse the drain.</returns>
     public static Drain? DrainOf(NodeName node, Retirement cause, MetaState meta)
     {
         var drain = new Drain([node]) { Retirement = meta.FeatureLevel < FeatureLevels.Deployments ? null : cause };
