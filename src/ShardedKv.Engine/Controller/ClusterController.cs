@@ -10,20 +10,28 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Controller;
 
-/// <summary>
-/// Directs the cluster while g0 is led on its node: keeps what nodes say of themselves and for how long each is away, and turns it into what <see cref="ControllerDirector"/> and
-/// <see cref="LeaderSpread"/> decide by. Whatever has to outlast it stands in g0, so the next controller goes on where this one ends.
-/// </summary>
-/// <remarks>Rejected: a singleton of Akka.Cluster.Tools. It would be a second election beside g0's, which after a crash waits for the failure detector and the
-/// split-brain resolver (20 s), while g0 has a new leader within a second. Nothing would be safer: epochs and conditions in g0 decide in both cases.</remarks>
-/// <param name="settings">Its bootstrap record and holder are those of each leadership.</param>
-/// <param name="spreadsLeaders">Leaders are handed over until nodes lead about equally many groups.</param>
+/// <summary>Runs the controller on the node that leads the meta group (g0). It keeps the nodes' reports, measures how
+/// long each node has been unreachable, and passes those facts to <see cref="ControllerDirector"/>,
+/// <see cref="LeaderSpread"/> and the balancer, which choose the next step.</summary>
+/// <remarks>
+/// <para><see cref="ClusterNode{TAsker}"/> owns it, and calls it from one thread at a time. While the node leads g0,
+/// each round is a call to <see cref="Look"/>, then to <see cref="Heard"/> with the node's own report if reports are
+/// due, and then to <see cref="Next"/>. Other nodes' reports arrive through <see cref="Heard"/> at any time.</para>
+/// <para>Reports and absences belong to one term of g0, and are discarded when the term changes. Everything that must
+/// outlast a controller is stored in g0, so the next controller continues where this one stopped.</para>
+/// <para>A singleton of Akka.Cluster.Tools was rejected. It would add a second election, which after a crash waits for
+/// the failure detector and the split-brain resolver (20 s), while g0 has a new leader within a second. It would not be
+/// safer, because g0's epochs and conditional commands decide in both designs.</para>
+/// </remarks>
+/// <param name="settings">The controller replaces the bootstrap record and the holder in these settings with its
+/// own.</param>
+/// <param name="spreadsLeaders">Whether to transfer leaderships until all nodes lead about equally many groups.</param>
 internal sealed class ClusterController(NodeName self, DirectorSettings settings, bool spreadsLeaders)
 {
-    // Nodes that go, and leaders that gather on one, are to be noticed too while nothing is under way.
+    // An idle controller still collects reports at this interval, to notice lost nodes and unevenly spread leaders.
     private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(3);
 
-    // Time for the hand-over before it to come about, and to be reported.
+    // After a leadership transfer, the next one waits this long, so that the first can finish and be reported.
     private static readonly TimeSpan HandOverPause = TimeSpan.FromSeconds(2);
 
     private readonly GroupReports reports = new();
@@ -45,37 +53,43 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
     private MonotonicTime? handedOverAt;
     private (ConfigNumber Number, RequestId For, MonotonicTime Since, CopyWatch Copies)? plan;
 
-    // One leadership, not one node: what a deposed leader still plans conflicts.
+    // The holder includes the term, so that g0 rejects what a deposed leader still proposes, even from the same node.
     private string Holder => $"{self}/{term}";
 
     /// <summary>What the balancer is doing, in a sentence.</summary>
     public string BalanceState => balance?.State ?? "Balancing is turned off (sharded-kv.balance.enabled).";
 
-    /// <summary>Its node keeps them up to date even while the meta group is led elsewhere.</summary>
+    /// <summary>The distances between nodes. The node updates them even while another node leads the meta
+    /// group.</summary>
     public NodeDistances Distances { get; init; } = new();
 
-    /// <summary>Something is under way that reports of the groups decide: they are asked for more often than the node's own tick.</summary>
+    /// <summary>Whether a change is in progress whose next step depends on the groups' reports. Reports are then
+    /// collected more often than the node ticks.</summary>
     public static bool IsBusy(MetaState? meta) =>
-        meta is not null && (meta.Planned is not null || !meta.Left.IsEmpty || meta.Operations.Any(operation => operation.IsPending)
+        meta is not null
+        && (meta.Planned is not null || !meta.Left.IsEmpty || meta.Operations.Any(operation => operation.IsPending)
             || meta.Placements.Values.Any(placement => placement.Replicas.Any(replica => replica.IsLeaving)
                 || (placement.Standbys.Any() && placement.Replicas.Length + placement.Standbys.Count() > 2)));
 
     /// <inheritdoc cref="PreferredZone.Warning"/>
     public string? ZoneWarning(MetaState meta) => PreferredZone.Warning(meta, [.. reports.Of(Voting(meta, there))]);
 
+    /// <summary>Records a node's report, which replaces its previous one.</summary>
     public void Heard(NodeFacts report)
     {
         reports.Add(report);
         hasNews = true;
     }
 
-    /// <summary>Forgets the reports of nodes that have left. A node hears reports whenever it collects the status, so
-    /// this is needed even where the meta group is not led.</summary>
+    /// <summary>Forgets the reports of nodes that have left. A node receives reports whenever it collects the status,
+    /// so this is needed even on a node that does not lead the meta group.</summary>
     public void ForgetDeparted(MetaState meta, IEnumerable<NodeName> others) =>
         reports.Keep(node => node == self || meta.Nodes.ContainsKey(node) || others.Contains(node));
 
-    /// <summary>As <see cref="GroupReports.IsElsewhere"/>; for where g0 is led.</summary>
-    public bool IsElsewhere(NodeRecord node, IEnumerable<NodeName> others) => reports.IsElsewhere(node, others.Append(self));
+    /// <summary>Whether another process may be running under this node's name; see
+    /// <see cref="GroupReports.IsElsewhere"/>. Only the leader of g0 calls it.</summary>
+    public bool IsElsewhere(NodeRecord node, IEnumerable<NodeName> others) =>
+        reports.IsElsewhere(node, others.Append(self));
 
     /// <summary>Whether a read-only node asks to become a voter only because its program may not know the setting.
     /// </summary>
@@ -83,19 +97,24 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
         !node.IsReadOnly && meta.IsReadOnly(node.Name)
         && reports.FeatureLevels(there).GetValueOrDefault(node.Name) < FeatureLevels.ReadOnlyNodes;
 
-    /// <summary>Whether every node that counts has reported that its version supports this level.</summary>
+    /// <summary>Whether all nodes that count for the feature level have reported that they support this
+    /// level.</summary>
     public bool IsSupported(MetaState meta, int level)
     {
         var facts = new ControllerFacts { GoneFor = absences.GoneFor, FeatureLevels = reports.FeatureLevels(there) };
         return ControllerDirector.CommonLevel(meta, settings, facts) >= level;
     }
 
-    /// <summary>Time has passed, or g0's state has changed.</summary>
-    /// <param name="leadership">The term in which g0 is led here.</param>
-    /// <param name="others">That can be heard now.</param>
-    /// <param name="aboutToStop">As <see cref="ClusterView.Stopping"/>.</param>
-    /// <returns>True: all nodes are to be asked what they say of themselves. This one's own <see cref="NodeFacts"/> are wanted before <see cref="Next"/>.</returns>
-    public bool Look(MonotonicTime at, Term leadership, MetaState? meta, IEnumerable<NodeName> others, IEnumerable<NodeName>? aboutToStop = null)
+    /// <summary>Updates the time and the set of reachable nodes. Call it when time has passed or g0's state has
+    /// changed.</summary>
+    /// <param name="leadership">The term in which this node leads g0.</param>
+    /// <param name="others">The other nodes that are reachable now.</param>
+    /// <param name="aboutToStop">The nodes in <see cref="ClusterView.Stopping"/>.</param>
+    /// <returns>True if the caller must ask all nodes for their reports, and must pass this node's own
+    /// <see cref="NodeFacts"/> to <see cref="Heard"/> before it calls <see cref="Next"/>.</returns>
+    public bool Look(
+        MonotonicTime at, Term leadership, MetaState? meta, IEnumerable<NodeName> others,
+        IEnumerable<NodeName>? aboutToStop = null)
     {
         var before = there;
         now = at;
@@ -121,7 +140,7 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
             return false;
         }
 
-        // Each leadership counts from its own beginning: nobody here saw what was before.
+        // Absences are counted from the start of this term, because this controller has not observed the time before.
         absences.Look(now, meta.Nodes.Keys.Where(node => !there.Contains(node)));
         drains.Look(meta, absences.GoneFor.Keys);
         reports.Keep(node => there.Contains(node) || (meta.Nodes.ContainsKey(node) && !meta.IsReadOnly(node)));
@@ -132,8 +151,10 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
             version = meta.Version;
             pace.Changed(now);
         }
-        // A leadership handed over is to be known before the next is judged, or that one goes for nothing.
-        if (!IsBusy(meta) && !(Since(handedOverAt) <= HandOverPause) && Since(askedAt) is { } since && since < IdleInterval)
+        // Reports are not throttled just after a leadership transfer. A next transfer that was chosen from older
+        // reports would be wasted.
+        if (!IsBusy(meta) && !(Since(handedOverAt) <= HandOverPause)
+            && Since(askedAt) is { } since && since < IdleInterval)
         {
             return false;
         }
@@ -147,8 +168,8 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
         return true;
     }
 
-    /// <summary>After <see cref="Look"/>.</summary>
-    /// <returns>Null: nothing.</returns>
+    /// <summary>Chooses the next step. Call it after <see cref="Look"/>.</summary>
+    /// <returns>Null if there is nothing to do now.</returns>
     public ControllerStep? Next(MetaState? meta, BootstrapRecord bootstrap)
     {
         if (!hasNews && pace.IsIdle(now, meta?.Placements.Count ?? 0))
@@ -171,7 +192,7 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
         return step;
     }
 
-    /// <summary>What is known beside g0's state, as of the last <see cref="Look"/>.</summary>
+    /// <summary>Collects what the controller knows besides g0's state, as of the last <see cref="Look"/>.</summary>
     public ControllerFacts Facts(MetaState? meta) => new()
     {
         Close = reports.Close(there),
@@ -198,7 +219,7 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
             : null,
     };
 
-    /// <summary>These nodes without the read-only ones.</summary>
+    /// <summary>Returns the given nodes without the read-only ones.</summary>
     private static HashSet<NodeName> Voting(MetaState? meta, IEnumerable<NodeName> nodes) =>
         [.. nodes.Where(node => meta?.IsReadOnly(node) != true)];
 
@@ -223,7 +244,8 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
         return step;
     }
 
-    // A transfer holds up a group's writes for a moment, and its copies begin again where it is led then.
+    // No leader is moved while a configuration is planned. A transfer pauses the group's writes, and the new leader
+    // would have to restart the group's shard copies.
     private ControllerStep.HandOver? Spread(MetaState meta, DirectorSettings director, ControllerFacts facts) =>
         spreadsLeaders && meta is { FeatureLevel: >= FeatureLevels.Members, Planned: null }
         && LeaderSpread.Next(meta, director, facts) is { } move
@@ -231,7 +253,8 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
             ? new ControllerStep.HandOver(move, leads.Node)
             : null;
 
-    /// <returns>The age of the plan that stands.</returns>
+    /// <summary>Tracks the progress of the copies for the planned configuration.</summary>
+    /// <returns>How long this controller has seen the current plan, or zero if there is none.</returns>
     private TimeSpan FollowPlan(MetaState? meta)
     {
         if (meta?.Planned is not { } planned || meta.PlannedFor is not { } operation)
@@ -251,5 +274,6 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
         return age;
     }
 
-    private TimeSpan? Since(MonotonicTime? moment) => moment is { } then ? TimeSpan.FromMilliseconds(now.Milliseconds - then.Milliseconds) : null;
+    private TimeSpan? Since(MonotonicTime? moment) =>
+        moment is { } then ? TimeSpan.FromMilliseconds(now.Milliseconds - then.Milliseconds) : null;
 }

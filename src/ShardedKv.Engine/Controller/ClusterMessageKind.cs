@@ -1,20 +1,24 @@
 namespace ShardedKv.Engine.Controller;
 
-/// <summary>What nodes tell each other about g0. Each may get lost, and is then asked for or proposed again.</summary>
+/// <summary>The messages that nodes exchange about the meta group (g0). Any of them may be lost, so the sender repeats
+/// its request or proposal.</summary>
 internal enum ClusterMessageKind
 {
-    /// <summary>A byte, 1 when it was passed on, and a command for g0.</summary>
+    /// <summary>A proposal. The body is one byte, which is 1 if the message was forwarded, and then a command for
+    /// g0.</summary>
     Propose,
 
-    /// <summary>The version of g0's state that the sender has, 8 bytes, big-endian; answered with a newer one.</summary>
+    /// <summary>A request for a newer state of g0. The body is the version that the sender has (8 bytes, big-endian).
+    /// Only a node with a newer state answers.</summary>
     AskState,
 
-    /// <summary>g0's state.</summary>
+    /// <summary>The body is an encoded state of g0.</summary>
     State,
 
-    /// <summary>A <see cref="MetaQuestion"/>.</summary>
+    /// <summary>A request for a linearizable read of g0's state. The body is a <see cref="MetaQuestion"/>.</summary>
     AskConfirmation,
 
-    /// <summary>The number of the question, 8 bytes, big-endian, and g0's state; no state when it is the version that the question names.</summary>
+    /// <summary>The answer to <see cref="AskConfirmation"/>. The body is the question's number (8 bytes, big-endian)
+    /// and then g0's state, which is omitted unless it is newer than the version in the question.</summary>
     Confirmation,
 }

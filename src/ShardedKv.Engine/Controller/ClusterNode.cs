@@ -12,9 +12,20 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Controller;
 
-/// <summary>A node's dealings with g0, and all that it decides about them: follows g0's state, takes there what is asked for at this node, and directs the cluster while g0 is led here.</summary>
-/// <remarks>Pure. One caller, who says before each input what the node sees around it, and carries out what <see cref="TryNextEffect"/> gives after it, in that order.</remarks>
-/// <typeparam name="TAsker">Who asks this node for something; comes back with the answer.</typeparam>
+/// <summary>Makes all of one node's decisions about the meta group (g0). It keeps the node's copy of g0's state
+/// current, forwards local requests to g0's leader, and runs the controller while this node is that leader.</summary>
+/// <remarks>
+/// <para>The class does no I/O, reads no clock and is not thread-safe. <c>NodeCore</c> drives it from the node's actor.
+/// For each input, it calls <see cref="See"/> with the current view, then the input method, and then
+/// <see cref="TryNextEffect"/> until no effect is left. Effects must be carried out in that order.</para>
+/// <para><see cref="Tick"/> is called once a second. <see cref="Direct"/> is called on a timer too, and sooner while
+/// <see cref="IsBusy"/> is true. Messages and proposals may be lost, so these calls repeat them until g0's state shows
+/// their outcome.</para>
+/// <para><see cref="Meta"/> changes only in <see cref="Follow"/>. It may lag behind g0, so a caller that needs the
+/// latest state uses <see cref="AskState"/>.</para>
+/// </remarks>
+/// <typeparam name="TAsker">Identifies a caller. The value is returned with the answer to that caller's
+/// request.</typeparam>
 internal sealed class ClusterNode<TAsker>
 {
     private readonly Queue<ClusterEffect> effects = [];
@@ -33,9 +44,11 @@ internal sealed class ClusterNode<TAsker>
     private RequestId? warnedOf;
     private ClusterView view = new(default, [], [], [], null, null);
 
-    /// <param name="settings">As for a <see cref="ClusterController"/>.</param>
-    /// <param name="newRequest">The id of a registration; another one each time.</param>
-    /// <param name="firstQuestion">As for <see cref="MetaConfirmations"/>.</param>
+    /// <summary>Creates the logic for a node that has no state of g0 yet.</summary>
+    /// <param name="settings">The settings for the <see cref="ClusterController"/>.</param>
+    /// <param name="newRequest">Returns a new request ID on each call.</param>
+    /// <param name="firstQuestion">A random number from which <see cref="MetaConfirmations"/> numbers its
+    /// questions.</param>
     public ClusterNode(
         NodeRecord self,
         DirectorSettings settings,
@@ -58,26 +71,29 @@ internal sealed class ClusterNode<TAsker>
         levelWait = new LevelWait(host.FeatureLevel, settings.LevelPolicy, host.SavedLevelWait, host.IsNew, effects);
     }
 
-    /// <summary>The newest state of g0 that the node follows; null: none.</summary>
+    /// <summary>The newest state of g0 that this node has applied. Null until it has one.</summary>
     public MetaState? Meta { get; private set; }
 
     /// <summary>What this node knows of the links between nodes. The caller sets it before <see cref="Tick"/>.
     /// </summary>
     public LinkMap Links { get; set; }
 
-    /// <summary>What has lasted of the round trips in <see cref="Links"/>.</summary>
+    /// <summary>The round trips in <see cref="Links"/>, with short-lived increases filtered out.</summary>
     public NodeDistances Distances => controller.Distances;
 
     /// <inheritdoc cref="LeaderPreference.SuccessorRanks"/>
     public ImmutableDictionary<NodeName, int> SuccessorRanks =>
         Meta is null ? ImmutableDictionary<NodeName, int>.Empty : preference.SuccessorRanks(Meta, name);
 
-    /// <summary>What is wrong with the preferred zone for leaders; null unless g0 is led here.</summary>
+    /// <summary>A warning about the preferred zone for leaders. Null if there is none, or if this node does not lead
+    /// g0.</summary>
     public string? ZoneWarning =>
         view.Local is { Leads: not null } && Meta is not null ? controller.ZoneWarning(Meta) : null;
 
-    /// <summary>Somebody waits, or something is under way: <see cref="Direct"/> is to be called soon, before the node's own tick.</summary>
-    public bool IsBusy => operations.IsWaitedFor || confirmations.IsWaitedFor || (view.Local is { Leads: not null } && ClusterController.IsBusy(Meta))
+    /// <summary>Whether a caller is waiting or a change is in progress. If so, call <see cref="Direct"/> soon, without
+    /// waiting for the node's next tick.</summary>
+    public bool IsBusy => operations.IsWaitedFor || confirmations.IsWaitedFor
+        || (view.Local is { Leads: not null } && ClusterController.IsBusy(Meta))
         || (Meta is not null && (arrival.WaitingFor is not null || view.Stopping.Contains(name)));
 
     /// <inheritdoc cref="Arrival.WaitingFor"/>
@@ -86,7 +102,7 @@ internal sealed class ClusterNode<TAsker>
     /// <inheritdoc cref="Arrival.MayHaveBeenReplaced"/>
     public bool MayHaveBeenReplaced => arrival.MayHaveBeenReplaced;
 
-    /// <summary>Which groups one more loss would stop, in words. Null if there is none.</summary>
+    /// <summary>A warning that names the groups that one more failure would stop. Null if there are none.</summary>
     public string? Fragility => Meta is null ? null : Redundancy.Warning(Meta, name, view, replicasWanted);
 
     /// <summary>Whether this node, which is stopping, may close its replicas now.</summary>
@@ -95,17 +111,17 @@ internal sealed class ClusterNode<TAsker>
     /// <inheritdoc cref="Controller.LevelWait.Report"/>
     public LevelWaitReport? LevelWait => levelWait.Report;
 
-    /// <summary>What the balancer is doing; null unless g0 is led here.</summary>
+    /// <summary>What the balancer is doing. Null unless this node leads g0.</summary>
     public string? BalanceState => view.Local is { Leads: not null } ? controller.BalanceState : null;
 
-    /// <summary>Before every other input.</summary>
-    /// <remarks>A read-only node has the voters confirm the meta group's state, because its own copy may be far behind.
-    /// </remarks>
+    /// <summary>Sets the time and the node's view of the cluster. Call it before every other input.</summary>
+    /// <remarks>A read-only node has the voters confirm the meta group's state, because its own copy may be far
+    /// behind.</remarks>
     public void See(ClusterView now) => view = now.Local is { } local && Meta?.IsReadOnly(name) == true
         ? now with { Local = local with { MayConfirm = false } }
         : now;
 
-    /// <summary>Once a second.</summary>
+    /// <summary>Does the node's periodic work. Call it once a second.</summary>
     public void Tick()
     {
         Distances.Look(view.Now, Meta?.VotingNodes.Keys ?? [], Links);
@@ -113,7 +129,8 @@ internal sealed class ClusterNode<TAsker>
         levelWait.Tick(Meta, name, view);
     }
 
-    /// <summary>The node follows a newer state of g0.</summary>
+    /// <summary>Applies a newer state of g0. If this node leads g0, it also sends the state to the other
+    /// nodes.</summary>
     public void Follow(MetaState meta)
     {
         // A replica of g0 that restarts without a leader may not apply the end of its log. Without a saved copy, its
@@ -140,8 +157,10 @@ internal sealed class ClusterNode<TAsker>
         }
     }
 
-    /// <summary>Have this done to the cluster; answered once, by <see cref="ClusterEffect.AnswerOperation{TAsker}"/>.</summary>
-    /// <param name="id">The same again is the same operation, whichever node it is told to.</param>
+    /// <summary>Submits a cluster operation. The caller gets exactly one
+    /// <see cref="ClusterEffect.AnswerOperation{TAsker}"/>.</summary>
+    /// <param name="id">Identifies the operation. A retry with the same ID is the same operation, on whichever node it
+    /// is submitted.</param>
     public void Ask(TAsker asker, RequestId id, OperationBody operation, TimeSpan wait)
     {
         operations.Ask(asker, id, operation, After(wait));
@@ -161,16 +180,18 @@ internal sealed class ClusterNode<TAsker>
         }
     }
 
-    /// <summary>What is g0's state, with nothing missing that was acknowledged by now? Answered once, by <see cref="ClusterEffect.AnswerState{TAsker}"/>.</summary>
+    /// <summary>Requests a state of g0 that contains every change acknowledged so far. The caller gets exactly one
+    /// <see cref="ClusterEffect.AnswerState{TAsker}"/>.</summary>
     public void AskState(TAsker asker, TimeSpan wait)
     {
         confirmations.Ask(After(wait), answer => effects.Enqueue(new ClusterEffect.AnswerState<TAsker>(asker, answer)));
         LookAtAskers();
     }
 
-    /// <summary>An application would have a group led elsewhere. Where it cannot be, nothing happens.</summary>
-    /// <param name="from">Leads it now.</param>
-    /// <param name="to"><c>host:port</c> of the node's actor system.</param>
+    /// <summary>Moves a group's leader at an application's request. If the move is not allowed, nothing
+    /// happens.</summary>
+    /// <param name="from">The node that leads the group now.</param>
+    /// <param name="to">The <c>host:port</c> of the new leader's actor system.</param>
     public void MoveLeader(GroupId group, NodeName from, string to)
     {
         if (Meta is not null && LeaderWish.Next(Meta, group, to, FitOf) is { } move)
@@ -182,13 +203,14 @@ internal sealed class ClusterNode<TAsker>
             preference.FitOf(Meta!, placement, node, rival => rival.Node == name || view.There.Contains(rival.Node));
     }
 
-    /// <summary>Answers <see cref="ClusterEffect.Confirm"/>.</summary>
-    /// <param name="state">After a linearizable read that began when it was asked.</param>
+    /// <summary>Receives the result of a <see cref="ClusterEffect.Confirm"/>.</summary>
+    /// <param name="state">The result of a linearizable read that began after the effect was issued.</param>
     public void Confirmed(NodeName? asker, MetaQuestion question, MetaState state)
     {
         if (asker is { } node)
         {
-            effects.Enqueue(new ClusterEffect.Tell(node, ClusterMessageKind.Confirmation, MetaConfirmations.Encode(question, state)));
+            effects.Enqueue(new ClusterEffect.Tell(
+                node, ClusterMessageKind.Confirmation, MetaConfirmations.Encode(question, state)));
         }
         else
         {
@@ -198,8 +220,9 @@ internal sealed class ClusterNode<TAsker>
         LookAtAskers();
     }
 
+    /// <summary>Handles a message from another node.</summary>
     /// <exception cref="CoreFormatException">The message cannot be read.</exception>
-    /// <exception cref="ArgumentException">There are too few bytes.</exception>
+    /// <exception cref="ArgumentException">The message is too short.</exception>
     public void Receive(NodeName from, ClusterMessageKind kind, ReadOnlyMemory<byte> body)
     {
         switch (kind)
@@ -217,7 +240,7 @@ internal sealed class ClusterNode<TAsker>
                 var question = MetaQuestion.Decode(body.Span);
                 if (view.Local is { MayConfirm: true })
                 {
-                    // Else it stays unanswered, and the next node is asked.
+                    // A node that cannot confirm does not answer, and the sender then asks the next node.
                     effects.Enqueue(new ClusterEffect.Confirm(from, question));
                 }
 
@@ -231,9 +254,9 @@ internal sealed class ClusterNode<TAsker>
         }
     }
 
-    /// <summary>A node of an earlier release has said hello. After a recovery it stops only if a state bars it by name,
-    /// and otherwise deletes its replicas. So one that is not a member gets a state that bars it, even if the survivors
-    /// have never known it.</summary>
+    /// <summary>Handles a hello from a node of an earlier release. After a recovery, such a node stops only if it
+    /// receives a state that bars it by name, and otherwise deletes its replicas. So a node that is not a member is
+    /// sent such a state, even if the survivors have never known it.</summary>
     public void Greeted(NodeRecord node)
     {
         if (Meta is { Recovery: { } recovery } && !Registration.IsDrained(Meta, node)
@@ -245,7 +268,7 @@ internal sealed class ClusterNode<TAsker>
         }
     }
 
-    /// <summary>What a node says of itself, this one included.</summary>
+    /// <summary>Records a node's report, which may be this node's own.</summary>
     public void Heard(NodeFacts report)
     {
         controller.Heard(report);
@@ -253,8 +276,10 @@ internal sealed class ClusterNode<TAsker>
         levelWait.Heard(Meta, report);
     }
 
-    /// <summary>Does what is next; on a timer too, for a proposal that was lost with its leader is made again by the next one.</summary>
-    /// <param name="own">What this node says of itself; only called where it is needed.</param>
+    /// <summary>Runs one round of the controller if this node leads g0, and advances the node's readiness, its shutdown
+    /// and its waiting callers. Call it on a timer too, so that a proposal that was lost with its leader is made
+    /// again.</summary>
+    /// <param name="own">Builds this node's report. It is called only if the report is needed.</param>
     public void Direct(Func<NodeFacts> own)
     {
         if (view is { Local.Leads: { } term, Bootstrap: { } bootstrap })
@@ -271,7 +296,8 @@ internal sealed class ClusterNode<TAsker>
                 effects.Enqueue(new ClusterEffect.Explain(reason));
             }
 
-            // The replacement of a node is refused whenever the node comes back, which is no failure.
+            // A node's replacement is refused whenever that node comes back. That is not a failure, so it is not
+            // logged.
             if (step is ControllerStep.Propose { Command: FinishOperation { Outcome: OperationRefused refused } finish }
                 && finish.Operation != warnedOf
                 && Meta?.OperationOf(finish.Operation)?.Body is not Drain { Retirement: not null })
@@ -298,8 +324,10 @@ internal sealed class ClusterNode<TAsker>
         LookAtAskers();
     }
 
+    /// <summary>Dequeues the oldest effect that the caller has yet to carry out.</summary>
     public bool TryNextEffect([NotNullWhen(true)] out ClusterEffect? effect) => effects.TryDequeue(out effect);
 
+    /// <summary>Whether g0's leader must drop this command for now. Its sender will propose it again.</summary>
     private bool MustWait(MetaCommand command) => command switch
     {
         RegisterNode register => MustWaitToRegister(register.Node),
@@ -315,7 +343,7 @@ internal sealed class ClusterNode<TAsker>
 
     private void LookAtAskers()
     {
-        // Operations first: they may have something confirmed.
+        // Operations come first, because they may request a confirmation, which the second call then sends.
         operations.Look(Meta, view);
         confirmations.Look(Meta, view);
     }

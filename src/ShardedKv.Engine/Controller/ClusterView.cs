@@ -5,14 +5,20 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Controller;
 
-/// <summary>What a node sees around it when something happens.</summary>
-/// <param name="There">The other nodes that can be heard.</param>
-/// <param name="Known">Other nodes with which it has a link, up or not. Clients are not among them.</param>
-/// <param name="Clients">Nodes without replicas that can be heard.</param>
-/// <param name="Local">This node's replica of g0; null: it has none.</param>
-/// <param name="Bootstrap">The record that this node keeps; null: it belongs to no cluster yet.</param>
+/// <summary>A snapshot of the time and of what a node knows about its peers, taken before each input.</summary>
+/// <param name="There">The other nodes that are reachable now.</param>
+/// <param name="Known">The other nodes to which this node has a link, whether it is up or not. Client nodes are not
+/// included.</param>
+/// <param name="Clients">The client nodes that are reachable now.</param>
+/// <param name="Local">This node's replica of g0, or null if it has none.</param>
+/// <param name="Bootstrap">This node's bootstrap record. Null until the node belongs to a cluster.</param>
 internal sealed record ClusterView(
-    MonotonicTime Now, IReadOnlyList<NodeName> There, IReadOnlyCollection<NodeName> Known, IReadOnlyList<NodeName> Clients, MetaReplica? Local, BootstrapRecord? Bootstrap)
+    MonotonicTime Now,
+    IReadOnlyList<NodeName> There,
+    IReadOnlyCollection<NodeName> Known,
+    IReadOnlyList<NodeName> Clients,
+    MetaReplica? Local,
+    BootstrapRecord? Bootstrap)
 {
     /// <summary>The nodes that have said that they are about to stop. This node may be among them.</summary>
     public IReadOnlySet<NodeName> Stopping { get; init; } = ImmutableHashSet<NodeName>.Empty;

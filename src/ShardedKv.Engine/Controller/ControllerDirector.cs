@@ -6,13 +6,21 @@ using ShardedKv.Engine.Recoveries;
 
 namespace ShardedKv.Core.Controller;
 
-/// <summary>What g0 is to do next: first to have a configuration, then to have every group's replicas where they should be, then the operations that were asked
-/// for, the oldest first, then to be rid of groups that have left. Whoever directs proposes what this returns, and asks again when g0's state or the facts have changed, or after a while: the same
-/// state gives the same request id, so repeating is harmless. Nothing is kept but in g0, so whoever directs next goes on where the last one stood.</summary>
+/// <summary>Chooses the next command that the controller proposes to the meta group (g0).</summary>
+/// <remarks>
+/// <para>A new cluster first gets its groups and its first configuration. After that, the order of priority is: raise
+/// the feature level, place replicas and finish drains, carry out the oldest pending operation or add groups, dissolve
+/// groups that have left, and drop abandoned shard copies.</para>
+/// <para>The caller proposes the result, and calls again when g0's state or the facts have changed, or after a while.
+/// The same state yields the same request ID, so a repeated proposal is harmless. This class keeps no state outside g0,
+/// so a new controller continues where the previous one stopped.</para>
+/// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class ControllerDirector
 {
-    /// <returns>Null when there is nothing to do, or nothing before the facts change.</returns>
+    /// <summary>Returns the next command. If the controller does not hold the epoch yet, the command acquires
+    /// it.</summary>
+    /// <returns>Null if there is nothing to do until the state or the facts change.</returns>
     public static MetaCommand? Next(MetaState? state, DirectorSettings settings, ControllerFacts facts)
     {
         if (state is null)
@@ -35,17 +43,19 @@ public static class ControllerDirector
             return command;
         }
 
-        // Only for what is there to do: a controller that changes hands writes nothing by that.
-        return facts.HadEpoch ? null : new AcquireEpoch(StepId.Of(state, settings, "epoch", state.Epoch), settings.Holder)
+        // The epoch is acquired only when there is work, so a change of controller writes nothing by itself.
+        return facts.HadEpoch
+            ? null
+            : new AcquireEpoch(StepId.Of(state, settings, "epoch", state.Epoch), settings.Holder)
         {
             Expected = state.FeatureLevel < FeatureLevels.HandOff ? null : state.Epoch,
         };
     }
 
-    /// <summary>The highest feature level that all nodes know, and that all voting nodes agree to.</summary>
-    /// <remarks>A node that is away may come back with the program that it had: nothing rises without its word, unless it
-    /// has left for good, or is read-only. No group depends on a read-only node that returns too old to take part.
-    /// </remarks>
+    /// <summary>Returns the highest feature level that all nodes support, and that all voting nodes agree to.</summary>
+    /// <remarks>An unreachable node may come back with its old version, so the level does not rise without its report.
+    /// The exceptions are a node that has left for good and a read-only node. No group depends on a read-only node that
+    /// returns too old to take part.</remarks>
     internal static int CommonLevel(MetaState state, DirectorSettings settings, ControllerFacts facts) =>
         state.Nodes.Keys.Min(node =>
             DrainDirector.HasLeftForGood(state, settings, facts, node)
@@ -99,7 +109,8 @@ public static class ControllerDirector
     {
         foreach (var (group, number) in state.Left)
         {
-            // Of an earlier configuration it says nothing: the group may not have got yet what it has to hand on.
+            // Being empty at an earlier configuration proves nothing, because the group may not yet have received a
+            // shard that it has to hand off.
             if (facts.EmptyAt.TryGetValue(group, out var at) && at >= number)
             {
                 return new DissolveGroup(StepId.Of(state, settings, "dissolve", group.Value), state.Epoch, group);

@@ -9,61 +9,71 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Controller;
 
-/// <summary>What g0 does not know and groups and clocks tell. What is missing delays a step and breaks nothing.</summary>
+/// <summary>Holds what the controller knows from the nodes' reports and from its own clock, as opposed to g0's state. A
+/// missing fact only delays a step.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ControllerFacts
 {
     public static readonly ControllerFacts None = new();
 
-    /// <summary>Copies that lack so little that the rest is copied in a moment.</summary>
+    /// <summary>The shard copies that have nearly caught up, so that the rest can be copied in a moment.</summary>
     public IReadOnlySet<PreCopy> Close { get; init; } = ImmutableHashSet<PreCopy>.Empty;
 
-    /// <summary>The newest configuration for which any group holds an unfinished copy of a shard; 0: none.</summary>
+    /// <summary>The newest configuration for which any group holds an unfinished copy of a shard, or 0 if there is
+    /// none.</summary>
     internal ConfigNumber CopiesFor { get; init; }
 
-    /// <summary>For how long the caller has seen the plan that stands; zero when there is none. Each controller counts from its own beginning, on its own monotonic clock, so that
-    /// no two clocks are compared.</summary>
+    /// <summary>How long this controller has seen the current plan, or zero if there is none. Each controller counts
+    /// from its own start on its own monotonic clock, so no two clocks are compared.</summary>
     public TimeSpan PlanAge { get; init; }
 
-    /// <summary>The plan's age when one of its copies last came nearer to its end.</summary>
+    /// <summary>The plan's age when one of its copies last made progress towards catching up.</summary>
     internal TimeSpan HeadwayAt { get; init; }
 
     /// <summary>The plan's age when each of its copies last received anything, if it ever has.</summary>
     internal IReadOnlyDictionary<PreCopy, TimeSpan> ReceivedAt { get; init; } =
         ImmutableDictionary<PreCopy, TimeSpan>.Empty;
 
-    /// <summary>Groups that have no generation of a shard and no duty to collect, as of the configuration that they had reached then.</summary>
-    public IReadOnlyDictionary<GroupId, ConfigNumber> EmptyAt { get; init; } = ImmutableDictionary<GroupId, ConfigNumber>.Empty;
+    /// <summary>The groups that store no generation of any shard and have no hand-off left to clean up, each with the
+    /// configuration that it had reached at that time.</summary>
+    public IReadOnlyDictionary<GroupId, ConfigNumber> EmptyAt { get; init; } =
+        ImmutableDictionary<GroupId, ConfigNumber>.Empty;
 
-    /// <summary>For how long nothing was heard of a node; one that is not named was heard of just now. Each controller counts from its own beginning, on its own monotonic clock: of a
-    /// node that it never heard of, since it began.</summary>
-    public IReadOnlyDictionary<NodeName, TimeSpan> GoneFor { get; init; } = ImmutableDictionary<NodeName, TimeSpan>.Empty;
+    /// <summary>How long each unreachable node has been unreachable. Reachable nodes have no entry. Each controller
+    /// counts on its own monotonic clock, and from its own start at the earliest.</summary>
+    public IReadOnlyDictionary<NodeName, TimeSpan> GoneFor { get; init; } =
+        ImmutableDictionary<NodeName, TimeSpan>.Empty;
 
-    /// <summary>For how long nodes are back that were away; one that is not named was there all the time. Counted as <see cref="GoneFor"/> is.</summary>
-    public IReadOnlyDictionary<NodeName, TimeSpan> BackFor { get; init; } = ImmutableDictionary<NodeName, TimeSpan>.Empty;
+    /// <summary>How long ago each recently unreachable node came back. Other nodes have no entry. It is counted like
+    /// <see cref="GoneFor"/>.</summary>
+    public IReadOnlyDictionary<NodeName, TimeSpan> BackFor { get; init; } =
+        ImmutableDictionary<NodeName, TimeSpan>.Empty;
 
     /// <summary>The nodes that are about to stop.</summary>
     internal IReadOnlySet<NodeName> Stopping { get; init; } = ImmutableHashSet<NodeName>.Empty;
 
-    /// <summary>For how long no node has come or gone. Counted as <see cref="GoneFor"/> is.</summary>
+    /// <summary>How long no voting node has become reachable or unreachable, or been stopping. It is counted like
+    /// <see cref="GoneFor"/>.</summary>
     internal TimeSpan SteadyFor { get; init; } = TimeSpan.MaxValue;
 
-    /// <summary>For how long no further node has begun to stop. Counted as <see cref="GoneFor"/> is.</summary>
+    /// <summary>How long ago a node last began to stop. It is counted like <see cref="GoneFor"/>.</summary>
     internal TimeSpan SinceLastStop { get; init; } = TimeSpan.MaxValue;
 
-    /// <summary>Hosts that are told to stop together learn of it within a second. The first of them must not leave
-    /// its vote to the last.</summary>
+    /// <summary>Whether more nodes may be about to announce that they stop. Hosts that are told to stop together learn
+    /// of it within a second, and the first of them must not hand its vote to the last.</summary>
     internal bool MayStopTogether => SinceLastStop < TimeSpan.FromSeconds(1);
 
     /// <summary>Drains that were submitted while too few nodes were running, each with the reason.</summary>
     internal IReadOnlyDictionary<RequestId, string> ImpossibleDrains { get; init; } =
         ImmutableDictionary<RequestId, string>.Empty;
 
-    /// <summary>What nodes say of their disks; one that is not named counts as fine. A node whose disk is full gets no replica and no leadership, one whose disk is slow
-    /// no leadership that it would hand over again.</summary>
-    public IReadOnlyDictionary<NodeName, DiskReport> Disks { get; init; } = ImmutableDictionary<NodeName, DiskReport>.Empty;
+    /// <summary>The nodes' reports on their disks. A node without an entry counts as healthy. A node with a full disk
+    /// gets no replica and no leadership, and a node with a slow disk gets no leadership that it would hand over
+    /// again.</summary>
+    public IReadOnlyDictionary<NodeName, DiskReport> Disks { get; init; } =
+        ImmutableDictionary<NodeName, DiskReport>.Empty;
 
-    /// <summary>The nodes whose <see cref="Disks"/> have no room.</summary>
+    /// <summary>The nodes whose <see cref="Disks"/> are full.</summary>
     [Obsolete("Use Disks."), EditorBrowsable(EditorBrowsableState.Never)]
     public IReadOnlySet<NodeName> Full
     {
@@ -77,32 +87,34 @@ public sealed record ControllerFacts
         }
     }
 
-    /// <summary>The highest feature level that each node knows; of a node that has not said so, nothing.</summary>
+    /// <summary>The highest feature level that each node supports. A node that has not reported has no entry.</summary>
     public IReadOnlyDictionary<NodeName, int> FeatureLevels { get; init; } = ImmutableDictionary<NodeName, int>.Empty;
 
-    /// <summary>The level to which each node agrees now, if it waits before it agrees to the one that it knows.
-    /// </summary>
+    /// <summary>The level to which each node agrees now. Only nodes that wait before they agree to their highest level
+    /// have an entry.</summary>
     internal IReadOnlyDictionary<NodeName, int> AgreedLevels { get; init; } = ImmutableDictionary<NodeName, int>.Empty;
 
-    /// <summary>What the leader of each group says, where it is known.</summary>
-    public IReadOnlyDictionary<GroupId, GroupMembersFact> Members { get; init; } = ImmutableDictionary<GroupId, GroupMembersFact>.Empty;
+    /// <summary>Each group's membership as its leader reports it. A group without such a report has no entry.</summary>
+    public IReadOnlyDictionary<GroupId, GroupMembersFact> Members { get; init; } =
+        ImmutableDictionary<GroupId, GroupMembersFact>.Empty;
 
-    /// <summary>The replicas that have caught up, on the nodes that can be heard now.</summary>
+    /// <summary>The replicas on reachable nodes that have caught up.</summary>
     internal IReadOnlySet<ReplicaId> CaughtUp { get; init; } = ImmutableHashSet<ReplicaId>.Empty;
 
-    /// <summary>What shards hold; one whose size is unknown is left out.</summary>
+    /// <summary>The size of each shard in bytes. A shard whose size is unknown has no entry.</summary>
     public IReadOnlyDictionary<ShardId, long> ShardBytes { get; init; } = ImmutableDictionary<ShardId, long>.Empty;
 
     /// <summary>Whether a node would get too much load if it led a group. Null if load does not count.</summary>
     internal Func<GroupId, NodeName, bool>? Overloads { get; init; }
 
-    /// <summary>Where groups are best led. Null if all nodes are equally good.</summary>
+    /// <summary>Rates the nodes as leaders of each group. Null if all nodes are equally good.</summary>
     internal LeaderPreference? Preference { get; init; }
 
-    /// <summary>This holder has had the epoch. When another has it now, this one is deposed and directs nothing more under its name: two that took
-    /// the epoch from each other in turn would both get nothing done. Who is still meant to direct takes a new name.</summary>
+    /// <summary>Whether this holder has held the epoch before. If another holder has it now, this one is deposed and
+    /// proposes nothing more, because two controllers that kept taking the epoch from each other would make no
+    /// progress. A controller that is still meant to run must use a new holder name.</summary>
     public bool HadEpoch { get; init; }
 
-    /// <summary>The node can be heard now, and is not about to stop.</summary>
+    /// <summary>Whether the node is reachable and not about to stop.</summary>
     internal bool IsRunning(NodeName node) => !GoneFor.ContainsKey(node) && !Stopping.Contains(node);
 }

@@ -6,12 +6,16 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Controller;
 
-/// <summary>Has a controller that nobody heeds look at the cluster as it is, for the reason of <see cref="Engine.Replicas.LeaderRehearsal"/>: the node that comes to lead g0 directs the cluster from
-/// then on, and hears meanwhile of new leaders.</summary>
+/// <summary>Warms up the JIT compiler by running a throwaway controller on the current state, as
+/// <see cref="Engine.Replicas.LeaderRehearsal"/> does for a leader. Otherwise a node would compile the controller's
+/// code just when it takes over g0 and also has to learn of other new leaders.</summary>
 internal static class ControllerRehearsal
 {
-    /// <returns>What it would have the cluster do; null: nothing.</returns>
-    public static ControllerStep? Run(NodeName self, MetaState cluster, BootstrapRecord bootstrap, DirectorSettings settings)
+    /// <summary>Runs one round of the controller on made-up reports.</summary>
+    /// <returns>The step that the controller would take, or null if there is none. It must not be carried
+    /// out.</returns>
+    public static ControllerStep? Run(
+        NodeName self, MetaState cluster, BootstrapRecord bootstrap, DirectorSettings settings)
     {
         var controller = new ClusterController(self, settings, spreadsLeaders: true);
         NodeName[] others = [.. cluster.Nodes.Keys.Where(node => node != self)];
@@ -24,13 +28,16 @@ internal static class ControllerRehearsal
         return controller.Next(cluster, bootstrap);
     }
 
-    /// <summary>The node that comes first leads whatever it has a part in: there is something to spread.</summary>
+    /// <summary>Makes up a report in which each group is led by its node with the lowest name, so that the code that
+    /// spreads leaders has work to do.</summary>
     private static NodeFacts Report(NodeName node, MetaState cluster) => new(node)
     {
         FeatureLevel = cluster.FeatureLevel,
         Replicas =
         [
-            .. cluster.Placements.Values.SelectMany(placement => placement.Replicas.Where(replica => replica.Node == node).Select(replica => Report(placement, replica))),
+            .. cluster.Placements.Values.SelectMany(placement => placement.Replicas
+                .Where(replica => replica.Node == node)
+                .Select(replica => Report(placement, replica))),
         ],
     };
 

@@ -4,7 +4,7 @@ using ShardedKv.Core.Meta;
 
 namespace ShardedKv.Engine.Controller;
 
-/// <summary>What the cluster needs next. Closed.</summary>
+/// <summary>The next action that the controller has chosen. The nested records are the only cases.</summary>
 internal abstract record ControllerStep
 {
     private ControllerStep()
@@ -14,10 +14,11 @@ internal abstract record ControllerStep
     /// <summary>Why the balancer takes this step; null for other steps.</summary>
     public string? Reason { get; init; }
 
-    /// <summary>To be proposed to g0.</summary>
+    /// <summary>Propose this command to g0.</summary>
     public sealed record Propose(MetaCommand Command) : ControllerStep;
 
-    /// <summary>A leadership is to be handed over. The message may get lost: where leaders are says what came of it.</summary>
-    /// <param name="From">Where the group is led.</param>
+    /// <summary>Transfer a group's leadership. The request may be lost, and only later reports show the
+    /// outcome.</summary>
+    /// <param name="From">The node that leads the group now.</param>
     public sealed record HandOver(LeaderMove Move, NodeName From) : ControllerStep;
 }

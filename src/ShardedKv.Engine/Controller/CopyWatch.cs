@@ -4,7 +4,8 @@ using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Engine.Controller;
 
-/// <summary>Notes when the copies for one plan last came nearer to their end. All times are ages of the plan.</summary>
+/// <summary>Tracks when the shard copies of one plan last made progress towards catching up. All times are measured
+/// from when the controller first saw the plan.</summary>
 internal sealed class CopyWatch
 {
     private readonly Dictionary<PreCopy, Seen> seen = [];
@@ -16,6 +17,8 @@ internal sealed class CopyWatch
     public ImmutableDictionary<PreCopy, TimeSpan> ReceivedAt { get; private set; } =
         ImmutableDictionary<PreCopy, TimeSpan>.Empty;
 
+    /// <summary>Records the latest reports. A copy has made progress if it has advanced, and has received more bytes
+    /// than its shard has grown.</summary>
     public void Look(TimeSpan planAge, IEnumerable<CopyFacts> copies, IReadOnlyDictionary<ShardId, long> shardBytes)
     {
         foreach (var report in copies)
@@ -39,6 +42,7 @@ internal sealed class CopyWatch
         }
     }
 
-    /// <summary>The last report, what has happened since the copy last gained, and the shard's size then.</summary>
+    /// <summary>Holds a copy's last report, what it has done since it last made progress, and the shard's size at that
+    /// time.</summary>
     private readonly record struct Seen(CopyFacts Report, bool HasAdvanced, long Received, long? Size);
 }

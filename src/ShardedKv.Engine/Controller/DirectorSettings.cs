@@ -5,50 +5,55 @@ using ShardedKv.Engine.Controller;
 
 namespace ShardedKv.Core.Controller;
 
-/// <summary>What a new cluster is to become, and how its operations are carried out.</summary>
-/// <param name="Holder">Whose epoch it is: one leadership of g0 or one life of a controller, so that a deposed one's plans conflict.</param>
-/// <param name="Groups">Data groups of the first configuration; 1 or more.</param>
+/// <summary>Holds the controller's settings: the layout of a new cluster, and the time limits for later
+/// changes.</summary>
+/// <param name="Holder">The name under which the controller acquires the epoch. It is unique to one term of g0 or one
+/// run of a controller, so that g0 rejects the commands of a deposed controller.</param>
+/// <param name="Groups">The number of data groups in the first configuration, at least 1.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DirectorSettings(
     BootstrapRecord Bootstrap, string Holder, int ShardCount, int Groups, int ReplicationFactor, StoreLimits Limits)
 {
-    /// <summary>An operation is given up when none of its copies has come nearer to its end for this long. Its shards
-    /// then stay where they are.</summary>
+    /// <summary>An operation fails if none of its copies has made progress for this long. Its shards then stay where
+    /// they are.</summary>
     public TimeSpan PlanTimeLimit { get; init; } = TimeSpan.FromMinutes(10);
 
-    /// <summary>Stands in for a shorter <see cref="PlanTimeLimit"/>, because a healthy copy may have to wait for
-    /// an election, and is reported with a delay.</summary>
+    /// <summary>The lower bound for <see cref="PlanTimeLimit"/>. It is needed because a healthy copy may have to wait
+    /// for an election, and its progress is reported with a delay.</summary>
     internal TimeSpan PlanTimeLimitMin { get; init; } = TimeSpan.FromSeconds(15);
 
-    /// <summary>A node that was not heard of for this long counts as gone for good: its replicas are replaced. Null: never.</summary>
+    /// <summary>A node that has been unreachable for this long counts as lost, and its replicas are replaced. Null
+    /// turns replacement off.</summary>
     public TimeSpan? ReplaceAfter { get; init; } = TimeSpan.FromMinutes(10);
 
-    /// <summary>A node that was not heard of for this long gets no replica and no leadership.</summary>
+    /// <summary>A node that has been unreachable for this long gets no new replica and no leadership.</summary>
     public TimeSpan AwayAfter { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>A node that has come back gets no leadership for so long: it compiles, catches up and takes its clients back first, and a group's writes would wait for that.</summary>
+    /// <summary>A node that has come back gets no leadership for this long. It first compiles its code, catches up and
+    /// takes its clients back, and a group's writes would have to wait for that.</summary>
     public TimeSpan SettledAfter { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>Groups are formed for nodes that come (<see cref="GroupPlanner"/>), without anybody's Join.</summary>
+    /// <summary>Whether <see cref="GroupPlanner"/> forms groups for new nodes without an operator's join.</summary>
     public bool GroupsAuto { get; init; }
 
     /// <summary>The fewest replicas that the settings ask of every group; 0 if the number of groups is fixed.</summary>
     internal int ReplicasWanted => GroupsAuto ? ReplicationFactor : 0;
 
-    /// <summary>A group with one voter takes a second one without waiting for a third.</summary>
+    /// <summary>Whether a group with one voter takes a second one without waiting for a third.</summary>
     internal bool SecondNodeVotes { get; init; }
 
-    /// <summary>New groups are formed, and replicas are evened out, only when no node has come or gone for so long.
-    /// </summary>
+    /// <summary>New groups are formed, and replicas are evened out, only when no node has come or gone for this
+    /// long.</summary>
     internal TimeSpan GrowsAfter { get; init; }
 
-    /// <summary>This node's own setting; empty if it names no zone. The controller goes by all nodes' reports.
-    /// </summary>
+    /// <summary>This node's own preferred zone, or empty if it has none. The controller uses the zones in all nodes'
+    /// reports instead.</summary>
     internal string PreferredLeaderZone { get; init; } = "";
 
-    /// <summary>This node's own setting. The controller goes by all nodes' reports.</summary>
+    /// <summary>This node's own policy for raising the feature level. The controller uses all nodes' reports
+    /// instead.</summary>
     internal LevelPolicy LevelPolicy { get; init; } = LevelPolicy.Default;
 
-    /// <summary>Null if nothing is moved for the sake of load or size.</summary>
+    /// <summary>The balancer's settings. Null if balancing by load and size is turned off.</summary>
     internal BalanceSettings? Balance { get; init; }
 }

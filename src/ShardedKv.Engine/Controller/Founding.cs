@@ -6,10 +6,11 @@ using ShardedKv.Core.Meta;
 
 namespace ShardedKv.Engine.Controller;
 
-/// <summary>From nothing to "configuration 1 stands".</summary>
+/// <summary>Chooses the commands that set up a new cluster: initialize g0, form the data groups, and publish
+/// configuration 1.</summary>
 internal static class Founding
 {
-    /// <summary>The first command of a cluster.</summary>
+    /// <summary>Builds the first command of a cluster from its bootstrap record.</summary>
     public static MetaCommand Initialize(DirectorSettings settings)
     {
         var members = settings.Bootstrap.Members;
@@ -26,12 +27,13 @@ internal static class Founding
         {
             RestoresOnStart = settings.Bootstrap.RestoresOnStart,
 
-            // A level never falls, so a cluster that restores begins low, and rises once it knows its point's level.
+            // A level never falls, so a cluster that restores a backup starts low. The level rises once the restore
+            // point's level is known.
             FeatureLevel = settings.Bootstrap.RestoresOnStart ? FeatureLevels.LastImmediate : FeatureLevels.Known,
         };
     }
 
-    /// <summary>The next step while there is no configuration.</summary>
+    /// <summary>Forms the next data group, or publishes the first configuration once all groups exist.</summary>
     public static MetaCommand Next(MetaState state, DirectorSettings settings)
     {
         var groups = state.DataGroups();

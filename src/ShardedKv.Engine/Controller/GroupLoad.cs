@@ -3,9 +3,10 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Controller;
 
+/// <summary>Pairs a shard with its size in bytes.</summary>
 internal readonly record struct WeighedShard(ShardId Shard, long Bytes);
 
-/// <summary>What a group has while a plan is made.</summary>
+/// <summary>Tracks the shards and bytes that one group has while the rebalancer builds a plan.</summary>
 internal sealed class GroupLoad(GroupId group)
 {
     private readonly List<WeighedShard> shards = [];
@@ -16,7 +17,7 @@ internal sealed class GroupLoad(GroupId group)
 
     public long Bytes { get; private set; }
 
-    /// <summary>The first in this order is the next to get a shard.</summary>
+    /// <summary>The sort key for receivers. The group with the lowest key gets the next shard.</summary>
     public (long Bytes, int Count, GroupId Group) Order => (Bytes, Count, Group);
 
     public void Add(WeighedShard shard)
@@ -25,8 +26,9 @@ internal sealed class GroupLoad(GroupId group)
         Bytes += shard.Bytes;
     }
 
-    /// <summary>Takes <paramref name="count"/> shards out, neighbours in the order of their size: of all such runs the one that leaves
-    /// bytes nearest to <paramref name="average"/>, the smallest of equals.</summary>
+    /// <summary>Removes and returns <paramref name="count"/> shards that are adjacent when sorted by size. It chooses
+    /// the run that leaves the group's bytes nearest to <paramref name="average"/>, and the smallest such run if
+    /// several tie.</summary>
     public List<WeighedShard> Give(int count, long average)
     {
         shards.Sort((left, right) => (left.Bytes, left.Shard).CompareTo((right.Bytes, right.Shard)));

@@ -5,13 +5,13 @@ using ShardedKv.Engine.Controller;
 
 namespace ShardedKv.Core.Controller;
 
-/// <summary>Which groups there should be, and on which nodes, where nobody names them.</summary>
+/// <summary>Decides how many groups to form, and on which nodes, when no operator names them.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class GroupPlanner
 {
-    /// <summary>The nodes of the next group, one after the other the best beside those before it (<see cref="NodeLoads.Best"/>). The first, the preferred leader, is of
-    /// these the one that leads the fewest groups.</summary>
-    /// <returns>Null while too few nodes can be used.</returns>
+    /// <summary>Chooses the nodes of the next group one at a time with <see cref="NodeLoads.Best"/>. The first node of
+    /// the result is the preferred leader: the chosen node that is the preferred leader of the fewest groups.</summary>
+    /// <returns>Null while too few nodes are usable.</returns>
     internal static ImmutableArray<NodeName>? NodesOf(NodeLoads loads, int replicas)
     {
         if (loads.Usable.Length < replicas)
@@ -30,14 +30,15 @@ public static class GroupPlanner
         return [leader.Name, .. chosen.Where(node => node != leader).Select(node => node.Name)];
     }
 
-    /// <summary>With groups = auto: as many groups as nodes, so that each node can lead one. What was ever formed counts, so that a group that somebody let
-    /// leave is not formed again.</summary>
-    /// <returns>Null when there are, or were, as many.</returns>
+    /// <summary>Returns the join that gives the cluster as many groups as nodes, so that each node can lead one. It is
+    /// used with <c>groups = auto</c>. Every group that was ever formed counts, so a group that an operator has removed
+    /// is not formed again.</summary>
+    /// <returns>Null if the cluster has, or has had, enough groups.</returns>
     public static JoinAuto? Missing(MetaState state, int replicationFactor) =>
         Missing(state, replicationFactor, ControllerFacts.None);
 
-    /// <summary>A node that is away or stopping gets no group, because the node that has come may be its successor.
-    /// </summary>
+    /// <summary>Counts only running nodes. A node that is unreachable or stopping gets no group, because a node that
+    /// has just joined may be its replacement.</summary>
     private static JoinAuto? Missing(MetaState state, int replicationFactor, ControllerFacts facts)
     {
         var remaining = state.VotingNodes.Keys.Except(state.Draining()).ToList();
@@ -48,19 +49,22 @@ public static class GroupPlanner
             : null;
     }
 
-    /// <summary>The groups of the cluster's own joins that failed, and that no operator has cancelled. They are formed
-    /// again. The ledger forgets old operations, which limits how often that happens.</summary>
+    /// <summary>Counts the groups of automatic joins that failed without an operator cancelling them. These groups are
+    /// formed again. The ledger forgets old operations, which limits how often that happens.</summary>
     private static int GivenUp(MetaState state) => state.Operations
         .Where(join => join is { Outcome: OperationRefused, Formed: [var first, ..] }
             && join.Id == StepId.Of(state, "auto", first.Value)
             && !state.Operations.Any(other => other.Body is Cancel cancel && cancel.Operation == join.Id))
         .Sum(join => join.Formed.Length);
 
-    /// <summary>While no operation is pending. The id is of the next group's number and of nobody's epoch: what two directors submit, or one for two nodes
-    /// that come at once, is one operation.</summary>
-    /// <remarks>It waits for nodes that are away. A group that was formed on them could be given shards and have no majority to serve them.
-    /// It also waits until the copies of a failed join are dropped, or each new try would add to them.
-    /// A node that has only standbys gets no group, because it would vote there.</remarks>
+    /// <summary>Submits an automatic join if groups are missing. Call it only while no operation is pending.</summary>
+    /// <remarks>
+    /// <para>The request ID depends on the next group's number and not on the epoch. So two controllers, or one that
+    /// sees two nodes join at once, submit the same operation.</para>
+    /// <para>The join waits for unreachable nodes, because a group on them could be given shards without having a
+    /// majority to serve them. It also waits until the copies of a failed join are dropped, or each retry would add to
+    /// them. A node that has only standbys gets no group, because it would vote in that group.</para>
+    /// </remarks>
     internal static SubmitOperation? Next(MetaState state, DirectorSettings settings, ControllerFacts facts)
     {
         if (!settings.GroupsAuto || facts.SteadyFor < settings.GrowsAfter

@@ -7,7 +7,8 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Controller;
 
-/// <summary>What the nodes last said of themselves and of their groups, and whose word counts where they differ.</summary>
+/// <summary>Keeps each node's latest report, and decides which report counts when several disagree about a
+/// group.</summary>
 internal sealed class GroupReports
 {
     private readonly Dictionary<NodeName, NodeFacts> reports = [];
@@ -18,7 +19,7 @@ internal sealed class GroupReports
 
     public void Clear() => reports.Clear();
 
-    /// <summary>Forgets the reports of all other nodes.</summary>
+    /// <summary>Forgets the reports of all nodes that do not match the predicate.</summary>
     public void Keep(Func<NodeName, bool> isKept) =>
         reports.Keys.Where(node => !isKept(node)).ToList().ForEach(node => reports.Remove(node));
 
@@ -29,35 +30,41 @@ internal sealed class GroupReports
     public HashSet<ReplicaId> CaughtUp(IReadOnlySet<NodeName> there) =>
         [.. Of(there).SelectMany(report => report.Replicas).Where(one => !one.IsBehind).Select(one => one.Replica)];
 
-    /// <summary>Copies ahead that lack little.</summary>
-    /// <param name="there">The nodes that can be heard now, this one included.</param>
+    /// <summary>Returns the shard copies that have nearly caught up, according to the current leaders.</summary>
+    /// <param name="there">The reachable nodes, including this one.</param>
     public ImmutableHashSet<PreCopy> Close(IReadOnlySet<NodeName> there) =>
         [.. Leaders(there).SelectMany(replica => replica.Close)];
 
-    /// <param name="there">The nodes that can be heard now, this one included.</param>
+    /// <summary>Returns the progress of the shard copies, according to the current leaders.</summary>
+    /// <param name="there">The reachable nodes, including this one.</param>
     public IEnumerable<CopyFacts> Copies(IReadOnlySet<NodeName> there) =>
         Leaders(there).SelectMany(replica => replica.Copies);
 
-    /// <summary>The newest configuration for which any replica holds an unfinished copy of a shard; 0: none.</summary>
+    /// <summary>Returns the newest configuration for which any replica holds an unfinished copy of a shard, or 0 if
+    /// there is none.</summary>
     public ConfigNumber CopiesFor() => Replicas.Select(replica => replica.CopiesFor).DefaultIfEmpty().Max();
 
-    /// <summary>Groups without a shard, and without a word that they owe, each as of the newest configuration that a replica of it says so of.</summary>
+    /// <summary>Returns the groups that have no shard and no hand-off left to finish, each with the newest
+    /// configuration at which one of its replicas reports that.</summary>
     public ImmutableDictionary<GroupId, ConfigNumber> EmptyAt() => Replicas
         .Where(replica => replica.EmptyAt is not null)
         .GroupBy(replica => replica.Group)
         .ToImmutableDictionary(group => group.Key, group => group.Max(replica => replica.EmptyAt!.Value));
 
-    /// <summary>What shards hold, as those that lead say; of two that do, the later term's word.</summary>
+    /// <summary>Returns the shards' sizes as leaders report them. If two leaders report a shard, the higher term
+    /// wins.</summary>
     public ImmutableDictionary<ShardId, long> ShardBytes() => Replicas
         .OrderBy(replica => replica.Term)
         .SelectMany(replica => replica.ShardBytes)
         .GroupBy(shard => shard.Key)
         .ToImmutableDictionary(shards => shards.Key, shards => shards.Last().Value);
 
-    public ImmutableDictionary<NodeName, DiskReport> Disks() => reports.ToImmutableDictionary(report => report.Key, report => report.Value.Disk);
+    public ImmutableDictionary<NodeName, DiskReport> Disks() =>
+        reports.ToImmutableDictionary(report => report.Key, report => report.Value.Disk);
 
-    /// <summary>What those that can be heard now know: another program may have started where one is away.</summary>
-    /// <param name="there">This node included.</param>
+    /// <summary>Returns the feature level that each reachable node supports. An unreachable node is left out, because
+    /// it may have restarted with another version.</summary>
+    /// <param name="there">The reachable nodes, including this one.</param>
     public ImmutableDictionary<NodeName, int> FeatureLevels(IReadOnlySet<NodeName> there) => reports
         .Where(report => there.Contains(report.Key))
         .ToImmutableDictionary(report => report.Key, report => report.Value.FeatureLevel);
@@ -67,8 +74,8 @@ internal sealed class GroupReports
         .Where(report => report.LevelWait is not null)
         .ToImmutableDictionary(report => report.Node, report => report.LevelWait!.AgreedLevel);
 
-    /// <summary>These nodes are away, and may come back with another version. So they must name their levels again.
-    /// </summary>
+    /// <summary>Forgets the feature levels of unreachable nodes. They may come back with another version, so they must
+    /// report their levels again.</summary>
     public void ForgetLevels(IEnumerable<NodeName> absent)
     {
         foreach (var node in absent.Where(reports.ContainsKey))
@@ -77,25 +84,32 @@ internal sealed class GroupReports
         }
     }
 
-    /// <summary>What leaders say of their groups' members, once no change is half-way.</summary>
-    /// <param name="there">The nodes that can be heard now, this one included.</param>
+    /// <summary>Returns each group's membership as its leader reports it, except for groups in the middle of a
+    /// change.</summary>
+    /// <param name="there">The reachable nodes, including this one.</param>
     public ImmutableDictionary<GroupId, GroupMembersFact> Members(IReadOnlySet<NodeName> there) => Leaders(there)
         .Where(replica => replica.Members is not null)
         .ToImmutableDictionary(
             replica => replica.Group,
             replica => new GroupMembersFact(replica.Replica, replica.Members!, replica.PlacementVersion));
 
-    /// <summary>A node speaks with a process of that name at another address. While it does, the name is not free: one that is cut off from this one may go on with others.</summary>
-    /// <param name="there">The nodes that can be heard now; one that has not reported yet may be such a node.</param>
+    /// <summary>Whether some node may be connected to a process that has this node's name but another address. While
+    /// that is so, the name is taken: the other process may be cut off from this node and still work with
+    /// others.</summary>
+    /// <param name="there">The reachable nodes. One that has not reported yet is assumed to have such a
+    /// connection.</param>
     public bool IsElsewhere(NodeRecord node, IEnumerable<NodeName> there) => there.Any(name => name != node.Name
-        && (!reports.TryGetValue(name, out var report) || report.Heard.Any(heard => heard.Key == node.Name && heard.Value != node.Address)));
+        && (!reports.TryGetValue(name, out var report)
+            || report.Heard.Any(heard => heard.Key == node.Name && heard.Value != node.Address)));
 
-    /// <summary>A leader of whom a later term is known, or whose node is away, leads no more.</summary>
-    /// <remarks>A group that a recovery has rebuilt counts its terms anew, so a survivor's report from before can name
-    /// a second leader of the same term. The rebuilt group's replica has the higher number.</remarks>
+    /// <summary>Returns the current leader of each group. A leader does not count if its node is unreachable, or if any
+    /// replica reports a higher term.</summary>
+    /// <remarks>A group that a recovery has rebuilt restarts its terms, so a survivor's earlier report can name a
+    /// second leader of the same term. The rebuilt group's replica has the higher number, and wins.</remarks>
     private IEnumerable<ReplicaFacts> Leaders(IReadOnlySet<NodeName> there)
     {
-        var terms = Replicas.GroupBy(replica => replica.Group).ToDictionary(group => group.Key, group => group.Max(replica => replica.Term));
+        var terms = Replicas.GroupBy(replica => replica.Group)
+            .ToDictionary(group => group.Key, group => group.Max(replica => replica.Term));
         return Of(there).SelectMany(report => report.Replicas)
             .Where(replica => replica.Leads && replica.Term == terms[replica.Group])
             .GroupBy(replica => replica.Group, (_, leaders) => leaders.MaxBy(replica => replica.Replica)!);

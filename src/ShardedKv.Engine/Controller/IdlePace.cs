@@ -2,15 +2,15 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Controller;
 
-/// <summary>Decides when to repeat work that goes over all groups. With many groups it is done less often while nothing
+/// <summary>Throttles periodic work that visits all groups. With many groups, the work runs less often while nothing
 /// changes, so that an idle cluster stays cheap.</summary>
 internal sealed class IdlePace
 {
     /// <summary>While nothing changes, the work covers about this many groups per second.</summary>
     public const int GroupsPerSecond = 64;
 
-    /// <summary>After a change, nothing is left out for this long. It covers the waits that follow a change, such as
-    /// that before a group counts as having no leader.</summary>
+    /// <summary>After a change, the work is not throttled for this long. That covers the timeouts that follow a change,
+    /// such as the one after which a group counts as having no leader.</summary>
     public static readonly TimeSpan WatchfulTime = TimeSpan.FromSeconds(20);
 
     private long? changedAt;
@@ -21,7 +21,7 @@ internal sealed class IdlePace
     public bool IsIdle(MonotonicTime now, int groups) =>
         groups > GroupsPerSecond && now.Milliseconds - changedAt > WatchfulTime.TotalMilliseconds;
 
-    /// <returns>True if the caller has to do the work now.</returns>
+    /// <summary>Returns true if the caller has to do the work now, and then counts the work as done.</summary>
     public bool TakeTurn(MonotonicTime now, int groups)
     {
         if (IsIdle(now, groups) && now.Milliseconds - doneAt < 1000L * groups / GroupsPerSecond)

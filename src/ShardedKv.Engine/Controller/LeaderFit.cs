@@ -1,14 +1,14 @@
 namespace ShardedKv.Engine.Controller;
 
-/// <summary>How well a node is placed to lead a group, as <see cref="LeaderPreference"/> judges it.</summary>
+/// <summary>Says how well a node is placed to lead a group, as <see cref="LeaderPreference"/> rates it.</summary>
 internal enum LeaderFit
 {
-    /// <summary>It may be given the leadership.</summary>
+    /// <summary>The node may be given the leadership.</summary>
     Good,
 
-    /// <summary>It is not given the leadership, but need not give it up.</summary>
+    /// <summary>The node is not given the leadership, but may keep it.</summary>
     Tolerable,
 
-    /// <summary>It has to give the leadership up.</summary>
+    /// <summary>The node has to give up the leadership.</summary>
     Poor,
 }

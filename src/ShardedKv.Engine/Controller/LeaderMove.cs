@@ -2,7 +2,7 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Controller;
 
-/// <summary>A leadership to be handed over, by transfer.</summary>
-/// <param name="To">A voter of the group.</param>
+/// <summary>Describes the transfer of a group's leadership to another replica.</summary>
+/// <param name="To">The new leader, which must be a voter of the group.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LeaderMove(GroupId Group, ReplicaId To);

@@ -18,7 +18,9 @@ internal sealed class LeaderPreference(string zone, NodeDistances distances)
     /// <summary>Whether all replicas are equally good, as on one network without a preferred zone.</summary>
     private bool IsIndifferent => zone.Length == 0 && distances.Longest <= NearMargin;
 
-    /// <param name="canLead">Whether a replica's node runs and is fit to lead. Only those are compared with.</param>
+    /// <summary>Rates a node as the group's leader by comparing it with the group's other replicas.</summary>
+    /// <param name="canLead">Whether a replica's node is running and fit to lead. Only those replicas are
+    /// compared.</param>
     public LeaderFit FitOf(MetaState state, Placement placement, NodeName node, Func<ReplicaPlacement, bool> canLead)
     {
         if (IsIndifferent)
@@ -33,7 +35,7 @@ internal sealed class LeaderPreference(string zone, NodeDistances distances)
             return LeaderFit.Poor;
         }
 
-        // An unknown distance counts for the node and against its rivals, so it never causes a move.
+        // An unknown distance counts in favour of the node and against its rivals, so it never causes a move.
         var best = rivals.Where(rival => IsInZone(state, rival) == isInZone)
             .Min(rival => ToMajority(placement, rival, unknown: null));
         return Compare(ToMajority(placement, node, unknown: TimeSpan.Zero), best);

@@ -11,9 +11,12 @@ namespace ShardedKv.Core.Controller;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class LeaderSpread
 {
-    /// <summary>Asked again when the move is done or has failed. Where the node with the most leaders shares no group with one that has two fewer, leaders are passed on along a
-    /// chain of nodes, the last link first: that makes the chain shorter, so moves come to an end.</summary>
-    /// <returns>Null when no two nodes differ by two or more, when nothing can be done about it, and while any group's leader is unknown.</returns>
+    /// <summary>Chooses the next leadership transfer. Call it again when that transfer has finished or
+    /// failed.</summary>
+    /// <remarks>The node with the most leaders may share no group with a node that has two fewer. Leaderships are then
+    /// passed along a chain of nodes, starting with the last hop. Each move shortens the chain, so the moves
+    /// terminate.</remarks>
+    /// <returns>Null if no move is needed or possible, and while the leader of any data group is unknown.</returns>
     public static LeaderMove? Next(MetaState state, DirectorSettings settings, ControllerFacts facts)
     {
         var loads = new NodeLoads(state, settings, facts);
@@ -21,7 +24,8 @@ public static class LeaderSpread
         var links = new List<Link>();
         foreach (var placement in loads.Balanced)
         {
-            if (!facts.Members.TryGetValue(placement.Group, out var fact) || placement.Find(fact.Leader) is not { } leader)
+            if (!facts.Members.TryGetValue(placement.Group, out var fact)
+                || placement.Find(fact.Leader) is not { } leader)
             {
                 return null;
             }
@@ -35,8 +39,9 @@ public static class LeaderSpread
         return Leaving(loads, led, links) ?? OfMetaGroup(state, settings, facts, loads) ?? Chained(loads, led, from);
     }
 
-    /// <summary>The next controller will not know which nodes have just come back, so this waits until none has.
-    /// By then all nodes have also reported their preferred zone.</summary>
+    /// <summary>Moves the meta group's leader if it is poorly placed. The next controller will not know which nodes
+    /// have just come back, so this waits until none has. By then all nodes have also reported their preferred
+    /// zone.</summary>
     private static LeaderMove? OfMetaGroup(
         MetaState state, DirectorSettings settings, ControllerFacts facts, NodeLoads loads) =>
         facts.SteadyFor >= settings.SettledAfter
@@ -45,23 +50,29 @@ public static class LeaderSpread
             ? LinksOf(new PlacedGroup(placement, fact), leader, loads).FirstOrDefault(link => link.IsFromPoorFit)?.Move
             : null;
 
+    /// <summary>Moves a leader off a node that is being drained or is poorly placed.</summary>
     private static LeaderMove? Leaving(NodeLoads loads, Dictionary<NodeName, int> led, List<Link> links) => links
         .Where(link => loads.IsDraining(link.From) || link.IsFromPoorFit)
         .OrderBy(link => link.Group)
         .ThenBy(link => link.Order(led))
         .FirstOrDefault()?.Move;
 
+    /// <summary>Searches breadth-first from the busiest nodes for a node that leads at least two groups
+    /// fewer.</summary>
     private static LeaderMove? Chained(NodeLoads loads, Dictionary<NodeName, int> led, ILookup<NodeName, Link> from)
     {
-        // Shared by all beginnings: what one with more leaders did not reach, one with fewer does not need.
+        // All searches share this set. A node that was no target for a start with more leaders is none for a start with
+        // fewer.
         var seen = new HashSet<NodeName>();
-        foreach (var first in loads.Usable.Select(node => node.Name).OrderByDescending(node => led.GetValueOrDefault(node)))
+        foreach (var first in loads.Usable.Select(node => node.Name)
+            .OrderByDescending(node => led.GetValueOrDefault(node)))
         {
             var most = led.GetValueOrDefault(first) - 2;
             seen.Add(first);
             for (NodeName[] reached = [first]; most >= 0 && reached.Length > 0;)
             {
-                Link[] next = [.. reached.SelectMany(node => from[node]).Where(link => !seen.Contains(link.To)).OrderBy(link => link.Order(led))];
+                Link[] next = [.. reached.SelectMany(node => from[node])
+                    .Where(link => !seen.Contains(link.To)).OrderBy(link => link.Order(led))];
                 if (next is [var last, ..] && led.GetValueOrDefault(last.To) <= most)
                 {
                     return last.Move;
@@ -74,8 +85,10 @@ public static class LeaderSpread
         return null;
     }
 
-    /// <summary>From a group's leader to its other voters, while its members are as they should be: a transfer would keep a change of them waiting.</summary>
-    private static IEnumerable<Link> LinksOf(PlacedGroup group, ReplicaPlacement leader, NodeLoads loads) => group.IsUnderWay
+    /// <summary>Lists the possible transfers from a group's leader to its other voters. There are none during a
+    /// membership change, which a transfer would delay.</summary>
+    private static IEnumerable<Link> LinksOf(
+        PlacedGroup group, ReplicaPlacement leader, NodeLoads loads) => group.IsUnderWay
         ? []
         : group.Placement.Staying
             .Where(replica => replica != leader && loads.MayLead(group.Placement, replica))
@@ -86,12 +99,14 @@ public static class LeaderSpread
                 IsFromPoorFit = loads.FitOf(group.Placement, leader) == LeaderFit.Poor,
             });
 
+    /// <summary>A possible transfer of one group's leadership, which is an edge in the graph of nodes.</summary>
     private sealed record Link(GroupId Group, NodeName From, NodeName To, ReplicaId Replica, bool IsPreferred)
     {
         public bool IsFromPoorFit { get; init; }
 
         public LeaderMove Move => new(Group, Replica);
 
-        public (int, bool, GroupId, NodeName) Order(Dictionary<NodeName, int> led) => (led.GetValueOrDefault(To), !IsPreferred, Group, To);
+        public (int, bool, GroupId, NodeName) Order(Dictionary<NodeName, int> led) =>
+            (led.GetValueOrDefault(To), !IsPreferred, Group, To);
     }
 }

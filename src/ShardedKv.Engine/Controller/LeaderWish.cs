@@ -6,18 +6,21 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Controller;
 
-/// <summary>What an application would have of a leader: that it leads where the application's own part of the work is. <see cref="LeaderSpread"/> has the last word, so who wishes
-/// keeps to its evenness.</summary>
+/// <summary>Checks an application's request to move a group's leader to the node where the application does its work.
+/// <see cref="LeaderSpread"/> may undo the move, so the application should keep leaders evenly spread.</summary>
 internal static class LeaderWish
 {
-    /// <param name="address"><c>host:port</c> of the node, as the cluster has it.</param>
-    /// <param name="fit">How well a node is placed to lead the group; null if all are equally good.</param>
-    /// <returns>Null: no member of the group that stays is there, the node is not well placed, or it is no time
-    /// to move a leader. The leader itself judges whether the other has caught up.</returns>
+    /// <summary>Returns the requested transfer if it is allowed. The leader itself checks whether the target has caught
+    /// up.</summary>
+    /// <param name="address">The target node's <c>host:port</c>, as registered in the cluster.</param>
+    /// <param name="fit">Rates a node as the group's leader. Null if all nodes are equally good.</param>
+    /// <returns>Null if the node has no staying replica of the group, is being drained or is not well placed. Also null
+    /// while a configuration is planned or the feature level is too low.</returns>
     public static LeaderMove? Next(
         MetaState state, GroupId group, string address, Func<Placement, NodeName, LeaderFit>? fit = null)
     {
-        if (state.FeatureLevel < FeatureLevels.Members || state.Planned is not null || !state.Placements.TryGetValue(group, out var placement)
+        if (state.FeatureLevel < FeatureLevels.Members || state.Planned is not null
+            || !state.Placements.TryGetValue(group, out var placement)
             || state.Nodes.Values.FirstOrDefault(node => node.Address == address) is not { } to
             || state.Draining().Contains(to.Name)
             || fit?.Invoke(placement, to.Name) is LeaderFit.Tolerable or LeaderFit.Poor)
@@ -25,7 +28,8 @@ internal static class LeaderWish
             return null;
         }
 
-        return placement.Staying.FirstOrDefault(replica => replica.Node == to.Name && replica.Incarnation == to.Incarnation) is { } replica
+        return placement.Staying.FirstOrDefault(
+            replica => replica.Node == to.Name && replica.Incarnation == to.Incarnation) is { } replica
             ? new LeaderMove(group, replica.Replica)
             : null;
     }

@@ -21,7 +21,7 @@ namespace ShardedKv.Engine.Controller;
 internal sealed class LevelWait(
     int level, LevelPolicy policy, TimeSpan? saved, bool hasNewDirectory, Queue<ClusterEffect> effects)
 {
-    /// <summary>A new node that has heard of no count for so long goes by its own.</summary>
+    /// <summary>A new node that has received no other node's count for this long uses its own.</summary>
     private static readonly TimeSpan InheritsFor = TimeSpan.FromSeconds(10);
 
     /// <summary>A longer time between two ticks means that the process or its machine was suspended.</summary>
@@ -42,7 +42,7 @@ internal sealed class LevelWait(
     private MonotonicTime? _tickedAt;
     private MonotonicTime? _askedAt;
 
-    /// <summary>What this node tells the others. Null if it has no level to wait for.</summary>
+    /// <summary>The report that this node sends to the others. Null if it has no level to wait for.</summary>
     public LevelWaitReport? Report => _isOver ? null : new(
         _waited >= policy.Delay ? level : policy.LastImmediate,
         _inherits ? null : (long)_waited.TotalMilliseconds,
@@ -60,13 +60,14 @@ internal sealed class LevelWait(
         }
         else if (policy.Delay is null)
         {
-            // The wait begins when the hold ends. Otherwise, taking the setting out would make the upgrade final.
+            // The wait starts only when a delay is configured again. Otherwise, removing the setting that holds the
+            // level would make the upgrade final at once.
             (_waited, _inherits) = (TimeSpan.Zero, false);
             Save(null);
         }
         else if (meta is not null)
         {
-            // A node that is away may have another version, so the time without it proves nothing.
+            // An unreachable node may have another version, so the time without it does not count.
             if (NodesThatMustRun(meta).All(node => node == self || view.There.Contains(node)))
             {
                 _waited += passed < TickMax ? passed : TickMax;
@@ -81,7 +82,8 @@ internal sealed class LevelWait(
         }
     }
 
-    /// <summary>Compares the count with that of another node.</summary>
+    /// <summary>Adopts another node's count if it is clearly lower, or if this node has no count of its own
+    /// yet.</summary>
     public void Heard(MetaState? meta, NodeFacts report)
     {
         if (_isOver || meta?.Nodes.ContainsKey(report.Node) != true)
@@ -89,7 +91,7 @@ internal sealed class LevelWait(
             return;
         }
 
-        // A read-only node may be away for any time, so only its version matters, and not its count.
+        // A read-only node may be unreachable for any time, so only its version matters, and not its count.
         var other = report.FeatureLevel < level ? TimeSpan.Zero
             : meta.IsReadOnly(report.Node) ? null
             : report.LevelWait?.Waited;
@@ -102,8 +104,9 @@ internal sealed class LevelWait(
         }
     }
 
-    /// <summary>A node without replicas counts too, or the level would rise by surprise when it is drained. But at the
-    /// early levels, a replaced node stays listed for ever.</summary>
+    /// <summary>Returns the nodes that must be reachable for time to count. A node without replicas is included, or the
+    /// level would rise unexpectedly when it is drained. At the early levels it is not, because a replaced node stays
+    /// listed for ever.</summary>
     private static IEnumerable<NodeName> NodesThatMustRun(MetaState meta) =>
         meta.FeatureLevel >= FeatureLevels.Deployments
             ? meta.VotingNodes.Keys
@@ -128,10 +131,12 @@ internal sealed class LevelWait(
     }
 }
 
-/// <summary>A node's <see cref="LevelWait"/>. The names of its properties are sent between nodes.</summary>
+/// <summary>Reports the progress of a node's <see cref="LevelWait"/>. The names of its properties are sent between
+/// nodes.</summary>
 /// <param name="AgreedLevel">The cluster's level may rise up to this one.</param>
-/// <param name="WaitedMs">Null while the node has no count of its own.</param>
-/// <param name="LeftMs">Negative once the wait is over. Null if only an operator ends it.</param>
+/// <param name="WaitedMs">The time counted so far. Null while the node has no count of its own.</param>
+/// <param name="LeftMs">The time left, which is negative once the wait is over. Null if only an operator ends the
+/// wait.</param>
 internal sealed record LevelWaitReport(int AgreedLevel, long? WaitedMs, long? LeftMs)
 {
     internal TimeSpan? Waited => WaitedMs is { } time ? TimeSpan.FromMilliseconds(time) : null;

@@ -5,17 +5,21 @@ using ShardedKv.Engine.Deployments;
 
 namespace ShardedKv.Core.Controller;
 
-/// <summary>Which placement changes next: replicas that are lost or on nodes that are drained get another in their stead, and with groups = auto every group has its
-/// replicas and every node its share. What a placement says is a wish; a group's leader carries it out (<see cref="Members.GroupMembers"/>). One change at a
-/// time for each group, in a few groups at a time, and never waiting for a hand-off.</summary>
+/// <summary>Chooses the next change to a group's placement. It replaces replicas that are lost or on draining nodes,
+/// and adds missing ones. With <c>groups = auto</c>, it also spreads replicas evenly over zones and nodes.</summary>
+/// <remarks>A placement is only the desired membership, which the group's leader then carries out
+/// (<see cref="Members.GroupMembers"/>). Each group has one change at a time, and only a few groups change at once. A
+/// change never waits for a shard hand-off.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class MemberDirector
 {
-    /// <summary>Groups with a change under way: each copies a group's whole data. Of groups without a known leader, where nothing is copied, as many again: they
-    /// may stay as they are for long and keep no other waiting.</summary>
+    /// <summary>The most groups that may have a change in progress, since each change copies all of a group's data.
+    /// Groups without a known leader have a separate limit of the same size. They copy nothing and may be stuck for
+    /// long, so they must not block the others.</summary>
     public const int ChangesMax = 8;
 
-    /// <returns>Null when there is nothing to do, or nothing before the facts change.</returns>
+    /// <summary>Returns the most urgent change of a placement.</summary>
+    /// <returns>Null if there is nothing to do until the state or the facts change.</returns>
     public static MetaCommand? Next(MetaState state, DirectorSettings settings, ControllerFacts facts)
     {
         if (state.FeatureLevel < FeatureLevels.Members)
@@ -24,7 +28,8 @@ public static class MemberDirector
         }
 
         PlacedGroup[] groups =
-            [.. state.Placements.Values.Select(placement => new PlacedGroup(placement, facts.Members.GetValueOrDefault(placement.Group)))];
+            [.. state.Placements.Values.Select(
+                placement => new PlacedGroup(placement, facts.Members.GetValueOrDefault(placement.Group)))];
         var loads = new NodeLoads(state, settings, facts);
         var changes = new PlacementChanges(state, settings, loads, groups);
         var isSingle = state.Placements.GetValueOrDefault(MetaState.MetaGroup) is { Replicas.Length: 1 };
@@ -39,11 +44,14 @@ public static class MemberDirector
                 : null);
     }
 
+    /// <summary>Removes a leaving replica from its placement once the group's membership no longer includes
+    /// it.</summary>
     private static RemoveReplica? Removal(MetaState state, DirectorSettings settings, PlacedGroup[] groups)
     {
         foreach (var group in groups)
         {
-            if (group.Placement.Replicas.FirstOrDefault(replica => replica.IsLeaving && group.IsWithout(replica)) is { } leaving)
+            if (group.Placement.Replicas.FirstOrDefault(replica => replica.IsLeaving && group.IsWithout(replica))
+                is { } leaving)
             {
                 var placement = group.Placement;
                 var request = StepId.Of(state, settings, $"remove {leaving.Replica}", placement.Version);

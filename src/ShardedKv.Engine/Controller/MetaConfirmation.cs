@@ -2,7 +2,8 @@ using ShardedKv.Core.Meta;
 
 namespace ShardedKv.Actors.Controller;
 
-/// <summary>What the cluster keeps of itself, or why it is not known for sure. Closed.</summary>
+/// <summary>The result of a linearizable read of the meta group's state. The nested records are the only
+/// cases.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record MetaConfirmation
 {
@@ -10,9 +11,10 @@ public abstract record MetaConfirmation
     {
     }
 
-    /// <summary>It lacks nothing that was acknowledged before it was asked for, at whichever node.</summary>
+    /// <summary>The state contains every change that any node acknowledged before the read was requested.</summary>
     public sealed record Confirmed(MetaState State) : MetaConfirmation;
 
-    /// <summary>No replica of the meta group has confirmed it in time. It may be asked for again.</summary>
+    /// <summary>The state could not be confirmed, because of a timeout or too many waiting callers. The caller may
+    /// retry.</summary>
     public sealed record NotConfirmed(string Reason) : MetaConfirmation;
 }

@@ -6,20 +6,24 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Controller;
 
-/// <summary>
-/// Has a replica of g0, this node's own or another node's, confirm what g0's state is, for those who must not be told by a copy that lags. One question
-/// is out at a time, for all who came before it; when its answer stays away it is asked again, and elsewhere.
-/// </summary>
-/// <remarks>Rejected: to go by a copy's age, which a clock would have to vouch for. Requests for keys never wait for any of this. Nodes of older programs do
-/// not answer such questions, and the next one is asked.</remarks>
-/// <param name="effects">Where questions and answers to other nodes go.</param>
-/// <param name="firstQuestion">Another one in each life, at random: an answer that a restart outlived must name no question of the next life.</param>
+/// <summary>Makes linearizable reads of g0's state for callers that must not see a stale copy. It asks this node's
+/// replica of g0 if it can, and otherwise another node's.</summary>
+/// <remarks>
+/// <para>Reads are batched. One numbered question is outstanding at a time, and its answer serves only the callers that
+/// arrived before it was sent. If no answer comes, a new question is sent, to the next node if it was not a local one.
+/// That also skips nodes of older releases, which do not answer. Each caller is answered exactly once.</para>
+/// <para>Requests for keys never wait for these reads. Trusting a copy by its age was rejected, because that would
+/// depend on clocks.</para>
+/// </remarks>
+/// <param name="effects">The queue that receives the questions and the states to adopt.</param>
+/// <param name="firstQuestion">A random number that is chosen anew at each start of the node, so that an answer from
+/// before a restart matches no later question.</param>
 internal sealed class MetaConfirmations(Queue<ClusterEffect> effects, long firstQuestion)
 {
-    /// <summary>Askers that wait at a time; the next is sent away.</summary>
+    /// <summary>The most callers that may wait at once. Further callers are refused.</summary>
     public const int WaitingMax = 1024;
 
-    // Longer than a round of g0's takes on a busy node, shorter than anybody's patience.
+    // The retry interval is longer than a quorum round of g0 on a busy node, and shorter than callers' timeouts.
     private static readonly TimeSpan AskAgain = TimeSpan.FromMilliseconds(250);
 
     private readonly MetaTurns turns = new();
@@ -28,11 +32,12 @@ internal sealed class MetaConfirmations(Queue<ClusterEffect> effects, long first
     private MonotonicTime askedAt;
     private bool isOut;
 
-    /// <summary>Sooner than the node's own tick while somebody waits.</summary>
+    /// <summary>Whether a caller is waiting. If so, <see cref="Look"/> is needed sooner than the node's next
+    /// tick.</summary>
     public bool IsWaitedFor => waiting.Count > 0;
 
-    /// <summary>The question is sent by the next <see cref="Look"/>.</summary>
-    /// <param name="until">Then the answer is that none came.</param>
+    /// <summary>Adds a caller. The next <see cref="Look"/> sends the question.</summary>
+    /// <param name="until">The deadline, at which the caller is told that the state was not confirmed.</param>
     public void Ask(MonotonicTime until, Action<MetaConfirmation> answer)
     {
         if (waiting.Count >= WaitingMax)
@@ -42,11 +47,12 @@ internal sealed class MetaConfirmations(Queue<ClusterEffect> effects, long first
             return;
         }
 
-        // Not the question that is out: its answer may be older than this asker.
+        // The caller needs the next question. The answer to the outstanding one may have been read before this call.
         waiting.Add(new Waiting(asked + 1, until, answer));
     }
 
-    /// <summary>Somebody has asked, or some time has passed.</summary>
+    /// <summary>Fails the callers whose deadline has passed, and sends a question if one is due. Call it after
+    /// <see cref="Ask"/> and when time has passed.</summary>
     public void Look(MetaState? known, ClusterView view)
     {
         End(waiting => view.Now >= waiting.Until, new MetaConfirmation.NotConfirmed(
@@ -68,7 +74,8 @@ internal sealed class MetaConfirmations(Queue<ClusterEffect> effects, long first
         }
     }
 
-    /// <summary>Another node asked, and this one's replica has confirmed a read.</summary>
+    /// <summary>Encodes the answer to another node's question. The state is omitted if that node has it
+    /// already.</summary>
     public static ReadOnlyMemory<byte> Encode(MetaQuestion question, MetaState confirmed)
     {
         var number = new byte[sizeof(long)];
@@ -76,10 +83,10 @@ internal sealed class MetaConfirmations(Queue<ClusterEffect> effects, long first
         return confirmed.Version > question.Known ? (byte[])[.. number, .. MetaStateCodec.Encode(confirmed)] : number;
     }
 
-    /// <summary>Another node's replica has confirmed a read.</summary>
+    /// <summary>Handles another node's answer to a question.</summary>
     /// <param name="known">The newest state that this node has.</param>
     /// <exception cref="CoreFormatException">The message cannot be read.</exception>
-    /// <exception cref="ArgumentException">There are too few bytes.</exception>
+    /// <exception cref="ArgumentException">The message is too short.</exception>
     public void Receive(ReadOnlyMemory<byte> answer, MetaState? known)
     {
         var question = BinaryPrimitives.ReadInt64BigEndian(answer.Span);
@@ -93,7 +100,9 @@ internal sealed class MetaConfirmations(Queue<ClusterEffect> effects, long first
         Confirmed(question, confirmed, known);
     }
 
-    /// <param name="confirmed">Null: the answer to a question of a life that knew more.</param>
+    /// <summary>Answers the callers that this question covers, with the newer of the two states.</summary>
+    /// <param name="confirmed">Null if the answer omits the state and this node has none. Such an answer was meant for
+    /// the node before it restarted, and is ignored.</param>
     public void Confirmed(long question, MetaState? confirmed, MetaState? known)
     {
         if (confirmed is null || question > asked)
@@ -113,6 +122,7 @@ internal sealed class MetaConfirmations(Queue<ClusterEffect> effects, long first
         ended.ForEach(waiting => waiting.Answer(answer));
     }
 
-    /// <param name="Question">The first whose answer confirms for it.</param>
+    /// <summary>A caller that waits for a confirmed state.</summary>
+    /// <param name="Question">The number of the first question whose answer is recent enough for this caller.</param>
     private sealed record Waiting(long Question, MonotonicTime Until, Action<MetaConfirmation> Answer);
 }

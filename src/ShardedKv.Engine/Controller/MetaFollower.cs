@@ -7,23 +7,23 @@ using ShardedKv.Engine.Recoveries;
 
 namespace ShardedKv.Engine.Controller;
 
-/// <summary>
-/// Keeps a node and g0 in line. A node without a replica of g0 asks the others for a newer state, one after the other; the node where g0
-/// is led sends all nodes each new state at once. A node that g0 does not know as it is has itself registered.
-/// </summary>
-/// <remarks>The sending makes it quick, the asking makes it sure. Rejected: Akka.Cluster's gossip, since serving must not wait for a membership that says
-/// Up.</remarks>
-/// <param name="newRequest">The id of a registration.</param>
-internal sealed class MetaFollower(NodeRecord self, Queue<ClusterEffect> effects, MetaProposals proposals, Func<RequestId> newRequest)
+/// <summary>Keeps a node's copy of g0's state current, and the node's registration in g0. The leader of g0 pushes each
+/// new state to all nodes. A node that knows no leader of g0 also polls the others in rotation. A node whose record in
+/// g0 is missing or outdated registers itself.</summary>
+/// <remarks>Pushing makes updates fast, and polling makes them reliable. Akka.Cluster's gossip was rejected, because a
+/// node must be able to serve before its member is Up.</remarks>
+/// <param name="newRequest">Returns a new request ID for a registration.</param>
+internal sealed class MetaFollower(
+    NodeRecord self, Queue<ClusterEffect> effects, MetaProposals proposals, Func<RequestId> newRequest)
 {
-    /// <summary>Every so many ticks a node asks any other node. If g0 has lost its majority, a node outside of it may
-    /// have the newest state, and a recovery may have replaced the whole group.</summary>
+    /// <summary>The interval, in ticks, at which a node polls any other node. If g0 has lost its majority, a node
+    /// outside of it may have the newest state, and a recovery may have replaced the whole group.</summary>
     private const int TicksBetweenChecks = 7;
 
     private readonly MetaTurns turns = new();
     private long ticks;
 
-    /// <summary>Asks for a state that is newer than <paramref name="known"/>.</summary>
+    /// <summary>Encodes a request for a state that is newer than <paramref name="known"/>.</summary>
     public static ReadOnlyMemory<byte> Question(MetaState? known)
     {
         var version = new byte[sizeof(long)];
@@ -31,12 +31,13 @@ internal sealed class MetaFollower(NodeRecord self, Queue<ClusterEffect> effects
         return version;
     }
 
+    /// <summary>Polls for a newer state and registers this node, where either is due.</summary>
     /// <param name="known">The newest state that this node has.</param>
     public void Tick(MetaState? known, ClusterView view)
     {
         var next = turns.Next(known, view.There);
 
-        // Also with a replica of g0 that hears of no leader: it may have been removed, and nobody tells it in g0's log.
+        // A replica of g0 that knows no leader polls too. It may have been removed, which g0's log would not tell it.
         if (view.Local?.Leader is null && next is { } asked)
         {
             effects.Enqueue(new ClusterEffect.Tell(asked, ClusterMessageKind.AskState, Question(known)));
@@ -57,25 +58,30 @@ internal sealed class MetaFollower(NodeRecord self, Queue<ClusterEffect> effects
             return;
         }
 
-        // A read-only node first learns the feature level: an older program could not apply its registration.
+        // A read-only node first learns the feature level, because an older release could not apply its registration.
         if (self.IsReadOnly && (known is null || Registration.ReadOnlyRefusal(known, self) is not null))
         {
             return;
         }
 
-        if (known is null ? view.Local is null : Registration.IsDue(known, self) && !Registration.IsDrained(known, self))
+        if (known is null
+            ? view.Local is null
+            : Registration.IsDue(known, self) && !Registration.IsDrained(known, self))
         {
             proposals.Propose(new RegisterNode(newRequest(), self), view.Local, next);
         }
     }
 
-    /// <summary>To be called where g0 is led, with each new state. Nodes with a replica of g0 get it as well: that one learns with the next heartbeat that the
-    /// entry is committed, and until then a shard would stay frozen whose new group is led there. Those that were drained hear it for as long as they are
-    /// there: nothing else tells them that they may go.</summary>
+    /// <summary>Sends a state to all other nodes and to the client nodes. The leader of g0 calls it for each new
+    /// state.</summary>
+    /// <remarks>Nodes with a replica of g0 get the state too. Their replica learns of the commit only with the next
+    /// heartbeat, and until then a shard would stay frozen if its new group is led on that node. Drained nodes get the
+    /// state while they have a link, because nothing else tells them that they may stop.</remarks>
     public void Publish(MetaState state, ClusterView view)
     {
         ReadOnlyMemory<byte> bytes = default;
-        var drained = state.Drained.Select(node => node.Name).Where(node => view.Known.Contains(node) && !state.Nodes.ContainsKey(node));
+        var drained = state.Drained.Select(node => node.Name)
+            .Where(node => view.Known.Contains(node) && !state.Nodes.ContainsKey(node));
         foreach (var node in state.Nodes.Keys.Concat(drained).Where(node => node != self.Name))
         {
             bytes = bytes.IsEmpty ? MetaStateCodec.Encode(state) : bytes;
@@ -84,11 +90,12 @@ internal sealed class MetaFollower(NodeRecord self, Queue<ClusterEffect> effects
 
         foreach (var client in view.Clients)
         {
-            effects.Enqueue(new ClusterEffect.Tell(client, ClusterMessageKind.State, MetaStateCodec.Encode(OfClients(state))));
+            effects.Enqueue(
+                new ClusterEffect.Tell(client, ClusterMessageKind.State, MetaStateCodec.Encode(OfClients(state))));
         }
     }
 
-    /// <summary>Another node asks for a newer state.</summary>
+    /// <summary>Answers another node's poll if this node has a newer state.</summary>
     public void Answer(NodeName asker, ReadOnlyMemory<byte> question, MetaState? known, ClusterView view)
     {
         if (known is not null && known.Version > BinaryPrimitives.ReadInt64BigEndian(question.Span))
@@ -100,9 +107,10 @@ internal sealed class MetaFollower(NodeRecord self, Queue<ClusterEffect> effects
         }
     }
 
-    /// <summary>Without what is the nodes' affair. Clients may run an older program than the cluster, whose level does not wait for them: operations that it does not know it could not read.</summary>
-    /// <remarks>Clients get no shard map while the cluster is restoring. So even those of a version that knows nothing
-    /// of that restore wait, as they do for a cluster that is forming.</remarks>
+    /// <summary>Strips the parts of the state that only nodes need. The feature level does not wait for client nodes,
+    /// so a client may run an older release, which could not decode newer kinds of operations.</summary>
+    /// <remarks>Clients get no shard map while the cluster is restoring. So even a client whose release does not know
+    /// such restores waits, as it does for a cluster that is forming.</remarks>
     private static MetaState OfClients(MetaState state) =>
         (state.Origin.IsRestoring ? state with { Configurations = [], Planned = null, PlannedFor = null } : state) with
         {

@@ -5,18 +5,20 @@ using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Engine.Controller;
 
-/// <summary>Takes a node's own commands to where g0 is led. They may get lost on the way; whoever wants one sees in g0's state whether it was applied, and
-/// proposes it again.</summary>
-/// <param name="mustWait">Where g0 is led: the command is not to be proposed now. For example, it would register a
-/// second process under a node's name, or raise the feature level above what some node supports.</param>
+/// <summary>Forwards a node's commands to the leader of g0. A command may be lost, so its sender checks g0's state and
+/// proposes it again if it was not applied.</summary>
+/// <param name="mustWait">Tells the leader of g0 to drop a received command for now. For example, the command would
+/// register a second process under a node's name, or raise the feature level above what some node supports.</param>
 internal sealed class MetaProposals(Queue<ClusterEffect> effects, Func<MetaCommand, bool> mustWait)
 {
-    // To where g0 is led by one step at most: two nodes that each think that the other leads would pass it on for ever.
+    // A proposal is forwarded at most once. Two nodes that each believe that the other leads would otherwise loop.
     private const byte FirstHand = 0;
     private const byte PassedOn = 1;
 
-    /// <param name="local">This node's replica of g0; null: it has none.</param>
-    /// <param name="other">Who may know more where this node knows no leader.</param>
+    /// <summary>Proposes the command locally if this node leads g0, and otherwise sends it towards the
+    /// leader.</summary>
+    /// <param name="local">This node's replica of g0, or null if it has none.</param>
+    /// <param name="other">The node to send the command to if this node knows no leader.</param>
     public void Propose(MetaCommand command, MetaReplica? local, NodeName? other)
     {
         var bytes = MetaCommandCodec.Encode(command);
@@ -30,7 +32,9 @@ internal sealed class MetaProposals(Queue<ClusterEffect> effects, Func<MetaComma
         }
     }
 
-    /// <exception cref="CoreFormatException">The message holds no command that a node may propose by itself.</exception>
+    /// <summary>Proposes or forwards a command from another node.</summary>
+    /// <exception cref="CoreFormatException">The message is not a command, or is one that only the leader of g0 may
+    /// propose.</exception>
     public void Receive(ReadOnlyMemory<byte> message, MetaReplica? local)
     {
         var bytes = message[1..];
@@ -42,7 +46,8 @@ internal sealed class MetaProposals(Queue<ClusterEffect> effects, Func<MetaComma
 
         if (local is { Leads: not null })
         {
-            // Registered, a second process under a node's name would take the first one's place. It asks again, and the first may have ended by then.
+            // Registering a second process under a node's name would displace the first. The sender retries, and the
+            // first process may have ended by then.
             if (!mustWait(command))
             {
                 effects.Enqueue(new ClusterEffect.Propose(bytes));
@@ -50,7 +55,8 @@ internal sealed class MetaProposals(Queue<ClusterEffect> effects, Func<MetaComma
         }
         else if (message.Span[0] == FirstHand && local?.Leader is { } leader)
         {
-            effects.Enqueue(new ClusterEffect.Tell(leader, ClusterMessageKind.Propose, (byte[])[PassedOn, .. bytes.Span]));
+            effects.Enqueue(
+                new ClusterEffect.Tell(leader, ClusterMessageKind.Propose, (byte[])[PassedOn, .. bytes.Span]));
         }
     }
 }

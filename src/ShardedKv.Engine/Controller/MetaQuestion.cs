@@ -2,9 +2,9 @@ using System.Buffers.Binary;
 
 namespace ShardedKv.Engine.Controller;
 
-/// <summary>What a node asks replicas of g0.</summary>
-/// <param name="Number">Its answer confirms for all who asked the node before it had this number.</param>
-/// <param name="Known">The version that the node has, which need not be sent; 0: none.</param>
+/// <summary>A node's request for a linearizable read of g0's state.</summary>
+/// <param name="Number">Identifies the request. Its answer serves all callers that arrived before it was sent.</param>
+/// <param name="Known">The version that the node already has, which the answer may omit, or 0 if it has none.</param>
 internal readonly record struct MetaQuestion(long Number, long Known)
 {
     /// <exception cref="ArgumentException">There are too few bytes.</exception>

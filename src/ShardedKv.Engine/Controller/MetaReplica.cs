@@ -3,8 +3,9 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Controller;
 
-/// <summary>A node's replica of g0.</summary>
-/// <param name="Leads">The term in which it leads; null: it does not.</param>
-/// <param name="Leader">Where g0 is led, as far as the replica knows; null: it knows no leader.</param>
-/// <param name="MayConfirm">It runs, and its store is sound.</param>
+/// <summary>Describes the status of this node's replica of the meta group (g0).</summary>
+/// <param name="Leads">The term in which the replica leads, or null if it does not lead.</param>
+/// <param name="Leader">The node that leads g0 as far as the replica knows, or null if it knows no leader.</param>
+/// <param name="MayConfirm">Whether the replica may serve linearizable reads. It must be running and have an intact
+/// store.</param>
 internal sealed record MetaReplica(Term? Leads, NodeName? Leader, bool MayConfirm);

@@ -4,27 +4,32 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Controller;
 
-/// <summary>For how long one controller has not heard of nodes, and since when those are back that were away. Only time in which it looked counts: when a whole cluster stood still, it heard nobody, and nobody was
-/// gone.</summary>
+/// <summary>Measures how long nodes have been unreachable, and how long ago they came back. Only the time in which the
+/// controller was running counts, so a pause of the whole cluster does not make any node look lost.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NodeAbsences
 {
-    /// <summary>Counts at most from one look to the next. A controller looks once a second, or more often.</summary>
+    /// <summary>The most time that counts between two calls to <see cref="Look"/>. A controller calls it at least once
+    /// a second.</summary>
     public static readonly TimeSpan StepMax = TimeSpan.FromSeconds(1);
 
-    /// <summary>Who is back for longer was never away.</summary>
+    /// <summary>A node that has been back for this long is removed from <see cref="BackFor"/>.</summary>
     public static readonly TimeSpan BackMax = TimeSpan.FromMinutes(1);
 
     private MonotonicTime? lookedAt;
 
-    /// <summary>For how long each node that is away now has been so.</summary>
-    public ImmutableDictionary<NodeName, TimeSpan> GoneFor { get; private set; } = ImmutableDictionary<NodeName, TimeSpan>.Empty;
+    /// <summary>How long each unreachable node has been unreachable.</summary>
+    public ImmutableDictionary<NodeName, TimeSpan> GoneFor { get; private set; } =
+        ImmutableDictionary<NodeName, TimeSpan>.Empty;
 
-    /// <summary>Of nodes that were away a short while ago.</summary>
-    public ImmutableDictionary<NodeName, TimeSpan> BackFor { get; private set; } = ImmutableDictionary<NodeName, TimeSpan>.Empty;
+    /// <summary>How long ago each recently unreachable node came back.</summary>
+    public ImmutableDictionary<NodeName, TimeSpan> BackFor { get; private set; } =
+        ImmutableDictionary<NodeName, TimeSpan>.Empty;
 
-    /// <param name="now">Not before that of the last look.</param>
-    /// <param name="away">Those that are not heard of now. Who is not among them is there, and begins again when it goes.</param>
+    /// <summary>Advances the counts.</summary>
+    /// <param name="now">The time, which must not be earlier than in the previous call.</param>
+    /// <param name="away">The nodes that are unreachable now. Any other node's count restarts when it next becomes
+    /// unreachable.</param>
     public void Look(MonotonicTime now, IEnumerable<NodeName> away)
     {
         var passed = TimeSpan.FromMilliseconds(now.Milliseconds - (lookedAt ?? now).Milliseconds);
@@ -35,6 +40,7 @@ public sealed class NodeAbsences
             .Concat(GoneFor.Keys.Select(node => KeyValuePair.Create(node, TimeSpan.Zero)))
             .Where(back => back.Value < BackMax && !gone.Contains(back.Key))
             .ToImmutableDictionary();
-        GoneFor = gone.ToImmutableDictionary(node => node, node => GoneFor.TryGetValue(node, out var before) ? before + seen : TimeSpan.Zero);
+        GoneFor = gone.ToImmutableDictionary(
+            node => node, node => GoneFor.TryGetValue(node, out var before) ? before + seen : TimeSpan.Zero);
     }
 }

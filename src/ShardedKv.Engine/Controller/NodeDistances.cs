@@ -5,13 +5,13 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Controller;
 
-/// <summary>The lasting round trips between nodes, by which leaders are placed.</summary>
+/// <summary>Tracks stable round-trip times between nodes, which decide where leaders are placed.</summary>
 /// <remarks>A busy processor only ever adds time. So a shorter round trip counts at once, and a first or longer one
-/// only when it has lasted. The distances of an unreachable node are kept, so that its restart moves no other leader.
-/// </remarks>
+/// only when it has persisted. The distances of an unreachable node are kept, so that its restart moves no other
+/// leader.</remarks>
 internal sealed class NodeDistances
 {
-    /// <summary>How long a first or longer round trip has to last.</summary>
+    /// <summary>How long a first or longer round trip has to persist before it counts.</summary>
     public static readonly TimeSpan ProofTime = TimeSpan.FromSeconds(15);
 
     private Dictionary<(NodeName, NodeName), Distance> pairs = [];
@@ -20,11 +20,12 @@ internal sealed class NodeDistances
     /// <summary>The longest distance that is known; zero if there is none.</summary>
     public TimeSpan Longest { get; private set; }
 
-    /// <returns>Null if it is not known.</returns>
+    /// <summary>Returns the round trip between two nodes, or null if it is not known.</summary>
     public TimeSpan? Between(NodeName one, NodeName other) =>
         pairs.GetValueOrDefault(one.CompareTo(other) < 0 ? (one, other) : (other, one)).Known;
 
-    /// <summary>Called about once a second. Time in which this node stood still proves nothing.</summary>
+    /// <summary>Updates the distances from the measured links. Call it about once a second. Time in which this node was
+    /// paused does not count.</summary>
     /// <param name="nodes">The cluster's nodes. All others are forgotten.</param>
     public void Look(MonotonicTime now, IEnumerable<NodeName> nodes, LinkMap links)
     {
@@ -49,7 +50,8 @@ internal sealed class NodeDistances
 
     private static TimeSpan Shorter(TimeSpan time, TimeSpan? other) => other < time ? other.Value : time;
 
-    /// <param name="Claimed">The shortest of the round trips that have not lasted long enough yet.</param>
+    /// <summary>Holds the accepted round trip between two nodes, and a candidate to replace it.</summary>
+    /// <param name="Claimed">The shortest of the round trips that have not persisted for long enough yet.</param>
     private readonly record struct Distance(TimeSpan? Known, TimeSpan? Claimed = null, TimeSpan ClaimedFor = default)
     {
         public Distance After(TimeSpan? measured, TimeSpan passed)

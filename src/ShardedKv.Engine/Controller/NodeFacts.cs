@@ -5,25 +5,26 @@ using ShardedKv.Core.Life;
 
 namespace ShardedKv.Engine.Controller;
 
-/// <summary>What a node says of itself, as far as a controller has to know it.</summary>
+/// <summary>Holds the parts of a node's status report that the controller needs.</summary>
 internal sealed record NodeFacts(NodeName Node)
 {
     public DiskReport Disk { get; init; } = DiskReport.Fine;
 
-    /// <summary>The highest that its program knows; 0: it does not say.</summary>
+    /// <summary>The highest feature level that the node's version supports, or 0 if it is unknown.</summary>
     public int FeatureLevel { get; init; }
 
     /// <summary>Null if the node agrees to <see cref="FeatureLevel"/> without a wait, as earlier releases do.</summary>
     public LevelWaitReport? LevelWait { get; init; }
 
-    /// <summary>As the controller, it adds replicas to every group that has fewer. 0: it adds none, or does not say.
-    /// </summary>
+    /// <summary>The number of replicas to which this node would grow every group if it were the controller. It is 0 if
+    /// the node would add none, or does not report it.</summary>
     public int ReplicasWanted { get; init; }
 
-    /// <summary>The zone in which its settings want leaders; empty if they name none.</summary>
+    /// <summary>The zone in which the node's settings prefer leaders, or empty if they name none.</summary>
     public string PreferredLeaderZone { get; init; } = "";
 
-    /// <summary>The other nodes that it speaks with, and where each says that it is.</summary>
+    /// <summary>The other nodes to which this node has a working link, each with the address that it
+    /// announced.</summary>
     public ImmutableArray<KeyValuePair<NodeName, string>> Heard { get; init; } = [];
 
     public ImmutableArray<ReplicaFacts> Replicas { get; init; } = [];
@@ -31,6 +32,7 @@ internal sealed record NodeFacts(NodeName Node)
     /// <summary>The requests per second that the node has received for the busiest shards.</summary>
     public ImmutableArray<KeyValuePair<ShardId, double>> ShardRates { get; init; } = [];
 
-    /// <summary>Its other requests per second: those for several shards, or for shards that it does not name.</summary>
+    /// <summary>The node's other requests per second, which are for several shards or for shards that are not in
+    /// <see cref="ShardRates"/>.</summary>
     public double OtherRequestRate { get; init; }
 }

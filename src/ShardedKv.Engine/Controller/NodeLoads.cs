@@ -9,8 +9,8 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Controller;
 
-/// <summary>The nodes as a planner sees them: who may get a replica or a leadership, and how many replicas each has. Leaving replicas, g0 and groups
-/// that have left do not count.</summary>
+/// <summary>Tells the planners which nodes may get a replica or a leadership, and how many replicas each node has. The
+/// counts leave out leaving replicas, g0, and groups that have left.</summary>
 internal sealed class NodeLoads
 {
     private readonly MetaState state;
@@ -39,16 +39,17 @@ internal sealed class NodeLoads
         usable = [.. Usable.Select(node => (node.Name, node.Incarnation))];
     }
 
-    /// <summary>The placements that are spread evenly.</summary>
+    /// <summary>The placements that are spread evenly, which are those of the data groups that have not left.</summary>
     public ImmutableArray<Placement> Balanced { get; }
 
-    /// <summary>Neither read-only nor drained nor away nor full nor stopping, in the order of their names.</summary>
+    /// <summary>The nodes that may get a replica, sorted by name. It leaves out nodes that are read-only, draining,
+    /// stopping, full, unreachable for too long, or given up by a recovery.</summary>
     public ImmutableArray<NodeRecord> Usable { get; }
 
     /// <inheritdoc cref="GroupSizes.Of"/>
     public int SizeOf(Placement placement) => GroupSizes.Of(state, placement, settings.ReplicasWanted, running);
 
-    /// <summary>The group has one voter, and takes more only when it can have three.</summary>
+    /// <summary>Whether the group has one voter, and takes more only when it can have three.</summary>
     public bool AwaitsTwoVoters(Placement placement) => !settings.SecondNodeVotes && placement.Staying.Count() == 1
         && SizeOf(placement) >= GroupSizes.TolerantMin && !state.Left.ContainsKey(placement.Group);
 
@@ -62,34 +63,37 @@ internal sealed class NodeLoads
     /// <inheritdoc cref="ControllerFacts.IsRunning"/>
     public bool IsRunning(NodeName node) => facts.IsRunning(node);
 
-    /// <summary>The node runs, and no copy has lately been too large for its disk.</summary>
+    /// <summary>Whether the node is running, and no copy has recently been too large for its disk.</summary>
     public bool TakesCopies(NodeName node) => IsRunning(node) && !RefusesCopies(node);
 
     public bool RefusesCopies(NodeName node) => facts.Disks.GetValueOrDefault(node).RefusesCopies;
 
-    /// <summary>The replica will not come back: its node is gone for too long, or lost the data directory that had it.</summary>
+    /// <summary>Whether the replica will not come back, because its node has left, has been unreachable for too long,
+    /// or has lost the replica's data directory.</summary>
     public bool IsLost(ReplicaPlacement replica) =>
         !state.Nodes.TryGetValue(replica.Node, out var node) || node.Incarnation != replica.Incarnation
         || node.Incarnation == RecoveryRecord.NoDirectory
         || facts.GoneFor.GetValueOrDefault(node.Name) >= settings.ReplaceAfter;
 
-    /// <summary>The replica is on a node that can be used, and still there.</summary>
+    /// <summary>Whether the replica's node is usable and still has the replica's data directory.</summary>
     public bool IsUsable(ReplicaPlacement replica) => usable.Contains((replica.Node, replica.Incarnation));
 
-    /// <summary>It is there, and has not come back just now.</summary>
-    public bool IsSettled(NodeName node) => !facts.GoneFor.ContainsKey(node) && (!facts.BackFor.TryGetValue(node, out var back) || back >= settings.SettledAfter);
+    /// <summary>Whether the node is reachable and has not just come back.</summary>
+    public bool IsSettled(NodeName node) => !facts.GoneFor.ContainsKey(node)
+        && (!facts.BackFor.TryGetValue(node, out var back) || back >= settings.SettledAfter);
 
     public bool MayLead(Placement placement, ReplicaPlacement replica) =>
         IsUsable(replica) && IsSettled(replica.Node) && !HoldsUp(placement, replica)
         && FitOf(placement, replica) == LeaderFit.Good;
 
-    /// <summary>A node that has only just come back is compared with too, so that no leader goes to a worse place for
-    /// those few seconds.</summary>
+    /// <summary>Rates the replica as its group's leader. Nodes that have only just come back count as rivals too, so
+    /// that no leader moves to a worse node for those few seconds.</summary>
     public LeaderFit FitOf(Placement placement, ReplicaPlacement replica) => facts.Preference?.FitOf(
         state, placement, replica.Node, rival => IsUsable(rival) && IsRunning(rival.Node) && !HoldsUp(placement, rival))
         ?? LeaderFit.Good;
 
-    /// <summary>As its group's leader it would hand over at once, to one of those whose disks are much better.</summary>
+    /// <summary>Whether the replica would hand over a leadership at once, because a majority of its group has much
+    /// better disks.</summary>
     public bool HoldsUp(Placement placement, ReplicaPlacement replica)
     {
         if (areFine)
@@ -97,13 +101,15 @@ internal sealed class NodeLoads
             return false;
         }
 
-        var disks = new GroupDisks(placement.Staying.ToImmutableDictionary(each => each.Replica, each => facts.Disks.GetValueOrDefault(each.Node, DiskReport.Fine)));
+        var disks = new GroupDisks(placement.Staying.ToImmutableDictionary(
+            each => each.Replica, each => facts.Disks.GetValueOrDefault(each.Node, DiskReport.Fine)));
         return disks.HoldsUp(replica.Replica, Membership.Of(placement.Staying.Select(each => each.Replica)));
     }
 
-    /// <summary>Where a replica beside <paramref name="others"/> goes: to as many zones as can be, then where the fewest replicas are, then by name. A node that
-    /// names no zone is one by itself. A node that has only just gone away, or had no room for a copy, comes last.</summary>
-    /// <returns>Null when there is no such node.</returns>
+    /// <summary>Chooses the node for a replica that joins <paramref name="others"/>. It prefers the zone with the
+    /// fewest of them, then the node with the fewest replicas, then the lowest name. A node without a zone counts as a
+    /// zone of its own. A node that has just become unreachable, or had no space for a copy, comes last.</summary>
+    /// <returns>Null if no usable node matches the predicate.</returns>
     public NodeRecord? Best(IReadOnlyCollection<NodeRecord> others, Func<NodeRecord, bool> may) => Usable
         .Where(may)
         .OrderBy(node => !IsRunning(node.Name))
@@ -115,12 +121,14 @@ internal sealed class NodeLoads
     public static int InZoneOf(NodeRecord node, IEnumerable<NodeRecord> others) =>
         node.Zone.Length == 0 ? 0 : others.Count(other => other.Zone == node.Zone);
 
-    public static bool IsBalanced(MetaState state, GroupId group) => group != MetaState.MetaGroup && !state.Left.ContainsKey(group);
+    public static bool IsBalanced(MetaState state, GroupId group) =>
+        group != MetaState.MetaGroup && !state.Left.ContainsKey(group);
 
-    /// <summary>A new replica on this node is no longer waited for. With replace-after off, it always is.</summary>
+    /// <summary>Whether to stop waiting for a new replica on this unreachable node. Always false if
+    /// <c>replace-after</c> is off.</summary>
     public bool MissesItsCopy(NodeName node) => settings.ReplaceAfter is not null && IsSilent(node);
 
-    /// <summary>Nothing has been heard of the node for so long that it gets no new replica.</summary>
+    /// <summary>Whether the node has been unreachable for so long that it gets no new replica.</summary>
     private bool IsSilent(NodeName node) => facts.GoneFor.GetValueOrDefault(node) is var gone
         && (gone >= settings.AwayAfter || gone >= settings.ReplaceAfter);
 

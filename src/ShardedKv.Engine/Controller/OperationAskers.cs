@@ -6,26 +6,33 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Controller;
 
-/// <summary>Takes the operations that are asked for at this node to g0, again until g0's state shows them, and answers when it shows how they ended.</summary>
-internal sealed class OperationAskers<TAsker>(Queue<ClusterEffect> effects, MetaProposals proposals, MetaConfirmations confirmations)
+/// <summary>Tracks the callers that wait on this node for cluster operations. It proposes each operation to g0 until
+/// g0's state contains it, and answers when the state shows its outcome or the caller's deadline passes.</summary>
+/// <remarks>Each caller is answered exactly once. An operation that g0 does not contain is reported as refused only if
+/// a confirmed state justifies that and this node has never proposed it for this caller. After a proposal the outcome
+/// is reported as unknown, because g0 may still accept it.</remarks>
+internal sealed class OperationAskers<TAsker>(
+    Queue<ClusterEffect> effects, MetaProposals proposals, MetaConfirmations confirmations)
 {
-    /// <summary>Askers that wait at a time; the next is sent away.</summary>
+    /// <summary>The most callers that may wait at once. Further callers are refused.</summary>
     private const int WaitingMax = 256;
 
-    // Whatever is confirmed for others, and however often: each time costs g0 an entry.
+    // The least time between two proposals of an operation, however often the state changes. Each proposal costs g0 a
+    // log entry.
     private static readonly TimeSpan ProposeAgain = TimeSpan.FromMilliseconds(50);
 
     private readonly MetaTurns turns = new();
     private readonly List<Waiting> waiting = [];
 
-    /// <summary>Sooner than the node's own tick while somebody waits.</summary>
+    /// <summary>Whether a caller is waiting. If so, <see cref="Look"/> is needed sooner than the node's next
+    /// tick.</summary>
     public bool IsWaitedFor => waiting.Count > 0;
 
     public DepartedNodes Departed { get; } = new();
 
-    /// <summary>Sent by the next <see cref="Look"/>.</summary>
-    /// <param name="id">The same again is the same operation.</param>
-    /// <param name="until">Then the asker hears how far it has come.</param>
+    /// <summary>Adds a caller. The next <see cref="Look"/> proposes its operation.</summary>
+    /// <param name="id">Identifies the operation. A retry with the same ID is the same operation.</param>
+    /// <param name="until">The deadline, at which the caller is told how far the operation has come.</param>
     public void Ask(TAsker asker, RequestId id, OperationBody operation, MonotonicTime until)
     {
         if (waiting.Count >= WaitingMax)
@@ -39,7 +46,8 @@ internal sealed class OperationAskers<TAsker>(Queue<ClusterEffect> effects, Meta
         waiting.Add(new Waiting(asker, id, operation, until));
     }
 
-    /// <summary>g0's state has changed or was confirmed, or some time has passed.</summary>
+    /// <summary>Advances every waiting operation. Call it when g0's state has changed or was confirmed, and when time
+    /// has passed.</summary>
     public void Look(MetaState? meta, ClusterView view)
     {
         for (var i = waiting.Count - 1; i >= 0; i--)
@@ -52,7 +60,7 @@ internal sealed class OperationAskers<TAsker>(Queue<ClusterEffect> effects, Meta
         }
     }
 
-    /// <returns>Null: it goes on waiting.</returns>
+    /// <summary>Returns the caller's answer, or null if the caller has to keep waiting.</summary>
     private OperationAnswer? Next(Waiting waiting, MetaState? meta, ClusterView view)
     {
         var isOver = view.Now >= waiting.Until;
@@ -62,7 +70,8 @@ internal sealed class OperationAskers<TAsker>(Queue<ClusterEffect> effects, Meta
             return Outcome(operation, waiting.Operation, state) ?? (isOver ? new OperationAnswer.Pending() : null);
         }
 
-        // The first configuration comes by itself. Proposed before it, the operation would be refused, and g0 remembers what it has answered to an id.
+        // Wait for the first configuration, which the controller publishes by itself. An earlier proposal would be
+        // refused, and g0 may remember that refusal under the operation's ID.
         if (state is not { Configurations.IsEmpty: false })
         {
             return isOver
@@ -70,11 +79,12 @@ internal sealed class OperationAskers<TAsker>(Queue<ClusterEffect> effects, Meta
                 : null;
         }
 
-        // Judged here too: a refused submission leaves no trace in g0. But this node's copy may lack what would make room for it.
+        // The check runs here too, because a refused submission leaves no trace in g0's state. This node's copy may be
+        // stale, so a refusal needs a confirmed state.
         var fault = OperationRules.FaultOnSubmission(state, waiting.Operation);
         if (fault is not null && waiting.Confirmed is not null && waiting.IsPastProposal(waiting.AskedAt))
         {
-            // A proposal can be late by any time, and g0 accepts it if the reason has passed by then.
+            // A proposal can be delayed for any time, and g0 accepts it if the reason for refusing has passed by then.
             var reason = RefusalWording.Of(fault, state, waiting.Operation);
             return waiting.Operation is Drain drain && Departed.WasDone(state, drain)
                 ? Done(drain, state.LastConfiguration().Number, state)
@@ -99,7 +109,8 @@ internal sealed class OperationAskers<TAsker>(Queue<ClusterEffect> effects, Meta
         else if (waiting.IsPastProposal(view.Now))
         {
             waiting.ProposedAt = view.Now;
-            proposals.Propose(new SubmitOperation(waiting.Id, waiting.Operation), view.Local, turns.Next(meta, view.There));
+            proposals.Propose(
+                new SubmitOperation(waiting.Id, waiting.Operation), view.Local, turns.Next(meta, view.There));
         }
 
         return null;
@@ -133,6 +144,7 @@ internal sealed class OperationAskers<TAsker>(Queue<ClusterEffect> effects, Meta
         _ => null,
     };
 
+    /// <summary>A caller that waits for the outcome of one operation.</summary>
     private sealed class Waiting(TAsker asker, RequestId id, OperationBody operation, MonotonicTime until)
     {
         private MonotonicTime askingSince;
@@ -145,20 +157,21 @@ internal sealed class OperationAskers<TAsker>(Queue<ClusterEffect> effects, Meta
 
         public MonotonicTime Until => until;
 
-        /// <summary>When it was last proposed; null until then.</summary>
+        /// <summary>When the operation was last proposed. Null until the first proposal.</summary>
         public MonotonicTime? ProposedAt { get; set; }
 
-        /// <summary>A state of g0 that is no older than the question; null: none is known to be.</summary>
+        /// <summary>A state of g0 that was current at <see cref="AskedAt"/> or later. Null if no state has been
+        /// confirmed.</summary>
         public MetaState? Confirmed { get; private set; }
 
-        /// <summary>A confirmed state of g0 has been asked for.</summary>
+        /// <summary>Whether a request for a confirmed state of g0 is outstanding.</summary>
         public bool IsAsked { get; private set; }
 
         /// <summary>When <see cref="Confirmed"/> was asked for.</summary>
         public MonotonicTime AskedAt { get; private set; }
 
-        /// <summary>Whether the last proposal, if any, had had its time by then. An earlier state of g0 does not
-        /// justify a refusal, because g0 may still accept that proposal.</summary>
+        /// <summary>Whether the retry interval of the last proposal, if any, had passed by that time. An earlier state
+        /// of g0 does not justify a refusal, because g0 may still accept that proposal.</summary>
         public bool IsPastProposal(MonotonicTime time) =>
             ProposedAt is not { } at || time.Milliseconds - at.Milliseconds >= ProposeAgain.TotalMilliseconds;
 

@@ -6,14 +6,15 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Controller;
 
-/// <summary>The next step of one pending operation: form its groups, plan, wait until what moves is copied ahead, and
-/// publish or give up.</summary>
-/// <remarks>A plan is published as it was made. Shards' sizes change while they are copied ahead, and copies for a plan that followed them would never be
-/// complete.</remarks>
+/// <summary>Chooses the next step of one pending operation. The steps are to form its groups, announce a plan, wait
+/// until the moving shards are copied, and then publish the plan or give up.</summary>
+/// <remarks>A plan is published unchanged. Shards change in size while they are copied, and if the plan followed those
+/// changes, its copies might never finish.</remarks>
 internal static class OperationDirector
 {
-    /// <returns>Null while copies are under way.</returns>
-    public static MetaCommand? Next(MetaState state, Operation operation, DirectorSettings settings, ControllerFacts facts)
+    /// <summary>Returns the next command, or null while the operation waits for copies or for usable nodes.</summary>
+    public static MetaCommand? Next(
+        MetaState state, Operation operation, DirectorSettings settings, ControllerFacts facts)
     {
         if (OperationRules.Fault(state, operation.Body) is { } fault)
         {
@@ -43,17 +44,20 @@ internal static class OperationDirector
         var shards = Assignments(state, operation, facts);
         if (!shards.SequenceEqual(last.Shards))
         {
-            return new PlanConfiguration(IdOf(state, operation, settings, "plan"), last.Number, state.Epoch, shards, operation.Id);
+            return new PlanConfiguration(
+                IdOf(state, operation, settings, "plan"), last.Number, state.Epoch, shards, operation.Id);
         }
 
-        // Groups join and leave with a configuration, even when no shard is to move; a shard that is there already needs none.
+        // A join or a leave needs a new configuration even if no shard moves. A move to the shard's current group does
+        // not.
         return operation.Body is Move
             ? Finish(state, operation, settings, new OperationDone(last.Number))
             : Publish(state, operation, settings, shards);
     }
 
-    /// <returns>Null while too few nodes can be used.</returns>
-    private static FormGroup? Form(MetaState state, Operation operation, DirectorSettings settings, ControllerFacts facts)
+    /// <summary>Forms the operation's next group, or returns null while too few nodes are usable.</summary>
+    private static FormGroup? Form(
+        MetaState state, Operation operation, DirectorSettings settings, ControllerFacts facts)
     {
         var ordinal = operation.Formed.Length;
         var chosen = operation.Body switch
@@ -74,7 +78,8 @@ internal static class OperationDirector
         };
     }
 
-    private static ImmutableArray<ShardAssignment> Assignments(MetaState state, Operation operation, ControllerFacts facts)
+    private static ImmutableArray<ShardAssignment> Assignments(
+        MetaState state, Operation operation, ControllerFacts facts)
     {
         var current = state.LastConfiguration().Shards;
         return operation.Body switch
@@ -102,7 +107,8 @@ internal static class OperationDirector
             Operation = operation.Id,
         };
 
-    public static FinishOperation Finish(MetaState state, Operation operation, DirectorSettings settings, OperationOutcome outcome) =>
+    public static FinishOperation Finish(
+        MetaState state, Operation operation, DirectorSettings settings, OperationOutcome outcome) =>
         new(StepId.OfAttempt(state, settings, $"finish {operation.Id}"), state.Epoch, operation.Id, outcome);
 
     private static RequestId IdOf(MetaState state, Operation operation, DirectorSettings settings, string step) =>

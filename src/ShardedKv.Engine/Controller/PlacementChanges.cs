@@ -7,13 +7,16 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Controller;
 
-/// <summary>The next replica that is placed; a part of <see cref="MemberDirector"/>.</summary>
-internal sealed class PlacementChanges(MetaState state, DirectorSettings settings, NodeLoads loads, PlacedGroup[] groups)
+/// <summary>Chooses where the next new replica goes, for <see cref="MemberDirector"/>. Each public method covers one
+/// reason for adding a replica, and returns null if it finds nothing to do.</summary>
+internal sealed class PlacementChanges(
+    MetaState state, DirectorSettings settings, NodeLoads loads, PlacedGroup[] groups)
 {
     private readonly int led = groups.Count(group => group.IsUnderWay && group.Fact is not null);
     private readonly int leaderless = groups.Count(group => group.IsUnderWay && group.Fact is null);
 
-    /// <summary>Instead of the first replica that has to go. Of a group with a change under way only who is on its way in: it stands in that change's way.</summary>
+    /// <summary>Replaces the first replica that has to go. In a group with a change in progress, it replaces only the
+    /// incoming replica, which would block that change, unless the change only removes voters.</summary>
     public PlaceReplica? Instead(Func<ReplicaPlacement, bool> mustGo)
     {
         foreach (var group in groups)
@@ -31,7 +34,7 @@ internal sealed class PlacementChanges(MetaState state, DirectorSettings setting
         return null;
     }
 
-    /// <summary>Instead of a new replica that cannot get its copy, because its node has no room or is away, if another
+    /// <summary>Replaces a new replica that cannot get its copy because its node is full or unreachable, if another
     /// node can take it. Otherwise a drain would wait until that node is replaced.</summary>
     public PlaceReplica? InsteadOfStuck() => groups
         .Where(group => group.Fact is not null && loads.Usable.Any(node =>
@@ -42,7 +45,7 @@ internal sealed class PlacementChanges(MetaState state, DirectorSettings setting
             .Select(replica => Place(group.Placement, replica)))
         .FirstOrDefault(place => place is not null);
 
-    /// <summary>For the first group that has too few, while a running node has none of it.</summary>
+    /// <summary>Adds a replica to the first group that has too few, if a running node can take it.</summary>
     public PlaceReplica? Missing() => groups
         .Where(group => MayChange(group) && group.Placement.Staying.Count() < loads.SizeOf(group.Placement)
             && !state.Left.ContainsKey(group.Placement.Group))
@@ -50,8 +53,8 @@ internal sealed class PlacementChanges(MetaState state, DirectorSettings setting
         .Select(placement => loads.AwaitsTwoVoters(placement) ? TowardsThreeVoters(placement) : Place(placement, null))
         .FirstOrDefault(place => place is not null && loads.IsRunning(place.Node));
 
-    /// <summary>From a zone with two replicas of a group to one with fewer. A rollout leaves such groups behind when
-    /// a zone has had no free node at the time.</summary>
+    /// <summary>Moves a replica from a zone that has several of its group to a zone with fewer. A rollout leaves such
+    /// groups behind when a zone had no free node at the time.</summary>
     public PlaceReplica? AcrossZones() => (
         from @group in groups
         where MayChange(@group) && !state.Left.ContainsKey(@group.Placement.Group)
@@ -66,9 +69,9 @@ internal sealed class PlacementChanges(MetaState state, DirectorSettings setting
         where to is not null && NodeLoads.InZoneOf(to, others) < crowd
         select Place(placement, to, replica.Replica)).FirstOrDefault();
 
-    /// <summary>From a node that has more to one that has at least two fewer, the fullest and the emptiest first. Each such move makes the sum of the squares smaller, so they
-    /// come to an end.</summary>
-    /// <remarks>No move puts a group into fewer zones, and g0 stays where it is. So does a single voter, because its
+    /// <summary>Moves a replica to a node that has at least two fewer, trying the fullest and the emptiest nodes first.
+    /// Each move lowers the sum of the squared counts, so the moves terminate.</summary>
+    /// <remarks>No move puts a group into fewer zones, and g0 is never moved. Neither is a single voter, because its
     /// cluster must be able to lose the second node.</remarks>
     public PlaceReplica? Evening()
     {
@@ -95,8 +98,9 @@ internal sealed class PlacementChanges(MetaState state, DirectorSettings setting
         return null;
     }
 
-    /// <summary>Two standbys catch up first, so the group has two voters only for the moment between their promotions.
-    /// Below the feature level of standbys, the group just waits for two running nodes.</summary>
+    /// <summary>Grows a group from one voter to three. Two standbys catch up first, so the group has two voters only
+    /// between their promotions. Below the feature level of standbys, the group just waits for two running
+    /// nodes.</summary>
     private PlaceReplica? TowardsThreeVoters(Placement placement)
     {
         var running = loads.Usable.Where(node => !Has(placement, node) && loads.TakesCopies(node.Name)).ToList();

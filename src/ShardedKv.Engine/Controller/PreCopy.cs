@@ -3,6 +3,7 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Controller;
 
-/// <summary>A shard that is copied ahead to the group that a plan of this number gives it to.</summary>
+/// <summary>Identifies the background copy of a shard to the group that will own it in the planned configuration with
+/// this number.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct PreCopy(ShardId Shard, ConfigNumber Number, GroupId To);

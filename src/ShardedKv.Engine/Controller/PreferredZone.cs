@@ -11,12 +11,13 @@ internal static class PreferredZone
     private const string Setting = "sharded-kv.preferred-leader-zone";
     private const int NodesNamedMax = 5;
 
-    /// <returns>Empty if no node names a zone, or if nodes name different ones.</returns>
+    /// <summary>Returns the preferred zone. It is empty if no node names a zone, or if nodes name different
+    /// ones.</summary>
     public static string Of(IEnumerable<NodeFacts> reports) =>
         reports.Select(report => report.PreferredLeaderZone).Where(zone => zone.Length > 0).Distinct().ToList()
             is [var only] ? only : "";
 
-    /// <returns>A sentence that says what is wrong with the setting; null if nothing is.</returns>
+    /// <summary>Returns a sentence that says what is wrong with the setting, or null if nothing is.</summary>
     public static string? Warning(MetaState state, IReadOnlyCollection<NodeFacts> reports)
     {
         if (reports.All(report => report.PreferredLeaderZone.Length == 0))

@@ -6,23 +6,29 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Controller;
 
-/// <summary>Who gets which shard next. Largest and smallest group differ by at most one shard, no plan that reaches this moves fewer, and
-/// the order in which shards and groups are given changes nothing.</summary>
-/// <remarks>Where counts leave a choice, bytes decide, greedily: of the groups that have more than their share the ones with the fewest
-/// bytes keep one more; a group gives those shards, neighbours by size, that bring it nearest to the average; what is given goes,
-/// the largest first, to the group that has the fewest bytes so far. An optimum would be a partition problem, and would move more. Nothing balances but
-/// a Join and a Leave, so that a shard that was moved by name stays where it is until the next of them. Rejected: a list of moved shards that stay, which a
-/// Leave would have to break. With 64 shards of up to 1 MB that are joined at random, the largest group exceeds the smallest by 0.75 MB on average, and by 2.5
-/// MB without sizes.</remarks>
+/// <summary>Computes the shard map for a join or a leave. Afterwards the groups' shard counts differ by at most one,
+/// and no plan that achieves this moves fewer shards. The result does not depend on the order of the input.</summary>
+/// <remarks>
+/// <para>Where the counts leave a choice, a greedy rule decides by size. Among the groups with more than their share,
+/// those with the fewest bytes keep one extra shard. A group gives away the shards, adjacent by size, that bring it
+/// nearest to the average. Those shards go, largest first, to the group with the fewest bytes so far.</para>
+/// <para>The optimum would be a partition problem, and would move more shards. With 64 shards of up to 1 MB and random
+/// joins, the largest group exceeds the smallest by 0.75 MB on average, against 2.5 MB if sizes are ignored.</para>
+/// <para>Only a join or a leave rebalances the counts, so this class leaves a shard that an operator has moved alone
+/// until the next one. Exempting such shards for good was rejected, because a leave may have to move them.</para>
+/// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class Rebalancer
 {
-    /// <param name="groups">All that shall have shards afterwards. Shards of any other group go away from it.</param>
-    /// <param name="bytes">What the shards hold; one that is not named holds nothing.</param>
-    /// <returns>The same shards and ranges, sorted by range.</returns>
-    /// <exception cref="ArgumentException">No group is left.</exception>
+    /// <summary>Spreads the shards evenly over the given groups.</summary>
+    /// <param name="groups">The groups that are to have shards afterwards. Every other group loses its shards.</param>
+    /// <param name="bytes">The shards' sizes. A shard without an entry counts as empty.</param>
+    /// <returns>The same shards and ranges with their new groups, sorted by range.</returns>
+    /// <exception cref="ArgumentException">No group is given.</exception>
     public static ImmutableArray<ShardAssignment> Balance(
-        IReadOnlyCollection<ShardAssignment> current, IReadOnlyCollection<GroupId> groups, IReadOnlyDictionary<ShardId, long> bytes)
+        IReadOnlyCollection<ShardAssignment> current,
+        IReadOnlyCollection<GroupId> groups,
+        IReadOnlyDictionary<ShardId, long> bytes)
     {
         if (groups.Count == 0)
         {
@@ -51,21 +57,26 @@ public static class Rebalancer
         return
         [
             .. current.OrderBy(assignment => assignment.Range.First)
-                .Select(assignment => moved.TryGetValue(assignment.Shard, out var group) ? assignment with { Group = group } : assignment),
+                .Select(assignment => moved.TryGetValue(assignment.Shard, out var group)
+                    ? assignment with { Group = group }
+                    : assignment),
         ];
     }
 
-    /// <returns>The same when the shard is there already.</returns>
-    public static ImmutableArray<ShardAssignment> Move(ImmutableArray<ShardAssignment> current, ShardId shard, GroupId group) =>
+    /// <summary>Assigns one shard to a group. The result equals the input if that group has the shard
+    /// already.</summary>
+    public static ImmutableArray<ShardAssignment> Move(
+        ImmutableArray<ShardAssignment> current, ShardId shard, GroupId group) =>
         [.. current.Select(assignment => assignment.Shard == shard ? assignment with { Group = group } : assignment)];
 
-    /// <summary>What every group has beyond its share goes to the pool.</summary>
-    /// <returns>How many more groups may come to have one more than the share.</returns>
+    /// <summary>Moves the shards that each group has beyond its share to the pool.</summary>
+    /// <returns>How many more groups may end up with one shard more than the share.</returns>
     private static int TakeSurplus(
         IReadOnlyCollection<GroupLoad> loads, List<WeighedShard> pool, int share, int larger, long average)
     {
-        // One that is over its share and may keep one more moves one shard less; for one that is not, it would be no less to move.
-        var over = loads.Where(load => load.Count > share).OrderBy(load => load.Bytes).ThenBy(load => load.Group).ToArray();
+        // Groups that are over their share get the extra shards first, because each one that they keep saves a move.
+        var over =
+            loads.Where(load => load.Count > share).OrderBy(load => load.Bytes).ThenBy(load => load.Group).ToArray();
         for (var i = 0; i < over.Length; i++)
         {
             pool.AddRange(over[i].Give(over[i].Count - share - (i < larger ? 1 : 0), average));
@@ -74,6 +85,7 @@ public static class Rebalancer
         return larger - Math.Min(larger, over.Length);
     }
 
+    /// <summary>Assigns the pool's shards, largest first, and returns the new group of each.</summary>
     private static Dictionary<ShardId, GroupId> Deal(
         IEnumerable<GroupLoad> loads, List<WeighedShard> pool, int share, int largerLeft)
     {
@@ -86,7 +98,8 @@ public static class Rebalancer
         var moved = new Dictionary<ShardId, GroupId>(pool.Count);
         foreach (var shard in pool.OrderByDescending(shard => shard.Bytes).ThenBy(shard => shard.Shard))
         {
-            // The pool is as large as what is missing to the shares and the larger groups that are left, so a receiver is always found.
+            // The pool holds exactly the shards that the groups lack, including the extra ones, so a receiver is always
+            // found.
             var receiver = receivers.Dequeue();
             while (receiver.Count == share && largerLeft == 0)
             {

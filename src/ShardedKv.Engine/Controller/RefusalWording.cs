@@ -27,7 +27,8 @@ internal static class RefusalWording
     public static string Of(string stored) => Phrases.Aggregate(
         stored, (text, phrase) => text.Replace(phrase.Stored, phrase.Shown, StringComparison.Ordinal));
 
-    /// <summary>Also names a pending drain without which the operation would be accepted.</summary>
+    /// <summary>Rewords the reason, and also names a pending drain without which the operation would be
+    /// accepted.</summary>
     public static string Of(string stored, MetaState state, OperationBody refused)
     {
         var obstacle = DrainRules.Pending(state).FirstOrDefault(pending => pending.Drain.Retirement is null

@@ -5,31 +5,35 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Controller;
 
-/// <summary>What a replica says of its group.</summary>
-/// <param name="Term">The latest that it knows.</param>
+/// <summary>Holds the parts of a replica's status report that the controller needs.</summary>
+/// <param name="Term">The latest term that the replica knows.</param>
 internal sealed record ReplicaFacts(GroupId Group, ReplicaId Replica, Term Term, bool Leads)
 {
-    /// <summary>Null: it does not lead, or a change is half-way.</summary>
+    /// <summary>The group's membership. Null if the replica does not lead, or if a change is in progress.</summary>
     public Membership? Members { get; init; }
 
-    /// <summary>The replica is down, or has not caught up since its start, so its group cannot count on it.</summary>
+    /// <summary>Whether the replica is down or has not caught up since it started, so that its group cannot count on
+    /// it.</summary>
     public bool IsBehind { get; init; }
 
-    /// <summary>Of the placement that a leader follows.</summary>
+    /// <summary>The version of the placement that the replica applies as the leader.</summary>
     public long PlacementVersion { get; init; }
 
-    /// <summary>The group has no shard and owes no other group a word, as of this configuration. Null: it has or owes one.</summary>
+    /// <summary>The configuration at which the group has no shard and no hand-off left to finish. Null if it has
+    /// either.</summary>
     public ConfigNumber? EmptyAt { get; init; }
 
-    /// <summary>The newest configuration for which the replica holds an unfinished copy of a shard; 0: none.</summary>
+    /// <summary>The newest configuration for which the replica holds an unfinished copy of a shard, or 0 if there is
+    /// none.</summary>
     public ConfigNumber CopiesFor { get; init; }
 
-    /// <summary>Copies ahead that lack little; of a leader, for only that fetches.</summary>
+    /// <summary>The shard copies that have nearly caught up. Only a leader reports them, because only it fetches
+    /// shards.</summary>
     public ImmutableArray<PreCopy> Close { get; init; } = [];
 
-    /// <summary>Of a leader: how far its copies have come.</summary>
+    /// <summary>The progress of the group's shard copies. Only a leader reports it.</summary>
     public ImmutableArray<CopyFacts> Copies { get; init; } = [];
 
-    /// <summary>Of a leader: what its shards hold, in bytes.</summary>
+    /// <summary>The size in bytes of each of the group's shards. Only a leader reports them.</summary>
     public ImmutableArray<KeyValuePair<ShardId, long>> ShardBytes { get; init; } = [];
 }

@@ -3,12 +3,11 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Controller;
 
-/// <summary>Decides when an operation is given up because its copies get no nearer to their end, and says why.
-/// </summary>
+/// <summary>Decides when an operation fails because its shard copies make no progress, and explains why.</summary>
 internal static class StalledCopies
 {
-    /// <param name="behind">The copies that are not close; at least one.</param>
-    /// <returns>Null if the operation goes on.</returns>
+    /// <summary>Returns the reason for giving up, or null if the operation continues.</summary>
+    /// <param name="behind">The copies that have not nearly caught up. There must be at least one.</param>
     public static string? Reason(
         List<(PreCopy Copy, GroupId From)> behind, DirectorSettings settings, ControllerFacts facts)
     {
@@ -20,7 +19,7 @@ internal static class StalledCopies
             return null;
         }
 
-        // A copy that receives nothing may only be waiting for the turn of one that does.
+        // Blame the copy that received data last. One that receives nothing may only be queued behind it.
         var (copy, from) = behind.MaxBy(each => facts.ReceivedAt.GetValueOrDefault(each.Copy));
         var check = $"Check that both groups have a leader, that these can reach each other, and that {copy.To} has "
             + "disk space";

@@ -5,20 +5,22 @@ using ShardedKv.Core.Meta;
 
 namespace ShardedKv.Engine.Controller;
 
-/// <summary>Names what a director proposes: the same step gets the same id, however often it is proposed.</summary>
+/// <summary>Derives deterministic request IDs for the controller's commands, so that g0 recognizes a repeated
+/// proposal.</summary>
 internal static class StepId
 {
-    /// <summary>Names one step, one ordinal and one epoch: a step refused under an old epoch is a new request under the next.</summary>
+    /// <summary>Returns an ID that also depends on the epoch and the holder. So a step that was refused under an old
+    /// epoch is a new request under the next.</summary>
     public static RequestId Of(MetaState state, DirectorSettings settings, string step, long ordinal) =>
         Of($"{state.Cluster}/{step}/{ordinal}/{state.Epoch}/{settings.Holder}");
 
-    /// <summary>Names a step that does no harm if it is applied twice, and that may be refused for a passing reason,
-    /// such as a drain that begins just before it arrives. The meta group remembers a refusal under the request's ID,
-    /// so the step gets a new ID with each version of the state.</summary>
+    /// <summary>Returns an ID for a step that is harmless if applied twice, and that may be refused for a temporary
+    /// reason, such as a drain that begins just before it arrives. The meta group remembers a refusal under the
+    /// request's ID, so the step gets a new ID with each version of the state.</summary>
     public static RequestId OfAttempt(MetaState state, DirectorSettings settings, string step) =>
         Of(state, settings, step, state.Version);
 
-    /// <summary>The same whoever takes the step.</summary>
+    /// <summary>Returns an ID that is the same for every controller and epoch.</summary>
     public static RequestId Of(MetaState state, string step, long ordinal) => Of($"{state.Cluster}/{step}/{ordinal}");
 
     private static RequestId Of(string text)

@@ -4,19 +4,21 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Members;
 
-/// <summary>What a group's leader proposes, so that its members become those that the placement wants.</summary>
-/// <remarks>Replica numbers are issued in order, so the greatest among the members never falls, and a leader can tell by it alone that the placement it knows
-/// is older than its group. Rejected: the placement's version in the group's log, a new kind of entry for what the members say already.</remarks>
+/// <summary>Computes the membership changes that a group's leader proposes to reach the group's placement.</summary>
+/// <remarks>Replica numbers are issued in ascending order, and the changes keep the greatest number among the members
+/// from falling. So that number tells a leader when its placement is older than its group's membership. Logging the
+/// placement's version in the group was rejected, because it would need a new kind of entry for what the membership
+/// already shows.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class GroupMembers
 {
-    /// <summary>Asked again whenever one of the three has changed. First who comes learns; then, in one joint change, all who came vote and all who leave are
-    /// out. So a group of three that replaces a dead one never depends on a majority of four.</summary>
-    /// <remarks>Rejected: adding a voter and then removing one. A group of three would have four voters on the way, one of them dead, and bear no further
-    /// loss.</remarks>
-    /// <param name="current">Of the leader's log, in force.</param>
-    /// <param name="hasCaughtUp">Of learners.</param>
-    /// <returns>Null: nothing to propose now.</returns>
+    /// <summary>Returns the next membership. Call it again whenever one of its arguments changes.</summary>
+    /// <remarks>New replicas first become learners. Then one joint-consensus change promotes all of them and removes
+    /// all leaving replicas. Adding a voter and then removing one was rejected: a group of three that replaces a dead
+    /// replica would have four voters in between, one of them dead, and could not survive another failure.</remarks>
+    /// <param name="current">The membership that is in force in the leader's log.</param>
+    /// <param name="hasCaughtUp">Whether a learner has caught up with the leader.</param>
+    /// <returns>Null if there is nothing to propose now.</returns>
     public static Membership? Next(Placement placement, Membership current, Func<ReplicaId, bool> hasCaughtUp)
     {
         if (current.IsJoint || IsOlder(placement, current))
@@ -26,19 +28,22 @@ public static class GroupMembers
 
         ImmutableArray<ReplicaId> wanted = [.. placement.Staying.Select(replica => replica.Replica).Order()];
 
-        // Read-only replicas and standbys only learn. They come and go with the next change, and none waits for them.
+        // Read-only replicas and standbys stay learners. They are added or removed with the next change, which never
+        // waits for them to catch up.
         var readOnly = placement.ReadOnly.Select(replica => replica.Replica).ToList();
         if (wanted.Any(replica => !current.HasMember(replica)))
         {
-            // A learner that is leaving learns on until who comes instead is one: without it the greatest number among the members could fall.
+            // A leaving learner stays until its replacement is a learner, or the greatest number among the members
+            // could fall.
             var known = current.Learners.Where(learner => placement.Find(learner) is not null);
             return current.WithLearners(known.Union(wanted.Concat(readOnly).Where(id => !current.HasVoter(id))));
         }
 
         if (wanted.Any(replica => !current.HasVoter(replica) && !hasCaughtUp(replica)))
         {
-            // The replica that comes may be lost, and a learner that leaves may stand on the only node that is left for another one: nobody waits for it, so it goes now. Who came last
-            // stays, so the greatest number does not fall.
+            // Leaving learners are removed now, since no change waits for them. The incoming replica may be lost, and a
+            // leaving learner may occupy the only node that could take another. The newest replica stays, so the
+            // greatest number does not fall.
             var needed = current.WithLearners(wanted.Concat(readOnly).Where(id => !current.HasVoter(id)));
             return needed == current ? null : needed;
         }
@@ -47,17 +52,22 @@ public static class GroupMembers
         return target == current ? null : target;
     }
 
-    /// <summary>The members that the group goes on with, whoever leads it next; what a controller may rest on. A leader that was deposed and has not heard of it may tell old ones.</summary>
-    /// <returns>Null: the replica does not lead, or a change is half-way or not known to be committed.</returns>
+    /// <summary>Returns the committed membership, which any later leader keeps and on which the controller may rely. A
+    /// leader that does not know yet that it was deposed may return an outdated one.</summary>
+    /// <returns>Null if the replica does not lead, or if the membership is joint or not known to be
+    /// committed.</returns>
     public static Membership? Settled(ReplicaStatus status) =>
-        status.Role == ReplicaRole.Leader && !status.Membership.IsJoint && status.Commit >= status.MembershipIndex ? status.Membership : null;
+        status.Role == ReplicaRole.Leader && !status.Membership.IsJoint && status.Commit >= status.MembershipIndex
+            ? status.Membership
+            : null;
 
-    /// <summary>The group follows a newer placement already, under another leader: a replica leaves a placement only as one with a greater number comes, and who
-    /// comes is a member before anybody is out. By the older one, who was removed would come back.</summary>
-    /// <remarks>A replica that is dropped has no successor, so a leader with an older placement may take it back. That
-    /// is safe, and the leader lets it go again when it learns of the newer placement. A last voter saves its
-    /// placement first, and so never has an older one. A standby keeps its number when it is promoted, but no voter
-    /// ever becomes a standby.</remarks>
+    /// <summary>Whether an earlier leader has already applied a newer placement. Applying the older one would bring a
+    /// removed replica back. A replacement has a greater number and becomes a member before the old replica is removed,
+    /// so the greatest member number reveals this.</summary>
+    /// <remarks>A dropped replica has no replacement, so a leader with an older placement may add it back. That is
+    /// safe, and the leader removes it again when it learns of the newer placement. A last voter saves its placement
+    /// first, and so never has an older one. A standby keeps its number when it is promoted, but no voter ever becomes
+    /// a standby.</remarks>
     private static bool IsOlder(Placement placement, Membership current) =>
         current.Members[^1] > placement.Newest || placement.Standbys.Any(standby => current.HasVoter(standby.Replica));
 }

@@ -4,30 +4,38 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Members;
 
-/// <summary>Brings a group's members, step by step, to those that its placement wants, while the replica here leads (<see cref="GroupMembers"/>).</summary>
-/// <remarks>What became of a step is read from the members that are in force, so that one which was lost with its leader is taken again.</remarks>
-/// <param name="lagMax">Entries that a replica may lack and still count as caught up. Raft judges more closely, and refuses what comes too early.</param>
+/// <summary>Changes a group's membership step by step to match its placement, while this replica leads.
+/// <see cref="GroupMembers"/> chooses each step.</summary>
+/// <remarks>The replica's <c>MemberChanges</c> owns it, and it is not thread-safe. At most one proposal is outstanding:
+/// after <see cref="Next"/> has returned one, it returns no other until <see cref="Answered"/> is called. Each step is
+/// derived from the membership in force, so a step that was lost with its leader is proposed again.</remarks>
+/// <param name="lagMax">How many entries a replica may lack and still count as caught up. Raft checks more strictly,
+/// and refuses a change that comes too early.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MembershipReconciler(int lagMax)
 {
-    // Between two tries that nothing new has come between: a learner catches up, or an earlier change is not committed yet.
+    // The retry interval in milliseconds while neither the placement nor the membership changes. Meanwhile a learner
+    // may catch up, or an earlier change may be committed.
     private const long Pause = 200;
 
     private Placement? placement;
     private (long Version, LogIndex At, long Time) tried;
     private bool isAsking;
 
-    // Raft has just said so of it, which the next step goes by.
+    // The replica that Raft has just refused as not caught up. The next step treats it as behind.
     private ReplicaId? behind;
 
-    /// <summary>The version of the placement that is followed; 0: none is known.</summary>
+    /// <summary>The version of the placement that is being applied, or 0 if none is known.</summary>
     public long PlacementVersion => placement?.Version ?? 0;
 
-    /// <param name="newest">Null: the cluster does not know the group, or nothing is known of the cluster.</param>
+    /// <summary>Sets the placement to apply.</summary>
+    /// <param name="newest">Null if the cluster's state does not have the group, or if no state is known.</param>
     public void Follow(Placement? newest) => placement = newest;
 
-    /// <summary>To be asked now and then, and when the placement or the members have changed.</summary>
-    /// <returns>The members to propose; <see cref="Answered"/> has to follow. Null: nothing now.</returns>
+    /// <summary>Returns the next membership to propose. Call it periodically, and when the placement or the membership
+    /// has changed.</summary>
+    /// <returns>Null if there is nothing to propose now. Otherwise the caller must later call
+    /// <see cref="Answered"/>.</returns>
     public Membership? Next(ReplicaStatus status, MonotonicTime now)
     {
         if (status.Role != ReplicaRole.Leader || placement is null || isAsking)
@@ -43,7 +51,8 @@ public sealed class MembershipReconciler(int lagMax)
 
         var late = behind;
         behind = null;
-        if (GroupMembers.Next(placement, status.Membership, replica => replica != late && HasCaughtUp(status, replica)) is not { } target)
+        if (GroupMembers.Next(placement, status.Membership, replica => replica != late && HasCaughtUp(status, replica))
+            is not { } target)
         {
             return null;
         }
@@ -53,19 +62,23 @@ public sealed class MembershipReconciler(int lagMax)
         return target;
     }
 
-    /// <summary>What Raft says to the members that were proposed last.</summary>
+    /// <summary>Records Raft's answer to the last proposal.</summary>
     public void Answered(MembershipAnswer answer)
     {
         isAsking = false;
         behind = answer is MembershipAnswer.Refused { Why: MembershipResult.NotCaughtUp late } ? late.Replica : null;
     }
 
-    /// <summary>Whether the replica here leads and may hand that over: to one that votes and has caught up, since writes wait until it has, and whose disk does not hang.</summary>
-    /// <param name="disks">Whoever asks for it may not know yet that the disk there is full or slow: leadership would come back at once.</param>
+    /// <summary>Whether this replica leads and may transfer its leadership to the target. The target must be a voter
+    /// with a healthy enough disk, and must have caught up, because writes wait until it has.</summary>
+    /// <param name="disks">The replicas' disks. The requester may not know yet that the target's disk is full or slow,
+    /// in which case the leadership would come straight back.</param>
     public bool MayHandOver(ReplicaStatus status, ReplicaId to, GroupDisks disks) =>
-        status is { Role: ReplicaRole.Leader, TransferTo: null } && to != status.Self && status.Membership.Voters.Contains(to) && HasCaughtUp(status, to)
+        status is { Role: ReplicaRole.Leader, TransferTo: null } && to != status.Self
+        && status.Membership.Voters.Contains(to) && HasCaughtUp(status, to)
         && !disks.HoldsUp(to, status.Membership);
 
     private bool HasCaughtUp(ReplicaStatus status, ReplicaId replica) =>
-        status.Followers.Any(follower => follower.Replica == replica && status.LastLog.Index.Value - follower.Match.Value <= lagMax);
+        status.Followers.Any(
+            follower => follower.Replica == replica && status.LastLog.Index.Value - follower.Match.Value <= lagMax);
 }

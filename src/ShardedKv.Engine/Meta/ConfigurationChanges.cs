@@ -8,14 +8,14 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Meta;
 
-/// <summary>A history of configurations, each written as what differs from the one before: all are kept for ever, and most of each is
-/// as it was.</summary>
-/// <remarks>A thousand configurations between six and ten groups take 54 kB with 64 shards and 3.4 MB with 4,096; whole they would take 1.1 MB and 77
-/// MB.</remarks>
+/// <summary>Encodes each configuration as its difference from the previous one. All configurations are kept for ever,
+/// and each changes only a few shards.</summary>
+/// <remarks>A thousand configurations with six to ten groups take 54 kB with 64 shards, and 3.4 MB with 4,096. Written
+/// in full, they would take 1.1 MB and 77 MB.</remarks>
 internal static class ConfigurationChanges
 {
-    /// <summary>Whole, unless <paramref name="before"/> has the same shards in the same ranges; then the shards that change hands, without
-    /// their ranges.</summary>
+    /// <summary>Writes only the shards whose group differs from <paramref name="before"/>, without their ranges. If the
+    /// two configurations do not have the same shards and ranges, it writes the whole configuration.</summary>
     public static ConfigurationMessage Write(Configuration configuration, Configuration before)
     {
         if (!PlanRules.AreSameShards(configuration.Shards, before.Shards))
@@ -23,7 +23,8 @@ internal static class ConfigurationChanges
             return Messages.Write(configuration);
         }
 
-        var message = new ConfigurationMessage { Number = configuration.Number.Value, Epoch = configuration.Epoch, Changes = true };
+        var message = new ConfigurationMessage
+            { Number = configuration.Number.Value, Epoch = configuration.Epoch, Changes = true };
         for (var i = 0; i < before.Shards.Length; i++)
         {
             var shard = configuration.Shards[i];
@@ -36,7 +37,10 @@ internal static class ConfigurationChanges
         return message;
     }
 
-    /// <exception cref="CoreFormatException">It says what changes, and names a shard that <paramref name="before"/> has not, or not there.</exception>
+    /// <summary>Reads a configuration that is written either in full or as its difference from
+    /// <paramref name="before"/>.</summary>
+    /// <exception cref="CoreFormatException">The difference names a shard that is out of order or not in
+    /// <paramref name="before"/>.</exception>
     public static Configuration Read(ConfigurationMessage message, Configuration before)
     {
         if (!message.Changes)
@@ -63,18 +67,22 @@ internal static class ConfigurationChanges
             shards[at] = shards[at] with { Group = new GroupId(changed.Group) };
         }
 
-        return new Configuration(new ConfigNumber(message.Number), message.Epoch, ImmutableCollectionsMarshal.AsImmutableArray(shards));
+        return new Configuration(
+            new ConfigNumber(message.Number), message.Epoch, ImmutableCollectionsMarshal.AsImmutableArray(shards));
     }
 
-    /// <summary>In the order of their numbers, without a gap.</summary>
+    /// <summary>Reads a history of configurations, which must be in the order of their numbers and without a
+    /// gap.</summary>
     public static ImmutableArray<Configuration> ReadAll(IEnumerable<ConfigurationMessage> messages)
     {
         var last = Configuration.Empty;
         return [.. messages.Select(message => last = Read(message, last))];
     }
 
-    /// <summary>The same shards, with what is equal in <paramref name="before"/> taken from there: a history in memory is no larger
-    /// than what differs, and a reference for each shard.</summary>
+    /// <summary>Returns equal assignments that reuse the unchanged objects of <paramref name="before"/>. So in memory,
+    /// each configuration costs only its changes and one reference for each shard.</summary>
     public static ImmutableArray<ShardAssignment> Share(Configuration before, ImmutableArray<ShardAssignment> shards) =>
-        before.Shards.Length != shards.Length ? shards : [.. before.Shards.Zip(shards, (old, next) => old == next ? old : next)];
+        before.Shards.Length != shards.Length
+            ? shards
+            : [.. before.Shards.Zip(shards, (old, next) => old == next ? old : next)];
 }

@@ -6,14 +6,15 @@ using ShardedKv.Engine.Recoveries;
 
 namespace ShardedKv.Engine.Meta;
 
-/// <summary>When nodes may be drained, and when they are.</summary>
+/// <summary>Decides whether nodes may be drained, when a drain is complete, and what its completion changes.</summary>
 internal static class DrainRules
 {
-    /// <summary>Nodes of one drain.</summary>
+    /// <summary>The most nodes in one drain.</summary>
     private const int NodesMax = 64;
 
-    /// <summary>On submission, and only then: nodes go by drains alone, and each counts those that are pending.</summary>
-    /// <returns>Null when it may be taken.</returns>
+    /// <summary>Checks a drain when it is submitted. No later check is needed, because only drains remove nodes, and
+    /// each check takes the pending drains into account.</summary>
+    /// <returns>The reason for refusing the drain, or null if it is accepted.</returns>
     public static string? Fault(MetaState state, Drain drain)
     {
         if (state.FeatureLevel < FeatureLevels.Members)
@@ -55,7 +56,8 @@ internal static class DrainRules
         .Where(operation => operation is { IsPending: true, Body: Drain })
         .Select(operation => (operation, (Drain)operation.Body));
 
-    /// <summary>Why the drains cannot end without the nodes that are down. Null if they can.</summary>
+    /// <summary>Returns why the pending drains cannot finish without the nodes that are down, or null if they
+    /// can.</summary>
     public static string? TooFewRunning(MetaState state, IEnumerable<NodeName> down)
     {
         var remaining = state.VotingNodes.Keys.Except(state.Draining()).ToList();
@@ -66,8 +68,8 @@ internal static class DrainRules
             : null;
     }
 
-    /// <summary>The meta group begins with a replica on every founder, and may shrink to the size of a data group.
-    /// </summary>
+    /// <summary>Returns how many replicas the group must keep during a drain. The meta group begins with a replica on
+    /// every founder, and may shrink to the size of the largest data group.</summary>
     public static int ReplicasNeeded(MetaState state, Placement placement)
     {
         var replicas = placement.Staying.Count();
@@ -80,12 +82,14 @@ internal static class DrainRules
         return Math.Min(replicas, sizes.DefaultIfEmpty(replicas).Max());
     }
 
-    /// <summary>No placement names any of them, not even by a replica that is lost.</summary>
+    /// <summary>Whether no placement has a replica on any of the drained nodes, not even a lost replica. Standbys and
+    /// read-only replicas do not count.</summary>
     public static bool IsDone(MetaState state, Drain drain) =>
-        !state.Placements.Values.Any(placement => placement.Replicas.Any(replica => drain.Nodes.Contains(replica.Node)));
+        !state.Placements.Values.Any(
+            placement => placement.Replicas.Any(replica => drain.Nodes.Contains(replica.Node)));
 
-    /// <summary>The nodes are of the cluster no more. An operator's drain keeps their data directories out, even those
-    /// of nodes that were retired before it ended. A retirement does not.</summary>
+    /// <summary>Removes the drained nodes from the cluster. An operator's drain bars their data directories from
+    /// joining again, even those of nodes that were retired before it ended. A retirement does not.</summary>
     public static MetaState Done(MetaState state, Drain drain)
     {
         var leaving = drain.Nodes.Where(state.Nodes.ContainsKey)
@@ -133,7 +137,9 @@ internal static class DrainRules
             var replicas = ReplicasNeeded(state, placement);
             if (replicas > left.Length)
             {
-                var named = left.IsEmpty ? "none would be left" : $"only {left.Length} would be left: {string.Join(", ", left)}";
+                var named = left.IsEmpty
+                    ? "none would be left"
+                    : $"only {left.Length} would be left: {string.Join(", ", left)}";
                 return $"{group} has {replicas} replicas, which need as many nodes, and {named}";
             }
         }

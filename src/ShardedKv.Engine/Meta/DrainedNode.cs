@@ -2,6 +2,7 @@ using ShardedKv.Core.Configurations;
 
 namespace ShardedKv.Core.Meta;
 
-/// <param name="Incarnation">With another one the name is free.</param>
+/// <summary>Identifies a node that has been removed from the cluster.</summary>
+/// <param name="Incarnation">The node's data directory at that time. The name may join again with another one.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DrainedNode(NodeName Name, IncarnationId Incarnation);

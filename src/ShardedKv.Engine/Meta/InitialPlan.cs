@@ -5,12 +5,14 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Meta;
 
-/// <summary>How a new cluster is laid out. The same input gives the same plan everywhere, whatever order it comes in.</summary>
+/// <summary>Computes the shard map of a new cluster. The result is deterministic, and does not depend on the order of
+/// the groups.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class InitialPlan
 {
-    /// <summary>Equal ranges, dealt round to the groups in the order of their numbers: largest and smallest group differ by at
-    /// most one shard, and neighbours in the ring lie in different groups.</summary>
+    /// <summary>Splits the hash space into equal ranges, and assigns them round-robin in the order of the groups'
+    /// numbers. So the groups' shard counts differ by at most one, and consecutive shards are in different
+    /// groups.</summary>
     public static ImmutableArray<ShardAssignment> Spread(int shardCount, IReadOnlyList<GroupId> groups)
     {
         if (shardCount is < 1 or > ConfigurationRules.ShardsMax)

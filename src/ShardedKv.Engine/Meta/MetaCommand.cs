@@ -7,7 +7,10 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Meta;
 
-/// <summary>What changes the meta group's state. Closed.</summary>
+/// <summary>A command in the meta group's log, which changes its state. Only this assembly can add kinds of
+/// commands.</summary>
+/// <remarks>Most of the controller's commands carry its epoch, which acts as a fencing token. The meta group answers
+/// them with <see cref="MetaConflict"/> unless that epoch is the newest.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record MetaCommand
 {
@@ -16,8 +19,10 @@ public abstract record MetaCommand
     public RequestId Request { get; init; }
 }
 
-/// <summary>The first command of a cluster; refused when another cluster is there.</summary>
-/// <param name="MetaPlacement">Of g0. Its greatest replica number is the last that was issued.</param>
+/// <summary>Creates the state of a new cluster. It is refused if the meta group already belongs to another
+/// cluster.</summary>
+/// <param name="MetaPlacement">The placement of g0. New replicas are numbered after its greatest replica
+/// number.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record InitializeMeta(
     RequestId Request,
@@ -27,27 +32,31 @@ public sealed record InitializeMeta(
     ImmutableArray<NodeRecord> Nodes,
     Placement MetaPlacement) : MetaCommand(Request)
 {
-    /// <summary>The new cluster's; from 1 to what every node of it knows.</summary>
+    /// <summary>The new cluster's feature level, from 1 up to the highest that all of its nodes support.</summary>
     public int FeatureLevel { get; init; } = FeatureLevels.Known;
 
     /// <inheritdoc cref="OriginRecord.IsRestoring"/>
     internal bool RestoresOnStart { get; init; }
 }
 
-/// <summary>Adds a node or changes its addresses. As another incarnation (from level 6 on) it is a new node under the name: what the old one held is lost.</summary>
+/// <summary>Adds a node or updates its record. From feature level 6 on, a node with another incarnation is a new node
+/// under the same name, and the old node's replicas count as lost.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RegisterNode(RequestId Request, NodeRecord Node) : MetaCommand(Request);
 
-/// <summary>Makes the holder the one whose plans are taken: every plan under an earlier epoch conflicts from then on.</summary>
+/// <summary>Starts a new epoch for this holder. From then on, every command with an earlier epoch conflicts.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AcquireEpoch(RequestId Request, string Holder) : MetaCommand(Request)
 {
-    /// <summary>Acquired only after this one: so one that arrives late takes nothing away from its sender's successor. Null: after any.</summary>
+    /// <summary>The epoch that must be current, so that a delayed command cannot depose its sender's successor. Null
+    /// accepts any epoch.</summary>
     public long? Expected { get; init; }
 }
 
-/// <summary>Lets the cluster use what all its nodes know. A node that knows less cannot join it from then on.</summary>
-/// <param name="FeatureLevel">Above the cluster's, and known to every node that is registered.</param>
+/// <summary>Raises the cluster's feature level. From then on, a node that does not support the level cannot
+/// join.</summary>
+/// <param name="FeatureLevel">The new level, which every registered node must support. A level that is not above the
+/// current one changes nothing.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RaiseLevel(RequestId Request, long Epoch, int FeatureLevel) : MetaCommand(Request);
 
@@ -55,63 +64,73 @@ public sealed record RaiseLevel(RequestId Request, long Epoch, int FeatureLevel)
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FormGroup(RequestId Request, long Epoch, ImmutableArray<NodeName> Nodes) : MetaCommand(Request)
 {
-    /// <summary>Whose group it is, once for each ordinal of an operation; null: of none.</summary>
+    /// <summary>The operation that the group is formed for, or null if there is none. Each part forms at most one
+    /// group.</summary>
     public OperationPart? Part { get; init; }
 }
 
-/// <param name="Ordinal">From 0, without a gap.</param>
+/// <summary>Identifies one of the groups that an operation forms.</summary>
+/// <param name="Ordinal">The group's position in the operation. Groups are formed in order from 0, without a
+/// gap.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record OperationPart(RequestId Operation, int Ordinal);
 
-/// <summary>Publishes the next configuration, if <paramref name="Expected"/> is the last and <paramref name="Epoch"/> the newest. What was
-/// planned is over then.</summary>
+/// <summary>Publishes the next configuration and discards any plan, provided that <paramref name="Expected"/> is the
+/// last configuration and <paramref name="Epoch"/> is the newest epoch.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PutConfiguration(
     RequestId Request, ConfigNumber Expected, long Epoch, ImmutableArray<ShardAssignment> Shards) : MetaCommand(Request)
 {
-    /// <summary>The pending operation that is done by it; null: none.</summary>
+    /// <summary>The pending operation that this configuration completes, or null if there is none.</summary>
     public RequestId? Operation { get; init; }
 }
 
-/// <summary>Announces the next configuration, under the conditions of <see cref="PutConfiguration"/>. Replaces what was planned.</summary>
+/// <summary>Announces the next configuration, so that groups can copy shards in advance. It has the same conditions as
+/// <see cref="PutConfiguration"/>, and replaces any earlier plan.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PlanConfiguration(
-    RequestId Request, ConfigNumber Expected, long Epoch, ImmutableArray<ShardAssignment> Shards, RequestId Operation) : MetaCommand(Request);
+    RequestId Request, ConfigNumber Expected, long Epoch, ImmutableArray<ShardAssignment> Shards, RequestId Operation)
+    : MetaCommand(Request);
 
-/// <summary>Asks for a change; the request's id becomes the operation's.</summary>
+/// <summary>Submits a cluster operation. The request's ID becomes the operation's ID.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SubmitOperation(RequestId Request, OperationBody Body) : MetaCommand(Request);
 
-/// <summary>Ends an operation without a new configuration, and its plan with it.</summary>
-/// <param name="Outcome">Not pending.</param>
+/// <summary>Ends an operation without a new configuration, and discards its plan.</summary>
+/// <param name="Outcome">The final outcome, which must not be pending.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FinishOperation(RequestId Request, long Epoch, RequestId Operation, OperationOutcome Outcome) : MetaCommand(Request);
+public sealed record FinishOperation(RequestId Request, long Epoch, RequestId Operation, OperationOutcome Outcome)
+    : MetaCommand(Request);
 
-/// <summary>Adds a replica to a group's placement, on a node that is registered, is not being drained and has none of it.</summary>
-/// <param name="Version">Of the placement that it is added to; any other conflicts.</param>
-/// <param name="Instead">The replica that leaves as this one comes; null: none.</param>
+/// <summary>Adds a replica to a group's placement. The node must be registered, must not be draining, and must not have
+/// a voting replica of the group yet.</summary>
+/// <param name="Version">The placement's expected version. The command conflicts with any other.</param>
+/// <param name="Instead">The replica that the new one replaces, or null if the group grows.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PlaceReplica(
     RequestId Request, long Epoch, GroupId Group, long Version, NodeName Node, ReplicaId? Instead)
     : MetaCommand(Request)
 {
-    /// <summary>The new replica is a standby. Otherwise it is to vote, and a standby on that node becomes it.</summary>
+    /// <summary>Whether the new replica is a standby. Otherwise it is to vote, and an existing standby on that node is
+    /// promoted instead of adding a replica.</summary>
     internal bool IsStandby { get; init; }
 }
 
-/// <summary>Makes a replica leave its group without a new one, for which no node is free.</summary>
-/// <param name="Version">Of the placement that is changed; any other conflicts.</param>
+/// <summary>Makes a replica leave its group without a replacement, because no node is free for one.</summary>
+/// <param name="Version">The placement's expected version. The command conflicts with any other.</param>
 /// <param name="Kept">A leaving replica that stays after all, because the dropped one was to succeed it. Null if the
 /// group shrinks.</param>
 internal sealed record DropReplica(
     RequestId Request, long Epoch, GroupId Group, long Version, ReplicaId Replica, ReplicaId? Kept)
     : MetaCommand(Request);
 
-/// <summary>Takes a leaving replica out of the placement; its node then forgets it. Only once the group's members are without it.</summary>
-/// <param name="Version">Of the placement that it is taken from; any other conflicts.</param>
+/// <summary>Removes a leaving replica from its placement, after which its node deletes it. Propose it only once the
+/// replica is no longer a member of the group.</summary>
+/// <param name="Version">The placement's expected version. The command conflicts with any other.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RemoveReplica(RequestId Request, long Epoch, GroupId Group, long Version, ReplicaId Replica) : MetaCommand(Request);
+public sealed record RemoveReplica(RequestId Request, long Epoch, GroupId Group, long Version, ReplicaId Replica)
+    : MetaCommand(Request);
 
-/// <summary>Takes away the placement of a group that has left.</summary>
+/// <summary>Deletes the placement of a group that has left.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DissolveGroup(RequestId Request, long Epoch, GroupId Group) : MetaCommand(Request);

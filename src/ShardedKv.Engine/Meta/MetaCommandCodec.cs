@@ -12,11 +12,11 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Meta;
 
-/// <summary>MetaCommandMessage of meta.proto: what stands in the entries of g0.</summary>
+/// <summary>Converts the commands in g0's log to and from <c>MetaCommandMessage</c> of meta.proto.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class MetaCommandCodec
 {
-    /// <summary>What a replica must know to apply it.</summary>
+    /// <summary>Returns the feature level that a replica must support to apply the command.</summary>
     internal static int LevelOf(MetaCommand command) => command switch
     {
         InitializeMeta initialize => initialize.FeatureLevel,
@@ -28,12 +28,13 @@ public static class MetaCommandCodec
         ReplaceAccess => FeatureLevels.Logins,
         ReplaceVerdicts => FeatureLevels.Failover,
         SubmitOperation { Body: Move { Reason: not null } } => FeatureLevels.Operators,
-        AcquireEpoch { Expected: not null } or FormGroup { Part: not null } or PutConfiguration { Operation: not null } =>
-            FeatureLevels.HandOff,
+        AcquireEpoch { Expected: not null } or FormGroup { Part: not null }
+            or PutConfiguration { Operation: not null } => FeatureLevels.HandOff,
         PlaceReplica or RemoveReplica or SubmitOperation { Body: Drain } => FeatureLevels.Members,
         PlanConfiguration or SubmitOperation or FinishOperation or DissolveGroup => FeatureLevels.HandOff,
 
-        // A program that does not know the new level must not go on without it: it would refuse what the others apply.
+        // A replica that does not support the new level must stop here, or it would refuse commands that the others
+        // apply.
         RaiseLevel raise => Math.Max(FeatureLevels.Raises, raise.FeatureLevel),
         _ => FeatureLevels.First,
     };
@@ -94,7 +95,8 @@ public static class MetaCommandCodec
                 };
                 break;
             case DissolveGroup dissolve:
-                message.DissolveGroup = new DissolveGroupMessage { Epoch = dissolve.Epoch, Group = dissolve.Group.Value };
+                message.DissolveGroup =
+                    new DissolveGroupMessage { Epoch = dissolve.Epoch, Group = dissolve.Group.Value };
                 break;
             case PlaceReplica place:
                 message.PlaceReplica = Write(place);
@@ -112,7 +114,8 @@ public static class MetaCommandCodec
                 message.DropReplica = Write(drop);
                 break;
             case RaiseLevel raise:
-                message.RaiseLevel = new RaiseLevelMessage { Epoch = raise.Epoch, FeatureLevel = Messages.WriteLevel(raise.FeatureLevel) };
+                message.RaiseLevel = new RaiseLevelMessage
+                    { Epoch = raise.Epoch, FeatureLevel = Messages.WriteLevel(raise.FeatureLevel) };
                 break;
             default:
                 throw new ArgumentOutOfRangeException(nameof(command), command, "unknown meta command type");
@@ -121,7 +124,9 @@ public static class MetaCommandCodec
         return message.ToByteArray();
     }
 
-    /// <exception cref="CoreFormatException">Not a command of the meta group, or one that this program does not know.</exception>
+    /// <summary>Reads a command.</summary>
+    /// <exception cref="CoreFormatException">The bytes are not a command of the meta group that this version
+    /// knows.</exception>
     public static MetaCommand Decode(ReadOnlyMemory<byte> bytes)
     {
         var message = Messages.Parse(MetaCommandMessage.Parser, bytes);
@@ -214,7 +219,9 @@ public static class MetaCommandCodec
     private static FormGroup Read(RequestId request, FormGroupMessage message) => new(
         request, message.Epoch, [.. message.Nodes.Select(node => new NodeName(node))])
     {
-        Part = message.Operation.IsEmpty ? null : new OperationPart(new RequestId(Ids.Read(message.Operation)), message.Ordinal),
+        Part = message.Operation.IsEmpty
+            ? null
+            : new OperationPart(new RequestId(Ids.Read(message.Operation)), message.Ordinal),
     };
 
     private static PlaceReplicaMessage Write(PlaceReplica place)
@@ -304,5 +311,7 @@ public static class MetaCommandCodec
         request,
         message.Epoch,
         new RequestId(Ids.Read(message.Operation)),
-        message.Outcome is null ? throw new CoreFormatException("the outcome is missing") : OperationCodec.Read(message.Outcome));
+        message.Outcome is null
+            ? throw new CoreFormatException("the outcome is missing")
+            : OperationCodec.Read(message.Outcome));
 }

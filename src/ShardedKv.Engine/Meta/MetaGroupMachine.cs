@@ -12,7 +12,15 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Meta;
 
-/// <summary>The state machine of g0.</summary>
+/// <summary>The replicated state machine of the meta group (g0). It decodes each committed entry, lets
+/// <see cref="MetaRules"/> decide its commands, and stores the result.</summary>
+/// <remarks>
+/// <para>One thread calls <see cref="Apply"/>, with the entries in log order. Other threads may read
+/// <see cref="State"/> and <see cref="LogTime"/>.</para>
+/// <para>Each entry is written as one store batch, which includes the state and the remembered replies. The new state
+/// becomes visible only after that write. An entry that was applied before is skipped, and a command whose request ID
+/// is still remembered gets its earlier reply without running again.</para>
+/// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MetaGroupMachine : IGroupMachine
 {
@@ -22,7 +30,9 @@ public sealed class MetaGroupMachine : IGroupMachine
     private long logTime;
     private volatile MetaState? state;
 
-    /// <exception cref="CoreFormatException">The store is of a newer format.</exception>
+    /// <summary>Loads the state from the store, which may be empty.</summary>
+    /// <exception cref="CoreFormatException">The store has a newer format or feature level than this version
+    /// supports.</exception>
     public MetaGroupMachine(IOrderedStore store)
     {
         this.store = store;
@@ -36,7 +46,7 @@ public sealed class MetaGroupMachine : IGroupMachine
             state = MetaStateCodec.Read(message, ConfigurationChanges.ReadAll(configurations));
             if (state.FeatureLevel > FeatureLevels.Known)
             {
-                // What it does not know it would leave out of the next state that it writes.
+                // This version would drop the fields that it does not know when it next writes the state.
                 throw new CoreFormatException(
                     $"the cluster is at feature level {state.FeatureLevel}, "
                     + $"but this version supports levels {FeatureLevels.First} to {FeatureLevels.Known}");
@@ -50,7 +60,8 @@ public sealed class MetaGroupMachine : IGroupMachine
         hashes = StateHashes.Load(snapshot);
     }
 
-    /// <summary>Null before InitializeMeta. May be read from any thread; as the newest applied entry left it.</summary>
+    /// <summary>The state after the newest applied entry. Null until the cluster is initialized. Any thread may read
+    /// it.</summary>
     public MetaState? State => state;
 
     public LogTime LogTime => new(Volatile.Read(ref logTime));
@@ -101,7 +112,8 @@ public sealed class MetaGroupMachine : IGroupMachine
         return (next, ImmutableCollectionsMarshal.AsImmutableArray(results));
     }
 
-    /// <summary>Bytes that are no command are refused and not thrown over: they would stop every replica, again at each start.</summary>
+    /// <summary>Applies one command. A malformed command is refused, because an exception would stop every replica, and
+    /// would do so again at each restart.</summary>
     private (MetaState? Next, MetaReply Reply) ApplyOne(
         MetaState? current, ReadOnlyMemory<byte> bytes, int level, LogIndex index, StoreBatch batch)
     {
@@ -115,7 +127,8 @@ public sealed class MetaGroupMachine : IGroupMachine
             return (current, new MetaRefused(e.Message));
         }
 
-        // A program that does not know the kind refuses it, too (Groups.FeatureLevels).
+        // A command above the entry's feature level is refused, as a version that does not know it would refuse it.
+        // That keeps all replicas in the same state (see FeatureLevels).
         if (MetaCommandCodec.LevelOf(command) > level && command is not InitializeMeta)
         {
             return (current, new MetaRefused("a meta command of no known kind"));
@@ -128,7 +141,7 @@ public sealed class MetaGroupMachine : IGroupMachine
 
         var (next, reply) = MetaRules.Apply(current, command, index);
 
-        // Before there is a state nothing is remembered: its row holds their count.
+        // No reply is remembered before a state exists, because the state's row stores the count of replies.
         if (next is not null && !MayBeResubmitted(next, command, reply))
         {
             remembered.Add(command.Request, reply, batch);

@@ -4,7 +4,8 @@ using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Core.Meta;
 
-/// <summary>What a <see cref="MetaCommand"/> answers. Closed.</summary>
+/// <summary>The meta group's reply to a <see cref="MetaCommand"/>. The records in this file are the only
+/// cases.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record MetaReply : GroupReply
 {
@@ -13,32 +14,36 @@ public abstract record MetaReply : GroupReply
     }
 }
 
-/// <summary>The command is done, and there is nothing more to say.</summary>
+/// <summary>The command succeeded, and has no result.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MetaAccepted : MetaReply;
 
+/// <summary>The holder now has this epoch.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record EpochAcquired(long Epoch) : MetaReply;
 
-/// <summary>With the numbers that were issued.</summary>
+/// <summary>The group was formed. The placement has the group and replica numbers that were issued.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GroupFormed(Placement Placement) : MetaReply;
 
-/// <summary>As it is now.</summary>
+/// <summary>The placement was changed, and this is its new value.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PlacementChanged(Placement Placement) : MetaReply;
 
+/// <summary>The configuration was published under this number.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ConfigurationAccepted(ConfigNumber Number) : MetaReply;
 
-/// <summary>The operation waits for its turn, or is finished; <see cref="MetaState.OperationOf"/> tells how far it is.</summary>
+/// <summary>The operation is queued or already finished. <see cref="MetaState.OperationOf"/> gives its
+/// status.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record OperationAccepted(RequestId Operation) : MetaReply;
 
-/// <summary>Another was first. Plan again from this number; under a newer epoch, if this one is not yours.</summary>
+/// <summary>Another command came first. The sender must plan again from this configuration, and must acquire a new
+/// epoch if it does not hold this one.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MetaConflict(ConfigNumber Last, long Epoch) : MetaReply;
 
-/// <summary>Nothing was done, and repeating it changes nothing while the state is as it is.</summary>
+/// <summary>The command changed nothing, and will be refused again while the state stays the same.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MetaRefused(string Reason) : MetaReply;

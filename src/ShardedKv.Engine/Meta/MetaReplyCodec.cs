@@ -6,13 +6,15 @@ using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Core.Meta;
 
-/// <summary>MetaReplyMessage of meta.proto: as it goes between nodes and as it is remembered.</summary>
+/// <summary>Converts the meta group's replies to and from <c>MetaReplyMessage</c> of meta.proto, in which they are sent
+/// between nodes and stored.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class MetaReplyCodec
 {
     public static byte[] Encode(MetaReply reply) => Write(reply).ToByteArray();
 
-    /// <exception cref="CoreFormatException">Not a reply of the meta group.</exception>
+    /// <summary>Reads a reply.</summary>
+    /// <exception cref="CoreFormatException">The bytes are not a reply of the meta group.</exception>
     public static MetaReply Decode(ReadOnlyMemory<byte> bytes) => Read(Messages.Parse(MetaReplyMessage.Parser, bytes));
 
     internal static MetaReplyMessage Write(MetaReply reply)
@@ -63,7 +65,8 @@ public static class MetaReplyCodec
                 new ConfigurationAccepted(new ConfigNumber(message.ConfigurationAccepted.Number)),
             MetaReplyMessage.ReplyOneofCase.OperationAccepted =>
                 new OperationAccepted(new RequestId(Ids.Read(message.OperationAccepted))),
-            MetaReplyMessage.ReplyOneofCase.PlacementChanged => new PlacementChanged(PlacementCodec.Read(message.PlacementChanged)),
+            MetaReplyMessage.ReplyOneofCase.PlacementChanged =>
+                new PlacementChanged(PlacementCodec.Read(message.PlacementChanged)),
             MetaReplyMessage.ReplyOneofCase.Conflict =>
                 new MetaConflict(new ConfigNumber(message.Conflict.Last), message.Conflict.Epoch),
             MetaReplyMessage.ReplyOneofCase.Refused => new MetaRefused(message.Refused.Reason),

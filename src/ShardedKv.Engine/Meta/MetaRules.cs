@@ -9,13 +9,17 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Meta;
 
-/// <summary>Decides each command of the meta group. Returns the next state, which is the same object when nothing changes.</summary>
+/// <summary>Computes the next state and the reply for each command of the meta group.</summary>
+/// <remarks><see cref="MetaGroupMachine"/> calls it on every replica, so it must be deterministic. That includes the
+/// texts of refusals, which are stored. A command that changes nothing returns the same state object, and a changed
+/// state gets its version from the entry's log index.</remarks>
 internal static class MetaRules
 {
-    /// <summary>Replicas of one group.</summary>
+    /// <summary>The most voting replicas that a group may have, not counting leaving ones.</summary>
     internal const int ReplicasMax = 9;
 
-    /// <param name="index">Of the command's entry; becomes the version of a changed state.</param>
+    /// <summary>Applies one command to the state, which is null before the cluster is initialized.</summary>
+    /// <param name="index">The log index of the command's entry, from which a changed state gets its version.</param>
     public static (MetaState? Next, MetaReply Reply) Apply(MetaState? state, MetaCommand command, LogIndex index)
     {
         if (command is InitializeMeta initialize)
@@ -55,7 +59,8 @@ internal static class MetaRules
         return (ReferenceEquals(next, state) ? state : Changed(ReadOnlyReplicas.Place(next), index), reply);
     }
 
-    /// <summary>After a recovery the log begins again, but versions must go on rising.</summary>
+    /// <summary>Sets the version of a changed state. After a recovery the log starts again, so the recovery's version
+    /// is added to keep versions rising.</summary>
     private static MetaState Changed(MetaState state, LogIndex index) =>
         state with { Version = (state.Recovery?.Version ?? 0) + index.Value };
 
@@ -81,7 +86,8 @@ internal static class MetaRules
 
         if (command.FeatureLevel is < FeatureLevels.First or > FeatureLevels.Known)
         {
-            return (null, new MetaRefused($"a cluster begins at feature level {FeatureLevels.First} to {FeatureLevels.Known}"));
+            return (null, new MetaRefused(
+                $"a cluster begins at feature level {FeatureLevels.First} to {FeatureLevels.Known}"));
         }
 
         var nodes = ImmutableSortedDictionary.CreateBuilder<NodeName, NodeRecord>();
@@ -143,7 +149,8 @@ internal static class MetaRules
 
     private static (MetaState, MetaReply) Raise(MetaState state, RaiseLevel command) =>
         command.Epoch != state.Epoch ? (state, ConflictAt(state))
-        : command.FeatureLevel > FeatureLevels.Known ? (state, new MetaRefused($"this program knows feature levels up to {FeatureLevels.Known}"))
+        : command.FeatureLevel > FeatureLevels.Known
+            ? (state, new MetaRefused($"this program knows feature levels up to {FeatureLevels.Known}"))
         : command.FeatureLevel <= state.FeatureLevel ? (state, new MetaAccepted())
         : (state with { FeatureLevel = command.FeatureLevel }, new MetaAccepted());
 
@@ -205,7 +212,8 @@ internal static class MetaRules
                 return (state, new MetaRefused($"{name} is being drained"));
             }
 
-            replicas.Add(new ReplicaPlacement(new ReplicaId(state.NextReplica + replicas.Count), name, node.Incarnation));
+            replicas.Add(
+                new ReplicaPlacement(new ReplicaId(state.NextReplica + replicas.Count), name, node.Incarnation));
         }
 
         var placement = new Placement(new GroupId(state.NextGroup), 1, replicas.MoveToImmutable());
@@ -215,7 +223,9 @@ internal static class MetaRules
             NextReplica = state.NextReplica + placement.Replicas.Length,
             Placements = state.Placements.Add(placement.Group, placement),
         };
-        return (operation is null ? next : OperationLedger.Formed(next, operation, placement.Group), new GroupFormed(placement));
+        return (
+            operation is null ? next : OperationLedger.Formed(next, operation, placement.Group),
+            new GroupFormed(placement));
     }
 
     private static (MetaState, MetaReply) Put(MetaState state, PutConfiguration command)
@@ -245,12 +255,14 @@ internal static class MetaRules
         var number = last.Number.Next();
         var next = state with
         {
-            Configurations = state.Configurations.Add(new Configuration(number, command.Epoch, ConfigurationChanges.Share(last, command.Shards))),
+            Configurations = state.Configurations.Add(
+                new Configuration(number, command.Epoch, ConfigurationChanges.Share(last, command.Shards))),
             Planned = null,
             PlannedFor = null,
         };
         return (
-            operation is null ? next : OperationLedger.Finish(next, operation, new OperationDone(number)), new ConfigurationAccepted(number));
+            operation is null ? next : OperationLedger.Finish(next, operation, new OperationDone(number)),
+            new ConfigurationAccepted(number));
     }
 
     internal static MetaConflict ConflictAt(MetaState state) => new(state.LastConfiguration().Number, state.Epoch);

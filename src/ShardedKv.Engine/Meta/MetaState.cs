@@ -9,15 +9,16 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Meta;
 
-/// <summary>What the meta group knows, at one position of its log. Immutable.</summary>
-/// <param name="Version">The log index of the newest change, which a recovery raises; of two states of a cluster the
-/// greater version is the newer.</param>
-/// <param name="Configurations">All that were published, from number 1 on.</param>
-/// <param name="Placements">Of g0 and of every data group.</param>
-/// <param name="Epoch">The newest; 0 before the first.</param>
-/// <param name="EpochHolder">Who acquired it; empty before the first.</param>
-/// <param name="NextGroup">The number the next group gets; no number is given twice.</param>
-/// <param name="NextReplica">The number the next replica gets, of whatever group.</param>
+/// <summary>An immutable snapshot of the cluster's metadata at one position of the meta group's log.</summary>
+/// <param name="Version">The log index of the newest change, plus an offset after a recovery. Of two states of one
+/// cluster, the one with the greater version is newer.</param>
+/// <param name="Configurations">All published configurations, in order from number 1.</param>
+/// <param name="Placements">The placements of g0 and of every data group.</param>
+/// <param name="Epoch">The newest controller epoch, which fences off earlier controllers. It is 0 until one is
+/// acquired.</param>
+/// <param name="EpochHolder">The controller that acquired the epoch. It is empty until one has.</param>
+/// <param name="NextGroup">The number that the next group gets. No number is issued twice.</param>
+/// <param name="NextReplica">The number that the next replica of any group gets.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MetaState(
     ClusterId Cluster,
@@ -34,32 +35,39 @@ public sealed record MetaState(
 {
     public static readonly GroupId MetaGroup = new(0);
 
-    /// <summary>Drained nodes that are remembered; the oldest is forgotten for the newest.</summary>
+    /// <summary>The most drained nodes that are remembered. Beyond that, the oldest is forgotten.</summary>
     public const int DrainedMax = 1024;
 
-    /// <summary>What every node of the cluster knows; nobody writes a command that needs more.</summary>
+    /// <summary>The feature level that the cluster's nodes must support. No node writes a command that needs a higher
+    /// one.</summary>
     public int FeatureLevel { get; init; } = FeatureLevels.Known;
 
-    /// <summary>Stores may be written in this program's formats. Before, a node may go back to the program that it had.</summary>
+    /// <summary>Whether stores may be written in this version's formats. Below that level, a node may still be
+    /// downgraded to its previous version.</summary>
     internal bool MayUpgradeStores => FeatureLevel >= FeatureLevels.LargeValues;
 
-    /// <summary>No node can go back to a program that does not know RocksDB stores.</summary>
+    /// <summary>Whether RocksDB stores may be used, because no node can be downgraded to a version without
+    /// them.</summary>
     internal bool MayUseRocksDb => FeatureLevel >= FeatureLevels.RocksDbStores;
 
-    /// <summary>Announced and not in force: the next number, for which shards are copied ahead. Null when none is.</summary>
+    /// <summary>The next configuration, which is announced so that shards can be copied but is not in force yet. Null
+    /// if there is no plan.</summary>
     public Configuration? Planned { get; init; }
 
-    /// <summary>The operation that the plan is of; null when there is none.</summary>
+    /// <summary>The operation that <see cref="Planned"/> belongs to. Null if there is no plan.</summary>
     public RequestId? PlannedFor { get; init; }
 
-    /// <summary>The pending ones in the order of their submission, among finished ones in the order of their finishing.</summary>
+    /// <summary>The pending operations in the order of their submission, interleaved with the latest finished ones in
+    /// the order in which they finished.</summary>
     public ImmutableArray<Operation> Operations { get; init; } = [];
 
-    /// <summary>Groups that get no shard any more, with the number of the configuration that took the last one. They stay placed until they are dissolved.</summary>
-    public ImmutableSortedDictionary<GroupId, ConfigNumber> Left { get; init; } = ImmutableSortedDictionary<GroupId, ConfigNumber>.Empty;
+    /// <summary>The groups that get no more shards, each with the number of the configuration at which it left. They
+    /// keep their placements until they are dissolved.</summary>
+    public ImmutableSortedDictionary<GroupId, ConfigNumber> Left { get; init; } =
+        ImmutableSortedDictionary<GroupId, ConfigNumber>.Empty;
 
-    /// <summary>Nodes that were drained, with the data directories that they had then; the oldest first, at most <see cref="DrainedMax"/>. One that is forgotten may
-    /// register again, and holds nothing.</summary>
+    /// <summary>The drained nodes with the data directories that they had, oldest first and at most
+    /// <see cref="DrainedMax"/>. A node that has been forgotten may register again, and then has no replicas.</summary>
     public ImmutableArray<DrainedNode> Drained { get; init; } = [];
 
     /// <summary>Nodes that the cluster has retired, with their data directories. They may join again, unless an
@@ -67,7 +75,7 @@ public sealed record MetaState(
     /// </summary>
     internal ImmutableArray<DrainedNode> Retired { get; init; } = [];
 
-    /// <summary>Null if the cluster has never been recovered from a lost majority.</summary>
+    /// <summary>The latest recovery from a lost majority. Null if the cluster has never been recovered.</summary>
     internal RecoveryRecord? Recovery { get; init; }
 
     internal AccessRecord Access { get; init; } = AccessRecord.None;
@@ -76,8 +84,8 @@ public sealed record MetaState(
 
     internal VerdictRecord Verdicts { get; init; } = VerdictRecord.None;
 
-    /// <summary>As <see cref="PinnedShards.Of"/>, when the last operation finished. Empty below its feature level.
-    /// </summary>
+    /// <summary>The result of <see cref="PinnedShards.Of"/> when the last operation finished. It is empty below its
+    /// feature level.</summary>
     internal ImmutableSortedSet<ShardId> Pinned { get; init; } = [];
 
     /// <summary>The nodes that may hold voting replicas, which are all but the read-only ones.</summary>
@@ -88,17 +96,18 @@ public sealed record MetaState(
 
     internal bool IsRetired(NodeName node) => Retired.Any(retired => retired.Name == node);
 
-    /// <summary>The node has left, and a drain keeps out the data directory that it had last.</summary>
+    /// <summary>Whether the node has left, and a drain bars its last data directory from joining again.</summary>
     internal bool IsKeptOut(NodeName node) =>
         !Nodes.ContainsKey(node) && !IsRetired(node) && Drained.Any(drained => drained.Name == node);
 
-    /// <summary>Short: it stands in logs.</summary>
+    /// <summary>Returns a short description for log messages.</summary>
     public override string ToString() => $"state {Version} of cluster {Cluster}";
 
-    /// <summary>Empty (number 0) before the first is published.</summary>
+    /// <summary>Returns the newest published configuration, or the empty one (number 0) if there is none yet.</summary>
     public Configuration LastConfiguration() => Configurations.IsEmpty ? Configuration.Empty : Configurations[^1];
 
-    /// <returns>Null for a number that was not published; the empty configuration for 0.</returns>
+    /// <summary>Returns the configuration with this number, the empty one for 0, or null if it has not been
+    /// published.</summary>
     public Configuration? ConfigurationOf(ConfigNumber number) => number.Value switch
     {
         0 => Configuration.Empty,
@@ -106,27 +115,32 @@ public sealed record MetaState(
         _ => null,
     };
 
-    /// <summary>Without g0, in the order of their numbers.</summary>
+    /// <summary>Returns all groups except g0, in the order of their numbers.</summary>
     public ImmutableArray<GroupId> DataGroups() => [.. Placements.Keys.Where(group => group != MetaGroup)];
 
-    /// <summary>The data groups among which shards are balanced: neither left nor still to join. In the order of their numbers.</summary>
+    /// <summary>Returns the data groups among which shards are balanced, in the order of their numbers. Groups that
+    /// have left or are still joining are excluded.</summary>
     public ImmutableArray<GroupId> Members()
     {
-        var joining = Operations.Where(operation => operation.IsPending).SelectMany(operation => operation.Formed).ToHashSet();
+        var joining =
+            Operations.Where(operation => operation.IsPending).SelectMany(operation => operation.Formed).ToHashSet();
         return [.. DataGroups().Where(group => !Left.ContainsKey(group) && !joining.Contains(group))];
     }
 
-    /// <summary>The group was formed once and is nowhere any more: whatever was owed to it is owed no more. A state that is older than the group does
-    /// not know it either, which is no dissolution.</summary>
+    /// <summary>Whether the group once existed and has been dissolved, so that no other group needs to answer it any
+    /// more. The result is false for a group that was formed after this state.</summary>
     public bool IsDissolved(GroupId group) => group.Value < NextGroup && !Placements.ContainsKey(group);
 
-    /// <summary>The nodes that pending drains name: they get no replica any more.</summary>
+    /// <summary>Returns the nodes that pending drains name. They get no new replicas.</summary>
     public ImmutableSortedSet<NodeName> Draining() =>
-        [.. Operations.Where(operation => operation.IsPending).SelectMany(operation => operation.Body is Drain drain ? drain.Nodes : [])];
+        [.. Operations.Where(operation => operation.IsPending)
+            .SelectMany(operation => operation.Body is Drain drain ? drain.Nodes : [])];
 
-    /// <summary>The oldest pending operation of those that are carried out one after the other, so no drain. Null when none is pending.</summary>
-    public Operation? OldestPending() => Operations.FirstOrDefault(operation => operation is { IsPending: true, Body: not Drain });
+    /// <summary>Returns the oldest pending operation, or null if there is none. Drains are skipped, because they do not
+    /// queue behind other operations.</summary>
+    public Operation? OldestPending() =>
+        Operations.FirstOrDefault(operation => operation is { IsPending: true, Body: not Drain });
 
-    /// <summary>Null when it was never submitted, and when it is forgotten.</summary>
+    /// <summary>Returns the operation with this ID, or null if it was never submitted or has been forgotten.</summary>
     public Operation? OperationOf(RequestId id) => Operations.FirstOrDefault(operation => operation.Id == id);
 }

@@ -12,7 +12,8 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Meta;
 
-/// <summary>MetaStateMessage of meta.proto: the whole state, as nodes without a replica of g0 get and keep it.</summary>
+/// <summary>Converts the meta group's state to and from <c>MetaStateMessage</c> of meta.proto, in which nodes send and
+/// save it.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class MetaStateCodec
 {
@@ -27,21 +28,23 @@ public static class MetaStateCodec
         return message.ToByteArray();
     }
 
-    /// <exception cref="CoreFormatException">Not a state, or of a newer format.</exception>
+    /// <summary>Reads a whole state, including its configurations.</summary>
+    /// <exception cref="CoreFormatException">The bytes are not a state, or have a newer format.</exception>
     public static MetaState Decode(ReadOnlyMemory<byte> bytes)
     {
         var message = Messages.Parse(MetaStateMessage.Parser, bytes);
         return Read(message, ConfigurationChanges.ReadAll(message.Configurations));
     }
 
-    /// <summary>Below the level of hand-off whole, as programs of that level read it.</summary>
-    /// <param name="index">In the state's configurations.</param>
+    /// <summary>Writes a configuration as its difference from the previous one. Below the feature level of hand-off it
+    /// is written in full, because older versions cannot read differences.</summary>
+    /// <param name="index">The position in the state's list of configurations.</param>
     internal static ConfigurationMessage WriteConfiguration(MetaState state, int index) =>
         index == 0 || state.FeatureLevel < FeatureLevels.HandOff
             ? Messages.Write(state.Configurations[index])
             : ConfigurationChanges.Write(state.Configurations[index], state.Configurations[index - 1]);
 
-    /// <summary>Without the configurations, which the store keeps in rows of their own.</summary>
+    /// <summary>Writes the state without its configurations, which the store keeps in rows of their own.</summary>
     internal static MetaStateMessage Write(MetaState state)
     {
         var message = new MetaStateMessage
@@ -60,7 +63,8 @@ public static class MetaStateCodec
         message.Nodes.AddRange(state.Nodes.Values.Select(Messages.Write));
         message.Placements.AddRange(state.Placements.Values.Select(PlacementCodec.Write));
         message.Operations.AddRange(state.Operations.Select(OperationCodec.Write));
-        message.Left.AddRange(state.Left.Select(left => new LeftGroupMessage { Group = left.Key.Value, Number = left.Value.Value }));
+        message.Left.AddRange(
+            state.Left.Select(left => new LeftGroupMessage { Group = left.Key.Value, Number = left.Value.Value }));
         message.Drained.AddRange(state.Drained.Select(Write));
         message.Retired.AddRange(state.Retired.Select(Write));
         message.Recovery = state.Recovery?.ToMessage();
@@ -93,7 +97,8 @@ public static class MetaStateCodec
             message.Version,
             message.Nodes.Select(Messages.Read).ToImmutableSortedDictionary(node => node.Name, node => node),
             configurations,
-            message.Placements.Select(PlacementCodec.Read).ToImmutableSortedDictionary(placement => placement.Group, placement => placement),
+            message.Placements.Select(PlacementCodec.Read)
+                .ToImmutableSortedDictionary(placement => placement.Group, placement => placement),
             message.Epoch,
             message.EpochHolder,
             message.NextGroup,
@@ -101,10 +106,12 @@ public static class MetaStateCodec
         {
             FeatureLevel = Messages.ReadLevel(message.FeatureLevel),
             Operations = [.. message.Operations.Select(OperationCodec.Read)],
-            Left = message.Left.ToImmutableSortedDictionary(left => new GroupId(left.Group), left => new ConfigNumber(left.Number)),
+            Left = message.Left.ToImmutableSortedDictionary(
+                left => new GroupId(left.Group), left => new ConfigNumber(left.Number)),
             Planned = message.Planned is null
                 ? null
-                : ConfigurationChanges.Read(message.Planned, configurations.IsEmpty ? Configuration.Empty : configurations[^1]),
+                : ConfigurationChanges.Read(
+                    message.Planned, configurations.IsEmpty ? Configuration.Empty : configurations[^1]),
             Drained = [.. message.Drained.Select(Read)],
             Retired = [.. message.Retired.Select(Read)],
             Recovery = message.Recovery is null ? null : RecoveryRecord.Of(message.Recovery),

@@ -8,7 +8,7 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Meta;
 
-/// <summary>OperationMessage and its parts of meta.proto.</summary>
+/// <summary>Converts cluster operations to and from <c>OperationMessage</c> and its parts in meta.proto.</summary>
 internal static class OperationCodec
 {
     public static OperationMessage Write(Operation operation)
@@ -62,12 +62,14 @@ internal static class OperationCodec
         return message;
     }
 
-    /// <exception cref="CoreFormatException">Not an operation, or one that this program does not know.</exception>
+    /// <summary>Reads what an operation asks for.</summary>
+    /// <exception cref="CoreFormatException">The message is not an operation that this version knows.</exception>
     public static OperationBody Read(OperationBodyMessage? message) => message?.BodyCase switch
     {
         OperationBodyMessage.BodyOneofCase.Join => new Join([.. message.Join.Groups.Select(Read)]),
         OperationBodyMessage.BodyOneofCase.JoinAuto => new JoinAuto(message.JoinAuto.Groups, message.JoinAuto.Replicas),
-        OperationBodyMessage.BodyOneofCase.Leave => new Leave([.. message.Leave.Groups.Select(group => new GroupId(group))]),
+        OperationBodyMessage.BodyOneofCase.Leave =>
+            new Leave([.. message.Leave.Groups.Select(group => new GroupId(group))]),
         OperationBodyMessage.BodyOneofCase.Move => Read(message.Move),
         OperationBodyMessage.BodyOneofCase.Drain => new Drain(Read(message.Drain)),
         OperationBodyMessage.BodyOneofCase.Retire
@@ -77,7 +79,7 @@ internal static class OperationCodec
         _ => throw new CoreFormatException("an operation of no known kind"),
     };
 
-    /// <returns>Null: pending.</returns>
+    /// <summary>Writes an outcome. A pending operation has no message, so the result is then null.</summary>
     public static OutcomeMessage? Write(OperationOutcome outcome) => outcome switch
     {
         OperationPending => null,
@@ -107,5 +109,6 @@ internal static class OperationCodec
         return message;
     }
 
-    private static ImmutableArray<NodeName> Read(NodesMessage message) => [.. message.Nodes.Select(node => new NodeName(node))];
+    private static ImmutableArray<NodeName> Read(NodesMessage message) =>
+        [.. message.Nodes.Select(node => new NodeName(node))];
 }

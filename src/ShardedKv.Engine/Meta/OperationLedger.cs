@@ -5,9 +5,12 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Meta;
 
-/// <summary>The operations of g0's state, from one state to the next.</summary>
+/// <summary>Updates the list of operations in g0's state when one is submitted, forms a group or finishes. The caller
+/// has already validated the command.</summary>
 internal static class OperationLedger
 {
+    /// <summary>Adds a pending operation. A cancellation takes effect at once, and finishes both its target and
+    /// itself.</summary>
     public static MetaState Submit(MetaState state, SubmitOperation command)
     {
         var operation = new Operation(command.Request, command.Body, [], OperationPending.Instance);
@@ -26,8 +29,9 @@ internal static class OperationLedger
         Operations = state.Operations.Replace(operation, operation with { Formed = operation.Formed.Add(group) }),
     };
 
-    /// <summary>With what follows from the outcome: the operation's plan has ended, the groups of a Leave have left, and so have those that were
-    /// formed for what was refused. Of finished operations the last ones are kept.</summary>
+    /// <summary>Records an operation's outcome and its consequences. Its plan is discarded, and a completed drain
+    /// removes its nodes. The groups of a completed leave are marked as having left, and so are those that a refused
+    /// operation had formed.</summary>
     public static MetaState Finish(MetaState state, Operation operation, OperationOutcome outcome)
     {
         var finished = operation with { Outcome = outcome };
@@ -47,7 +51,8 @@ internal static class OperationLedger
         };
     }
 
-    /// <summary>A retirement is not kept, so hosts that come and go do not displace what operators asked for.</summary>
+    /// <summary>Appends a finished operation, and forgets the oldest finished one if the list is full. A retirement is
+    /// not kept, so that hosts that come and go do not displace operators' operations.</summary>
     private static ImmutableArray<Operation> Remembering(ImmutableArray<Operation> others, Operation finished)
     {
         if (finished.Body is Drain { Retirement: not null })

@@ -8,22 +8,26 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Meta;
 
-/// <summary>Why an operation cannot be done, in words for the one who asked. Asked at a node's door, when the operation comes into g0's
-/// log, and again when it is its turn, because those before it change what is there.</summary>
+/// <summary>Validates cluster operations, and explains each refusal to the caller. An operation is checked on the node
+/// that receives it, when g0 applies its submission, and again when it reaches the head of the queue, because earlier
+/// operations change the state.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class OperationRules
 {
-    /// <summary>Beyond it a submission is refused, and may come again as a new request.</summary>
+    /// <summary>The most pending operations. Further submissions are refused, and may be retried as new
+    /// requests.</summary>
     public const int PendingMax = 64;
 
-    /// <summary>Finished operations whose outcome can still be asked for; the oldest is forgotten for the newest.</summary>
+    /// <summary>The most finished operations whose outcome can still be looked up. Beyond that, the oldest is
+    /// forgotten.</summary>
     public const int FinishedMax = ClusterRecord.FinishedMax;
 
-    /// <summary>Groups of one Join or Leave.</summary>
+    /// <summary>The most groups in one join or leave.</summary>
     public const int GroupsMax = 64;
 
-    /// <summary>On submission: what waits before it may yet make room for it, so only what no waiting mends counts then.</summary>
-    /// <returns>Null when it may be taken.</returns>
+    /// <summary>Checks an operation when it is submitted. If other operations are queued, it skips the checks whose
+    /// result they could change.</summary>
+    /// <returns>The reason for refusing the operation, or null if it is accepted.</returns>
     public static string? FaultOnSubmission(MetaState state, OperationBody body)
     {
         if (state.FeatureLevel < FeatureLevels.HandOff)
@@ -39,7 +43,7 @@ public static class OperationRules
 
         if (body is Cancel cancel)
         {
-            // It never waits, so it is possible even when the queue is full.
+            // A cancellation is never queued, so it is possible even when the queue is full.
             return CancelFault(state, cancel);
         }
 
@@ -52,9 +56,10 @@ public static class OperationRules
         return Malformed(state, body) ?? (state.OldestPending() is null ? FaultInTurn(state, body) : null);
     }
 
-    /// <summary>When all before it are finished.</summary>
-    /// <returns>Null when it can be carried out.</returns>
-    public static string? Fault(MetaState state, OperationBody body) => Malformed(state, body) ?? FaultInTurn(state, body);
+    /// <summary>Checks an operation once all earlier ones have finished.</summary>
+    /// <returns>The reason for refusing the operation, or null if it can be carried out.</returns>
+    public static string? Fault(MetaState state, OperationBody body) =>
+        Malformed(state, body) ?? FaultInTurn(state, body);
 
     private static string? Malformed(MetaState state, OperationBody body) => body switch
     {
@@ -67,7 +72,9 @@ public static class OperationRules
         Drain drain => DrainRules.Fault(state, drain),
         Cancel cancel => CancelFault(state, cancel),
         Move move => Unknown(state, move.To)
-            ?? (state.LastConfiguration().Shards.Any(shard => shard.Shard == move.Shard) ? null : $"there is no shard {move.Shard}"),
+            ?? (state.LastConfiguration().Shards.Any(shard => shard.Shard == move.Shard)
+                ? null
+                : $"there is no shard {move.Shard}"),
         _ => throw new InvariantException("every type of operation is handled"),
     };
 
@@ -75,7 +82,9 @@ public static class OperationRules
     {
         Join or JoinAuto or Drain or Cancel => null,
         Leave leave => leave.Groups.Select(group => NoMember(state, group)).FirstOrDefault(fault => fault is not null)
-            ?? (state.Members().All(leave.Groups.Contains) ? "the last group may not leave: its shards would be nowhere" : null),
+            ?? (state.Members().All(leave.Groups.Contains)
+                ? "the last group may not leave: its shards would be nowhere"
+                : null),
         Move move => NoMember(state, move.To),
         _ => throw new InvariantException("every type of operation is handled"),
     };
@@ -109,7 +118,8 @@ public static class OperationRules
 
         var draining = state.Draining();
         return Twice(nodes)
-            ?? nodes.Where(node => !state.Nodes.ContainsKey(node)).Select(node => $"{node} is not a node of this cluster").FirstOrDefault()
+            ?? nodes.Where(node => !state.Nodes.ContainsKey(node))
+                .Select(node => $"{node} is not a node of this cluster").FirstOrDefault()
             ?? nodes.Where(node => state.Nodes[node].Incarnation == RecoveryRecord.NoDirectory)
                 .Select(node => $"{node} was lost, and has not joined again").FirstOrDefault()
             ?? nodes.Where(state.IsReadOnly)
@@ -153,7 +163,8 @@ public static class OperationRules
         return state.Placements.ContainsKey(group) ? null : $"there is no group {group}";
     }
 
-    /// <summary>One that was formed for an operation is a member when that is completed.</summary>
+    /// <summary>Returns why the group cannot take part in a leave or a move, or null if it can. A group that a join has
+    /// formed can do so only once that join is complete.</summary>
     private static string? NoMember(MetaState state, GroupId group) =>
         state.Members().Contains(group) ? null : Unknown(state, group) ?? $"{group} has not joined yet";
 }

@@ -4,12 +4,13 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Meta;
 
-/// <summary>Decides the commands by which operations come and go; a part of <see cref="MetaRules"/>.</summary>
+/// <summary>Applies the commands that submit, plan and finish operations, and that dissolve groups, for
+/// <see cref="MetaRules"/>.</summary>
 internal static class OperationSteps
 {
     public static (MetaState Next, MetaReply Reply) Submit(MetaState state, SubmitOperation command)
     {
-        // An operation's id is known for as long as the operation is, also when so many requests came since that this one is not remembered.
+        // A retry is recognized for as long as the state has the operation, even if its reply is no longer remembered.
         if (state.OperationOf(command.Request) is not null)
         {
             return (state, new OperationAccepted(command.Request));
@@ -20,7 +21,9 @@ internal static class OperationSteps
             : (OperationLedger.Submit(state, command), new OperationAccepted(command.Request));
     }
 
-    /// <returns>Null: the group is to be formed.</returns>
+    /// <summary>Checks that a group is the next one that its operation needs. A retry gets the group that was formed
+    /// before.</summary>
+    /// <returns>The reply to the command, or null if the group is to be formed.</returns>
     public static MetaReply? AnswerBeforeForming(MetaState state, Operation? operation, OperationPart part)
     {
         if (operation is not { IsPending: true })
@@ -56,7 +59,8 @@ internal static class OperationSteps
             return (state, new MetaRefused(fault));
         }
 
-        var planned = new Configuration(last.Number.Next(), command.Epoch, ConfigurationChanges.Share(last, command.Shards));
+        var planned =
+            new Configuration(last.Number.Next(), command.Epoch, ConfigurationChanges.Share(last, command.Shards));
         return (state with { Planned = planned, PlannedFor = command.Operation }, new MetaAccepted());
     }
 
@@ -77,7 +81,8 @@ internal static class OperationSteps
             : (OperationLedger.Finish(state, operation, command.Outcome), new MetaAccepted());
     }
 
-    /// <summary>Groups come and go with a configuration only, nodes go without one.</summary>
+    /// <summary>Returns why the operation cannot succeed without a new configuration, or null if it can. Joins and
+    /// leaves always need one.</summary>
     private static string? FaultWhenDone(MetaState state, OperationBody body) => body switch
     {
         Move => null,
@@ -98,8 +103,10 @@ internal static class OperationSteps
         }
 
         Invariant.Holds(
-            state.LastConfiguration().Shards.All(shard => shard.Group != command.Group), "a group that has left is given no shard");
-        var next = state with { Placements = state.Placements.Remove(command.Group), Left = state.Left.Remove(command.Group) };
+            state.LastConfiguration().Shards.All(shard => shard.Group != command.Group),
+            "a group that has left is given no shard");
+        var next =
+            state with { Placements = state.Placements.Remove(command.Group), Left = state.Left.Remove(command.Group) };
         return (next, new MetaAccepted());
     }
 }

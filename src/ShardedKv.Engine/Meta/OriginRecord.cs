@@ -4,12 +4,13 @@ using ShardedKv.Engine.Formats;
 
 namespace ShardedKv.Engine.Meta;
 
-/// <summary>The backup that the cluster's data came from, or is still to come from.</summary>
-/// <param name="IsRestoring">The cluster was founded to restore a backup, and serves nothing until that is done. Only
-/// the cluster's first command sets it.</param>
-/// <param name="Point">Names the restore point. It is empty until one has been chosen, and if there was none.</param>
+/// <summary>Records the backup that the cluster's data came from, or is still to come from.</summary>
+/// <param name="IsRestoring">Whether the cluster was founded to restore a backup, and serves nothing until that is
+/// done. Only the cluster's first command sets it.</param>
+/// <param name="Point">The name of the restore point. It is empty until one has been chosen, and if there was
+/// none.</param>
 /// <param name="Status">What a restore is doing, or why it has failed, for the health checks of all nodes.</param>
-/// <param name="Ancestors">What this cluster's backups say of their descent. The meta group never reads it.</param>
+/// <param name="Ancestors">The lineage that this cluster's backups record. The meta group never reads it.</param>
 internal sealed record OriginRecord(bool IsRestoring, string Point, string Status, ReadOnlyMemory<byte> Ancestors)
 {
     public static readonly OriginRecord None = new(false, "", "", default);
@@ -21,9 +22,9 @@ internal sealed record OriginRecord(bool IsRestoring, string Point, string Statu
         : Status.Length > 0 ? Status
         : "the new cluster is looking for a backup to restore (sharded-kv.backup.restore-on-start)";
 
-    /// <summary>Two nodes may both believe that they lead the restore, so only the first choice of a point counts.
-    /// </summary>
-    /// <returns>This very record if the change does not apply to it.</returns>
+    /// <summary>Applies a change. Two nodes may both believe that they lead the restore, so only the first choice of a
+    /// point counts.</summary>
+    /// <returns>This same instance if the change does not apply.</returns>
     public OriginRecord After(ChangeOrigin change) => change.Step switch
     {
         OriginStep.Report when IsRestoring => this with { Status = change.Text },
@@ -36,7 +37,8 @@ internal sealed record OriginRecord(bool IsRestoring, string Point, string Statu
     public static OriginRecord Of(OriginMessage? message) =>
         message is null ? None : new(message.IsRestoring, message.Point, message.Status, message.Ancestors.Memory);
 
-    /// <returns>Null if there is nothing to say, so that the stored state stays as older versions write it.</returns>
+    /// <summary>Converts the record for storage.</summary>
+    /// <returns>Null if the record is empty, so that the stored state stays as older versions write it.</returns>
     public OriginMessage? ToMessage() => !IsRestoring && Point.Length == 0 && Ancestors.IsEmpty ? null : new()
     {
         IsRestoring = IsRestoring,
@@ -46,10 +48,11 @@ internal sealed record OriginRecord(bool IsRestoring, string Point, string Statu
     };
 }
 
-/// <summary>The numbers are stored.</summary>
+/// <summary>The kinds of change to an <see cref="OriginRecord"/>. Their numbers are stored, and must not
+/// change.</summary>
 internal enum OriginStep
 {
-    /// <summary>Sets the status of the restore at the start.</summary>
+    /// <summary>Sets the status of the restore that a new cluster runs when it starts.</summary>
     Report = 1,
 
     /// <summary>Fixes that restore's point, before its first row is written.</summary>

@@ -4,11 +4,12 @@ using ShardedKv.Core.Meta;
 
 namespace ShardedKv.Engine.Meta;
 
-/// <summary>The shards that an operator has moved since the last join or leave. The balancer leaves them alone.
-/// </summary>
+/// <summary>Tracks the shards that an operator has moved since the last join or leave. The balancer leaves them
+/// alone.</summary>
 internal static class PinnedShards
 {
-    /// <summary>The operations that the state remembers count too, for the moves made before an upgrade.</summary>
+    /// <summary>Returns the pinned shards. It also replays the remembered operations, to include moves from before the
+    /// upgrade that began to store the set.</summary>
     public static ImmutableSortedSet<ShardId> Of(MetaState state) => state.Operations.Aggregate(state.Pinned, After);
 
     public static ImmutableSortedSet<ShardId> After(ImmutableSortedSet<ShardId> pinned, Operation operation) =>

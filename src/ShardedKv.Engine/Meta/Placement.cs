@@ -3,16 +3,18 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Configurations;
 
-/// <summary>Which replicas on which nodes are to form a group; who does, its own log says. The first that stays is the preferred leader.</summary>
-/// <param name="Version">Rises by one with every change of this group's placement, from 1.</param>
+/// <summary>Says which replicas on which nodes should form a group. The group's own Raft log decides its actual
+/// membership. The first replica that is not leaving is the preferred leader.</summary>
+/// <param name="Version">Starts at 1, and rises by one with every change of this group's placement.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Placement(GroupId Group, long Version, ImmutableArray<ReplicaPlacement> Replicas)
 {
     private readonly ImmutableArray<ReplicaId> founders;
     private readonly ReplicaId newest;
 
-    /// <summary>The replicas that the group was formed with, whatever became of them: where a replica's recovery begins, also of one that was added
-    /// later (Life.Recovery). They stay when the placement changes; a placement that names none is the first.</summary>
+    /// <summary>The replicas that the group was formed with, even if they have left since. Every replica, including one
+    /// that was added later, starts its recovery from this membership (<c>Life.Recovery</c>). If none were set, this is
+    /// the group's first placement, and its replicas are the founders.</summary>
     public ImmutableArray<ReplicaId> Founders
     {
         get => founders.IsDefaultOrEmpty ? [.. Replicas.Select(replica => replica.Replica)] : founders;
@@ -32,8 +34,8 @@ public sealed record Placement(GroupId Group, long Version, ImmutableArray<Repli
     /// leader or judges redundancy can take them for voters.</remarks>
     internal ImmutableArray<ReplicaPlacement> ReadOnly { get; init; } = [];
 
-    /// <summary>The replicas that wait for a vote, on nodes that may have one. A group with one voter has them instead
-    /// of a second voter, because it would stop whenever either of two voters is down.</summary>
+    /// <summary>The learners on voting nodes that wait to be promoted. A group with one voter has them instead of a
+    /// second voter, because it would stop whenever either of two voters is down.</summary>
     internal IEnumerable<ReplicaPlacement> Standbys => ReadOnly.Where(replica => replica.IsStandby);
 
     /// <summary>Every replica that some node is to host, whether it is meant to vote or not.</summary>
@@ -42,14 +44,14 @@ public sealed record Placement(GroupId Group, long Version, ImmutableArray<Repli
     /// <summary>The replicas that are not leaving: the members that the group is to have.</summary>
     public IEnumerable<ReplicaPlacement> Staying => Replicas.Where(replica => !replica.IsLeaving);
 
-    /// <summary>Null when the placement does not name it.</summary>
+    /// <summary>Returns the entry of <see cref="Replicas"/> with this ID, or null if there is none.</summary>
     public ReplicaPlacement? Find(ReplicaId replica) => Replicas.FirstOrDefault(placed => placed.Replica == replica);
 
-    /// <returns>Null if the node has none.</returns>
+    /// <summary>Returns the standby in the node's current data directory, or null if there is none.</summary>
     internal ReplicaPlacement? StandbyOn(NodeRecord node) =>
         Standbys.FirstOrDefault(replica => replica.Node == node.Name && replica.Incarnation == node.Incarnation);
 
-    /// <summary>The next version.</summary>
+    /// <summary>Returns the next version of this placement, with the given replicas.</summary>
     public Placement Next(ImmutableArray<ReplicaPlacement> replicas) =>
         this with { Version = Version + 1, Replicas = replicas, Founders = Founders, Newest = Newest };
 

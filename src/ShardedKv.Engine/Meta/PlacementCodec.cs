@@ -5,7 +5,7 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Meta;
 
-/// <summary>PlacementMessage of meta.proto.</summary>
+/// <summary>Converts placements to and from <c>PlacementMessage</c> of meta.proto.</summary>
 internal static class PlacementCodec
 {
     public static PlacementMessage Write(Placement placement)
@@ -14,7 +14,7 @@ internal static class PlacementCodec
         message.Replicas.AddRange(placement.Replicas.Select(WriteReplica));
         message.ReadOnly.AddRange(placement.ReadOnly.Select(WriteReplica));
 
-        // Left out where they are the replicas, so that a first placement is what it always was.
+        // The founders are omitted if they equal the replicas, so a first placement is encoded as older versions do.
         if (!placement.Founders.SequenceEqual(placement.Replicas.Select(replica => replica.Replica)))
         {
             message.Founders.AddRange(placement.Founders.Select(founder => founder.Value));

@@ -6,10 +6,11 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Meta;
 
-/// <summary>Decides the commands by which a group's placement changes; a part of <see cref="MetaRules"/>.</summary>
+/// <summary>Applies the commands that change a group's placement, for <see cref="MetaRules"/>.</summary>
 internal static class PlacementSteps
 {
-    /// <summary>Replicas that a placement names, leaving ones included. They pile up only where a group has no leader to go on without them.</summary>
+    /// <summary>The most replicas in a placement, including leaving ones. Those pile up only while a group has no
+    /// leader to remove them.</summary>
     internal const int NamedMax = 2 * MetaRules.ReplicasMax;
 
     public static (MetaState Next, MetaReply Reply) Place(MetaState state, PlaceReplica command)
@@ -79,13 +80,16 @@ internal static class PlacementSteps
 
         var changed = placement.Next(
         [
-            .. placement.Replicas.Select(replica => replica.Replica == command.Replica || replica.Replica == command.Kept
-                ? replica with { IsLeaving = !replica.IsLeaving }
-                : replica),
+            .. placement.Replicas.Select(replica =>
+                replica.Replica == command.Replica || replica.Replica == command.Kept
+                    ? replica with { IsLeaving = !replica.IsLeaving }
+                    : replica),
         ]);
         return (With(state, changed), new PlacementChanged(changed));
     }
 
+    /// <summary>Returns the reply if the level, group, epoch or version rules the command out, and otherwise
+    /// null.</summary>
     private static MetaReply? AnswerBefore(MetaState state, long epoch, GroupId group, long version)
     {
         if (state.FeatureLevel < FeatureLevels.Members)
@@ -119,7 +123,8 @@ internal static class PlacementSteps
             return $"{command.Node} is being drained";
         }
 
-        if (placement.Replicas.FirstOrDefault(replica => replica.Node == node.Name && replica.Incarnation == node.Incarnation) is { } there)
+        if (placement.Replicas.FirstOrDefault(
+            replica => replica.Node == node.Name && replica.Incarnation == node.Incarnation) is { } there)
         {
             return $"{command.Node} has {there.Replica} of {command.Group}";
         }
@@ -141,10 +146,13 @@ internal static class PlacementSteps
             return $"a group has {MetaRules.ReplicasMax} replicas at most";
         }
 
-        return placement.Replicas.Length >= NamedMax ? $"{command.Group} has {NamedMax} replicas with those that are leaving, which is the most" : null;
+        return placement.Replicas.Length >= NamedMax
+            ? $"{command.Group} has {NamedMax} replicas with those that are leaving, which is the most"
+            : null;
     }
 
-    /// <summary>A new replica takes the place of the one that leaves, so that a preferred leader is followed by another.</summary>
+    /// <summary>Adds a replica. A replacement is inserted right after the replica that leaves, so that it inherits the
+    /// role of preferred leader.</summary>
     private static ImmutableArray<ReplicaPlacement> With(
         ImmutableArray<ReplicaPlacement> replicas, ReplicaPlacement added, ReplicaId? instead)
     {

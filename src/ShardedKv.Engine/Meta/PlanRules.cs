@@ -5,10 +5,10 @@ using ShardedKv.Core.Meta;
 
 namespace ShardedKv.Engine.Meta;
 
-/// <summary>Which assignments may come after the last configuration, planned or published.</summary>
+/// <summary>Checks which shard maps may be planned or published after the last configuration.</summary>
 internal static class PlanRules
 {
-    /// <returns>Null when they may; otherwise what is wrong, in words.</returns>
+    /// <summary>Returns why the shard map cannot follow the last configuration, or null if it can.</summary>
     public static string? Fault(MetaState state, ImmutableArray<ShardAssignment> shards)
     {
         if (ConfigurationRules.Fault(shards) is { } fault)
@@ -35,7 +35,7 @@ internal static class PlanRules
             return null;
         }
 
-        // The groups would take neither (Groups.ConfigurationStep), so neither is published.
+        // The data groups would reject both of the following changes (see ConfigurationStep), so neither is published.
         if (state.FeatureLevel < FeatureLevels.HandOff)
         {
             return $"a shard would move, which needs feature level {FeatureLevels.HandOff}; the cluster is at {state.FeatureLevel}";
@@ -46,7 +46,7 @@ internal static class PlanRules
             : "a shard's range would change, which needs more than a hand-off";
     }
 
-    /// <summary>In the same ranges, whoever has them.</summary>
+    /// <summary>Whether both maps have the same shards with the same ranges, whichever groups own them.</summary>
     public static bool AreSameShards(ImmutableArray<ShardAssignment> left, ImmutableArray<ShardAssignment> right)
     {
         if (left.Length != right.Length)
@@ -54,7 +54,7 @@ internal static class PlanRules
             return false;
         }
 
-        // Not by LINQ: a state is written with all its configurations.
+        // This avoids LINQ, because it runs for every configuration each time a state is encoded.
         for (var i = 0; i < left.Length; i++)
         {
             if (left[i].Shard != right[i].Shard || left[i].Range != right[i].Range)
@@ -66,8 +66,9 @@ internal static class PlanRules
         return true;
     }
 
-    /// <summary>What the operation asks for is in the assignments: else it could be called done while a group that has left has a shard.</summary>
-    /// <returns>Null when it is.</returns>
+    /// <summary>Checks that the shard map does what the operation asks for. Otherwise a leave, for example, could be
+    /// completed while its group still has a shard.</summary>
+    /// <returns>The reason for refusing the map, or null if it is accepted.</returns>
     public static string? FaultOf(Operation operation, ImmutableArray<ShardAssignment> shards)
     {
         if (operation.Formed.Length < operation.Body.GroupsToForm)

@@ -13,10 +13,10 @@ namespace ShardedKv.Engine.Meta;
 /// </remarks>
 internal static class ReadOnlyReplicas
 {
-    /// <summary>The read-only nodes of one cluster. Every leader sends every write to each of them.</summary>
+    /// <summary>The most read-only nodes in one cluster. Every leader sends every write to each of them.</summary>
     public const int NodesMax = 16;
 
-    /// <returns>The same object if every replica is in place.</returns>
+    /// <summary>Updates the learners of all placements. It returns the same object if nothing has to change.</summary>
     public static MetaState Place(MetaState state)
     {
         var draining = state.Draining();
@@ -35,6 +35,7 @@ internal static class ReadOnlyReplicas
         return state;
     }
 
+    /// <summary>Updates the learners of one placement.</summary>
     /// <param name="nodes">The read-only nodes that stay.</param>
     /// <param name="ofStandbys">The nodes that may keep their standbys.</param>
     private static MetaState Place(

@@ -5,14 +5,17 @@ using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Core.Bootstrap;
 
-/// <summary>What g0 knows of a node against what the node is.</summary>
+/// <summary>Decides whether a node has to register with the meta group (g0), and whether it may.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class Registration
 {
-    /// <summary>g0 does not know the node as it is, with this incarnation and these addresses.</summary>
-    public static bool IsDue(MetaState state, NodeRecord node) => !state.Nodes.TryGetValue(node.Name, out var known) || known != AsKept(state, node);
+    /// <summary>Whether g0's record of the node is missing or outdated, for example in its incarnation or
+    /// addresses.</summary>
+    public static bool IsDue(MetaState state, NodeRecord node) =>
+        !state.Nodes.TryGetValue(node.Name, out var known) || known != AsKept(state, node);
 
-    /// <summary>Without what programs of the cluster's level do not keep.</summary>
+    /// <summary>Returns the record as g0 stores it. Fields that the cluster's feature level does not support are
+    /// cleared, and a node that a recovery has promoted is neither read-only nor temporary.</summary>
     public static NodeRecord AsKept(MetaState state, NodeRecord node) => node with
     {
         Zone = state.FeatureLevel < FeatureLevels.HandOff ? "" : node.Zone,
@@ -21,14 +24,17 @@ public static class Registration
         IsTemporary = node.IsTemporary && !IsPromoted(state, node),
     };
 
-    /// <summary>A recovery has made this data directory a voter, whatever the node's settings say.</summary>
+    /// <summary>Whether a recovery has made this data directory a voter, whatever the node's settings say.</summary>
     internal static bool IsPromoted(MetaState state, NodeRecord node) => state.Recovery?.HasPromoted(node) == true;
 
-    /// <summary>The node was drained with the data directory that it comes with, or still has.</summary>
-    public static bool IsDrained(MetaState state, NodeRecord node) => state.Drained.Contains(new DrainedNode(node.Name, node.Incarnation));
+    /// <summary>Whether the node was drained while it had its present data directory.</summary>
+    public static bool IsDrained(MetaState state, NodeRecord node) =>
+        state.Drained.Contains(new DrainedNode(node.Name, node.Incarnation));
 
-    /// <returns>Why g0 does not take the node; null: it does. A node whose directory was lost has forgotten its votes and its acknowledged
-    /// entries: in the place of the old one it could vote twice. It comes as a new node from the level on at which the old one's replicas are replaced.</returns>
+    /// <summary>Returns why g0 refuses to register the node, or null if it accepts it.</summary>
+    /// <remarks>A node that has lost its data directory has forgotten its votes and the entries that it acknowledged,
+    /// so it could vote twice if it resumed its old replicas. It is accepted as a new node only at feature levels that
+    /// can replace those replicas.</remarks>
     public static string? Refusal(MetaState state, NodeRecord node)
     {
         if (IsDrained(state, node))
@@ -52,7 +58,7 @@ public static class Registration
             : null;
     }
 
-    /// <returns>Why the node cannot be a read-only node of this cluster; null if it can.</returns>
+    /// <summary>Returns why the node cannot be a read-only node of this cluster, or null if it can.</summary>
     internal static string? ReadOnlyRefusal(MetaState state, NodeRecord node)
     {
         if (state.FeatureLevel < FeatureLevels.ReadOnlyNodes)
@@ -82,9 +88,12 @@ public static class Registration
             : null;
     }
 
-    private static ReplicaPlacement? Stranger(MetaState state, NodeRecord node) => state.FeatureLevel >= FeatureLevels.Members
-        ? null
-        : state.Placements.Values
-            .SelectMany(placement => placement.Replicas)
-            .FirstOrDefault(replica => replica.Node == node.Name && replica.Incarnation != node.Incarnation);
+    /// <summary>Finds a replica of another incarnation of this node, if the feature level cannot replace replicas
+    /// yet.</summary>
+    private static ReplicaPlacement? Stranger(MetaState state, NodeRecord node) =>
+        state.FeatureLevel >= FeatureLevels.Members
+            ? null
+            : state.Placements.Values
+                .SelectMany(placement => placement.Replicas)
+                .FirstOrDefault(replica => replica.Node == node.Name && replica.Incarnation != node.Incarnation);
 }

@@ -5,7 +5,8 @@ using ShardedKv.Engine.Formats;
 
 namespace ShardedKv.Engine.Meta;
 
-/// <summary>The last answers of the meta group by request id, in a ring: the oldest is forgotten for the newest.</summary>
+/// <summary>Keeps the meta group's latest replies by request ID, so that a retried command is not applied twice. The
+/// replies are stored in a ring, in which the newest overwrites the oldest.</summary>
 internal sealed class RememberedRequests
 {
     internal const int RequestsMax = 1024;
@@ -13,7 +14,8 @@ internal sealed class RememberedRequests
     private readonly Dictionary<RequestId, MetaReply> replies = [];
     private readonly RequestId?[] ring = new RequestId?[RequestsMax];
 
-    /// <summary>How many were ever remembered; the next one's slot is this modulo the bound.</summary>
+    /// <summary>The number of replies that were ever added. The next one goes into this slot, modulo
+    /// <see cref="RequestsMax"/>.</summary>
     public long Count { get; private set; }
 
     public static RememberedRequests Load(long count, IStoreSnapshot snapshot)
@@ -44,7 +46,8 @@ internal sealed class RememberedRequests
         ring[slot] = request;
         replies.Add(request, reply);
         Count++;
-        var row = new MetaRequestRow { Format = 1, RequestId = Ids.Write(request.Value), Reply = MetaReplyCodec.Write(reply) };
+        var row = new MetaRequestRow
+            { Format = 1, RequestId = Ids.Write(request.Value), Reply = MetaReplyCodec.Write(reply) };
         batch.Put(StoreKeys.MetaRequest(slot), row.ToByteArray());
     }
 }

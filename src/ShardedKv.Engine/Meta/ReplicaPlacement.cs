@@ -2,12 +2,15 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Configurations;
 
+/// <summary>Assigns a replica to a node, and to the data directory (incarnation) that the node had at that
+/// time.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReplicaPlacement(ReplicaId Replica, NodeName Node, IncarnationId Incarnation)
 {
-    /// <summary>On its way out: the group goes on without it once those that came instead are members.</summary>
+    /// <summary>Whether the replica is being removed. The group drops it from its membership once any replacements are
+    /// members.</summary>
     public bool IsLeaving { get; init; }
 
-    /// <summary>One of <see cref="Placement.Standbys"/>.</summary>
+    /// <summary>Whether the replica is one of <see cref="Placement.Standbys"/>.</summary>
     internal bool IsStandby { get; init; }
 }

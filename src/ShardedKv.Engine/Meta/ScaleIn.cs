@@ -5,11 +5,13 @@ using ShardedKv.Engine.Recoveries;
 
 namespace ShardedKv.Engine.Meta;
 
-/// <summary>When a group lets a voter go without a successor, because the cluster is to have too few nodes.</summary>
-/// <remarks>Only an operator's drain and a temporary host's hand-over give up a vote. A node that is merely silent
+/// <summary>Decides when a group gives up a voter without a replacement, because too few nodes will remain.</summary>
+/// <remarks>Only an operator's drain and a temporary host's hand-over give up a vote. A node that is merely unreachable
 /// may come back, so it keeps its vote until another node takes it.</remarks>
 internal static class ScaleIn
 {
+    /// <summary>Whether the group has more voters than there will be nodes, and at least one of them is on a node that
+    /// stays.</summary>
     /// <param name="alsoLeaving">A node that is about to ask for its hand-over.</param>
     public static bool MayShrink(MetaState state, Placement placement, NodeName? alsoLeaving = null)
     {
@@ -22,8 +24,8 @@ internal static class ScaleIn
             && placement.Staying.Any(replica => !leaving.Contains(replica.Node)) && placement.Staying.Count() > 1;
     }
 
-    /// <summary>The voter that goes next. One that is down goes first, and a majority of the others must be up.
-    /// </summary>
+    /// <summary>Chooses the leaving voter to drop next, preferring one that is down. A majority of the other voters
+    /// must be up.</summary>
     /// <returns>Null if the group has to keep its size for now.</returns>
     public static ReplicaPlacement? Next(
         MetaState state,

@@ -2,9 +2,9 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Network;
 
-/// <summary>The newest renewal of a failover lease that a link has sent, and the newest answer to one. The link sends
-/// them again when it changes its way, because at a distance a lease does not last until the next renewal is answered.
-/// Both are safe to repeat.</summary>
+/// <summary>Keeps the newest failover lease renewal that a link has sent, and the newest answer to one. The link
+/// resends them when it changes its route, because between distant nodes the lease would expire before the next renewal
+/// is answered. Both messages are safe to repeat.</summary>
 internal sealed class LeaseMessages<TMessage>
 {
     /// <summary>An older message belongs to a member that has stopped renewing, or to a former keeper.</summary>
@@ -14,7 +14,7 @@ internal sealed class LeaseMessages<TMessage>
 
     public void Sent(TMessage message, bool isAnswer, MonotonicTime now) => _newest[isAnswer] = (message, now);
 
-    /// <summary>Gives each recent message once.</summary>
+    /// <summary>Returns the messages that are recent enough to resend, and forgets all messages.</summary>
     public List<TMessage> TakeRecent(MonotonicTime now)
     {
         var recent = _newest.Values.Where(last => now.Milliseconds - last.SentAt.Milliseconds < AgeMillisecondsMax)

@@ -3,14 +3,14 @@ using ShardedKv.Core.Configurations;
 
 namespace ShardedKv.Engine.Network;
 
-/// <summary>What one node knows of the links between nodes: its own, and those that each reachable peer has reported.
-/// Client nodes appear in no map but their own.</summary>
+/// <summary>An immutable map of the links between nodes as one node knows them: its own links, and those that each
+/// reachable peer has reported. Client nodes appear in no map but their own.</summary>
 /// <remarks>Routes are built as in a path-vector protocol: a node puts a neighbour in front of that neighbour's own
-/// route. So it needs no report of a node that it does not reach yet, and a long route is found in one search.
-/// </remarks>
+/// route. So it needs no report from a node that it does not reach yet, and a long route is found in one
+/// search.</remarks>
 internal sealed record LinkMap(NodeName Self)
 {
-    /// <summary>The nodes that this node reaches.</summary>
+    /// <summary>This node's links to the nodes that it reaches.</summary>
     public ImmutableSortedDictionary<NodeName, LinkState> Own { get; private init; } =
         ImmutableSortedDictionary<NodeName, LinkState>.Empty;
 
@@ -24,7 +24,7 @@ internal sealed record LinkMap(NodeName Self)
     /// <summary>Increases only with the changes that affect routes. The peers hear of those at once.</summary>
     public long RoutesVersion { get; private init; }
 
-    /// <summary>The longest round trip from this node to a node that it reaches; zero if none is measured.</summary>
+    /// <summary>The longest round trip from this node to a node that it reaches, or zero if none is measured.</summary>
     public TimeSpan RoundTripMax => Own.Values.Max(link => link.RoundTrip) ?? TimeSpan.Zero;
 
     /// <summary>The other nodes that are read-only. They may be far away, and nothing is to depend on them.</summary>
@@ -39,16 +39,18 @@ internal sealed record LinkMap(NodeName Self)
 
     private IEnumerable<NodeName> Neighbours => Own.Where(link => link.Value.CanRelay).Select(link => link.Key);
 
-    /// <returns>The nodes that <paramref name="node"/> reaches; null if that is not known, because this node does not
-    /// reach it or it runs an earlier release.</returns>
+    /// <summary>Returns the links of <paramref name="node"/>. The result is null if they are unknown, because that node
+    /// is unreachable or runs an earlier release.</summary>
     public ImmutableSortedDictionary<NodeName, LinkState>? LinksOf(NodeName node) =>
         node == Self ? Own : Reports.GetValueOrDefault(node)?.Links;
 
-    /// <returns>Null if <paramref name="from"/> does not reach <paramref name="to"/>, or that is not known.</returns>
+    /// <summary>Returns the link from <paramref name="from"/> to <paramref name="to"/>, or null if there is none or it
+    /// is unknown.</summary>
     public LinkState? Between(NodeName from, NodeName to) => LinksOf(from)?.GetValueOrDefault(to);
 
-    /// <param name="link">Null if the peer is unreachable. What it has reported is then forgotten.</param>
-    /// <returns>This very map if the change is no news.</returns>
+    /// <summary>Updates this node's link to a peer.</summary>
+    /// <param name="link">Null if the peer is unreachable. Its report is then forgotten.</param>
+    /// <returns>This same instance if nothing has changed enough to tell the peers.</returns>
     public LinkMap With(NodeName peer, LinkState? link)
     {
         var told = Own.GetValueOrDefault(peer);
@@ -64,6 +66,7 @@ internal sealed record LinkMap(NodeName Self)
             : this;
     }
 
+    /// <summary>Records the links that a peer has reported.</summary>
     /// <param name="detours">The peer's <see cref="Detours"/>.</param>
     public LinkMap WithReport(
         NodeName peer,
@@ -71,7 +74,7 @@ internal sealed record LinkMap(NodeName Self)
         ImmutableSortedDictionary<NodeName, Route>? detours = null) =>
         Followed(this with { Reports = Reports.SetItem(peer, new Report(links, detours ?? Detours.Clear())) });
 
-    /// <returns>This very map if the change is no news.</returns>
+    /// <summary>Sets the read-only nodes. It returns this same instance if they have not changed.</summary>
     public LinkMap WithReadOnly(IEnumerable<NodeName> nodes)
     {
         ImmutableSortedSet<NodeName> others = [.. nodes.Where(node => node != Self)];
@@ -80,8 +83,8 @@ internal sealed record LinkMap(NodeName Self)
 
     public bool PassesReadOnly(Route route) => route.Relays.Any(ReadOnly.Contains);
 
-    /// <summary>The best relayed route through each neighbour: fewest relays first, then by round trip. Routes through
-    /// read-only nodes come after all others.</summary>
+    /// <summary>Returns the best relayed route through each neighbour, sorted by the number of relays and then by round
+    /// trip. Routes through read-only nodes come after all others.</summary>
     public IReadOnlyList<Route> RoutesTo(NodeName peer) =>
     [
         .. from first in Neighbours
@@ -99,7 +102,7 @@ internal sealed record LinkMap(NodeName Self)
         .Zip(route.Relays.Append(peer))
         .Any(hop => LinksOf(hop.First) is { } links && !links.ContainsKey(hop.Second));
 
-    /// <summary>Works out what follows from the links and reports of this map's successor.</summary>
+    /// <summary>Recomputes the detours, versions and longest round trip of a changed copy of this map.</summary>
     private LinkMap Followed(LinkMap next)
     {
         var detours = next.Reports.Values.SelectMany(report => report.Links.Keys.Concat(report.Detours.Keys))
@@ -121,6 +124,7 @@ internal sealed record LinkMap(NodeName Self)
 
     private TimeSpan TimeOf(NodeName from, NodeName to) => Between(from, to)?.RoundTrip ?? TimeSpan.Zero;
 
+    /// <summary>The links and detours that one peer has reported.</summary>
     private sealed record Report(
         ImmutableSortedDictionary<NodeName, LinkState> Links, ImmutableSortedDictionary<NodeName, Route> Detours)
     {

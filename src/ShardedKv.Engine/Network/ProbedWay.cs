@@ -1,14 +1,16 @@
 namespace ShardedKv.Engine.Network;
 
-/// <summary>What the probes on one way have shown. All times are monotonic milliseconds.</summary>
+/// <summary>Tracks the probes and echoes on one route to a peer, to measure its round trip and detect its failure. All
+/// times are monotonic milliseconds.</summary>
 internal sealed class ProbedWay(Route route)
 {
-    /// <summary>How much longer than a round trip an echo may take on a silent way. It is short, because a member's
-    /// failover lease has to outlast the change to a relay.</summary>
+    /// <summary>How much longer than a round trip an echo may take on an idle route. The timeout is short, because a
+    /// member's failover lease has to outlast the switch to a relay.</summary>
     public const long Patience = 400;
 
-    /// <summary>The same while other things arrive, so that the echo may only be waiting in a queue. A lease
-    /// cannot wait so long, because things also arrive on a link that is broken in the other direction.</summary>
+    /// <summary>The echo timeout while other traffic arrives, when the echo may only be queued. It is not used if a
+    /// lease depends on the link, because traffic also arrives on a link that is broken in the other
+    /// direction.</summary>
     private const long BusyPatience = 1_500;
 
     /// <summary>The round trip is the minimum of this window and the one before it.</summary>
@@ -23,21 +25,25 @@ internal sealed class ProbedWay(Route route)
 
     public Route Route => route;
 
-    /// <summary>Null before the first probe.</summary>
+    /// <summary>When the last probe was sent. Null before the first probe.</summary>
     public long? ProbedAt { get; private set; }
 
-    /// <summary>Since when every echo has come in time; null if the last one has not.</summary>
+    /// <summary>The time since which every echo has arrived in time. Null before the first echo, and from an overdue
+    /// echo or <see cref="Doubt"/> until the next echo.</summary>
     public long? SoundSince { get; private set; }
 
-    /// <summary>A minimum, because queues and busy processors only ever add time. Null before the first echo.</summary>
+    /// <summary>The shortest recent round trip, because queues and busy processors only ever add time. Null before the
+    /// first echo.</summary>
     public long? RoundTrip => _leastBefore < _least ? _leastBefore : _least;
 
-    /// <summary>At a distance the search for a route takes round trips that a lease cannot spare, so it begins that
-    /// much sooner. The way may still answer meanwhile.</summary>
+    /// <summary>The echo timeout while a lease depends on the link. Between distant nodes, the search for another route
+    /// takes round trips that the lease cannot spare, so it begins that much sooner. This route may still answer
+    /// meanwhile.</summary>
     private long UrgentPatience => Math.Max(Patience / 10, Patience - (3 * (RoundTrip ?? 0)));
 
     public void Probed(long now) => (ProbedAt, _waitingSince) = (now, _waitingSince ?? now);
 
+    /// <summary>Records the echo of the probe that was sent at <paramref name="stamp"/>.</summary>
     public void Echoed(long stamp, long now)
     {
         _waitingSince = stamp < ProbedAt ? ProbedAt : null;
@@ -51,18 +57,21 @@ internal sealed class ProbedWay(Route route)
         _least = Math.Min(_least ?? long.MaxValue, Math.Max(0, now - stamp));
     }
 
-    /// <summary>A probe or its echo may wait behind bytes that are still moving, so the wait begins anew.</summary>
+    /// <summary>Restarts the echo timeout, because a probe or its echo may be queued behind bytes that are still
+    /// moving.</summary>
     public void Progressed(long now) =>
         (_progressedAt, _waitingSince, _isOverdue) = (now, _waitingSince is null ? null : now, false);
 
-    /// <summary>Earlier echoes no longer show that the way works.</summary>
+    /// <summary>Discards the evidence of earlier echoes, so that the route has to prove itself again.</summary>
     public void Doubt() => SoundSince = null;
 
     public long WaitedFor(long now) => now - (_waitingSince ?? now);
 
-    /// <param name="heardAt">When anything last arrived on this way.</param>
-    /// <param name="isUrgent">A lease depends on this way.</param>
-    /// <returns>Whether an echo is overdue. Only an echo or progress ends that.</returns>
+    /// <summary>Checks the echo timeout.</summary>
+    /// <param name="heardAt">When anything last arrived on this route.</param>
+    /// <param name="isUrgent">Whether a lease depends on this route.</param>
+    /// <returns>Whether an echo is overdue. It stays so until <see cref="Echoed"/> or <see cref="Progressed"/> is
+    /// called.</returns>
     public bool Check(long now, long heardAt, bool isUrgent)
     {
         var isBusy = now - heardAt < Patience || now - _progressedAt < BusyPatience;

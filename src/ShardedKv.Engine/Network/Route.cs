@@ -3,7 +3,7 @@ using ShardedKv.Core.Configurations;
 
 namespace ShardedKv.Engine.Network;
 
-/// <summary>A way to a peer: the nodes that pass its messages on, nearest first.</summary>
+/// <summary>Lists the nodes that relay messages to a peer, nearest first. A direct route has none.</summary>
 internal sealed record Route(ImmutableArray<NodeName> Relays)
 {
     /// <summary>A peer that needs more relays than this counts as unreachable.</summary>

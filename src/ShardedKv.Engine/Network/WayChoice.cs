@@ -3,17 +3,25 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Network;
 
-/// <summary>Decides for one end of a link when to relay, through whom, and when to return to the direct way.</summary>
-/// <remarks>The way in use is probed. When an echo is overdue, routes through other nodes are probed too, and one is
-/// taken only if it answers while the way in use still does not. So a peer that is dead or slow changes nothing.
+/// <summary>Decides for one end of a link when to use a relayed route, which one, and when to return to the direct
+/// connection.</summary>
+/// <remarks>
+/// <para>The route in use is probed. When an echo is overdue, routes through other nodes are probed too, and one is
+/// taken only if it answers while the route in use still does not. So a peer that is dead or slow causes no switch. A
+/// direct connection that comes back must answer for a trial period before it is used again, unless the relayed route
+/// fails.</para>
+/// <para>The link's <c>PeerRouting</c> owns it, and it is not thread-safe. The owner calls <see cref="Look"/>, carries
+/// out the returned <see cref="WayStep"/>, and reports each echo to <see cref="Echoed"/>. A step only recommends a
+/// switch. The route in use changes in <see cref="Use"/> and <see cref="Reset"/>.</para>
 /// </remarks>
-/// <param name="interval">How often <see cref="Look"/> is called at least. It is also called when
+/// <param name="interval">The longest time between two calls to <see cref="Look"/>. It is also called when
 /// <see cref="LinkMap.RoutesVersion"/> changes.</param>
-/// <param name="silenceMax">How long a direct connection may be without an echo.</param>
+/// <param name="silenceMax">How long a direct connection may go without an echo before it is closed, while a relay is
+/// in use.</param>
 internal sealed class WayChoice(NodeName peer, TimeSpan interval, TimeSpan silenceMax, MonotonicTime start)
 {
-    /// <summary>How long the way in use may still answer after another route has. A peer that wakes from a pause
-    /// answers on all ways at about the same time.</summary>
+    /// <summary>How long the route in use may still answer after another route has. A peer that wakes from a pause
+    /// answers on all routes at about the same time.</summary>
     public static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(200);
 
     /// <summary>The time between two searches for a route.</summary>
@@ -28,7 +36,8 @@ internal sealed class WayChoice(NodeName peer, TimeSpan interval, TimeSpan silen
     private const long FirstDialTime = 2_000;
     private const long UrgentProbeInterval = 100;
 
-    // How long the direct way has to answer before it is used again. It doubles if the way soon fails again.
+    // The trial is how long the direct connection has to answer before it is used again. It doubles if that connection
+    // soon fails again.
     private const long TrialMin = 3_000;
     private const long TrialMax = 48_000;
 
@@ -51,15 +60,16 @@ internal sealed class WayChoice(NodeName peer, TimeSpan interval, TimeSpan silen
     /// <summary>Null unless a relayed route is in use.</summary>
     public Route? Relayed => _relayed?.Route;
 
-    /// <summary>Whether to take the route on which a hello of the peer has come. The end at a client node's peer
-    /// finds no route by itself, and the client does not choose again while its own route works.</summary>
+    /// <summary>Whether to adopt the route on which the peer's hello has arrived. A node cannot find a route to a
+    /// client node by itself, and the client does not choose again while its own route works.</summary>
     public bool FollowsPeer => _isSearching;
 
-    /// <summary>Whether to return to the direct way at once if another link needs this one as a relay. The other end
-    /// may have returned long before, and then offers the link to everybody.</summary>
+    /// <summary>Whether to return to the direct connection at once if another link needs this one as a relay. The other
+    /// end may have returned long before, and then offers the link to all nodes as a relay.</summary>
     public bool MayEndTrial => _relayed is not null && _direct?.SoundSince is not null;
 
-    /// <summary>For the <see cref="LinkMap"/>; null if there is no way.</summary>
+    /// <summary>The link's entry for the <see cref="LinkMap"/>. Null if there is neither a direct connection nor a
+    /// relayed route.</summary>
     public LinkState? State => (_relayed ?? _direct) is { } way
         ? new LinkState(
             _relayed?.Route.Relays[0],
@@ -68,9 +78,12 @@ internal sealed class WayChoice(NodeName peer, TimeSpan interval, TimeSpan silen
         { IsCut = _relayed is not null && _direct is null }
         : null;
 
-    /// <param name="directHeardAt">When anything last arrived directly; null if there is no direct connection.</param>
+    /// <summary>Checks the timeouts, and decides which probes to send and whether to switch routes.</summary>
+    /// <param name="directHeardAt">When anything last arrived directly, or null if there is no direct
+    /// connection.</param>
     /// <param name="relayHeardAt">When anything last arrived through relays.</param>
-    /// <param name="isUrgent">A lease depends on this link, so it is probed more often and doubted sooner.</param>
+    /// <param name="isUrgent">Whether a lease depends on this link. It is then probed more often, with a shorter
+    /// timeout.</param>
     public WayStep Look(
         LinkMap map, MonotonicTime time, MonotonicTime? directHeardAt, MonotonicTime relayHeardAt, bool isUrgent)
     {
@@ -90,7 +103,8 @@ internal sealed class WayChoice(NodeName peer, TimeSpan interval, TimeSpan silen
             return new WayStep([]) { SwitchTo = Route.Direct };
         }
 
-        // At a distance a lease cannot spare the whole grace, and the direct way has had a round trip's head start.
+        // Between distant nodes a lease cannot spare the whole grace period, and the direct route has had a head start
+        // of one round trip.
         var grace = Grace.TotalMilliseconds - (isDirectUrgent ? _direct?.RoundTrip ?? 0 : 0);
         if (_found is { } found && now - found.At >= grace)
         {
@@ -131,7 +145,9 @@ internal sealed class WayChoice(NodeName peer, TimeSpan interval, TimeSpan silen
         };
     }
 
-    /// <returns>Whether to look again after <see cref="Grace"/>.</returns>
+    /// <summary>Records the echo of a probe.</summary>
+    /// <returns>True if the echo has revealed another working route. The caller must then call <see cref="Look"/> after
+    /// <see cref="Grace"/>.</returns>
     public bool Echoed(Route route, MonotonicTime stamp, MonotonicTime now)
     {
         var way = route.IsDirect ? _direct : route == Relayed ? _relayed : null;
@@ -149,11 +165,11 @@ internal sealed class WayChoice(NodeName peer, TimeSpan interval, TimeSpan silen
         return false;
     }
 
-    /// <summary>The peer has confirmed that many bytes of this end have crossed the direct way.</summary>
+    /// <summary>Records the peer's receipt for a large amount of data that this end has sent directly.</summary>
     public void Progressed(MonotonicTime now) => _direct?.Progressed(now.Milliseconds);
 
-    /// <summary>Many of the peer's bytes have arrived directly. That does not count while a lease depends on the link,
-    /// because they also arrive if the other direction is broken.</summary>
+    /// <summary>Records that a large amount of the peer's data has arrived directly. That does not count as progress
+    /// while a lease depends on the link, because data also arrives if the other direction is broken.</summary>
     public void Arrived(MonotonicTime now)
     {
         if (_urgentAt is null || now.Milliseconds - _urgentAt >= interval.TotalMilliseconds)
@@ -162,7 +178,7 @@ internal sealed class WayChoice(NodeName peer, TimeSpan interval, TimeSpan silen
         }
     }
 
-    /// <summary>This end or the peer's has chosen the route.</summary>
+    /// <summary>Switches to a route that either end of the link has chosen.</summary>
     public void Use(Route route, MonotonicTime time)
     {
         var now = time.Milliseconds;
@@ -188,11 +204,11 @@ internal sealed class WayChoice(NodeName peer, TimeSpan interval, TimeSpan silen
         (_found, _isSearching, _seeksVoters, _routesTried) = (null, false, false, 0);
     }
 
-    /// <summary>It was not the peer that answered on the route that was found.</summary>
+    /// <summary>Discards the route that was found, because the node that answered on it was not the peer.</summary>
     public void Reject() => _found = null;
 
-    /// <summary>The link is down, or the peer has restarted. Dialling gets a head start before relays are tried.
-    /// </summary>
+    /// <summary>Forgets all routes, because the link is down or the peer has restarted. Dialling gets a head start
+    /// before relays are tried.</summary>
     public void Reset(MonotonicTime now)
     {
         (_direct, _relayed, _found, _isSearching, _routesTried) = (null, null, null, false, 0);
@@ -212,9 +228,8 @@ internal sealed class WayChoice(NodeName peer, TimeSpan interval, TimeSpan silen
         return true;
     }
 
-    /// <summary>Probes the best routes first, and the others in turn if those do not answer. A new best route does not
-    /// wait for its turn. Routes through read-only nodes get a later turn, so that they cannot win by answering first.
-    /// </summary>
+    /// <summary>Probes the routes in batches, best first, and starts over at once when there is a new best route.
+    /// Routes through read-only nodes wait for a later batch, so that they cannot win by answering first.</summary>
     private bool SearchIfDue(List<Route> routes, LinkMap map, long now, List<Route> probes)
     {
         var isNew = routes.Count > 0 && routes[0] != _bestSearched;

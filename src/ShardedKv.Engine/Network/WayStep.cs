@@ -1,22 +1,26 @@
 namespace ShardedKv.Engine.Network;
 
-/// <summary>What a link has to do after <see cref="WayChoice.Look"/>.</summary>
-/// <param name="Probes">Send a probe with the present time as its stamp on each of these.</param>
+/// <summary>Says what a link has to do after <see cref="WayChoice.Look"/>.</summary>
+/// <param name="Probes">The routes on which to send a probe, stamped with the current time.</param>
 internal sealed record WayStep(IReadOnlyList<Route> Probes)
 {
-    /// <summary>Call <see cref="WayChoice.Use"/>, and tell the peer if the route is relayed. Null: no change.</summary>
+    /// <summary>The route to switch to, or null to keep the current one. The link calls <see cref="WayChoice.Use"/>,
+    /// and tells the peer if the route is relayed.</summary>
     public Route? SwitchTo { get; init; }
 
-    /// <summary>The direct connection is dead while a relay carries the traffic: close it and dial again.</summary>
+    /// <summary>Whether to close the direct connection and dial again, because it is dead while a relay carries the
+    /// traffic.</summary>
     public bool ClosesDirect { get; init; }
 
-    /// <summary>Look again after <see cref="WayChoice.SearchPause"/>, when new reports may show a route.</summary>
+    /// <summary>Whether a search has run. If so, call <see cref="WayChoice.Look"/> again after
+    /// <see cref="WayChoice.SearchPause"/>, when new reports may show a route.</summary>
     public bool HasSearched { get; init; }
 
-    /// <summary>Look again after <see cref="WayChoice.NewsPause"/>, when the peer may be told of changed routes.
-    /// </summary>
+    /// <summary>Whether the peer has yet to be told of changed routes. If so, call <see cref="WayChoice.Look"/> again
+    /// after <see cref="WayChoice.NewsPause"/>.</summary>
     public bool HoldsNews { get; init; }
 
-    /// <summary>The relays have lost the peer too, so there is no need to wait for its silence.</summary>
+    /// <summary>Whether the relays have lost the peer too, so that the link need not wait for its own
+    /// timeout.</summary>
     public bool IsPeerLost { get; init; }
 }

@@ -9,8 +9,8 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Balancing;
 
-/// <summary>The controller's side of balancing: it feeds the <see cref="Balancer"/>, and turns its moves into steps.
-/// </summary>
+/// <summary>Connects the <see cref="Balancer"/> to the controller. It passes on the nodes' reports, suspends balancing
+/// while the cluster is changing, and converts moves into controller steps.</summary>
 internal sealed class BalanceDirector(BalanceSettings settings, bool movesLeaders)
 {
     private readonly Balancer balancer = new(settings, movesLeaders);
@@ -26,14 +26,16 @@ internal sealed class BalanceDirector(BalanceSettings settings, bool movesLeader
     public void Hear(MonotonicTime now, MetaState state, IEnumerable<NodeFacts> reports) =>
         rates.Look(now, state.LastConfiguration(), reports);
 
-    /// <returns>Null while the cluster cannot be weighed.</returns>
+    /// <summary>Returns the nodes' load and size, or null while the feature level is too low or
+    /// <see cref="ClusterWeights.Of"/> has no result.</summary>
     public ClusterWeights? Weigh(MetaState state, DirectorSettings director, ControllerFacts facts) =>
         state.FeatureLevel < FeatureLevels.Operators ? null : ClusterWeights.Of(state, director, facts, rates);
 
     /// <inheritdoc cref="Balancer.Overloads"/>
     public Func<GroupId, NodeName, bool>? Overloads(ClusterWeights? cluster) => balancer.Overloads(cluster);
 
-    /// <param name="cluster">From <see cref="Weigh"/>.</param>
+    /// <summary>Returns the next balancing step, or null if nothing is to move now.</summary>
+    /// <param name="cluster">The result of <see cref="Weigh"/>.</param>
     public ControllerStep? Next(
         MonotonicTime now, MetaState state, DirectorSettings director, ControllerFacts facts, ClusterWeights? cluster)
     {

@@ -5,12 +5,14 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Balancing;
 
-/// <summary>One move that makes the cluster more even.</summary>
+/// <summary>Describes one move that makes the cluster's load or data more even.</summary>
 /// <param name="Reason">A sentence for operators that says what moves and why.</param>
 internal abstract record BalanceMove(string Reason)
 {
+    /// <summary>Transfers a group's leadership to another replica.</summary>
     public sealed record OfLeader(GroupWeight Group, ReplicaPlacement To, string Reason) : BalanceMove(Reason);
 
+    /// <summary>Moves shards to another group.</summary>
     public sealed record OfShards(ImmutableArray<ShardId> Shards, GroupId To, string Reason) : BalanceMove(Reason);
 }
 
@@ -21,25 +23,29 @@ internal abstract record BalanceMove(string Reason)
 internal sealed class BalancePlans(
     ClusterWeights cluster, BalanceSettings settings, Func<GroupId, bool> mayLeadElsewhere, Func<ShardId, bool> mayMove)
 {
-    /// <summary>One move takes at most so many shards, and after its first shard at most so many bytes.</summary>
+    /// <summary>The most shards in one move. <see cref="BytesMax"/> limits their total size, but the first shard is
+    /// always allowed.</summary>
     public const int ShardsMax = 256;
     public const long BytesMax = 1L << 30;
 
-    /// <summary>A move must take this share of the threshold off the busiest node to be worth its cost.</summary>
+    /// <summary>A move for load must take this fraction of the threshold off the busiest node to be worth its
+    /// cost.</summary>
     private const double GainMin = 0.4;
 
-    /// <summary>Only so many of the fullest node's groups are compared with all the others.</summary>
+    /// <summary>Only this many of the fullest node's groups are compared with all the others.</summary>
     private const int SourcesMax = 8;
 
     private NodeShares Load => cluster.Load;
 
     private double LoadGainMin => GainMin * settings.Threshold * Load[Load.Top] / (1 + settings.Threshold);
 
-    /// <summary>Leaders go first, because moving one copies no data.</summary>
+    /// <summary>Chooses a move that lowers the busiest node's load. It prefers moving a leader, which copies no
+    /// data.</summary>
     /// <returns>Null if no move would help.</returns>
     public BalanceMove? ForLoad() => (BalanceMove?)LeaderForLoad() ?? ShardsForLoad();
 
-    /// <inheritdoc cref="ForLoad" path="/returns"/>
+    /// <summary>Chooses shards to move off the node that stores the most bytes.</summary>
+    /// <returns>Null if no move would help.</returns>
     public BalanceMove? ForSize()
     {
         var (size, top) = (cluster.Size, cluster.Size.Top);
@@ -109,9 +115,10 @@ internal sealed class BalancePlans(
         return shards.Sum(shard => shard.Rate) >= LoadGainMin ? Move(shards, target, BalanceWords.OfLoad(Load)) : null;
     }
 
-    /// <summary>The heaviest shards that together come near the wanted weight, so that few have to move.</summary>
-    /// <param name="limit">Their weight stays below this.</param>
-    /// <param name="rateMax">Their requests per second stay below this.</param>
+    /// <summary>Picks the heaviest shards that together come near the wanted weight, so that few have to
+    /// move.</summary>
+    /// <param name="limit">Their total weight stays below this.</param>
+    /// <param name="rateMax">Their total requests per second stay below this.</param>
     private List<ShardWeight> Pick(
         IEnumerable<ShardWeight> shards, Func<ShardWeight, double> weight, double wanted, double limit, double rateMax)
     {
@@ -119,7 +126,7 @@ internal sealed class BalancePlans(
         var (sum, rate) = (0.0, 0.0);
         foreach (var shard in shards.Where(one => weight(one) > 0 && mayMove(one.Shard)).OrderByDescending(weight))
         {
-            // Light shards would be copied for next to nothing once most of the weight is found.
+            // Once most of the weight is found, further light shards are not worth copying.
             var isWorthIt = sum < 0.9 * wanted && sum + (weight(shard) / 2) <= wanted;
             if (isWorthIt && sum + weight(shard) < limit && rate + shard.Rate < rateMax)
             {

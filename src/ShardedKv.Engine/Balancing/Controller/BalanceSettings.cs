@@ -1,10 +1,11 @@
 namespace ShardedKv.Engine.Balancing;
 
-/// <summary>When the cluster moves leaders and shards to even out load and size.</summary>
-/// <param name="Threshold">How far a node may be above the average, as a share of the average.</param>
+/// <summary>Says when the cluster moves leaders and shards to even out load and size.</summary>
+/// <param name="Threshold">How far a node may be above the average, as a fraction of the average.</param>
 /// <param name="Pause">How long a node must be above the threshold before anything moves.</param>
-/// <param name="RequestsMin">The load is left alone while the cluster has fewer requests per second.</param>
-/// <param name="BytesMin">Sizes are left alone while no node has so much more than the average.</param>
+/// <param name="RequestsMin">The load is not balanced while the cluster has fewer requests per second than
+/// this.</param>
+/// <param name="BytesMin">Sizes are not balanced until some node is this many bytes above the average.</param>
 internal sealed record BalanceSettings(double Threshold, TimeSpan Pause, double RequestsMin, long BytesMin)
 {
     /// <summary>A leader or a shard that was moved is not moved again for this long.</summary>

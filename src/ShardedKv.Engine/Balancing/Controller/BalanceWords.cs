@@ -4,7 +4,7 @@ using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Engine.Balancing;
 
-/// <summary>What the balancer tells operators.</summary>
+/// <summary>Formats the phrases with which the balancer explains its moves to operators.</summary>
 internal static class BalanceWords
 {
     private const int ShardsNamedMax = 12;

@@ -4,15 +4,20 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Balancing;
 
-/// <summary>Decides when to move leaders and shards so that no node has much more load or data than the others.
-/// </summary>
-/// <remarks>Three things keep it from oscillating. A node must stay above the threshold for a while, moves then go on
-/// to well below the threshold, and what has moved stays for some minutes. One leadership of the meta group has one
-/// balancer, which starts by waiting.</remarks>
+/// <summary>Decides when to move leaders and shards so that no node has much more load or data than the
+/// others.</summary>
+/// <remarks>
+/// <para>Three rules keep it from oscillating. A node must stay above the threshold for a while, moves then continue
+/// until it is well below the threshold, and what has moved is not moved again for some minutes.</para>
+/// <para>The controller creates a new balancer for each term in which it leads the meta group, so each one starts by
+/// waiting. <see cref="BalanceDirector"/> calls <see cref="Next"/> when the cluster is stable and <see cref="Suspend"/>
+/// when it is not. The class is not thread-safe.</para>
+/// </remarks>
 /// <param name="movesLeaders">False if the settings say that leaders stay where they were elected.</param>
 internal sealed class Balancer(BalanceSettings settings, bool movesLeaders)
 {
-    /// <summary>Time for a move to be carried out and reported, or to show among the pending operations.</summary>
+    /// <summary>The pause after a move, in which it is carried out and reported, or appears among the pending
+    /// operations.</summary>
     private static readonly TimeSpan StepPause = TimeSpan.FromSeconds(4);
 
     private readonly Dictionary<GroupId, MonotonicTime> movedLeaders = [];
@@ -24,11 +29,12 @@ internal sealed class Balancer(BalanceSettings settings, bool movesLeaders)
     /// <summary>A sentence that says what the balancer is doing, or why it does nothing.</summary>
     public string State { get; private set; } = "Waiting for the nodes' reports.";
 
-    /// <summary>It will move something soon, unless the load changes.</summary>
+    /// <summary>Whether an imbalance is being timed, so that something will move soon unless the load
+    /// changes.</summary>
     public bool IsWatching => load.IsCounting || size.IsCounting;
 
-    /// <summary>Whether a node would get too much load if it led a group. Leaders are also spread by their number, and
-    /// that must not undo the balancer's work.</summary>
+    /// <summary>Returns a test of whether a node would get too much load if it led a group, or null if load does not
+    /// count now. Leaders are also spread by their number, and that must not undo the balancer's work.</summary>
     public Func<GroupId, NodeName, bool>? Overloads(ClusterWeights? cluster)
     {
         if (cluster is null || cluster.Load.Total < settings.RequestsMin)
@@ -41,8 +47,8 @@ internal sealed class Balancer(BalanceSettings settings, bool movesLeaders)
             && rates[node] + group.Rate > Math.Max(rates.Limit(settings.Goal), rates[group.Leader]);
     }
 
-    /// <summary>Nothing may move now.</summary>
-    /// <param name="why">A sentence.</param>
+    /// <summary>Notes that nothing may move now, and resets the time for which an imbalance has lasted.</summary>
+    /// <param name="why">The sentence that becomes <see cref="State"/>.</param>
     public void Suspend(string why)
     {
         State = why;
@@ -50,7 +56,8 @@ internal sealed class Balancer(BalanceSettings settings, bool movesLeaders)
         size.End();
     }
 
-    /// <returns>Null if nothing is to be moved now.</returns>
+    /// <summary>Returns the next move, or null if nothing is to move now.</summary>
+    /// <param name="pinned">The shards that an operator has placed, which must not move.</param>
     public BalanceMove? Next(MonotonicTime now, ClusterWeights cluster, IReadOnlySet<ShardId> pinned)
     {
         if (IsWithin(StepPause, movedAt, now))
@@ -107,7 +114,8 @@ internal sealed class Balancer(BalanceSettings settings, bool movesLeaders)
         }
     }
 
-    /// <summary>For how long a node has had too much.</summary>
+    /// <summary>Tracks how long some node has had too much load or data, and whether that is long enough to
+    /// act.</summary>
     private sealed class Imbalance(TimeSpan pause)
     {
         private MonotonicTime? since;

@@ -8,10 +8,12 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Balancing;
 
-/// <param name="Rate">Requests per second.</param>
+/// <summary>Holds a shard's load and size.</summary>
+/// <param name="Rate">The shard's requests per second.</param>
 internal sealed record ShardWeight(ShardId Shard, double Rate, long Bytes);
 
-/// <param name="Nodes">Those with a replica.</param>
+/// <summary>Holds a data group's load and size, and the nodes that carry them.</summary>
+/// <param name="Nodes">The nodes that have a replica of the group.</param>
 /// <param name="Candidates">The replicas that could take over as the leader now.</param>
 internal sealed record GroupWeight(
     GroupId Group,
@@ -20,11 +22,11 @@ internal sealed record GroupWeight(
     ImmutableArray<ReplicaPlacement> Candidates,
     ImmutableArray<ShardWeight> Shards)
 {
-    /// <summary>All of its nodes have room for more data.</summary>
+    /// <summary>Whether all of the group's nodes are usable, and so can take more data.</summary>
     public bool TakesShards { get; init; } = true;
 
-    /// <summary>The nodes that are not well placed to lead it. A node that is so for all of its groups does not lower
-    /// the average load, which would make all the others look overloaded.</summary>
+    /// <summary>The nodes that are not well placed to lead the group. A node that is passed over by all of its groups
+    /// is left out of the average load. Otherwise it would make all the other nodes look overloaded.</summary>
     public ImmutableArray<NodeName> PassedOver { get; init; } = [];
 
     public double Rate { get; } = Shards.Sum(shard => shard.Rate);
@@ -32,11 +34,12 @@ internal sealed record GroupWeight(
     public long Bytes { get; } = Shards.Sum(shard => shard.Bytes);
 }
 
-/// <summary>The load and the data of each node. A group's load counts for its leader, and its data for all of its
-/// nodes.</summary>
+/// <summary>Sums up the load and the data of each node. A group's load counts for its leader, and its data for all of
+/// its nodes.</summary>
 internal sealed class ClusterWeights
 {
-    /// <param name="groups">At least one.</param>
+    /// <summary>Computes the nodes' totals.</summary>
+    /// <param name="groups">The data groups. There must be at least one.</param>
     public ClusterWeights(ImmutableArray<GroupWeight> groups)
     {
         Groups = groups;
@@ -59,13 +62,14 @@ internal sealed class ClusterWeights
 
     public ImmutableArray<GroupWeight> Groups { get; }
 
-    /// <summary>In requests per second.</summary>
+    /// <summary>Each node's load in requests per second.</summary>
     public NodeShares Load { get; }
 
-    /// <summary>In bytes.</summary>
+    /// <summary>Each node's data in bytes.</summary>
     public NodeShares Size { get; }
 
-    /// <returns>Null while a group has no known leader, or its members are changing.</returns>
+    /// <summary>Weighs the cluster from g0's state and the nodes' reports.</summary>
+    /// <returns>Null if there is no data group, or while one has no known leader or is changing its members.</returns>
     public static ClusterWeights? Of(
         MetaState state, DirectorSettings settings, ControllerFacts facts, ShardRates rates)
     {
@@ -103,7 +107,7 @@ internal sealed class ClusterWeights
     }
 }
 
-/// <summary>How much of something each node has.</summary>
+/// <summary>Holds one quantity, such as load or bytes, for each node.</summary>
 internal sealed class NodeShares(SortedDictionary<NodeName, double> shares)
 {
     public double Total { get; } = shares.Values.Sum();
@@ -115,7 +119,7 @@ internal sealed class NodeShares(SortedDictionary<NodeName, double> shares)
 
     public double this[NodeName node] => shares[node];
 
-    /// <summary>The average with a margin, which is a share of the average.</summary>
+    /// <summary>Returns the average plus a margin, which is given as a fraction of the average.</summary>
     public double Limit(double margin) => Mean * (1 + margin);
 
     public bool Exceeds(double margin) => shares[Top] > Limit(margin);

@@ -5,7 +5,7 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Balancing;
 
-/// <summary>Each shard's requests per second, smoothed over the nodes' reports.</summary>
+/// <summary>Keeps an exponential moving average of each shard's requests per second, from the nodes' reports.</summary>
 /// <remarks>A shard's rate does not depend on where it is, so the effect of a move is known without waiting for new
 /// reports.</remarks>
 internal sealed class ShardRates
@@ -18,7 +18,9 @@ internal sealed class ShardRates
 
     public double Of(ShardId shard) => rates.GetValueOrDefault(shard);
 
-    /// <param name="reports">The newest of each node that can be heard.</param>
+    /// <summary>Updates the averages. Requests that are not reported for a particular shard are spread evenly over all
+    /// shards.</summary>
+    /// <param name="reports">The newest report of each reachable node.</param>
     public void Look(MonotonicTime now, Configuration shards, IEnumerable<NodeFacts> reports)
     {
         var (reported, others) = (new Dictionary<ShardId, double>(), 0.0);
