@@ -19,10 +19,15 @@ using ShardedKv.Storage;
 
 namespace ShardedKv.Actors.Replicas;
 
-/// <summary>Applies committed entries to the group's store, off the Raft path and in their order, and answers who waits for them.</summary>
-/// <param name="replica">Hears how far the store is, and of its news.</param>
-/// <param name="node">Hears of every new state of the meta group, and what the store's hashes are noted as.</param>
-internal sealed class ApplierActor(ReplicaSpec spec, GroupStore store, IActorRef replica, IActorRef node) : UntypedActor, IWithTimers
+/// <summary>Applies committed entries to the group's store in log order, and replies to the clients that wait for them.
+/// It runs on the disk threads, so that a slow store does not delay Raft.</summary>
+/// <remarks>This actor also swaps in snapshots, so a swap never overlaps with applying an entry. After the store has
+/// refused an entry, it applies no more.</remarks>
+/// <param name="replica">The replica's actor, which is told of the store's progress and failures.</param>
+/// <param name="node">The node's actor, which is told of each new state of the meta group, and of the recorded hashes
+/// of the store.</param>
+internal sealed class ApplierActor(ReplicaSpec spec, GroupStore store, IActorRef replica, IActorRef node)
+    : UntypedActor, IWithTimers
 {
     private readonly RecountReader _recounts = new(store);
     private readonly HeldReads<Caller> _watches = new();
@@ -44,7 +49,7 @@ internal sealed class ApplierActor(ReplicaSpec spec, GroupStore store, IActorRef
         switch (message)
         {
             case ApplyEntry<Caller> or ApplyEntries or SwapStoreTo or RecountStep when _isOver:
-                // What was handed out behind a refused write must not be applied over the gap.
+                // Entries that follow a failed one must not be applied, because that would leave a gap.
                 break;
             case ApplyEntry<Caller> work:
                 Apply(work, isLast: true);
@@ -79,7 +84,8 @@ internal sealed class ApplierActor(ReplicaSpec spec, GroupStore store, IActorRef
         }
     }
 
-    /// <param name="isLast">False if another entry follows at once. The replica hears only of the last.</param>
+    /// <param name="isLast">False if another entry follows at once. Only the last index is reported to the
+    /// replica.</param>
     private void Apply(ApplyEntry<Caller> work, bool isLast)
     {
         ImmutableArray<ApplyResult> results;
@@ -89,13 +95,14 @@ internal sealed class ApplierActor(ReplicaSpec spec, GroupStore store, IActorRef
         }
         catch (Exception refused) when (refused is StoreException or CoreFormatException)
         {
-            // Thrown on, it would end the replica before the store's own news of it: as a fault of the program, which stays down.
+            // If the exception escaped, it would stop the replica before the store reports its failure. It would then
+            // count as a bug, and the replica would stay down.
             _isOver = true;
             replica.Tell(new StoreEvent.Failed(StoreFailures.EndOf(refused), ResourceShortage.Describe(refused)));
             return;
         }
 
-        // Nobody waits for the next entry, which may have to wait for the disk.
+        // The scope covers only this entry, so that no reply waits for the next one, which may block on the disk.
         using var stretch = RequestThreads.Begin();
         _notes.Applied(store.Machine);
         TellMeta();
@@ -111,7 +118,8 @@ internal sealed class ApplierActor(ReplicaSpec spec, GroupStore store, IActorRef
         }
     }
 
-    // Here, between two entries: nothing is applied meanwhile, and the replica goes on.
+    // The swap runs here, between two entries, so that nothing is applied during it and the replica's actor is not
+    // blocked.
     private void Swap(SwapStoreTo swap)
     {
         var news = store.SwapTo(swap.Snapshot, swap.Path);
@@ -153,8 +161,9 @@ internal sealed class ApplierActor(ReplicaSpec spec, GroupStore store, IActorRef
             }
             else if (result.Reply is KvReply && work.Origins[result.Position].Actor is null)
             {
-                // The group's own command, which its state machine could not read.
-                replica.Tell(new HandOffApplied(work.Tags[result.Position], new HandOffRefused(HandOffRefusal.Malformed)));
+                // The state machine could not decode one of the group's own commands.
+                replica.Tell(
+                    new HandOffApplied(work.Tags[result.Position], new HandOffRefused(HandOffRefusal.Malformed)));
             }
             else if (result.Reply is KvReply reply && work.Origins[result.Position] is { Actor: not null } waiting)
             {
@@ -174,7 +183,8 @@ internal sealed class ApplierActor(ReplicaSpec spec, GroupStore store, IActorRef
         }
     }
 
-    /// <summary>Locks and watches write by themselves, also in a cluster that nobody uses any more.</summary>
+    /// <summary>Excludes the replies of locks and watches, which keep writing even in a cluster that is otherwise
+    /// unused, and of writes that were refused.</summary>
     private static bool MayHaveChangedKeys(KvReply reply) => reply is not (Watched or Compacted or LockHeld or LockTaken
         or LockLost or LockReleased or KeyLocked or ConditionFailed or Rejected or WrongShard or Busy);
 }

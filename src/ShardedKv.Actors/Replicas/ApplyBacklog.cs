@@ -17,7 +17,7 @@ internal sealed class ApplyBacklog(IActorRef applier)
     private int _bytes;
     private bool _isBusy;
 
-    /// <param name="mayWait">No client and no read waits for the entry.</param>
+    /// <param name="mayWait">True if no client and no read waits for the entry.</param>
     public void Add(ApplyEntry<Caller> entry, bool mayWait)
     {
         if (!mayWait || !_isBusy)
@@ -52,5 +52,5 @@ internal sealed class ApplyBacklog(IActorRef applier)
     }
 }
 
-/// <summary>To the applier: consecutive entries that nobody waits for.</summary>
+/// <summary>Tells the applier to apply consecutive entries that no client waits for.</summary>
 internal sealed record ApplyEntries(IReadOnlyList<ApplyEntry<Caller>> Entries) : IDeadLetterSuppression;

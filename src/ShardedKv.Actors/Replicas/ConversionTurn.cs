@@ -6,10 +6,12 @@ using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Actors.Replicas;
 
-/// <summary>The files, the disk space and the log messages of one store's conversion to RocksDB.</summary>
+/// <summary>Manages the files, the reserved disk space and the log messages of one store's conversion from SQLite to
+/// RocksDB.</summary>
 internal sealed class ConversionTurn : IConversionTurn
 {
-    /// <summary>A smaller store is converted within moments, as the meta group's is in every new cluster.</summary>
+    /// <summary>The conversion of a smaller store is not logged at info level. It takes only moments, and happens to
+    /// the meta group's store in every new cluster.</summary>
     private const long AnnouncedBytesMin = 1L << 20;
 
     private readonly GroupId _group;
@@ -82,7 +84,7 @@ internal sealed class ConversionTurn : IConversionTurn
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            // The next opening deletes it.
+            // The leftover file is deleted the next time that the store is opened.
         }
 
         _claim.Dispose();

@@ -7,7 +7,8 @@ namespace ShardedKv.Actors.Replicas;
 /// <summary>Estimates the size of a snapshot or an export, without reading values.</summary>
 internal static class CopySize
 {
-    /// <summary>So many rows are counted, because the store's sample says little about a few large ones.</summary>
+    /// <summary>Up to this many rows are counted exactly, because the store's sampled estimate is poor for a few large
+    /// rows.</summary>
     private const int CountedRowsMax = 50_000;
 
     private const int StepRowsMax = 4_096;

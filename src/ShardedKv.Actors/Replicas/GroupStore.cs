@@ -23,8 +23,12 @@ using StoreState = ShardedKv.Core.Life.StoreState;
 
 namespace ShardedKv.Actors.Replicas;
 
-/// <summary>A replica's store and the state machine over it: the meta group's or a data group's. A snapshot's store takes their place as a
-/// whole; who reads goes on with what it began with.</summary>
+/// <summary>Owns a replica's store and the state machine on top of it, for either the meta group or a data
+/// group.</summary>
+/// <remarks><see cref="StoreActor"/> opens and disposes it. Only <see cref="ApplierActor"/> applies entries and calls
+/// <see cref="SwapTo"/>, which replaces the store and the state machine together. Readers on any thread take a
+/// <see cref="HeldStore"/>. They keep seeing the store that they began with, and a replaced store is deleted after its
+/// last reader has finished.</remarks>
 internal sealed class GroupStore : IDisposable
 {
     private readonly GroupId _group;
@@ -34,9 +38,10 @@ internal sealed class GroupStore : IDisposable
     private volatile bool _savesSpace;
     private Task _ending = Task.CompletedTask;
 
-    /// <param name="path">The file that the store began with; a swap gives it another.</param>
-    /// <param name="told">Hears of a new durable position and of a failure, on the store's thread: it must not block.</param>
-    /// <param name="engines">Null: a SQLite store is never converted.</param>
+    /// <param name="path">The store's original file. After a swap, the store is in another file.</param>
+    /// <param name="told">Receives new durable positions and failures. It is called on the store's thread, and must not
+    /// block.</param>
+    /// <param name="engines">Schedules conversions to RocksDB. If null, a SQLite store is never converted.</param>
     public GroupStore(
         GroupId group, string path, OrderedStoreOptions options, Action<StoreEvent> told, StoreEngines? engines = null)
     {
@@ -55,7 +60,7 @@ internal sealed class GroupStore : IDisposable
 
     public LogIndex Durable => _now.Store.Durable.Index;
 
-    /// <summary>From any thread.</summary>
+    /// <summary>The store's status. It may be read from any thread.</summary>
     public StoreStatus Status => _now.Store.Status;
 
     public StoreState State
@@ -67,16 +72,18 @@ internal sealed class GroupStore : IDisposable
         }
     }
 
-    /// <summary>Null for a data group, and for a meta group that nothing has been written to.</summary>
+    /// <summary>The cluster's metadata. Null for a data group, and for a meta group that nothing has been written
+    /// to.</summary>
     public MetaState? Meta => _now.Meta?.State;
 
-    /// <summary>Null for the meta group.</summary>
+    /// <summary>The state machine of a data group. Null for the meta group.</summary>
     public ShardGroupMachine? Shards => _now.Shards;
 
-    /// <summary>Number 0 for the meta group.</summary>
+    /// <summary>The number of the group's current configuration. It is 0 for the meta group.</summary>
     public ConfigNumber ConfigurationAt => _now.Shards?.ConfigurationAt ?? new ConfigNumber(0);
 
-    /// <summary>As <see cref="ReplicaStore.SaveSpace"/>, also for stores that take this one's place.</summary>
+    /// <summary>Calls <see cref="ReplicaStore.SaveSpace"/> on the current store, and on any store that later replaces
+    /// it.</summary>
     public void SaveSpace(bool isOn)
     {
         if (isOn != _savesSpace)
@@ -86,13 +93,16 @@ internal sealed class GroupStore : IDisposable
         }
     }
 
-    /// <summary>From any thread.</summary>
+    /// <summary>Takes a snapshot for short reads, which the caller must dispose. It may be called from any
+    /// thread.</summary>
     public HeldStore Hold() => Hold(isLong: false);
 
-    /// <summary>The same for a reader of the whole store, or of a shard: <see cref="ReplicaStore.LongSnapshot"/>.</summary>
+    /// <summary>Takes a snapshot for reading a whole shard or the whole store; see
+    /// <see cref="ReplicaStore.LongSnapshot"/>.</summary>
     public HeldStore HoldLong() => Hold(isLong: true);
 
-    /// <summary>Ownership and value of all these reads come from one snapshot: a shard that leaves in between is not read as absent.</summary>
+    /// <summary>Serves reads from one snapshot. Shard ownership and values come from the same snapshot, so a key whose
+    /// shard moves away meanwhile is not reported as absent.</summary>
     /// <returns>The replies to the first reads, up to the one that reaches <paramref name="bytesMax"/>.</returns>
     public List<KvReply> Read(ReadKeys<Caller> asked, long bytesMax)
     {
@@ -108,8 +118,9 @@ internal sealed class GroupStore : IDisposable
         return replies;
     }
 
-    /// <summary>As <see cref="ShardGroupMachine.ServeFromMemory"/>, for values too small to be charged to the node's
-    /// memory. It never waits.</summary>
+    /// <summary>Serves a get by <see cref="ShardGroupMachine.ServeFromMemory"/>, if its value is too small to count
+    /// against the node's memory budget. It never blocks.</summary>
+    /// <returns>Null if the get cannot be answered from memory.</returns>
     public KvReply? ReadFromMemory(Get request, LogIndex reached, LogTime now, ClusterId? cluster)
     {
         var generation = _now;
@@ -118,27 +129,29 @@ internal sealed class GroupStore : IDisposable
         return snapshot is null ? null : generation.Shards?.ServeFromMemory(request, snapshot, reached, now, cluster);
     }
 
-    /// <summary>As ShardGroupMachine.FindExpired.</summary>
+    /// <summary>Runs <c>ShardGroupMachine.FindExpired</c> on a snapshot of the store.</summary>
     public byte[]? FindExpired(LogTime now, int keysMax)
     {
         using var held = Hold();
         return held.Generation.Shards?.FindExpired(held.Snapshot, now, keysMax);
     }
 
-    /// <summary>As ShardGroupMachine.FindUnfinished.</summary>
+    /// <summary>Runs <c>ShardGroupMachine.FindUnfinished</c> on a snapshot of the store.</summary>
     public IReadOnlyList<UnfinishedTransaction> FindUnfinished(LogTime now)
     {
         using var held = Hold();
         return held.Generation.Shards?.FindUnfinished(held.Snapshot, now) ?? [];
     }
 
-    /// <summary>From any thread; the caller has made sure that the store is new enough.</summary>
-    /// <returns>Null when the shard is not served here. What it is of is this moment, whatever happens to the store.</returns>
+    /// <summary>Opens an export of the shard as it is now, which later changes to the store do not affect. It may be
+    /// called from any thread. The caller must have made sure that the store is current enough.</summary>
+    /// <returns>Null if this group does not serve the shard.</returns>
     /// <exception cref="StoreException">The store cannot be read, or the disk refused the export's file.</exception>
     public OpenExport? OpenExport(ShardId shard, ClusterId cluster, DiskRoom room) =>
         OpenExport(HoldLong(), shard, cluster, [], room);
 
-    /// <summary>The same for the moment of a cut. It takes <paramref name="held"/> over.</summary>
+    /// <summary>Opens an export of the shard from the snapshot of a backup's cut. It takes ownership of
+    /// <paramref name="held"/>.</summary>
     public OpenExport? OpenExport(
         HeldStore held, ShardId shard, ClusterId cluster, ImmutableArray<CutDecision> decisions, DiskRoom room)
     {
@@ -159,9 +172,10 @@ internal sealed class GroupStore : IDisposable
         return null;
     }
 
-    /// <summary>Puts a staged store in the place of this one, durably. Who applies calls it, and applies nothing meanwhile.</summary>
-    /// <returns>Swapped; NotInstalled when the store is as before, and the staged one is gone; Failed when it is not known which of the
-    /// two a crash would leave.</returns>
+    /// <summary>Durably replaces the store with a staged one. Only the applier calls it, and applies nothing
+    /// meanwhile.</summary>
+    /// <returns><c>Swapped</c> on success. <c>NotInstalled</c> if the store is unchanged and the staged one has been
+    /// deleted. <c>Failed</c> if it is unknown which of the two a crash would leave.</returns>
     public StoreEvent SwapTo(SnapshotReference snapshot, string staged)
     {
         StoreGeneration? next = null;
@@ -191,7 +205,7 @@ internal sealed class GroupStore : IDisposable
         return new StoreEvent.Swapped(snapshot.Id);
     }
 
-    /// <summary>A snapshot that is held loses its base.</summary>
+    /// <summary>Closes the store, even if snapshots of it are still held.</summary>
     public void Dispose()
     {
         _now.Dispose();
@@ -209,7 +223,8 @@ internal sealed class GroupStore : IDisposable
         }
     }
 
-    private static StoreState StateOf(HeldStore held) => new(held.Snapshot.Applied, StoredMembership.Load(held.Snapshot));
+    private static StoreState StateOf(HeldStore held) =>
+        new(held.Snapshot.Applied, StoredMembership.Load(held.Snapshot));
 
     private StoreGeneration Open(string path)
     {
@@ -220,7 +235,7 @@ internal sealed class GroupStore : IDisposable
         return opened;
     }
 
-    // What becomes of a store that is not the replica's any more is no news.
+    // Events of a store that is not the current one are dropped.
     private void Tell(StoreGeneration of, StoreEvent news)
     {
         if (of == _now)
@@ -236,7 +251,8 @@ internal sealed class GroupStore : IDisposable
         {
             using var held = opened.TryHold()!;
             var state = StateOf(held);
-            return state.Applied == snapshot.Position && (state.Membership is null || state.Membership == snapshot.Membership)
+            return state.Applied == snapshot.Position
+                && (state.Membership is null || state.Membership == snapshot.Membership)
                 ? opened
                 : throw new StoreException(
                     StoreFailure.Corrupt, staged,
@@ -254,8 +270,9 @@ internal sealed class GroupStore : IDisposable
         before.Leave();
         await before.Unused.ConfigureAwait(false);
 
-        // Seldom, and it may take long: a thread of its own.
-        await Task.Factory.StartNew(() => Delete(before), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).ConfigureAwait(false);
+        // Deleting a store is rare and may take long, so it gets its own thread.
+        await Task.Factory.StartNew(() => Delete(before), CancellationToken.None, TaskCreationOptions.LongRunning,
+            TaskScheduler.Default).ConfigureAwait(false);
     }
 
     private void Delete(StoreGeneration before)
@@ -267,7 +284,7 @@ internal sealed class GroupStore : IDisposable
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            // The next opening deletes it.
+            // The leftover file is deleted the next time that the store is opened.
         }
     }
 }

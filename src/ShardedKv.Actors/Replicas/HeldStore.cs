@@ -5,13 +5,13 @@ using ShardedKv.Engine.Cuts;
 
 namespace ShardedKv.Actors.Replicas;
 
-/// <summary>One moment of a replica's store, with the state machine that belongs to it: kept, whatever store takes its place, until this
-/// is disposed of.</summary>
+/// <summary>Pins a snapshot of a replica's store together with its state machine. Both stay usable until this object is
+/// disposed, even if the store is replaced meanwhile.</summary>
 internal sealed class HeldStore(StoreGeneration generation, IStoreSnapshot snapshot) : IPinnedStore
 {
     private int _disposed;
 
-    /// <summary>How many hold the same snapshot. Null until it is shared, which most are not.</summary>
+    /// <summary>The reference count of the snapshot. Null until it is shared, which most snapshots never are.</summary>
     private StrongBox<int>? _holders;
 
     public StoreGeneration Generation => generation;
@@ -21,8 +21,8 @@ internal sealed class HeldStore(StoreGeneration generation, IStoreSnapshot snaps
     ShardGroupMachine IPinnedStore.Machine =>
         generation.Shards ?? throw new InvalidOperationException("The meta group has no shards.");
 
-    /// <summary>Another hold on the same moment, which may outlive this one. Not while this one is being disposed.
-    /// </summary>
+    /// <summary>Returns another reference to the same snapshot, which may outlive this one. It must not be called
+    /// concurrently with <see cref="Dispose"/>.</summary>
     public HeldStore Share()
     {
         _holders ??= new(1);

@@ -9,15 +9,17 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Replicas;
 
-/// <summary>Reads keys beside their replica, so that a store that has to go to its file holds up neither Raft nor the applier.</summary>
-/// <param name="replica">Is told of values that were read under a lease.</param>
-/// <param name="applier">Keeps what is to be answered with the next change.</param>
-internal sealed class KeyReader(ReplicaSpec spec, GroupStore store, IActorRef replica, IActorRef applier, ILoggingAdapter log)
+/// <summary>Performs a replica's reads. It answers small gets from memory at once, and moves all other reads to the
+/// disk threads, so that a read from disk blocks neither Raft nor the applier.</summary>
+/// <param name="replica">Receives the values that were read under a lease, to check that the lease still holds.</param>
+/// <param name="applier">Holds the long-polling reads that have no answer yet.</param>
+internal sealed class KeyReader(
+    ReplicaSpec spec, GroupStore store, IActorRef replica, IActorRef applier, ILoggingAdapter log)
 {
-    /// <summary>Replies leave when they reach this size, before more are read.</summary>
+    /// <summary>Replies are sent once they reach this total size, before more values are read.</summary>
     private const int ReplyBytesMax = 512 * 1024;
 
-    /// <summary>So many gets hold up the replica for about half a millisecond.</summary>
+    /// <summary>This many gets block the replica for about half a millisecond.</summary>
     private const int ReadsFromMemoryMax = 256;
 
     private ReadBatches<Caller> Batches => field ??= new(spec.OnDisk, Answer, TimeProvider.System);
@@ -30,8 +32,9 @@ internal sealed class KeyReader(ReplicaSpec spec, GroupStore store, IActorRef re
         }
     }
 
-    /// <summary>Handing a get to another thread takes longer than reading it from memory.</summary>
-    /// <returns>The reads that are left; null if there are none.</returns>
+    /// <summary>Answers the leading gets whose values are in memory. That is faster than handing them to another
+    /// thread.</summary>
+    /// <returns>The remaining reads, or null if there are none.</returns>
     private ReadKeys<Caller>? AnswerFromMemory(ReadKeys<Caller> reads)
     {
         List<KvReply>? replies = null;
@@ -64,7 +67,8 @@ internal sealed class KeyReader(ReplicaSpec spec, GroupStore store, IActorRef re
             return;
         }
 
-        // A scan takes as long as thousands of keys: those that are read beside it do not wait for it.
+        // A scan takes as long as thousands of gets, so each runs as a separate task that the other reads do not wait
+        // for.
         var scans = reads.Reads.RemoveAll(static read => !IsLong(read));
         foreach (var scan in scans)
         {
@@ -95,7 +99,7 @@ internal sealed class KeyReader(ReplicaSpec spec, GroupStore store, IActorRef re
 
         Send(reads with { Reads = reads.Reads[..replies.Count] }, replies);
 
-        // Behind what else waits for the disk, so that large values do not hold up the applier.
+        // Queue the rest behind other disk work, so that large values do not delay the applier.
         var rest = reads with { Reads = reads.Reads[replies.Count..] };
         spec.OnDisk(() => Answer(rest));
     }
@@ -132,7 +136,8 @@ internal sealed class KeyReader(ReplicaSpec spec, GroupStore store, IActorRef re
         callers.Send();
     }
 
-    /// <summary>The replica hears of it; of nothing when the store cannot be read, and asks again.</summary>
+    /// <summary>Searches for expired keys on a disk thread, and sends the result to the replica. If the store cannot be
+    /// read, the result is empty, and the replica searches again later.</summary>
     public void Find(FindExpired look) => spec.OnDisk(() =>
     {
         byte[]? removal = null;
@@ -148,7 +153,8 @@ internal sealed class KeyReader(ReplicaSpec spec, GroupStore store, IActorRef re
         replica.Tell(new ExpiredKeys(removal));
     });
 
-    /// <summary>The node's region goes on with what is found.</summary>
+    /// <summary>Searches for abandoned transactions on a disk thread, and sends them to the node's region, which
+    /// finishes them.</summary>
     public void Find(FindUnfinished look) => spec.OnDisk(() =>
     {
         try
@@ -164,7 +170,7 @@ internal sealed class KeyReader(ReplicaSpec spec, GroupStore store, IActorRef re
         }
     });
 
-    /// <param name="replies">At the places of the reads.</param>
+    /// <param name="replies">One reply for each read, in the same order.</param>
     public static void Answer(ReadKeys<Caller> reads, IReadOnlyList<KvReply> replies)
     {
         var callers = default(CallerReplies);
@@ -190,10 +196,11 @@ internal sealed class KeyReader(ReplicaSpec spec, GroupStore store, IActorRef re
     }
 }
 
-/// <summary>To the replica: what was read under a lease, to be shown if that still holds.</summary>
-/// <param name="Replies">At the places of the reads.</param>
+/// <summary>Brings the replica values that were read under a lease. It returns them to the clients if the lease still
+/// holds.</summary>
+/// <param name="Replies">One reply for each read, in the same order.</param>
 internal sealed record LeaseValues(ReadKeys<Caller> Reads, IReadOnlyList<KvReply> Replies);
 
-/// <summary>To the replica: what a FindExpired has found.</summary>
-/// <param name="Removal">Null: nothing.</param>
+/// <summary>Brings the replica the result of a <see cref="FindExpired"/>.</summary>
+/// <param name="Removal">The command that removes the expired keys, or null if none were found.</param>
 internal sealed record ExpiredKeys(byte[]? Removal) : IDeadLetterSuppression;

@@ -4,12 +4,12 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Replicas;
 
-/// <summary>Logs how a group's members change, at the node of its leader.</summary>
+/// <summary>Logs a group's membership changes on its leader's node.</summary>
 internal sealed class MembershipLog(ReplicaSpec spec, ILoggingAdapter log)
 {
     private Membership? _seen;
 
-    /// <summary>Now and then.</summary>
+    /// <summary>Logs any change since the last call. It is called on each tick.</summary>
     public void Look(ReplicaStatus status)
     {
         if (_seen == status.Membership)
@@ -19,7 +19,8 @@ internal sealed class MembershipLog(ReplicaSpec spec, ILoggingAdapter log)
 
         if (_seen is not null && status.Role == ReplicaRole.Leader)
         {
-            foreach (var learner in status.Membership.Learners.Except(_seen.Learners).Where(learner => !_seen.HasVoter(learner)))
+            foreach (var learner in status.Membership.Learners.Except(_seen.Learners)
+                .Where(learner => !_seen.HasVoter(learner)))
             {
                 log.Info(
                     "Group {0}: {1} on {2} is catching up", spec.Group, learner, spec.ReplicaLocations.NodeOf(learner));

@@ -6,20 +6,22 @@ using ShardedKv.Engine.Replicas;
 
 namespace ShardedKv.Actors.Replicas;
 
-/// <summary>g0's state, from any replica of g0: one that does not lead has the leader name the index that its store must have reached.</summary>
+/// <summary>Reads the cluster's metadata linearizably at any replica of the meta group. A replica that does not lead
+/// asks the leader for the index that its store must reach first.</summary>
 /// <param name="Node">The node actor.</param>
-internal sealed record MetaRead(ConfirmMeta Confirm, GroupStore Store, IActorRef Node) : StateQuestion(ReadMode.Forwarded)
+internal sealed record MetaRead(ConfirmMeta Confirm, GroupStore Store, IActorRef Node)
+    : StateQuestion(ReadMode.Forwarded)
 {
     public override void Answer()
     {
-        // Null before the cluster's first command: then there is nothing to tell yet.
+        // The state is null until the cluster's first command, and there is nothing to report until then.
         if (Store.Meta is { } state)
         {
             Node.Tell(new MetaConfirmed(Confirm, state));
         }
     }
 
-    // Whoever wants it asks again, and maybe another node.
+    // A refusal needs no reply, because the requester retries, possibly at another node.
     public override void Refuse(StateNotConfirmed refusal, MetaState? meta)
     {
     }

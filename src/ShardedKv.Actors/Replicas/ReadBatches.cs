@@ -10,7 +10,7 @@ namespace ShardedKv.Actors.Replicas;
 /// <param name="answer">Reads the store and replies.</param>
 internal sealed class ReadBatches<TOrigin>(Action<Action> begin, Action<ReadKeys<TOrigin>> answer, TimeProvider time)
 {
-    /// <summary>So many reads are worth a task, however many others are running.</summary>
+    /// <summary>This many waiting reads start a new task, however many tasks are running.</summary>
     public const int ReadsPerTask = 32;
 
     /// <summary>A task that takes longer may be waiting for the disk, so new reads do not wait for it.</summary>
@@ -61,12 +61,13 @@ internal sealed class ReadBatches<TOrigin>(Action<Action> begin, Action<ReadKeys
                 isDue = ClaimTask(isWanted: true);
             }
 
-            // A new task and not a loop, so that other replicas get their turns on the threads.
+            // Start a new task instead of looping, so that other replicas get their share of the threads.
             BeginIf(isDue);
         }
     }
 
-    /// <summary>Each of the reads may see the store as it is now or later, so the latest time holds for all.</summary>
+    /// <summary>Merges waiting reads into one batch. Each read may see the store as it is now or later, so the latest
+    /// log time is valid for all of them.</summary>
     private ReadKeys<TOrigin> Take()
     {
         var last = _waiting.Dequeue();

@@ -24,16 +24,18 @@ internal sealed class ReadPort(ReplicaSpec spec, GroupStore store, IActorRef rep
 
     public bool IsOpen => _store is not null;
 
-    /// <summary>The term after which this replica has not voted; null if it takes no part in its group now.</summary>
+    /// <summary>The replica's current term, beyond which it has not voted. Null if it has stopped or has published no
+    /// permit.</summary>
     public TermCheck? CurrentTerm =>
         _permit is { } permit && IsOpen ? new(Group, spec.Replica, permit.Standing.Term) : null;
 
     public Action<Action> OnDisk => spec.OnDisk;
 
-    /// <summary>To be called before each of the replica's effects, and after the last.</summary>
+    /// <summary>Publishes the permit to readers. Call before each of the replica's effects, and after the
+    /// last.</summary>
     public void Publish(ReadPermit? permit)
     {
-        // Readers on other processors keep this field in their caches until it is written.
+        // Skip needless writes, because each one invalidates the field in the caches of readers on other processors.
         if (!ReferenceEquals(permit, _permit))
         {
             Interlocked.Exchange(ref _permit, permit);

@@ -19,18 +19,25 @@ using ReplicaRecovery = ShardedKv.Core.Life.Recovery;
 
 namespace ShardedKv.Actors.Replicas;
 
-/// <summary>
-/// One group's member on this node: a persistent actor around the pure <see cref="GroupReplica{TOrigin}"/>. It feeds inputs in and carries
-/// effects out in their order; what the journal has not confirmed, nobody hears of.
-/// </summary>
-/// <remarks>A failed write stops it for good: it is never restarted in place, because its core and its journal would part.</remarks>
+/// <summary>Hosts one replica of one group on this node. It feeds messages to <see cref="GroupReplica{TOrigin}"/>,
+/// which makes all decisions, and performs the resulting effects in order.</summary>
+/// <remarks>
+/// At startup the actor replays its journal, while its child <see cref="StoreActor"/> opens the store. It stashes other
+/// messages until both are done. For each later message it sets the time, passes the input on, and drains the effects.
+/// It performs journal effects itself, and leaves the others to <see cref="ReplicaWork"/>. It publishes the read permit
+/// before each effect and after the last.
+/// <para>The actor runs on the request threads, and must never block. Nothing that depends on a journal write is sent
+/// before the journal has confirmed that write.</para>
+/// <para>A failed write stops the actor, which tells its parent why. It is never restarted in place, because its state
+/// in memory would no longer match its journal.</para>
+/// </remarks>
 internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
 {
     private readonly ReplicaSpec _spec;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly ReplicaRecovery _recovery;
 
-    // From when the store is open on.
+    // These fields are set once the store is open.
     private StoreOpened _opened = null!;
     private ReplicaWork _work = null!;
     private GroupReplica<Caller>? _replica;
@@ -58,7 +65,8 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
     /// <remarks>The store is the snapshot, so Akka keeps none.</remarks>
     public override Akka.Persistence.Recovery Recovery => new(SnapshotSelectionCriteria.None);
 
-    // An applier that fails has left its store at an entry's boundary, and the next entry cannot be applied there either.
+    // Do not restart a failed child. A failed applier leaves its store between two entries, and the next entry could
+    // not be applied after a restart either.
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Escalate);
 
     protected override void PostStop()
@@ -88,7 +96,8 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
             return;
         }
 
-        // Before any input: bounded reads are judged by it, and this process may have stood still since its last tick.
+        // Set the time before every input. Bounded reads depend on it, and the process may have been paused since its
+        // last tick.
         _replica.Links = _spec.Network?.Now ?? _replica.Links;
         _replica.TimeIs(_spec.Clock.Now);
         switch (message)
@@ -152,7 +161,8 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 _replica.Read(new MetaRead(confirm, _opened.Store, Context.Parent));
                 break;
             case ReadVerdicts read:
-                // Members renew their leases only at a feature level at which all nodes understand such votes.
+                // Akka.Cluster's members renew their leases only at a feature level at which all nodes understand votes
+                // that report the leader's silence.
                 _replica.ReportSilenceInVotes();
                 _replica.Read(
                     new VerdictsQuestion(read.Number, _replica.Status.LeaderGapMilliseconds, _opened.Store, Sender));
@@ -178,13 +188,15 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
             case ReportDue or DeleteMessagesSuccess:
                 break;
             case DeleteMessagesFailure { Cause: var cause } when ResourceShortage.IsCauseOf(cause):
-                // If the runtime remembers this failure, no deletion will ever work, and liveness has to learn of it.
+                // If the runtime caches this failure, no deletion will ever succeed, so the liveness check must learn
+                // of it.
                 _replica.Failed(
                     LifeEnd.ResourceShortage, $"old events cannot be deleted: {ResourceShortage.Describe(cause)}");
                 break;
             case DeleteMessagesFailure failed:
-                // The next deletion makes up for it.
-                _log.Warning("Group {0}: deleting old events of {1} failed: {2}", _spec.Group, _spec.Replica, failed.Cause.Message);
+                // The next deletion covers these events too.
+                _log.Warning("Group {0}: deleting old events of {1} failed: {2}", _spec.Group, _spec.Replica,
+                    failed.Cause.Message);
                 break;
             default:
                 if (!_work.Handle(message, Sender, _replica))
@@ -201,7 +213,9 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
 
     protected override void OnPersistFailure(Exception cause, object @event, long sequenceNr)
     {
-        EndLife(JournalFailures.EndOf(cause), $"the journal failed to write event {sequenceNr}: {ResourceShortage.Describe(cause)}");
+        EndLife(
+            JournalFailures.EndOf(cause),
+            $"the journal failed to write event {sequenceNr}: {ResourceShortage.Describe(cause)}");
         if (!JournalFailures.IsRefusal(cause))
         {
             base.OnPersistFailure(cause, @event, sequenceNr);
@@ -221,7 +235,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
         }
     }
 
-    /// <summary>The journal has been read, while the store was being opened beside it.</summary>
+    /// <summary>Handles messages after the journal has been replayed, until the store is open.</summary>
     private void HandleBeforeStart(object message)
     {
         switch (message)
@@ -251,7 +265,8 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
         }
         catch (RecoveryException failure)
         {
-            // All events were read, so for Akka.Persistence this is no failure of the recovery: thrown on, it would be one of the program.
+            // All events were read, so Akka.Persistence does not see this as a failed recovery. If the exception
+            // escaped, it would count as a bug.
             Stop(JournalFailures.EndOf(failure), failure.Message);
             return;
         }
@@ -267,7 +282,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
             Context.Parent.Tell(meta);
         }
 
-        // Entries need a log time to go on from.
+        // A first tick starts the log clock, without which no entry can be proposed.
         _replica.TimeIs(_spec.Clock.Now);
         _replica.LocatedAt(_spec.ReplicaLocations.Nodes);
         _replica.Tick(store.Machine.LogTime);
@@ -340,7 +355,8 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
         }
     }
 
-    /// <summary>One event for each write: the life numbers them, and what follows one is decided when it is durable.</summary>
+    /// <summary>Writes one event to the journal. The replica has chosen its sequence number, and is told when it is
+    /// durable.</summary>
     private void Persist(WriteJournal write)
     {
         _work.Traces.Writing(write, _replica!);
@@ -361,7 +377,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
         });
     }
 
-    /// <summary>Whoever waits is answered first.</summary>
+    /// <summary>Stops the replica after a failure. Pending requests are refused first.</summary>
     private void EndLife(LifeEnd end, string reason)
     {
         _replica!.Failed(end, reason);

@@ -5,16 +5,21 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Replicas;
 
-/// <summary>Which node has which replica of one group, and the link there, as they are now: replicas and nodes come and go while one lives. The node actor alone
-/// changes it, before it tells the replica of the placement; the replica's actors read it from their own threads.</summary>
-/// <remarks>Rejected: a message to every replica with each new link. What is sent between two such messages would go by the old one.</remarks>
-/// <param name="linkTo">From any thread; null for a node without a link, and for this one.</param>
-internal sealed class ReplicaLocations(ImmutableSortedDictionary<ReplicaId, NodeName> nodes, Func<NodeName, IActorRef?> linkTo)
+/// <summary>Maps the replicas of one group to their current nodes, and to the links to those nodes. Both can change
+/// while a replica runs.</summary>
+/// <remarks>Only the node's actor changes the map, before it tells the replica of a new placement. The replica's actors
+/// read it from their own threads. The state is shared instead of sent to every replica with each new link, because a
+/// replica would keep using the old link until that message arrived.</remarks>
+/// <param name="linkTo">Returns the link to a node, or null for this node and for a node without a link. It is called
+/// from any thread.</param>
+internal sealed class ReplicaLocations(
+    ImmutableSortedDictionary<ReplicaId, NodeName> nodes, Func<NodeName, IActorRef?> linkTo)
 {
     private volatile ImmutableSortedDictionary<ReplicaId, NodeName> _nodes = nodes;
     private volatile ReplicaId[] _readOnly = [];
 
-    public static ReplicaLocations Empty { get; } = new(ImmutableSortedDictionary<ReplicaId, NodeName>.Empty, _ => null);
+    public static ReplicaLocations Empty { get; } =
+        new(ImmutableSortedDictionary<ReplicaId, NodeName>.Empty, _ => null);
 
     public ImmutableSortedDictionary<ReplicaId, NodeName> Nodes
     {
@@ -25,13 +30,16 @@ internal sealed class ReplicaLocations(ImmutableSortedDictionary<ReplicaId, Node
     /// <summary>The replicas that are on read-only nodes. The array is replaced, and never changed.</summary>
     public ReplicaId[] ReadOnly => _readOnly;
 
-    /// <param name="placement">Null if it is not known.</param>
+    /// <summary>Updates <see cref="ReadOnly"/>.</summary>
+    /// <param name="placement">The group's placement, or null if it is unknown.</param>
     public void Follow(Placement? placement) =>
         _readOnly = placement is null ? [] : [.. placement.ReadOnly.Select(placed => placed.Replica)];
 
-    /// <summary>The node that has the replica; null: not known.</summary>
-    public NodeName? NodeOf(ReplicaId? replica) => replica is { } known && _nodes.TryGetValue(known, out var node) ? node : null;
+    /// <summary>Returns the replica's node, or null if it is unknown.</summary>
+    public NodeName? NodeOf(ReplicaId? replica) =>
+        replica is { } known && _nodes.TryGetValue(known, out var node) ? node : null;
 
-    /// <summary>Null: its node is not known, has no link, or is this one.</summary>
+    /// <summary>Returns the link to the replica's node. Null if that node is unknown, has no link, or is this
+    /// node.</summary>
     public IActorRef? LinkTo(ReplicaId replica) => _nodes.TryGetValue(replica, out var node) ? linkTo(node) : null;
 }

@@ -5,7 +5,8 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Replicas;
 
-/// <summary>Deletes the journal of a removed replica, without reading it, and reports to its parent, which tries again after a failure.</summary>
+/// <summary>Deletes the journal of a removed replica without reading it. It reports the result to its parent, which
+/// retries after a failure.</summary>
 internal sealed class ReplicaRemover : UntypedPersistentActor
 {
     private readonly GroupId _group;
@@ -57,7 +58,7 @@ internal sealed class ReplicaRemover : UntypedPersistentActor
         }
     }
 
-    // It is stopped by what follows in the base class.
+    // Akka.Persistence stops the actor after this call.
     protected override void OnRecoveryFailure(Exception reason, object? message = null)
     {
         Context.Parent.Tell(new JournalRemoved(_group, _replica, reason.Message));

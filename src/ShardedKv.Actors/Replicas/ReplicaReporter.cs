@@ -9,16 +9,18 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Replicas;
 
-/// <summary>Tells node and region how a replica stands: on every change of leader or term, otherwise with the first change after a pause,
-/// since a status page is no hot path.</summary>
+/// <summary>Reports a replica's status to the node, and its leader to the region. Urgent changes, such as a new leader
+/// or term, are reported at once. Mere progress is reported at most once per
+/// <see cref="ReplicaReport.Interval"/>.</summary>
 internal sealed class ReplicaReporter(ReplicaSpec spec, GroupStore store, IActorContext context, ITimerScheduler timers)
 {
     private readonly ShardSizes _sizes = new(store, spec.OnDisk);
     private ReplicaReport? _reported;
 
-    /// <param name="placementVersion">As in <see cref="ReplicaReport"/>.</param>
-    /// <param name="isLevel">As in <see cref="ReplicaReport"/>.</param>
-    /// <param name="standing">As in <see cref="ReplicaReport"/>.</param>
+    /// <param name="placementVersion">The version of the placement that the replica follows, or 0 if it knows
+    /// none.</param>
+    /// <param name="isLevel">Whether the replica has caught up with its group since it started.</param>
+    /// <param name="standing">The replication progress on a read-only node, and otherwise null.</param>
     public void Report(
         ReplicaStatus status, ImmutableArray<CopyProgress> copies, long placementVersion, bool isLevel,
         CopyStanding? standing)
@@ -57,7 +59,7 @@ internal sealed class ReplicaReporter(ReplicaSpec spec, GroupStore store, IActor
     }
 }
 
-/// <summary>To a replica: its next report may go.</summary>
+/// <summary>Tells a replica that the interval since its last report has passed.</summary>
 internal sealed class ReportDue : IDeadLetterSuppression
 {
     public static readonly ReportDue Instance = new();

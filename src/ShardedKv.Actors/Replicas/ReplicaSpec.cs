@@ -9,10 +9,11 @@ using ShardedKv.Storage.Snapshots;
 
 namespace ShardedKv.Actors.Replicas;
 
-/// <summary>What a replica is started with.</summary>
-/// <param name="ReplicaLocations">This replica included.</param>
-/// <param name="StorePath">The file of its ordered store; made when absent.</param>
-/// <param name="CampaignsFirst">On an empty log this replica stands for election at once, so that new groups spread their leaders.</param>
+/// <summary>Holds everything that a replica's actors are started with.</summary>
+/// <param name="ReplicaLocations">The nodes of the group's replicas, including this one.</param>
+/// <param name="StorePath">The store's file, which is created if it does not exist.</param>
+/// <param name="CampaignsFirst">Whether the replica starts an election at once if its log is empty. This spreads the
+/// leaders of new groups over the nodes.</param>
 internal sealed record ReplicaSpec(
     GroupId Group,
     ReplicaId Replica,
@@ -24,37 +25,37 @@ internal sealed record ReplicaSpec(
     NodeClock Clock,
     IActorRef Region)
 {
-    /// <summary>What is counted of the group here, over all lives of its replica.</summary>
+    /// <summary>The group's metrics on this node. They survive restarts of the replica.</summary>
     public GroupCounters Counters { get; init; } = new();
 
-    /// <summary>Has work done that may wait for the disk, beside the replica.</summary>
+    /// <summary>Runs work that may block on the disk, outside the replica's actor.</summary>
     public Action<Action> OnDisk { get; init; } = work => _ = Task.Run(work);
 
-    /// <summary>The same for scans, of which a node does few at a time.</summary>
+    /// <summary>Runs a scan outside the replica's actor. A node runs only a few scans at a time.</summary>
     public Action<Action> OnScan { get; init; } = work => _ = Task.Run(work);
 
     /// <summary>The disk space for snapshots and exports, which all replicas of a node share.</summary>
     public DiskRoom Room { get; init; } = DiskRoom.Unlimited;
 
-    /// <summary>Gives a SQLite store its turn to be converted. Null: none is converted.</summary>
+    /// <summary>Schedules the conversion of SQLite stores to RocksDB. If null, no store is converted.</summary>
     public StoreEngines? Engines { get; init; }
 
-    /// <summary>Shared by all replicas of a node.</summary>
+    /// <summary>Counts the replicas that are awake. All replicas of a node share it.</summary>
     public AwakeReplicas Awake { get; init; } = new();
 
-    /// <summary>Shared by all replicas of a node.</summary>
+    /// <summary>Collects the write latency of the Raft log. All replicas of a node share it.</summary>
     public JournalPace JournalPace { get; init; } = new();
 
     /// <summary>The node's links; null if nothing is measured.</summary>
     public SharedLinkMap? Network { get; init; }
 
-    /// <summary>How far an earlier life of this replica knew its log to be committed. Only read-only nodes record it.
-    /// </summary>
+    /// <summary>How far this replica knew its log to be committed before it restarted. Only read-only nodes record
+    /// it.</summary>
     public LogPosition? Committed { get; init; }
 
     public GroupReplicaOptions Options => OptionsOf(Settings);
 
-    /// <summary>The persistence id: one journal stream per replica number, which is never given twice.</summary>
+    /// <summary>The ID of the replica's journal. It contains the replica's ID, which is never reused.</summary>
     public string PersistenceId => PersistenceIdOf(Group, Replica);
 
     public static GroupReplicaOptions OptionsOf(ShardedKvSettings settings) => new()

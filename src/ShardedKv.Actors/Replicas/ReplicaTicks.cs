@@ -32,7 +32,7 @@ internal sealed class ReplicaTicks
 
     private int Stretch => TickStretch.Of(_spec.Awake.Count, Environment.ProcessorCount, _spec.Settings.Raft);
 
-    /// <summary>To be called after each input.</summary>
+    /// <summary>Switches between normal and slow ticks. Call after each input.</summary>
     public void Follow(bool isResting)
     {
         if (!isResting && _backup is null)
@@ -55,7 +55,7 @@ internal sealed class ReplicaTicks
             _backup?.TimerHasTicked();
         }
 
-        // Only at a tick: a timer that was started anew with each input might never be due.
+        // Restart the timer only on a tick. A timer that was restarted with each input might never fire.
         if (_backup is null)
         {
             SleepFor(SleepingInterval);
@@ -77,7 +77,8 @@ internal sealed class ReplicaTicks
         }
     }
 
-    /// <summary>The next tick comes at the beat that is nearest to this time from now.</summary>
+    /// <summary>Schedules the next tick for about this time from now, rounded to a multiple of
+    /// <see cref="SleepingBeat"/>.</summary>
     private void SleepFor(TimeSpan time)
     {
         var now = Stopwatch.GetElapsedTime(0);

@@ -9,27 +9,26 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Replicas;
 
-/// <summary>
-/// The spans of one replica: <c>commit</c> on the leader, from the entry's way into the log until a majority has it, and below it <c>log</c> on each replica, from the write to its sync.
-/// For the replica's actor alone.
-/// </summary>
+/// <summary>Records the tracing spans of one replica. On the leader, a <c>commit</c> span lasts from an entry's append
+/// until a majority has it. On each replica, a child span <c>log</c> lasts from the write until its sync. Only the
+/// replica's actor may use this class.</summary>
 internal sealed class ReplicaTraces(ReplicaSpec spec)
 {
-    /// <summary>Entries that are followed at a time; of more, the newest are not.</summary>
+    /// <summary>The maximum number of entries that are traced at once. Further entries are not traced.</summary>
     private const int EntriesMax = 256;
 
     private readonly Dictionary<LogIndex, Followed> _entries = [];
     private readonly Dictionary<WriteJournal, Activity> _writes = new(ReferenceEqualityComparer.Instance);
     private int _waiting;
 
-    /// <summary>Nothing is followed here now.</summary>
+    /// <summary>Whether no write or entry is being traced.</summary>
     private bool IsIdle => _waiting == 0 && _entries.Count == 0;
 
-    /// <summary>Requests came from a region.</summary>
+    /// <summary>Counts the traced writes among requests that have arrived from a region.</summary>
     public void Asked(IReadOnlyList<ReplicaRequest> requests) =>
         _waiting += Spans.AreWanted ? requests.Count(request => !request.IsRead && request.Parent is not null) : 0;
 
-    /// <summary>Entries came from the leader.</summary>
+    /// <summary>Remembers the trace contexts of entries that have arrived from the leader.</summary>
     public void Received(ImmutableArray<TracedEntry> traced)
     {
         foreach (var entry in traced)
@@ -41,10 +40,11 @@ internal sealed class ReplicaTraces(ReplicaSpec spec)
         }
     }
 
-    /// <returns>Of the entries that are sent, those that are followed.</returns>
+    /// <returns>The trace contexts of the traced entries in the message.</returns>
     public ImmutableArray<TracedEntry> Sending(Message message, GroupReplica<Caller> replica) =>
         IsIdle || message is not AppendEntries { Entries.IsEmpty: false } append ? []
-            : [.. append.Entries.Select(entry => (entry.Position.Index, Parent: Find(entry, replica))).Where(entry => entry.Parent is not null).Select(entry => new TracedEntry(entry.Index, entry.Parent!))];
+            : [.. append.Entries.Select(entry => (entry.Position.Index, Parent: Find(entry, replica)))
+                .Where(entry => entry.Parent is not null).Select(entry => new TracedEntry(entry.Index, entry.Parent!))];
 
     public void Writing(WriteJournal write, GroupReplica<Caller> replica)
     {
@@ -53,8 +53,9 @@ internal sealed class ReplicaTraces(ReplicaSpec spec)
             return;
         }
 
-        // One write is one sync, whatever is in it: the first that is followed stands for all.
-        var parent = write.Event.Entries.Select(entry => Find(entry, replica)).FirstOrDefault(parent => parent is not null);
+        // A write has one sync however many entries it holds, so it gets one span, under its first traced entry.
+        var parent =
+            write.Event.Entries.Select(entry => Find(entry, replica)).FirstOrDefault(parent => parent is not null);
         if (parent is not null && Begin("log", parent) is { } span)
         {
             _writes[write] = span;
@@ -66,11 +67,12 @@ internal sealed class ReplicaTraces(ReplicaSpec spec)
         if (_writes.Remove(write, out var span))
         {
             span.End();
-            Forget(write.Event.Entries.Where(entry => _entries.TryGetValue(entry.Index, out var followed) && followed.Commit is null));
+            Forget(write.Event.Entries.Where(
+                entry => _entries.TryGetValue(entry.Index, out var followed) && followed.Commit is null));
         }
     }
 
-    /// <summary>A majority has the entry.</summary>
+    /// <summary>Ends the entry's <c>commit</c> span, because a majority has the entry.</summary>
     public void Committed(ApplyEntry<Caller> apply)
     {
         if (IsIdle)
@@ -87,8 +89,9 @@ internal sealed class ReplicaTraces(ReplicaSpec spec)
         Answered(apply.Origins);
     }
 
-    /// <summary>Their writes have an outcome.</summary>
-    public void Answered(ImmutableArray<Caller> callers) => _waiting -= _waiting == 0 ? 0 : Math.Min(_waiting, callers.Count(caller => caller.Parent is not null));
+    /// <summary>Stops counting these callers' writes, which now have an outcome.</summary>
+    public void Answered(ImmutableArray<Caller> callers) =>
+        _waiting -= _waiting == 0 ? 0 : Math.Min(_waiting, callers.Count(caller => caller.Parent is not null));
 
     private string? Find(Entry entry, GroupReplica<Caller> replica)
     {
@@ -98,7 +101,9 @@ internal sealed class ReplicaTraces(ReplicaSpec spec)
         }
 
         if (_waiting == 0 || _entries.Count >= EntriesMax
-            || replica.WaitingFor(entry.Position).FirstOrDefault(caller => caller.Parent is not null).Parent is not { } asked || Begin("commit", asked) is not { } commit)
+            || replica.WaitingFor(entry.Position).FirstOrDefault(caller => caller.Parent is not null).Parent
+                is not { } asked
+            || Begin("commit", asked) is not { } commit)
         {
             return null;
         }
@@ -108,7 +113,8 @@ internal sealed class ReplicaTraces(ReplicaSpec spec)
         return _entries[entry.Index].Parent;
     }
 
-    private Activity? Begin(string name, string parent) => Spans.Begin(name, parent)?.SetTag("shardedkv.node", spec.Settings.Node.Value).SetTag("shardedkv.group", spec.Group.ToString());
+    private Activity? Begin(string name, string parent) => Spans.Begin(name, parent)
+        ?.SetTag("shardedkv.node", spec.Settings.Node.Value).SetTag("shardedkv.group", spec.Group.ToString());
 
     private void Forget(IEnumerable<Entry> entries)
     {
@@ -118,6 +124,6 @@ internal sealed class ReplicaTraces(ReplicaSpec spec)
         }
     }
 
-    /// <param name="Commit">On the leader alone.</param>
+    /// <param name="Commit">The <c>commit</c> span, which only the leader has.</param>
     private readonly record struct Followed(string Parent, Activity? Commit);
 }

@@ -14,8 +14,11 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Replicas;
 
-/// <summary>Does what a replica decides, but for what its journal does: sends, answers, and has others apply, read and fetch beside it; and hears of them when that is done. Nothing here waits.</summary>
-internal sealed class ReplicaWork(ReplicaSpec spec, StoreOpened opened, IActorContext context, ITimerScheduler timers, ILoggingAdapter log)
+/// <summary>Performs a replica's effects, except for those on its journal. It sends messages and replies, delegates
+/// applying, reading and snapshot transfers to other actors and threads, and passes their results back to the replica.
+/// It runs inside <see cref="ReplicaActor"/>, and never blocks.</summary>
+internal sealed class ReplicaWork(
+    ReplicaSpec spec, StoreOpened opened, IActorContext context, ITimerScheduler timers, ILoggingAdapter log)
 {
     private readonly KeyReader _reads = new(spec, opened.Store, context.Self, opened.Applier, log);
     private readonly ApplyBacklog _backlog = new(opened.Applier);
@@ -32,11 +35,12 @@ internal sealed class ReplicaWork(ReplicaSpec spec, StoreOpened opened, IActorCo
 
     public ReplicaTraces Traces { get; } = new(spec);
 
-    /// <summary>The newest state of the meta group; null: none has come.</summary>
+    /// <summary>The latest metadata of the cluster. Null until the first has arrived.</summary>
     public MetaState? Meta { get; set; }
 
-    /// <summary>What those who work for the replica tell it, and what others ask of its snapshots, shards and leadership.</summary>
-    /// <returns>False: the message is none of these.</returns>
+    /// <summary>Handles the results of delegated work, and messages about snapshots, shard hand-offs and leadership
+    /// transfers.</summary>
+    /// <returns>False if the message is none of these.</returns>
     public bool Handle(object message, IActorRef sender, GroupReplica<Caller> replica)
     {
         switch (message)
@@ -89,7 +93,8 @@ internal sealed class ReplicaWork(ReplicaSpec spec, StoreOpened opened, IActorCo
             case HandLeadershipTo next:
                 if (replica.HandOver(next.To))
                 {
-                    log.Info("Group {0}: {1} hands leadership over to {2} on {3}", spec.Group, spec.Replica, next.To, spec.ReplicaLocations.NodeOf(next.To));
+                    log.Info("Group {0}: {1} hands leadership over to {2} on {3}", spec.Group, spec.Replica, next.To,
+                        spec.ReplicaLocations.NodeOf(next.To));
                 }
 
                 return true;
@@ -103,7 +108,8 @@ internal sealed class ReplicaWork(ReplicaSpec spec, StoreOpened opened, IActorCo
         switch (effect)
         {
             case Send send:
-                spec.ReplicaLocations.LinkTo(send.Message.To)?.Tell(new SendRaft(spec.Group, send.Message) { Traced = Traces.Sending(send.Message, replica) });
+                spec.ReplicaLocations.LinkTo(send.Message.To)
+                    ?.Tell(new SendRaft(spec.Group, send.Message) { Traced = Traces.Sending(send.Message, replica) });
                 break;
             case ApplyEntry<Caller> apply:
                 Traces.Committed(apply);
@@ -158,7 +164,8 @@ internal sealed class ReplicaWork(ReplicaSpec spec, StoreOpened opened, IActorCo
         }
     }
 
-    /// <summary>After all effects of an input.</summary>
+    /// <summary>Flushes delayed entries if they may no longer wait, and reports the replica's status. Call after all
+    /// effects of an input.</summary>
     public void Report(GroupReplica<Caller> replica)
     {
         if (!MayApplyLater(replica))
@@ -170,7 +177,8 @@ internal sealed class ReplicaWork(ReplicaSpec spec, StoreOpened opened, IActorCo
         _reporter.Report(replica.Status, replica.Copies, replica.PlacementVersion, replica.HasCaughtUp, standing);
     }
 
-    /// <summary>After each tick: what is measured, and logged, of the replica.</summary>
+    /// <summary>Updates the log's memory budget and write latency, logs membership changes, and ticks the helpers. Call
+    /// after each tick.</summary>
     public void Observe(GroupReplica<Caller> replica)
     {
         replica.LogRoomIs(spec.Settings.Memory.Logs.Report(spec.Group, replica.LogBytes));

@@ -7,26 +7,27 @@ using ShardedKv.Storage;
 
 namespace ShardedKv.Actors.Replicas;
 
-/// <summary>Finds the keys and bytes of a group's shards. One caller at a time.</summary>
+/// <summary>Counts the keys and bytes of a group's shards. It allows one caller at a time.</summary>
 /// <remarks>A RocksDB store keeps these numbers. In a SQLite file they are counted, a few thousand rows at a time, and
 /// again only after the shard has changed.</remarks>
 internal sealed class ShardCounter(GroupStore store)
 {
     private const int StepRowsMax = 4_096;
 
-    /// <summary>From so many rows on, the store's sample stands in for a shard that has not been counted yet.</summary>
+    /// <summary>If the store estimates at least this many rows for a shard, the estimate is used until the shard has
+    /// been counted.</summary>
     private const int EstimatedRowsMin = 50_000;
 
     private readonly Dictionary<ShardId, Seen> _seen = [];
     private LogPosition? _keptAt;
 
-    /// <summary>
-    /// Rows are the users' keys. Bytes include the parts of large values. Another object after each change.
-    /// </summary>
+    /// <summary>The size of each served shard. The rows are the users' keys, and the bytes include the parts of large
+    /// values. Each change creates a new dictionary.</summary>
     public ImmutableSortedDictionary<ShardId, RangeSize> Sizes { get; private set; } =
         ImmutableSortedDictionary<ShardId, RangeSize>.Empty;
 
-    /// <summary>Goes once over the served shards. Each element is a step; the store is not held between two.</summary>
+    /// <summary>Makes one pass over the served shards. Each element is one step of the work, and the store is not held
+    /// between steps.</summary>
     /// <exception cref="StoreException">The store cannot be read.</exception>
     public IEnumerable<ShardId> Pass()
     {
@@ -37,7 +38,7 @@ internal sealed class ShardCounter(GroupStore store)
 
         foreach (var seen in ChangedShards())
         {
-            // The file has a write only after the next flush; a count before that has to be repeated.
+            // Writes reach the file only with the next flush, so a count before that must be repeated.
             var isFlushed = store.Durable >= seen.At;
             var total = default(RangeSize);
             foreach (var (first, end, areUsersKeys) in RangesOf(seen.Status))
@@ -121,7 +122,7 @@ internal sealed class ShardCounter(GroupStore store)
         return [(prefix, reserved, true), (reserved, after, false), (after, StoreKeys.EndOf(prefix), true)];
     }
 
-    /// <param name="At">The store had applied this entry when the shard was first seen so.</param>
+    /// <param name="At">The store's applied index when the shard was first seen with this status.</param>
     private sealed record Seen(ShardStatus Status, LogIndex At)
     {
         public bool IsCounted { get; set; }

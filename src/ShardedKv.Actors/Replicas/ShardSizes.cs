@@ -6,19 +6,18 @@ using ShardedKv.Storage;
 
 namespace ShardedKv.Actors.Replicas;
 
-/// <summary>
-/// Has a group's shards counted while the replica leads, for the status and for the controller, which weighs shards by
-/// their sizes. The counting runs beside the actor and takes a bounded share of one thread's time.
-/// </summary>
+/// <summary>Schedules the counting of a group's shards while the replica leads. The status shows the sizes, and the
+/// controller balances shards by them. The counting runs outside the actor, in time slices that take a bounded share of
+/// one thread.</summary>
 internal sealed class ShardSizes(GroupStore store, Action<Action> onDisk)
 {
-    /// <summary>After each turn the counting rests so many times as long as the turn took.</summary>
+    /// <summary>After each time slice, the counting pauses for this many times the slice's duration.</summary>
     private const int RestFactor = 50;
 
     private static readonly TimeSpan TurnMax = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan PassPauseMin = TimeSpan.FromSeconds(2);
 
-    /// <summary>A turn that took longer than this allows for was held up by something else.</summary>
+    /// <summary>The longest pause. A slice that would earn a longer one was delayed by something else.</summary>
     private static readonly TimeSpan RestMax = TimeSpan.FromSeconds(10);
 
     private readonly ShardCounter _counter = new(store);
@@ -30,7 +29,7 @@ internal sealed class ShardSizes(GroupStore store, Action<Action> onDisk)
     /// <inheritdoc cref="ShardCounter.Sizes"/>
     public ImmutableSortedDictionary<ShardId, RangeSize> Sizes => _counter.Sizes;
 
-    /// <summary>To be called at each tick while the replica leads.</summary>
+    /// <summary>Starts the next time slice if the pause is over. Call it regularly while the replica leads.</summary>
     public void CountWhenDue()
     {
         if (!_isCounting && Stopwatch.GetElapsedTime(_restingSince) >= _rest)
@@ -55,7 +54,7 @@ internal sealed class ShardSizes(GroupStore store, Action<Action> onDisk)
         }
         catch (Exception failure) when (failure is StoreException or ObjectDisposedException)
         {
-            // The store has failed or is closing, and tells its replica so itself.
+            // The store has failed or is closing. It reports a failure to the replica itself.
             hasMore = false;
         }
         finally

@@ -11,8 +11,9 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Replicas;
 
-/// <summary>What a replica's shell does with its store and with snapshots: hands the work to the actors beside it, and their answers to
-/// the replica. Nothing here waits.</summary>
+/// <summary>Delegates a replica's snapshot effects to the actors that make, fetch and install snapshots, and passes
+/// their results and the store's events back to the replica. It runs inside <see cref="ReplicaActor"/>, and never
+/// blocks.</summary>
 internal sealed class SnapshotTransfers
 {
     private static readonly TimeSpan NoRoomLogInterval = TimeSpan.FromMinutes(5);
@@ -28,7 +29,8 @@ internal sealed class SnapshotTransfers
     private int _fetches;
     private long? _noRoomLoggedAt;
 
-    public SnapshotTransfers(ReplicaSpec spec, GroupStore store, IActorRef applier, IActorContext context, ILoggingAdapter log)
+    public SnapshotTransfers(
+        ReplicaSpec spec, GroupStore store, IActorRef applier, IActorContext context, ILoggingAdapter log)
     {
         _spec = spec;
         _store = store;
@@ -38,10 +40,12 @@ internal sealed class SnapshotTransfers
         Func<HeldStore> hold = store.HoldLong;
         Func<SnapshotId, string> pathOf = store.Files.Snapshot;
         _source = context.ActorOf(
-            Props.Create(() => new SnapshotSource(spec.Group, spec.Replica, hold, pathOf, spec.Settings.Snapshot, spec.Room)).OnDiskThreads(), "snapshots");
+            Props.Create(() => new SnapshotSource(
+                spec.Group, spec.Replica, hold, pathOf, spec.Settings.Snapshot, spec.Room)).OnDiskThreads(),
+            "snapshots");
     }
 
-    /// <param name="effect">Of those that are about snapshots.</param>
+    /// <param name="effect">One of the four snapshot effects. Any other throws.</param>
     public void CarryOut(LifeEffect effect)
     {
         switch (effect)
@@ -63,7 +67,8 @@ internal sealed class SnapshotTransfers
         }
     }
 
-    /// <summary>Questions go to this replica's snapshots, answers to its fetch.</summary>
+    /// <summary>Routes a request to the actor that serves this replica's snapshots, and an answer to the current
+    /// fetch.</summary>
     public void Receive(SnapshotArrived arrived)
     {
         if (arrived.Sent.Step is SnapshotStep.AskManifest or SnapshotStep.AskChunks)
@@ -148,7 +153,8 @@ internal sealed class SnapshotTransfers
         }
         else
         {
-            _context.Self.Tell(new StoreEvent.NotInstalled(snapshot.Id, $"this node has no link to the node of {snapshot.Source}"));
+            _context.Self.Tell(
+                new StoreEvent.NotInstalled(snapshot.Id, $"this node has no link to the node of {snapshot.Source}"));
         }
     }
 

@@ -7,16 +7,19 @@ using ShardedKv.Core.Life;
 
 namespace ShardedKv.Actors.Replicas;
 
-/// <summary>Opens a replica's store, hosts the actors that work on it, and closes it after the last of them. Opening and closing read, write and sync.</summary>
-/// <param name="replica">Hears first of <see cref="StoreOpened"/> or <see cref="StoreNotOpened"/>, then of the store's news.</param>
-/// <param name="node">As in <see cref="ApplierActor"/>.</param>
+/// <summary>Opens a replica's store, supervises the actors that work on it, and closes it after they have stopped. It
+/// is separate from the replica's actor because opening and closing block on the disk.</summary>
+/// <param name="replica">Receives <see cref="StoreOpened"/> or <see cref="StoreNotOpened"/>, and then the store's
+/// events.</param>
+/// <param name="node">The node's actor, which is passed on to the applier and the scrub.</param>
 #pragma warning disable CA1001 // An actor disposes in PostStop.
 internal sealed class StoreActor(ReplicaSpec spec, IActorRef replica, IActorRef node) : UntypedActor
 #pragma warning restore CA1001
 {
     private GroupStore? _store;
 
-    // An applier that fails has left its store at an entry's boundary, and the next entry cannot be applied there either.
+    // Do not restart a failed child. A failed applier leaves its store between two entries, and the next entry could
+    // not be applied after a restart either.
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Escalate);
 
     protected override void PreStart()
@@ -26,7 +29,8 @@ internal sealed class StoreActor(ReplicaSpec spec, IActorRef replica, IActorRef 
         StoreState state;
         try
         {
-            store = _store = new GroupStore(spec.Group, spec.StorePath, spec.Settings.Store, news => to.Tell(news), spec.Engines);
+            store = _store =
+                new GroupStore(spec.Group, spec.StorePath, spec.Settings.Store, news => to.Tell(news), spec.Engines);
             state = store.State;
         }
         catch (Exception failure)
@@ -37,8 +41,10 @@ internal sealed class StoreActor(ReplicaSpec spec, IActorRef replica, IActorRef 
 
         spec.Counters.Store = () => store.Status;
         var (ofReplica, ofNode) = (spec, node);
-        var applier = Context.ActorOf(Props.Create(() => new ApplierActor(ofReplica, store, to, ofNode)).OnDiskThreads(), "applier");
-        var scrub = Context.ActorOf(Props.Create(() => new ReplicaScrub(ofReplica, store, applier, ofNode)).OnDiskThreads(), "scrub");
+        var applier = Context.ActorOf(
+            Props.Create(() => new ApplierActor(ofReplica, store, to, ofNode)).OnDiskThreads(), "applier");
+        var scrub = Context.ActorOf(
+            Props.Create(() => new ReplicaScrub(ofReplica, store, applier, ofNode)).OnDiskThreads(), "scrub");
         replica.Tell(new StoreOpened(store, state, applier, scrub));
     }
 
@@ -51,8 +57,9 @@ internal sealed class StoreActor(ReplicaSpec spec, IActorRef replica, IActorRef 
     protected override void OnReceive(object message) => Unhandled(message);
 }
 
-/// <summary>To the replica: its store, what that holds, and who works on it.</summary>
-internal sealed record StoreOpened(GroupStore Store, StoreState State, IActorRef Applier, IActorRef Scrub) : IDeadLetterSuppression;
+/// <summary>Tells the replica that its store is open, with the store's state and the actors that work on it.</summary>
+internal sealed record StoreOpened(GroupStore Store, StoreState State, IActorRef Applier, IActorRef Scrub)
+    : IDeadLetterSuppression;
 
-/// <summary>To the replica: there is none for it.</summary>
+/// <summary>Tells the replica that its store could not be opened.</summary>
 internal sealed record StoreNotOpened(LifeEnd End, string Reason) : IDeadLetterSuppression;

@@ -38,11 +38,12 @@ internal sealed class StoreEngines
         }
     }
 
-    /// <summary>The engine of a store that is created now. From any thread.</summary>
+    /// <summary>Returns the engine for a store that is created now. It may be called from any thread.</summary>
     public StoreEngine ForNewStores() =>
         _wantsRocksDb && _directory.AllowsRocksDb ? StoreEngine.RocksDb : StoreEngine.Sqlite;
 
-    /// <summary>Called with each state of the cluster, before the replicas that it places here start.</summary>
+    /// <summary>Allows RocksDB in the data directory once the cluster permits it. Call with each new state of the
+    /// cluster, before starting the replicas that it places on this node.</summary>
     public void Follow(MetaState meta)
     {
         if (_wantsRocksDb && meta.MayUseRocksDb && !_directory.AllowsRocksDb)
@@ -58,9 +59,9 @@ internal sealed class StoreEngines
         }
     }
 
-    /// <summary>From any thread.</summary>
+    /// <summary>Tries to begin a store's conversion to RocksDB. It may be called from any thread.</summary>
     /// <param name="from">The SQLite file.</param>
-    /// <returns>Null: not now.</returns>
+    /// <returns>Null if the conversion cannot begin now, for example because another is running.</returns>
     public IConversionTurn? TryBeginConversion(GroupId group, ReplicaFiles files, string from, long bytes)
     {
         if (ForNewStores() != StoreEngine.RocksDb || files.Store != from || !TryTakeTurn(group))
@@ -87,7 +88,8 @@ internal sealed class StoreEngines
     {
         lock (_gate)
         {
-            if (_isConverting || (_failedAt.TryGetValue(group, out var at) && Stopwatch.GetElapsedTime(at) < RetryPause))
+            if (_isConverting
+                || (_failedAt.TryGetValue(group, out var at) && Stopwatch.GetElapsedTime(at) < RetryPause))
             {
                 return false;
             }

@@ -8,7 +8,7 @@ using ShardedKv.Storage;
 
 namespace ShardedKv.Actors.Replicas;
 
-/// <summary>What a store's exception says of the life that it ends.</summary>
+/// <summary>Classifies a store's exceptions as reasons for its replica to stop.</summary>
 internal static class StoreFailures
 {
     public static LifeEnd EndOf(Exception cause) => cause switch
@@ -16,11 +16,12 @@ internal static class StoreFailures
         StoreException { Failure: StoreFailure.Corrupt } => LifeEnd.StoreDamaged,
         StoreException { Failure: StoreFailure.UnknownFormat } or CoreFormatException => LifeEnd.StoreUnknown,
         _ when ResourceShortage.IsCauseOf(cause) => LifeEnd.ResourceShortage,
-        StoreException { Failure: StoreFailure.DiskFull or StoreFailure.InputOutput or StoreFailure.Inaccessible or StoreFailure.InUse } => LifeEnd.StoreRefused,
+        StoreException { Failure: StoreFailure.DiskFull or StoreFailure.InputOutput or StoreFailure.Inaccessible
+            or StoreFailure.InUse } => LifeEnd.StoreRefused,
         _ => LifeEnd.Broken,
     };
 
-    /// <summary>The end of a replica whose actor, or an actor that works for it, has thrown.</summary>
+    /// <summary>Describes the stop of a replica whose actor, or one of its children, has thrown an exception.</summary>
     public static ReplicaStopped Thrown(GroupId group, ReplicaId replica, Exception thrown)
     {
         var cause = thrown is Akka.Actor.ActorInitializationException { InnerException: { } inner } ? inner : thrown;

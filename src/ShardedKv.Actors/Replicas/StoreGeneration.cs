@@ -6,15 +6,18 @@ using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Actors.Replicas;
 
-/// <summary>A store's file and the state machine over it: what a swap exchanges. Counted; its end comes with its last user.</summary>
+/// <summary>Pairs one store file with its state machine. Installing a snapshot replaces both together.</summary>
+/// <remarks>It is reference-counted. The owner holds the first reference, and each <see cref="HeldStore"/> holds
+/// another.</remarks>
 internal sealed class StoreGeneration : IDisposable
 {
     private readonly TaskCompletionSource _unused = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _users = 1;
 
-    /// <param name="path">Opened; made when absent.</param>
+    /// <param name="path">The store's file, which is created if it does not exist.</param>
     /// <exception cref="StoreException">The file cannot be used.</exception>
-    /// <exception cref="Core.Formats.CoreFormatException">It is another group's, or of a newer format.</exception>
+    /// <exception cref="Core.Formats.CoreFormatException">The file belongs to another group, or has a newer
+    /// format.</exception>
     public StoreGeneration(GroupId group, string path, OrderedStoreOptions options)
     {
         Store = ReplicaStore.Open(path, options);
@@ -46,11 +49,13 @@ internal sealed class StoreGeneration : IDisposable
 
     public IGroupMachine Machine => (IGroupMachine?)Meta ?? Shards!;
 
-    /// <summary>Completes when it was retired and its last user has left.</summary>
+    /// <summary>Completes when the owner has retired this generation and its last reader has finished.</summary>
     public Task Unused => _unused.Task;
 
-    /// <param name="isLong">For a large part of the store: see <see cref="ReplicaStore.LongSnapshot"/>.</param>
-    /// <returns>Null when it is over: another stands in its place.</returns>
+    /// <summary>Takes a snapshot and a reference.</summary>
+    /// <param name="isLong">Whether a large part of the store will be read; see
+    /// <see cref="ReplicaStore.LongSnapshot"/>.</param>
+    /// <returns>Null if this generation has been replaced and has no references left.</returns>
     public HeldStore? TryHold(bool isLong = false)
     {
         var seen = Volatile.Read(ref _users);

@@ -4,28 +4,33 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Life;
 
-/// <summary>Reads that may be stale up to a bound. What is known: the store holds all that was committed at a time here.</summary>
+/// <summary>Serves reads that accept data up to a given age. It tracks the latest time at which the store is known to
+/// have held everything that was committed.</summary>
+/// <remarks>A read for which that time is too old waits for a refresh, which is a ReadIndex request to the leader.
+/// <c>Reads</c> sends the refresh, and at most one is in flight.</remarks>
 internal sealed class BoundedReads(EffectQueue effects)
 {
     private readonly List<(ReadTag Tag, TimeSpan Max, MonotonicTime AskedAt)> waiting = [];
 
-    // Null: nothing is known yet.
+    // Null until the store has reached the index of a confirmed read.
     private MonotonicTime? freshAt;
 
-    // When the refresh that is out was asked for; null: none is out.
+    // When the refresh in flight was requested. Null if none is in flight.
     private MonotonicTime? refreshing;
 
     public int Count => waiting.Count;
 
-    /// <summary>The store holds everything that was committed at this time.</summary>
+    /// <summary>The store holds everything that was committed at this time. Null if no such time is known
+    /// yet.</summary>
     public MonotonicTime? FreshAt => freshAt;
 
-    /// <summary>The newest time that any input named.</summary>
+    /// <summary>The latest time that the replica has been given.</summary>
     public MonotonicTime Latest { get; private set; }
 
     public void Now(MonotonicTime now) => Latest = now > Latest ? now : Latest;
 
-    /// <returns>True: it waits, and an index is to be asked for now.</returns>
+    /// <summary>Serves the read at once if the store is fresh enough, and otherwise queues it.</summary>
+    /// <returns>True if the read was queued and the caller must start a refresh.</returns>
     public bool Ask(ReadTag tag, TimeSpan max, MonotonicTime now)
     {
         if (IsFresh(max))
@@ -40,8 +45,10 @@ internal sealed class BoundedReads(EffectQueue effects)
 
     public void Refreshing(MonotonicTime now) => refreshing = now;
 
-    /// <summary>The store holds what was committed when that index was asked for.</summary>
-    /// <returns>True: some that were asked after the refresh which has ended need another.</returns>
+    /// <summary>Records that the store has reached the read index that was requested at <paramref name="askedAt"/>, and
+    /// serves the reads for which it is now fresh enough. If this ends a refresh, the remaining reads that arrived no
+    /// later than its start are refused.</summary>
+    /// <returns>True if reads that arrived during the refresh need another one.</returns>
     public bool Reached(MonotonicTime askedAt, bool isRefresh)
     {
         freshAt = freshAt is { } before && before > askedAt ? before : askedAt;
@@ -56,7 +63,7 @@ internal sealed class BoundedReads(EffectQueue effects)
         return waiting.Count > 0;
     }
 
-    /// <summary>No fresher index is to be had.</summary>
+    /// <summary>Refuses all waiting reads as too stale, because the refresh failed or could not be started.</summary>
     public void Failed(ReplicaId? hint)
     {
         refreshing = null;
@@ -70,7 +77,8 @@ internal sealed class BoundedReads(EffectQueue effects)
         return tags;
     }
 
-    private bool IsFresh(TimeSpan max) => freshAt is { } at && Latest.Milliseconds - at.Milliseconds <= max.TotalMilliseconds;
+    private bool IsFresh(TimeSpan max) =>
+        freshAt is { } at && Latest.Milliseconds - at.Milliseconds <= max.TotalMilliseconds;
 
     private void Answer(
         Predicate<(ReadTag Tag, TimeSpan Max, MonotonicTime AskedAt)> which, Action<ImmutableArray<ReadTag>> answer)

@@ -4,21 +4,23 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Life;
 
-/// <summary>Decides when the log's front goes, and how much of it.</summary>
+/// <summary>Decides when the oldest entries of a replica's Raft log are discarded, and how many.</summary>
 internal static class Compaction
 {
-    /// <summary>A sleeping group compacts its log as soon as this much would go.</summary>
+    /// <summary>A sleeping group compacts its log as soon as that frees this many bytes.</summary>
     private const long AtRestBytesMin = 4096;
 
-    /// <summary>What a sleeping group keeps for a read-only replica that is away, so that a restart of its node does
-    /// not cost a snapshot.</summary>
+    /// <summary>The bytes of log that a sleeping group keeps for an absent read-only replica, so that a restart of that
+    /// replica's node does not require a snapshot.</summary>
     private const long AtRestTailBytesMax = 256 << 10;
 
-    /// <summary>A follower that lacks less is not far behind, however short the tail is.</summary>
+    /// <summary>A follower that lacks fewer bytes never counts as far behind, however short the retained tail
+    /// is.</summary>
     private const long FarBehindBytesMin = 1 << 20;
 
-    /// <summary>A follower with the log up to <paramref name="match"/> can still catch up from it, but has used up a
-    /// quarter of the tail. The rest is for the entries that are under way.</summary>
+    /// <summary>Whether a follower that has the log up to <paramref name="match"/> can still catch up from the log, but
+    /// lags by more than a quarter of the retained tail. The other three quarters are a margin for entries in
+    /// flight.</summary>
     public static bool IsFarBehind(CompactionOptions options, LogSizes log, LogIndex commit, LogIndex match)
     {
         var last = LogIndex.Min(commit, log.Last);
@@ -35,18 +37,23 @@ internal static class Compaction
         TailBytesMax = Math.Min(options.TailBytesMax, AtRestTailBytesMax),
     };
 
-    /// <param name="durable">The store holds all up to there durably, and the replica knows it as applied.</param>
-    /// <param name="heldFrom">What follows each of them is needed, by a snapshot that is being made or fetched, or by a copy of a shard.</param>
-    /// <param name="followers">Of a leader; else none.</param>
-    /// <returns>The log's next start; null: it stays.</returns>
-    public static LogIndex? Due(CompactionOptions options, LogSizes log, LogIndex durable, ImmutableArray<LogIndex> heldFrom, ImmutableArray<FollowerStatus> followers)
+    /// <summary>Computes the index up to which the log should be compacted now.</summary>
+    /// <param name="durable">The last index that is durable in the store and that the replica knows to be
+    /// applied.</param>
+    /// <param name="heldFrom">Indexes after which the log is still needed, by a snapshot that is being made or fetched,
+    /// or by a shard that is being copied.</param>
+    /// <param name="followers">The followers' progress if this replica leads, and otherwise empty.</param>
+    /// <returns>The new start of the log, or null if compaction is not due.</returns>
+    public static LogIndex? Due(CompactionOptions options, LogSizes log, LogIndex durable,
+        ImmutableArray<LogIndex> heldFrom, ImmutableArray<FollowerStatus> followers)
     {
         if (durable <= log.Start)
         {
             return null;
         }
 
-        var kept = new LogIndex(Math.Max(log.TailStart(durable, options.TailBytesMax).Value, durable.Value - options.TailEntriesMax));
+        var kept = new LogIndex(
+            Math.Max(log.TailStart(durable, options.TailBytesMax).Value, durable.Value - options.TailEntriesMax));
         var tail = log.TailStart(durable, options.TailBytesMin);
         foreach (var follower in followers)
         {
@@ -56,7 +63,7 @@ internal static class Compaction
         tail = tail > kept ? tail : kept;
         foreach (var held in heldFrom)
         {
-            // One that has fallen too far behind must not cost the others theirs.
+            // A hold that has fallen too far behind is ignored. The other holds still apply.
             if (held >= log.Start && held < tail && log.Between(held, kept) <= options.HeldBytesMax)
             {
                 tail = held;
@@ -64,6 +71,7 @@ internal static class Compaction
         }
 
         var goes = tail.Value - log.Start.Value;
-        return goes > 0 && (goes >= options.EntriesMin || log.Between(log.Start, tail) >= options.BytesMin) ? tail : null;
+        return goes > 0 && (goes >= options.EntriesMin || log.Between(log.Start, tail) >= options.BytesMin)
+            ? tail : null;
     }
 }

@@ -2,28 +2,33 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Life;
 
-/// <summary>When a log is compacted, and what stays of it. Only what the store holds durably ever goes.</summary>
+/// <summary>Sets when a Raft log is compacted, and how much of it is kept. Compaction only discards entries that are
+/// durable in the store.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CompactionOptions
 {
-    /// <summary>Compaction is due when this many entries would go; or as many bytes as <see cref="BytesMin"/>.</summary>
+    /// <summary>Compaction is due when it would discard this many entries, or <see cref="BytesMin"/> bytes.</summary>
     public int EntriesMin { get; init; } = 16_384;
 
-    /// <summary>Payload bytes of the same.</summary>
+    /// <summary>Compaction is due when it would discard this many payload bytes, or <see cref="EntriesMin"/>
+    /// entries.</summary>
     public long BytesMin { get; init; } = 1L << 20;
 
-    /// <summary>Entries of what the store holds durably that stay, so that a follower slightly behind needs no snapshot.</summary>
+    /// <summary>The maximum number of entries in the tail. The tail consists of entries that are kept although they are
+    /// durable in the store, so that a follower that is slightly behind needs no snapshot.</summary>
     public int TailEntriesMax { get; init; } = 8192;
 
-    /// <summary>Payload bytes of them; both bounds hold.</summary>
+    /// <summary>The maximum payload bytes of the tail. <see cref="TailEntriesMax"/> applies as well.</summary>
     public long TailBytesMax { get; init; } = 16L << 20;
 
-    /// <summary>Within those bounds so many payload bytes stay in any case, and more only at a leader, for a follower that lacks them. The log is in memory, and a node has one for each
-    /// of its groups.</summary>
+    /// <summary>The payload bytes of tail that every replica keeps, within the two maximums. Only a leader keeps more,
+    /// for a follower that lacks the entries. The log is in memory, and a node has one for each of its
+    /// groups.</summary>
     public long TailBytesMin { get; init; } = 1L << 20;
 
-    /// <summary>Payload bytes that stay beyond that after a snapshot which is being made or fetched: compacted, it would be of no use,
-    /// and a group that writes faster than it copies would never end. Past this bound the log goes all the same.</summary>
+    /// <summary>The payload bytes that are kept in addition to the tail, after a snapshot that is being made or
+    /// fetched. Without those entries the snapshot would be useless, and a follower of a busy group would never catch
+    /// up. Beyond this limit the log is compacted anyway.</summary>
     public long HeldBytesMax { get; init; } = 128L << 20;
 
     internal void Check()

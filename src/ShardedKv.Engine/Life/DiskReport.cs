@@ -2,40 +2,45 @@ using ShardedKv.Engine.Life;
 
 namespace ShardedKv.Core.Life;
 
-/// <summary>What a node says of the disk that its replicas write to.</summary>
-/// <param name="HasRoom">False: clients are to write elsewhere. Votes, and the little that groups themselves write, still find some.</param>
-/// <param name="WriteTime">What a write to the journal took of late.</param>
+/// <summary>Describes the state of the disk that a node's replicas write to, as that node reports it.</summary>
+/// <param name="HasRoom">False if the disk counts as full for clients' writes. Its reserve still has space for votes
+/// and for the small writes that groups make themselves.</param>
+/// <param name="WriteTime">The recent latency of a write to the Raft log.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct DiskReport(bool HasRoom, TimeSpan WriteTime)
 {
-    /// <summary>A disk is slow when its writes take so many times as long as another's.</summary>
+    /// <summary>A disk counts as slow when its writes take this many times as long as another disk's.</summary>
     public const int SlowTimes = 10;
 
-    /// <summary>The finest difference that counts: any quicker write passes for one of this time.</summary>
+    /// <summary>The resolution of write latencies. In comparisons, a faster write counts as taking this long.</summary>
     public static readonly TimeSpan WriteTimeMin = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>The node is about to stop: its groups are better led elsewhere, whatever the disks are like. It takes writes as before.</summary>
+    /// <summary>Whether the node is about to stop. Other nodes should then lead its groups, whatever the state of their
+    /// disks. The node still accepts writes.</summary>
     public bool IsStopping { get; init; }
 
-    /// <summary>A copy of a group has lately not fit. Only the controller is told.</summary>
+    /// <summary>Whether a copy of a group recently did not fit on the disk. Only the controller is told.</summary>
     internal bool RefusesCopies { get; init; }
 
-    /// <summary>Of the nodes that a leader could hand over to, it takes one with the lowest rank. Each node ranks the
-    /// others itself, so this is never sent.</summary>
+    /// <summary>The node's rank as the target of a leadership transfer. A leader prefers the lowest rank. Each node
+    /// ranks the others itself, so the value is never sent.</summary>
     internal int SuccessorRank { get; init; }
 
-    /// <summary>Matters only while the disk has no room.</summary>
+    /// <summary>How much of the disk's reserve is left. It matters only while <c>HasRoom</c> is false.</summary>
     internal ReserveLevel Reserve { get; init; }
 
-    /// <summary>Also of a disk that nothing is known of.</summary>
+    /// <summary>The report of a healthy disk. It also stands in for a disk whose state is unknown.</summary>
     public static DiskReport Fine { get; } = new(true, TimeSpan.Zero);
 
-    /// <summary>In whole steps of time, so that a quick disk says the same all the time.</summary>
-    public static DiskReport Of(bool hasRoom, TimeSpan writeTime) => new(hasRoom, (long)(writeTime / WriteTimeMin) * WriteTimeMin);
+    /// <summary>Creates a report with the latency rounded down to a multiple of <see cref="WriteTimeMin"/>, so that the
+    /// report of a fast disk does not keep changing.</summary>
+    public static DiskReport Of(bool hasRoom, TimeSpan writeTime) =>
+        new(hasRoom, (long)(writeTime / WriteTimeMin) * WriteTimeMin);
 
-    /// <summary>So much worse that a leader is better off there. No disk is worse than itself by any chain of others, so leaderships that go to better disks only come to
-    /// rest.</summary>
+    /// <summary>Whether this disk is so much worse than <paramref name="other"/> that leadership should move to the
+    /// other node. The relation has no cycles, so transfers that only go to better disks come to an end.</summary>
     public bool IsWorseThan(DiskReport other) => IsStopping != other.IsStopping ? IsStopping
-        : HasRoom == other.HasRoom ? WriteTime >= SlowTimes * (other.WriteTime > WriteTimeMin ? other.WriteTime : WriteTimeMin)
+        : HasRoom == other.HasRoom
+            ? WriteTime >= SlowTimes * (other.WriteTime > WriteTimeMin ? other.WriteTime : WriteTimeMin)
         : !HasRoom;
 }

@@ -5,7 +5,8 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Life;
 
-/// <summary>What the parts of a life have for the shell, in order. As long as the effects of one input.</summary>
+/// <summary>Collects, in order, the effects that the components of a <see cref="ReplicaLife"/> emit. The caller drains
+/// it after each input, so it only holds the effects of one input.</summary>
 internal sealed class EffectQueue
 {
     private readonly Queue<LifeEffect> effects = [];

@@ -5,47 +5,56 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Life;
 
-/// <summary>The disks that a group's replicas write to, as far as one node knows them.</summary>
-/// <param name="reports">Of the replicas whose nodes can be heard.</param>
+/// <summary>Compares the disks of a group's replicas, as far as one node knows their state.</summary>
+/// <param name="reports">The reports of the replicas whose nodes are reachable.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class GroupDisks(ImmutableDictionary<ReplicaId, DiskReport> reports)
 {
     public static GroupDisks Unknown { get; } = new(ImmutableDictionary<ReplicaId, DiskReport>.Empty);
 
-    /// <param name="nodes">Where the group's replicas are.</param>
-    /// <param name="reports">Of the nodes that can be heard.</param>
-    internal static GroupDisks Of(ImmutableSortedDictionary<ReplicaId, NodeName> nodes, ImmutableDictionary<NodeName, DiskReport> reports) =>
-        new(nodes.Where(replica => reports.ContainsKey(replica.Value)).ToImmutableDictionary(replica => replica.Key, replica => reports[replica.Value]));
+    /// <param name="nodes">The node of each of the group's replicas.</param>
+    /// <param name="reports">The reports of the reachable nodes.</param>
+    internal static GroupDisks Of(
+        ImmutableSortedDictionary<ReplicaId, NodeName> nodes, ImmutableDictionary<NodeName, DiskReport> reports) =>
+        new(nodes.Where(replica => reports.ContainsKey(replica.Value))
+            .ToImmutableDictionary(replica => replica.Key, replica => reports[replica.Value]));
 
-    /// <summary>None is full or slow by any other's measure.</summary>
+    /// <summary>Whether no known disk is full or slow, and no known node is stopping.</summary>
     public bool AreFine { get; } = reports.Values.All(report => !report.IsWorseThan(DiskReport.Fine));
 
-    /// <summary>A disk is full or its node is stopping, so even an idle group may have to change its leader. A slow disk
-    /// matters only once the group is written to.</summary>
+    /// <summary>Whether a disk is full or a node is stopping, so that even an idle group may have to change its leader.
+    /// A slow disk matters only once the group is written to.</summary>
     internal bool NeedLeadersMoved { get; } = reports.Values.Any(report => !report.HasRoom || report.IsStopping);
 
-    /// <summary>An entry needs a majority's disks, whoever leads; so one that is full keeps nobody from writing while the others are there. One that cannot be heard
-    /// helps with no entry: taken for one with room, it would have a full disk written to its last byte, where votes need some.</summary>
-    public bool HaveRoom(Membership members) => members.IsQuorum(replica => reports.TryGetValue(replica, out var report) && report.HasRoom);
+    /// <summary>Whether a quorum of the voters is known to have free disk space.</summary>
+    /// <remarks>An entry needs the disks of a majority, whichever replica leads, so one full disk does not block writes
+    /// while the others are reachable. An unreachable replica does not count, because it helps to commit nothing.
+    /// Counting it would let a full disk be written to its last byte, and leave no space for votes.</remarks>
+    public bool HaveRoom(Membership members) =>
+        members.IsQuorum(replica => reports.TryGetValue(replica, out var report) && report.HasRoom);
 
-    /// <summary>A majority has at least so much of its reserve left, or no disk is known to have less.</summary>
+    /// <summary>Whether a quorum has at least this much of its reserve left, or no disk is known to have
+    /// less.</summary>
     internal bool HaveReserve(Membership members, ReserveLevel level) =>
         reports.Values.All(report => report.Reserve <= level)
         || members.IsQuorum(replica => reports.TryGetValue(replica, out var report) && report.Reserve <= level);
 
-    /// <summary>A majority writes much better than this replica: the group is better led by one of them. Where nodes share a disk, nobody is held up by another.</summary>
+    /// <summary>Whether a quorum has much better disks than this replica, so that one of them should lead instead. This
+    /// is never the case among nodes that share a disk.</summary>
     public bool HoldsUp(ReplicaId replica, Membership members) => members.IsQuorum(other => IsBetter(other, replica));
 
     /// <inheritdoc cref="DiskReport.SuccessorRank"/>
     internal int SuccessorRank(ReplicaId replica) => reports.GetValueOrDefault(replica).SuccessorRank;
 
-    /// <summary>Much better, and there.</summary>
+    /// <summary>Whether both replicas have reported, and the disk of <paramref name="replica"/> is much better than
+    /// that of <paramref name="than"/>.</summary>
     public bool IsBetter(ReplicaId replica, ReplicaId than) =>
-        reports.TryGetValue(replica, out var report) && reports.TryGetValue(than, out var other) && other.IsWorseThan(report);
+        reports.TryGetValue(replica, out var report) && reports.TryGetValue(than, out var other)
+        && other.IsWorseThan(report);
 
-    /// <summary>One that is not known is not.</summary>
+    /// <summary>Whether the replica's node is about to stop. False if there is no report from it.</summary>
     public bool IsStopping(ReplicaId replica) => reports.TryGetValue(replica, out var report) && report.IsStopping;
 
-    /// <summary>One that is not known is not.</summary>
+    /// <summary>Whether the replica's disk is full. False if there is no report from its node.</summary>
     public bool IsFull(ReplicaId replica) => reports.TryGetValue(replica, out var report) && !report.HasRoom;
 }

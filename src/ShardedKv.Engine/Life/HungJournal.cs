@@ -2,18 +2,23 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Life;
 
-/// <summary>Has a leader whose own journal hangs hand over. Its group commits without it, but it applies nothing that its journal lacks and proposes nothing
-/// more; and since heartbeats need no disk, nobody elects another.</summary>
-/// <remarks>Rejected: to step down. Where nodes share a slow disk the group would lose its leader again and again.</remarks>
-/// <param name="ticksMax">So long the journal may take for one write. While it completes others it is slow, and does not hang.</param>
+/// <summary>Transfers leadership away from a leader whose write to its own Raft log hangs.</summary>
+/// <remarks>
+/// The group can commit without that write, but the leader cannot apply entries that are not on its disk, and proposes
+/// no more. Heartbeats need no disk, so the followers would never elect another leader.
+/// <para>The leader does not simply step down. If the nodes share a slow disk, the group would then lose its leader
+/// again and again.</para>
+/// </remarks>
+/// <param name="ticksMax">The ticks that one write may remain the oldest in flight. A journal that keeps completing
+/// writes is slow, and does not count as hung.</param>
 internal sealed class HungJournal(Replica replica, int ticksMax)
 {
     private PersistToken? oldest;
     private int ticks;
     private bool handedOver;
 
-    /// <summary>Once a tick.</summary>
-    /// <param name="write">The oldest that is out; null: none is.</param>
+    /// <summary>Call once per tick.</summary>
+    /// <param name="write">The oldest write in flight, or null if there is none.</param>
     public void Tick(PersistToken? write)
     {
         if (write is null || write != oldest)
@@ -22,15 +27,16 @@ internal sealed class HungJournal(Replica replica, int ticksMax)
             return;
         }
 
-        // Once a write: where the next leader's disk hangs as well, they would pass it to and fro.
+        // Transfer only once per write. If the next leader's disk hangs too, the two would otherwise pass leadership
+        // back and forth.
         if (++ticks > ticksMax && !handedOver && Successor(replica.Status) is { } next)
         {
             handedOver = replica.TransferLeadership(next) is TransferResult.Started;
         }
     }
 
-    /// <summary>Only while a majority without this replica has the whole log, durably. So it can elect another, and where all nodes share the disk that hangs,
-    /// nobody hands over.</summary>
+    /// <summary>Picks a successor, but only if a quorum without this replica has the whole log on disk. That quorum can
+    /// then elect the successor, and no transfer happens if all nodes share the disk that hangs.</summary>
     private static ReplicaId? Successor(ReplicaStatus status)
     {
         if (status is not { Role: ReplicaRole.Leader, TransferTo: null })
@@ -38,7 +44,11 @@ internal sealed class HungJournal(Replica replica, int ticksMax)
             return null;
         }
 
-        ReplicaId[] whole = [.. status.Followers.Where(follower => follower.Match == status.LastLog.Index).Select(follower => follower.Replica)];
+        ReplicaId[] whole =
+        [
+            .. status.Followers.Where(follower => follower.Match == status.LastLog.Index)
+                .Select(follower => follower.Replica)
+        ];
         return status.Membership.IsQuorum(whole.Contains) ? whole.First(status.Membership.Voters.Contains) : null;
     }
 }

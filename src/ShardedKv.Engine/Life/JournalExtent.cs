@@ -3,21 +3,27 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Life;
 
-/// <summary>Which events of the journal are needed no more. An event may go when it, and all before it, hold only entries at or before a
-/// start of the log that a later event names: that one holds hard state and membership, and the store the rest.</summary>
-/// <remarks>The bound is the log's start and not the store's durable position, which lies a tail further: an event that holds entries of the
-/// tail is kept, so that the log which is recovered has no gap, and no change of members is lost in one.</remarks>
+/// <summary>Tracks which events of a replica's journal can be deleted.</summary>
+/// <remarks>
+/// An event can be deleted when a later event records a start of the log, and neither it nor any earlier event holds an
+/// entry after that start. The later event then has the hard state and the membership, and the store has the rest.
+/// <para>The bound is the log's start, and not the store's durable position, which is further ahead by the retained
+/// tail. Events with entries of the tail are kept, so that the recovered log has no gap in which a membership change
+/// could be lost.</para>
+/// </remarks>
 internal sealed class JournalExtent
 {
-    // Last: the newest event so far up to which no event holds an entry beyond Highest. Both rise along the queue, so it is no
-    // longer than the log after its start.
+    // In each span, Last is the newest event up to which no event holds an entry beyond Highest. Both values rise along
+    // the list, so it is no longer than the log.
     private readonly LinkedList<(LogIndex Highest, JournalSequence Last)> spans = [];
     private LogIndex highest;
 
-    /// <summary>Zero: nothing was written yet.</summary>
+    /// <summary>The sequence number of the newest event, or zero if nothing has been written.</summary>
     public JournalSequence Newest { get; private set; }
 
-    /// <returns>Once the event is durable all up to this one may be deleted; null: nothing more than before.</returns>
+    /// <summary>Records the next event of the journal.</summary>
+    /// <returns>The last event that may be deleted once this one is durable, or null if this event makes no further
+    /// ones obsolete.</returns>
     public JournalSequence? Add(JournalSequence sequence, ReplicaEvent replicaEvent)
     {
         Newest = sequence;
@@ -46,7 +52,8 @@ internal sealed class JournalExtent
         return deletable;
     }
 
-    /// <summary>Whatever entries lie before a reset, none of them is in the log any more.</summary>
+    /// <summary>Handles a reset of the log, which makes all earlier events obsolete whatever entries they
+    /// hold.</summary>
     private JournalSequence? TakeAll()
     {
         JournalSequence? last = spans.Last?.Value.Last;

@@ -1,10 +1,11 @@
 namespace ShardedKv.Core.Life;
 
-/// <summary>The number of an event in its replica's journal: from 1, without gaps, never used again after a deletion.</summary>
+/// <summary>Numbers an event in a replica's journal. Numbers start at 1, have no gaps, and are never reused after a
+/// deletion.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct JournalSequence(long Value) : IComparable<JournalSequence>
 {
-    /// <summary>The newest of a journal that nothing was written to.</summary>
+    /// <summary>The highest sequence number of a journal that has never been written to.</summary>
     public static JournalSequence Zero => default;
 
     public JournalSequence Next() => new(Value + 1);

@@ -4,21 +4,23 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Life;
 
-/// <summary>The journal writes that are out, oldest first, with what waits for each: messages, and the deletion of events that it makes
-/// needless.</summary>
+/// <summary>Tracks the journal writes in flight, oldest first. With each write it keeps what must wait until the write
+/// is durable: messages to send, and the deletion of events that the write makes obsolete.</summary>
 internal sealed class JournalWrites(JournalExtent extent, EffectQueue effects)
 {
-    /// <summary>What a larger write takes says more of the write than of the disk.</summary>
+    /// <summary>Larger writes are not timed, because their latency says more about their size than about the
+    /// disk.</summary>
     private const int TimedBytesMax = 64 << 10;
 
-    private readonly Queue<(PersistToken Token, ImmutableArray<Message> Sends, JournalSequence? Deletable, MonotonicTime? Begun, bool IsTimed)> writes = [];
+    private readonly Queue<(PersistToken Token, ImmutableArray<Message> Sends, JournalSequence? Deletable,
+        MonotonicTime? Begun, bool IsTimed)> writes = [];
 
-    // Null before the first time that the life was told.
+    // Null until the first call of TimeIs.
     private MonotonicTime? now;
 
     public int Count => writes.Count;
 
-    /// <summary>Null: none is out.</summary>
+    /// <summary>The oldest write in flight, or null if there is none.</summary>
     public PersistToken? Oldest => writes.TryPeek(out var oldest) ? oldest.Token : null;
 
     public WriteTimes Times { get; } = new(hangs: TimeSpan.FromSeconds(1));
@@ -40,7 +42,8 @@ internal sealed class JournalWrites(JournalExtent extent, EffectQueue effects)
         effects.Emit(new WriteJournal(replicaEvent, token, sequence));
     }
 
-    /// <returns>What may be sent now, once the replica knows.</returns>
+    /// <summary>Records that the oldest write is durable, and emits the deletion that waited for it.</summary>
+    /// <returns>The messages that waited for the write. The caller sends them after it has told Raft.</returns>
     public ImmutableArray<Message> Complete(PersistToken token)
     {
         Invariant.Holds(writes.Count > 0 && writes.Peek().Token == token, "journal writes complete in order");

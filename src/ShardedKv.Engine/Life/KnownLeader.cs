@@ -2,7 +2,7 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Life;
 
-/// <summary>Who leads, as the shell was last told.</summary>
+/// <summary>Remembers the role, term and leader that were last reported by a <c>LeadershipChanged</c> effect.</summary>
 internal sealed class KnownLeader(ReplicaId self, Term term)
 {
     private (ReplicaRole Role, Term Term, ReplicaId? Leader) told = (ReplicaRole.Follower, term, null);
@@ -11,10 +11,11 @@ internal sealed class KnownLeader(ReplicaId self, Term term)
 
     public Term Term => told.Term;
 
-    /// <summary>Whom to ask instead; null when that is not known.</summary>
+    /// <summary>The leader to redirect clients to. Null if no leader is known, or if it is this replica.</summary>
     public ReplicaId? Hint => told.Leader == self ? null : told.Leader;
 
-    /// <returns>False when it is as before.</returns>
+    /// <summary>Records the role, term and leader of <paramref name="status"/>.</summary>
+    /// <returns>True if any of them has changed.</returns>
     public bool Changes(ReplicaStatus status)
     {
         var now = (status.Role, status.Term, status.Leader);

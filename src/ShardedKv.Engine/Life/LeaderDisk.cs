@@ -4,17 +4,20 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Life;
 
-/// <summary>Has a group led where its leader can write: a replica whose disk holds the group up hands leadership over to a better one, and stands for election last.
-/// Leaderships go to better disks only, so they are not passed to and fro.</summary>
-/// <remarks>Rejected: to hand over once each time that a disk fills. An election, or whoever spreads leaders, would bring the leadership back.</remarks>
+/// <summary>Keeps a group's leadership on a node that can write. A replica whose disk is much worse than a quorum's
+/// transfers leadership to a better one, and is the last to start an election.</summary>
+/// <remarks>Leadership only moves to better disks, so it is not passed back and forth. The check runs on every tick.
+/// One transfer when the disk fills would not be enough, because an election or the balancing of leaders would bring
+/// the leadership back.</remarks>
 internal sealed class LeaderDisk(Replica replica, ReplicaOptions options)
 {
-    // On a disk that nodes share, the first that knows it to be full or slow hears within this time that it is so for the others, too: of a full one they tell at once, of a
-    // slow one with their next hello.
+    // The delays before a transfer. If nodes share a disk, the first to notice that it is full or slow hears the same
+    // from the others within this time. They report a full disk at once, and a slow one with their next hello.
     private readonly int fullTicks = options.ElectionTicksMax / 2;
     private readonly int slowTicks = 3 * options.ElectionTicksMax;
 
-    // A transfer that does not come about has held up writes for an election timeout. One that did has ended the term.
+    // The pause before another attempt in the same term, because a failed transfer blocks writes for an election
+    // timeout. A successful transfer ends the term.
     private readonly int pauseTicks = 10 * options.ElectionTicksMax;
 
     private GroupDisks disks = GroupDisks.Unknown;
@@ -22,15 +25,16 @@ internal sealed class LeaderDisk(Replica replica, ReplicaOptions options)
     private int pause;
     private Term pausedIn;
 
-    /// <summary>As in <see cref="ReplicaLife"/>.</summary>
-    public ImmutableArray<ReplicaId> WithoutRoom => !disks.AreFine && replica.Status.Membership is var members && !disks.HaveRoom(members)
-        ? [.. members.Members.Where(each => members.HasVoter(each) && disks.IsFull(each))]
-        : [];
+    /// <inheritdoc cref="ReplicaLife.WithoutRoom"/>
+    public ImmutableArray<ReplicaId> WithoutRoom =>
+        !disks.AreFine && replica.Status.Membership is var members && !disks.HaveRoom(members)
+            ? [.. members.Members.Where(each => members.HasVoter(each) && disks.IsFull(each))]
+            : [];
 
-    /// <summary>Takes over how the disks of the group's replicas are, this one's included.</summary>
+    /// <summary>Sets the state of the disks of the group's replicas, including this one's.</summary>
     public void Know(GroupDisks known) => disks = known;
 
-    /// <summary>Once a tick.</summary>
+    /// <summary>Call once per tick.</summary>
     public void Tick()
     {
         pause = Math.Max(0, pause - 1);
@@ -46,9 +50,11 @@ internal sealed class LeaderDisk(Replica replica, ReplicaOptions options)
         replica.StandLast(holdsUp);
         heldUp = holdsUp ? heldUp + 1 : 0;
 
-        // A node that stops does not wait to hear of others: those that stop, too, have said so, and nobody would come back.
+        // A stopping node does not wait for the others' reports. Nodes that are stopping too have already said so, and
+        // leadership would not come back to this one.
         var isStopping = disks.IsStopping(status.Self);
-        if (heldUp > (isStopping ? 0 : disks.IsFull(status.Self) ? fullTicks : slowTicks) && (pause == 0 || isStopping || status.Term != pausedIn)
+        if (heldUp > (isStopping ? 0 : disks.IsFull(status.Self) ? fullTicks : slowTicks)
+            && (pause == 0 || isStopping || status.Term != pausedIn)
             && status is { Role: ReplicaRole.Leader, TransferTo: null } && Successor(status) is { } next)
         {
             pause = replica.TransferLeadership(next) is TransferResult.Started ? pauseTicks : 0;
@@ -56,9 +62,11 @@ internal sealed class LeaderDisk(Replica replica, ReplicaOptions options)
         }
     }
 
-    /// <summary>Writes wait until it has the whole log, so it has to be close.</summary>
+    /// <summary>Picks a voter with a better disk that lacks at most one append's worth of entries. It must be that
+    /// close because writes are blocked until it has the whole log.</summary>
     private ReplicaId? Successor(ReplicaStatus status) => status.Followers
-        .Where(follower => status.Membership.Voters.Contains(follower.Replica) && disks.IsBetter(follower.Replica, status.Self)
+        .Where(follower => status.Membership.Voters.Contains(follower.Replica)
+            && disks.IsBetter(follower.Replica, status.Self)
             && status.LastLog.Index.Value - follower.Match.Value <= options.AppendEntriesMax)
         .OrderBy(follower => disks.SuccessorRank(follower.Replica))
         .ThenByDescending(follower => follower.Match)

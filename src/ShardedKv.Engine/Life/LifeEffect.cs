@@ -3,7 +3,8 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Life;
 
-/// <summary>What the shell carries out, in order. Closed.</summary>
+/// <summary>An action that a replica asks its caller to perform. The caller performs effects in the order in which it
+/// receives them. Applications cannot derive further effects.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record LifeEffect
 {
@@ -12,59 +13,65 @@ public abstract record LifeEffect
     }
 }
 
-/// <summary>Append to the journal; answer by JournalWritten or JournalFailed. Several may be outstanding; they complete in order.</summary>
-/// <param name="Sequence">The number that the journal gives the event.</param>
+/// <summary>Append the event to the journal, and then call <see cref="ReplicaLife.JournalWritten"/> or
+/// <see cref="ReplicaLife.JournalFailed"/>. Several writes may be in flight, and they must complete in order.</summary>
+/// <param name="Sequence">The sequence number that the event must get in the journal.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WriteJournal(ReplicaEvent Event, PersistToken Token, JournalSequence Sequence) : LifeEffect;
 
-/// <summary>Delete the journal's events up to this one, included. Not answered: one that failed, or was lost in a crash, is made up for
-/// by the next. Any part of it may be done as long as what is left has no gap.</summary>
+/// <summary>Delete the journal's events up to and including this one. The replica expects no answer, because the next
+/// deletion covers one that failed or was lost in a crash. A partial deletion is allowed if the remaining events have
+/// no gap.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DeleteJournal(JournalSequence UpTo) : LifeEffect;
 
-/// <summary>May go at once: what had to be durable before it, is.</summary>
+/// <summary>Send the message to another replica. It may leave at once, because everything that it depends on is already
+/// durable.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Send(Message Message) : LifeEffect;
 
-/// <summary>Apply the entry, then tell AppliedUpTo.</summary>
-/// <param name="Origins">Origins[i] proposed command i of the entry's batch, and gets its answer; empty when nobody here waits for
-/// this entry, and then for no command of it.</param>
+/// <summary>Apply the committed entry to the store, and then call <see cref="ReplicaLife.AppliedUpTo"/>.</summary>
+/// <param name="Origins">The tag of each command in the entry's batch, in order, so that each proposer gets its reply.
+/// Empty if the entry was not proposed here.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Apply(Entry Entry, ImmutableArray<ProposalTag> Origins) : LifeEffect;
 
-/// <summary>Linearizable, or as fresh as was asked for, when served from the store as it is now, or later.</summary>
+/// <summary>Serve these reads from the store as it is now or later. The results are then linearizable, or as fresh as
+/// each read requires.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ServeReads(ImmutableArray<ReadTag> Tags) : LifeEffect;
 
-/// <summary>Read the values from the store as it is now, or later; then show them only if HoldsLease says so. If not, ask for the reads
-/// again under other tags: these were answered.</summary>
-/// <param name="Term">For HoldsLease.</param>
+/// <summary>Read the values from the store as it is now or later, and return them only if
+/// <see cref="ReplicaLife.HoldsLease"/> is true afterwards. Otherwise submit the reads again with new tags, because
+/// this effect is the only answer that these tags get.</summary>
+/// <param name="Term">The term to pass to <see cref="ReplicaLife.HoldsLease"/>.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ServeLeaseReads(ImmutableArray<ReadTag> Tags, Term Term) : LifeEffect;
 
-/// <summary>Each of these proposals gets no other answer.</summary>
-/// <param name="LeaderHint">Another replica; null when none is known.</param>
+/// <summary>Refuse these proposals. They get no other answer.</summary>
+/// <param name="LeaderHint">Another replica that is believed to lead, or null if none is known.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RefuseProposals(ImmutableArray<ProposalTag> Tags, RefusalKind Kind, ReplicaId? LeaderHint) : LifeEffect;
+public sealed record RefuseProposals(ImmutableArray<ProposalTag> Tags, RefusalKind Kind, ReplicaId? LeaderHint)
+    : LifeEffect;
 
-/// <summary>Each of these reads gets no other answer. It may always be asked again.</summary>
-/// <param name="LeaderHint">Another replica; null when none is known.</param>
+/// <summary>Refuse these reads. They get no other answer, and are always safe to retry.</summary>
+/// <param name="LeaderHint">Another replica that is believed to lead, or null if none is known.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RefuseReads(ImmutableArray<ReadTag> Tags, RefusalKind Kind, ReplicaId? LeaderHint) : LifeEffect;
 
-/// <summary>The one answer to a ChangeMembers.</summary>
+/// <summary>The only answer to a call of <see cref="ReplicaLife.ChangeMembers"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AnswerMembership(MembershipTag Tag, MembershipAnswer Answer) : LifeEffect;
 
-/// <summary>The one answer to a TransferLeadership.</summary>
+/// <summary>The only answer to a call of <see cref="ReplicaLife.TransferLeadership"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AnswerTransfer(TransferTag Tag, TransferAnswer Answer) : LifeEffect;
 
-/// <summary>Role, term or known leader is another than before.</summary>
+/// <summary>Reports that the replica's role, term or known leader has changed.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LeadershipChanged(ReplicaStatus Status) : LifeEffect;
 
-/// <summary>The last effect: the replica has ended, and is not restarted in place. Snapshots that were made or are being fetched are
-/// dropped with it.</summary>
+/// <summary>The last effect: the replica has stopped, and this instance cannot be restarted. Drop the snapshots that it
+/// has made or is fetching.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Stop(string Reason) : LifeEffect;

@@ -1,34 +1,42 @@
 namespace ShardedKv.Core.Life;
 
-/// <summary>Why a replica's life ended before its node's, as far as it decides what comes next.</summary>
+/// <summary>The reason why a replica stopped while its node kept running. It decides how the replica is restarted; see
+/// <see cref="Restart"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum LifeEnd
 {
-    /// <summary>An invariant is broken, or nobody knows: the same might happen again, to other data.</summary>
+    /// <summary>An invariant was violated, or the cause is unknown. The same fault could strike again and affect other
+    /// data.</summary>
     Broken = 1,
 
-    /// <summary>The journal refused an event, and what it holds is known: an I/O error, or no room on the disk.</summary>
+    /// <summary>A write to the Raft log failed because of an I/O error or a full disk, but the log's content is
+    /// known.</summary>
     JournalRefused = 2,
 
-    /// <summary>The journal's sync failed: pages that are on no disk may read back as if they were, and a second sync may say that all is well.</summary>
+    /// <summary>An fsync of the Raft log failed. Pages that never reached the disk may still read back as written, and
+    /// a second fsync may falsely succeed.</summary>
     JournalNotSynced = 3,
 
-    /// <summary>The journal cannot be read back.</summary>
+    /// <summary>The Raft log cannot be read back.</summary>
     JournalDamaged = 4,
 
-    /// <summary>The store refused a write or a flush; its file is as the last flush left it, and the journal has the rest.</summary>
+    /// <summary>A write or flush of the store failed. Its file is as the last flush left it, and the Raft log has the
+    /// later entries.</summary>
     StoreRefused = 5,
 
-    /// <summary>A page or row of the store fails its checksum, or a file of it is missing.</summary>
+    /// <summary>A page or row of the store fails its checksum, or one of its files is missing.</summary>
     StoreDamaged = 6,
 
-    /// <summary>The store is another than the log made it, by the word of a majority or by its own hashes.</summary>
+    /// <summary>The store's content is not what applying the log should have produced, according to a majority of the
+    /// replicas or to the store's own hashes.</summary>
     StateDiffers = 7,
 
-    /// <summary>The store lies before what is left of the log: it was lost, or taken from a member that was behind.</summary>
+    /// <summary>The store's position is before the start of the log. The store was lost, or was copied from a replica
+    /// that was behind.</summary>
     StoreBehind = 8,
 
-    /// <summary>The store's rows are of a format that this program does not know, or another group's: nothing says that they are damaged.</summary>
+    /// <summary>The store has a format that this version does not know, or belongs to another group. There is no sign
+    /// that it is damaged.</summary>
     StoreUnknown = 9,
 
     /// <summary>The process lacked file descriptors, memory or threads. What is on the disk is intact.</summary>

@@ -3,40 +3,45 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Life;
 
-/// <summary>Bounds of one replica's life.</summary>
+/// <summary>Limits the queues, entries and log of a <see cref="ReplicaLife"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LifeOptions
 {
-    /// <summary>Proposals from their Submit to the application of their entry; beyond it Busy.</summary>
+    /// <summary>The maximum number of proposals that are submitted but not yet applied. Further ones are refused as
+    /// busy.</summary>
     public int ProposalsMax { get; init; } = 16_384;
 
-    /// <summary>Bytes of the same; beyond it Busy. One proposal always fits.</summary>
+    /// <summary>The maximum bytes of proposals that are submitted but not yet applied. Further ones are refused as
+    /// busy. A single proposal is always accepted.</summary>
     public long ProposalBytesMax { get; init; } = 64L << 20;
 
-    /// <summary>Command bytes of one entry; a larger single command goes alone.</summary>
+    /// <summary>The maximum bytes of commands in one entry. A larger command gets an entry of its own.</summary>
     public int EntryBytesMax { get; init; } = 512 << 10;
 
-    /// <summary>Commands of one entry.</summary>
+    /// <summary>The maximum number of commands in one entry.</summary>
     public int EntryCommandsMax { get; init; } = 4096;
 
-    /// <summary>Of those, the commands that can load a whole value. An entry is applied at once, in memory.</summary>
+    /// <summary>The maximum number of commands in one entry that can each load a whole value. An entry is applied all
+    /// at once, in memory.</summary>
     internal int EntryReadingCommandsMax { get; init; } = int.MaxValue;
 
-    /// <summary>Whether commands wait for more while a larger number of them is being committed; see
+    /// <summary>Whether a few commands wait to be batched with more while a larger number is being committed; see
     /// <see cref="Proposals"/>.</summary>
     internal bool GathersCommands { get; init; }
 
-    /// <summary>Reads from their Read to their answer; beyond it Busy.</summary>
+    /// <summary>The maximum number of reads that wait for an answer. Further ones are refused as busy.</summary>
     public int ReadsMax { get; init; } = 65_536;
 
-    /// <summary>Journal writes that are out; beyond it what arrives from other replicas is dropped, which they make up for.</summary>
+    /// <summary>The maximum number of journal writes in flight. At this limit, messages from other replicas are
+    /// dropped, and their senders retry.</summary>
     public int JournalWritesMax { get; init; } = 4096;
 
-    /// <summary>Payload bytes of entries that were given out to be applied and are not yet; beyond it appends from the leader are dropped,
-    /// which it makes up for.</summary>
+    /// <summary>The maximum payload bytes of entries that were handed out to be applied but are not applied yet. Beyond
+    /// it, appends from the leader are dropped, and the leader sends them again.</summary>
     public long ApplyingBytesMax { get; init; } = 256L << 20;
 
-    /// <summary>Null: the log is never compacted, and grows in memory and journal.</summary>
+    /// <summary>The limits for log compaction. If null, the log is never compacted, and grows without bound in memory
+    /// and on disk.</summary>
     public CompactionOptions? Compaction { get; init; } = new();
 
     internal void Check()

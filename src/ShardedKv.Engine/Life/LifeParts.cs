@@ -5,13 +5,15 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Life;
 
-/// <summary>What a life is made of, and what its parts share.</summary>
+/// <summary>Holds the components and the shared state of one <see cref="ReplicaLife"/>, and the operations that involve
+/// several of them.</summary>
 internal sealed class LifeParts
 {
     private readonly LifeOptions _configured;
     private long _room;
 
-    public LifeParts(Replica replica, ReplicaOptions replicaOptions, RecoveredState recovered, JournalExtent extent, LifeOptions options)
+    public LifeParts(Replica replica, ReplicaOptions replicaOptions, RecoveredState recovered, JournalExtent extent,
+        LifeOptions options)
     {
         options.Check();
         Replica = replica;
@@ -41,7 +43,7 @@ internal sealed class LifeParts
 
     public EffectQueue Effects { get; } = new();
 
-    /// <summary>As it was last journalled.</summary>
+    /// <summary>The hard state that was last passed to the journal. The write may still be in flight.</summary>
     public HardState HardState { get; set; }
 
     public KnownLeader Leader { get; }
@@ -52,7 +54,7 @@ internal sealed class LifeParts
 
     public StoreProgress Store { get; }
 
-    /// <summary>The group's time.</summary>
+    /// <summary>The clock for the group's log time.</summary>
     public LogClock Clock { get; } = new() { Runs = false };
 
     public Proposals Proposals { get; }
@@ -71,7 +73,7 @@ internal sealed class LifeParts
 
     public SnapshotInstall Install { get; }
 
-    /// <summary>Others need what lies after each of these in the log.</summary>
+    /// <summary>Indexes after which shard copies still need the log, so that compaction should keep it.</summary>
     public ImmutableArray<LogIndex> LogHeldFrom { get; set; } = [];
 
     public void TimeIs(MonotonicTime now)
@@ -81,10 +83,11 @@ internal sealed class LifeParts
         Journal.TimeIs(now);
     }
 
-    /// <returns>True: the limits are lower than before.</returns>
+    /// <summary>Fits the limits to the bytes of memory that the node grants to this log.</summary>
+    /// <returns>True if the limits were fitted to less memory than before.</returns>
     public bool RoomIs(long bytes)
     {
-        // The room changes a little with every entry of every group.
+        // Ignore small changes, because the available memory varies with every entry of every group.
         if (Math.Abs(bytes - _room) <= _room / 8)
         {
             return false;
@@ -96,7 +99,8 @@ internal sealed class LifeParts
         return isLess;
     }
 
-    /// <summary>These are the log's newest entries.</summary>
+    /// <summary>Sets the log clock from the last of these entries that carries a log time. They must be the newest
+    /// entries of the log.</summary>
     public void Follow(IReadOnlyList<Entry> entries)
     {
         for (var i = entries.Count - 1; i >= 0; i--)
@@ -109,7 +113,9 @@ internal sealed class LifeParts
         }
     }
 
-    /// <summary>Role, term or leader may have changed.</summary>
+    /// <summary>Call when the role, term or leader may have changed. It resolves a pending leadership transfer. After a
+    /// change it also refuses buffered proposals unless this replica leads, and emits
+    /// <see cref="LeadershipChanged"/>.</summary>
     public void NoticeLeadership()
     {
         var status = Replica.Status;
@@ -128,7 +134,7 @@ internal sealed class LifeParts
         Effects.Emit(new LeadershipChanged(status));
     }
 
-    /// <param name="isAtRest">The group sleeps.</param>
+    /// <param name="isAtRest">Whether the group is asleep, in which case it keeps less of its log.</param>
     public void CompactWhenDue(bool isAtRest = false)
     {
         var limits = isAtRest && Options.Compaction is { } awake ? Compaction.AtRest(awake) : Options.Compaction;
@@ -139,14 +145,18 @@ internal sealed class LifeParts
         }
     }
 
-    private ImmutableArray<LogIndex> HeldFrom => Offers.HeldFrom is { } snapshot ? LogHeldFrom.Add(snapshot) : LogHeldFrom;
+    private ImmutableArray<LogIndex> HeldFrom =>
+        Offers.HeldFrom is { } snapshot ? LogHeldFrom.Add(snapshot) : LogHeldFrom;
 
-    /// <summary>Too much is out already for what this message would add.</summary>
+    /// <summary>Whether the message must be dropped, because too many journal writes or unapplied bytes are
+    /// outstanding.</summary>
     public bool IsOverfull(Message message) =>
         Journal.Count >= Options.JournalWritesMax
-        || (message is AppendEntries { Entries.IsEmpty: false } && Log.Between(Store.Applied, Store.HandedOut) > Options.ApplyingBytesMax);
+        || (message is AppendEntries { Entries.IsEmpty: false }
+            && Log.Between(Store.Applied, Store.HandedOut) > Options.ApplyingBytesMax);
 
-    /// <summary>Whoever waits hears that this life will not answer.</summary>
+    /// <summary>Gives every pending proposal, read, membership change and transfer its final answer, and then emits
+    /// <see cref="Stop"/>.</summary>
     public void End(string reason)
     {
         Proposals.End();

@@ -3,13 +3,18 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Life;
 
-/// <summary>A group's log time as this replica would carry it on: that of the newest entry in its log, and the time that has passed since it was written here.</summary>
+/// <summary>Keeps a group's log time, the clock by which keys and locks expire. Its value is the time in the newest
+/// entry of this replica's log, plus the time that has elapsed since that entry was written here.</summary>
 /// <remarks>
-/// Log time goes forward with elapsed time, and no clock is ever compared with another's: a wall clock that is hours off, or is set, changes nothing. Every
-/// replica keeps this clock, so that a new leader goes on where the last one was, however long the group was silent.
-/// <para>It may run late, never early. A replica counts only time in which it ran and knew a leader, because nobody can renew a lock or a key without a quorum. So one that was away lacks what passed without it. So a leader may be later than
-/// others are; they follow it back with each entry that it writes. Between any two entries lies no more log time than really passed, whoever made them: what ends
-/// some time after an entry may end late, and never early. Rejected: to go on from applied entries, and never back. The next leader was then ahead of a late one, and took what that
+/// Log time advances by elapsed time only, and clocks of different nodes are never compared, so a wall clock that is
+/// wrong or is adjusted has no effect. Every replica keeps this clock, so that a new leader continues where the last
+/// one stopped, however long the group was idle.
+/// <para>The clock may run late, but never early. A replica counts only the time in which it was running and knew a
+/// leader, because no client can renew a lock or a key without a quorum. A replica that was down therefore misses some
+/// time. If it becomes the leader, each entry that it writes sets the other replicas' clocks back to its own.</para>
+/// <para>The invariant is that the log time between any two entries is at most the real time between them, whichever
+/// leaders wrote them. So a TTL may end late, but never early. A clock that continued from applied entries and never
+/// went back would break this: the successor of a late leader would be ahead of it, and would expire what that leader
 /// had still promised.</para>
 /// </remarks>
 internal sealed class LogClock
@@ -17,15 +22,17 @@ internal sealed class LogClock
     private MonotonicTime last;
     private LogTime? logged;
 
-    /// <summary>As of the newest input; null before the first tick.</summary>
+    /// <summary>The log time as of the latest input. Null before the first tick.</summary>
     public LogTime? Now { get; private set; }
 
     /// <summary>False while the replica knows no leader. A leader without a quorum steps down within an election
     /// timeout, and its followers forget it as soon.</summary>
     public bool Runs { get; set; } = true;
 
-    /// <param name="now">Of this process. One before the last counts as that.</param>
-    /// <param name="applied">What the store's newest applied entry says. Its log may begin later.</param>
+    /// <param name="now">This process's monotonic time. A value before the previous one counts as the previous
+    /// one.</param>
+    /// <param name="applied">The log time of the store's newest applied entry, which the log may no longer
+    /// contain.</param>
     public void Tick(MonotonicTime now, LogTime applied)
     {
         TimeIs(now);
@@ -42,16 +49,17 @@ internal sealed class LogClock
         SkipTo(now);
     }
 
-    /// <summary>The time since the last input does not count.</summary>
+    /// <summary>Moves to <paramref name="now"/> without counting the time since the last input as log time.</summary>
     public void SkipTo(MonotonicTime now) => last = now > last ? now : last;
 
-    /// <summary>The newest entry that is written to the log, or was found in it, says this time. A leader's own entry says what the clock says.</summary>
+    /// <summary>Sets the clock, even backwards, to the time of the newest entry that was written to the log or
+    /// recovered from it. A leader's own entries carry this clock's value.</summary>
     public void Logged(LogTime time)
     {
         logged = time;
         Now = Now is null ? null : time;
     }
 
-    /// <summary>The log is gone and the store is another: the next tick says where it is.</summary>
+    /// <summary>Call when a snapshot has replaced the store. The next tick sets the clock again.</summary>
     public void Forget() => (Now, logged) = (null, null);
 }

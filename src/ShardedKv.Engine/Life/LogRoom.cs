@@ -15,8 +15,8 @@ internal static class LogRoom
 
     private const int ReadingCommandsMin = 8;
 
-    /// <param name="configured">No limit rises above these.</param>
-    /// <param name="room">What the replica's log may take, in bytes.</param>
+    /// <param name="configured">The configured limits, which the result never exceeds.</param>
+    /// <param name="room">The bytes of memory that the replica's log may use.</param>
     public static LifeOptions Fit(LifeOptions configured, long room) => configured with
     {
         ProposalBytesMax = Within(configured.ProposalBytesMax, room / 4),

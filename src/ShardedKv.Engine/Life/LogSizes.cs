@@ -3,10 +3,12 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Life;
 
-/// <summary>The payload bytes of the log's entries, as they are journalled; sums in O(1).</summary>
+/// <summary>Tracks the payload sizes of the log's entries as they are journalled, and sums any range of them in
+/// O(1).</summary>
 internal sealed class LogSizes
 {
-    // sums[i]: of all entries from the start on, up to the entry start + 1 + i, above what went at the start.
+    // Prefix sums: sums[i] is the running total up to the entry at Start + 1 + i, and before is the running total at
+    // Start.
     private readonly List<long> sums = [];
     private long before;
 
@@ -26,7 +28,9 @@ internal sealed class LogSizes
     /// <summary>The payload bytes of the entries in (after, upTo], which lie within the log.</summary>
     public long Between(LogIndex after, LogIndex upTo) => SumTo(upTo) - SumTo(after);
 
-    /// <summary>The lowest index, at or above the start, after which up to <paramref name="upTo"/> lie no more bytes than that.</summary>
+    /// <summary>Finds the start of the longest run of entries that ends at <paramref name="upTo"/> and has at most
+    /// <paramref name="bytesMax"/> bytes. The run begins after the returned index, which is at least
+    /// <see cref="Start"/>.</summary>
     public LogIndex TailStart(LogIndex upTo, long bytesMax)
     {
         var total = SumTo(upTo);
@@ -47,7 +51,7 @@ internal sealed class LogSizes
         return new LogIndex(low);
     }
 
-    /// <summary>The log is cut before the first of these and goes on with them.</summary>
+    /// <summary>Truncates the log before the first of these entries, and appends them.</summary>
     public void Write(ImmutableArray<Entry> entries)
     {
         if (entries.IsEmpty)

@@ -2,7 +2,7 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Life;
 
-/// <summary>What became of a proposed change of members. Closed.</summary>
+/// <summary>The outcome of a proposed membership change. The nested records are its only cases.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record MembershipAnswer
 {
@@ -10,13 +10,14 @@ public abstract record MembershipAnswer
     {
     }
 
-    /// <summary>The target is in force and committed, the joint configuration left.</summary>
+    /// <summary>The target membership is committed and in force, and the joint configuration has been left.</summary>
     public sealed record Done : MembershipAnswer;
 
-    /// <summary>Nothing was done.</summary>
-    /// <param name="Why">Not Accepted.</param>
+    /// <summary>The change was refused, and had no effect.</summary>
+    /// <param name="Why">Raft's result, which is never <c>Accepted</c>.</param>
     public sealed record Refused(MembershipResult Why) : MembershipAnswer;
 
-    /// <summary>The change was in a log and may come into force yet, or not: look at the members, then ask again.</summary>
+    /// <summary>The change reached a log, and may or may not take effect. Check the current membership before you
+    /// retry.</summary>
     public sealed record OutcomeOpen : MembershipAnswer;
 }

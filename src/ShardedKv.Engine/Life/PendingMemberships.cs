@@ -4,7 +4,8 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Life;
 
-/// <summary>Changes of members from their ChangeMembers to their one answer. The replica takes one at a time, so few wait.</summary>
+/// <summary>Tracks membership changes from their proposal until each has been answered, exactly once. Raft accepts one
+/// change at a time, so the list is short.</summary>
 internal sealed class PendingMemberships(EffectQueue effects)
 {
     private readonly List<(MembershipTag Tag, LogPosition Position, Membership Target)> waiting = [];
@@ -21,17 +22,20 @@ internal sealed class PendingMemberships(EffectQueue effects)
         }
     }
 
-    /// <summary>A target is in force for good when it is committed outside of a joint configuration; the leader brings it that far.</summary>
+    /// <summary>Answers the changes that this committed entry completes. A change is complete when its target is
+    /// committed outside a joint configuration. The leader leaves the joint configuration by itself.</summary>
     public void Committed(Entry entry)
     {
-        if (waiting.Count == 0 || entry.Kind != EntryKind.Membership || MembershipCodec.Decode(entry.Payload) is not { IsJoint: false } membership)
+        if (waiting.Count == 0 || entry.Kind != EntryKind.Membership
+            || MembershipCodec.Decode(entry.Payload) is not { IsJoint: false } membership)
         {
             return;
         }
 
         Answer(change => change.Position.Index <= entry.Index, change =>
         {
-            // A recovery makes another survivor the only member, whatever change its log had begun.
+            // A recovery from a lost majority makes another survivor the only member, whatever change its log had
+            // begun.
             if (change.Target != membership && membership.Members.Length == 1)
             {
                 return new MembershipAnswer.OutcomeOpen();
@@ -48,14 +52,18 @@ internal sealed class PendingMemberships(EffectQueue effects)
         if (waiting.Count > 0)
         {
             Answer(
-                change => PendingProposals.IsOverwritten(change.Position, written), _ => new MembershipAnswer.OutcomeOpen());
+                change => PendingProposals.IsOverwritten(change.Position, written),
+                _ => new MembershipAnswer.OutcomeOpen());
         }
     }
 
-    /// <summary>Entries up to the snapshot's are not seen here.</summary>
+    /// <summary>Answers all changes from the snapshot's membership, because this replica will never see the entries
+    /// that the snapshot covers.</summary>
     public void Installed(SnapshotReference snapshot) => Answer(
         _ => true,
-        change => change.Target == snapshot.Membership ? new MembershipAnswer.Done() : new MembershipAnswer.OutcomeOpen());
+        change => change.Target == snapshot.Membership
+            ? new MembershipAnswer.Done()
+            : new MembershipAnswer.OutcomeOpen());
 
     public void End() => Answer(_ => true, _ => new MembershipAnswer.OutcomeOpen());
 

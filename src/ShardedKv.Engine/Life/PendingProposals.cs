@@ -6,18 +6,19 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Life;
 
-/// <summary>The proposals of one life from Submit to their one answer: buffered, then in the log, then handed out to be applied.
-/// The bound counts them until their entry is applied.</summary>
-/// <remarks>A proposal that is neither committed nor overwritten waits on after its leader was deposed, since it may be committed yet. Who asked has a
-/// deadline of his own.</remarks>
+/// <summary>Tracks a replica's proposals through three stages: buffered, in the log, and handed out to be applied. A
+/// proposal counts against the limits until its entry is applied or it is refused.</summary>
+/// <remarks>A proposal that is neither committed nor overwritten keeps waiting after its leader is deposed, because it
+/// may still be committed. Its client has its own timeout.</remarks>
 internal sealed class PendingProposals(LifeOptions options)
 {
     private readonly Queue<(ProposalTag Tag, ReadOnlyMemory<byte> Command)> buffered = [];
 
-    // In the log and not yet committed; indexes rise, since an overwritten one is taken out before its place is used again.
+    // Entries that are in the log but not yet committed. Their indexes rise, because an overwritten entry is removed
+    // before its index is reused.
     private readonly LinkedList<Proposed> inLog = [];
 
-    // Handed out and not yet applied.
+    // Entries that were handed out to be applied, and are not applied yet.
     private readonly Queue<Proposed> applying = [];
     private int count;
     private int applyingCount;
@@ -32,11 +33,12 @@ internal sealed class PendingProposals(LifeOptions options)
     /// <summary>The commands in the log that are not committed yet.</summary>
     public int UncommittedCount => count - buffered.Count - applyingCount;
 
-    /// <summary>Of the commands that are not in the log yet.</summary>
+    /// <summary>The bytes of the commands that are not in the log yet.</summary>
     public long BufferedBytes { get; private set; }
 
-    /// <param name="isOwn">The group's own commands may pass the limits by one command. Clients that keep the queue full
-    /// could otherwise hold up a move for ever, even while they wait for that move.</param>
+    /// <param name="isOwn">Whether the command is the group's own. Such commands may exceed the limits by one command.
+    /// Clients that keep the queue full could otherwise block a shard move forever, even while they wait for that
+    /// move.</param>
     public bool TryAdd(ProposalTag tag, ReadOnlyMemory<byte> command, bool isOwn)
     {
         var (countThen, bytesThen) = isOwn ? (count, bytes) : (count + 1, bytes + command.Length);
@@ -52,7 +54,8 @@ internal sealed class PendingProposals(LifeOptions options)
         return true;
     }
 
-    /// <summary>The commands of the next entry; they stay buffered until <see cref="MoveToLog"/>.</summary>
+    /// <summary>Returns the commands for the next entry. They stay buffered until <see cref="MoveToLog"/> is
+    /// called.</summary>
     public List<ReadOnlyMemory<byte>> NextEntry()
     {
         var commands = new List<ReadOnlyMemory<byte>>(Math.Min(buffered.Count, Options.EntryCommandsMax));
@@ -77,7 +80,8 @@ internal sealed class PendingProposals(LifeOptions options)
         return commands;
     }
 
-    /// <summary>The first <paramref name="commands"/> buffered ones are now this entry.</summary>
+    /// <summary>Records that the first <paramref name="commands"/> buffered commands now form the entry at
+    /// <paramref name="position"/>.</summary>
     public void MoveToLog(LogPosition position, int commands)
     {
         var tags = new ProposalTag[commands];
@@ -90,12 +94,13 @@ internal sealed class PendingProposals(LifeOptions options)
         }
 
         BufferedBytes -= size;
-        Invariant.Holds(inLog.Last is null || inLog.Last.Value.Position.Index < position.Index, "proposals enter the log in order");
+        Invariant.Holds(
+            inLog.Last is null || inLog.Last.Value.Position.Index < position.Index, "proposals enter the log in order");
         inLog.AddLast(new Proposed(position, ImmutableCollectionsMarshal.AsImmutableArray(tags), size));
     }
 
-    /// <summary>The log is written again from the first of these entries on: proposals that lay there and are not among them are
-    /// taken out.</summary>
+    /// <summary>Removes and returns the proposals whose entries are lost when the log is truncated before
+    /// <paramref name="written"/> and continued with those entries.</summary>
     public ImmutableArray<ProposalTag> TakeOverwritten(ImmutableArray<Entry> written)
     {
         List<Proposed>? lost = null;
@@ -110,10 +115,10 @@ internal sealed class PendingProposals(LifeOptions options)
         return lost is null ? [] : [.. lost.SelectMany(entry => entry.Tags)];
     }
 
-    /// <summary>Those of an entry that is in the log and not yet committed; empty when it was not proposed in this life.</summary>
+    /// <summary>Returns the proposals in an uncommitted entry, or none if this instance did not propose it.</summary>
     public ImmutableArray<ProposalTag> At(LogPosition position)
     {
-        // Asked for the newest, mostly.
+        // Search backwards, because callers usually want the newest entry.
         for (var at = inLog.Last; at is not null && at.Value.Position.Index >= position.Index; at = at.Previous)
         {
             if (at.Value.Position == position)
@@ -125,7 +130,8 @@ internal sealed class PendingProposals(LifeOptions options)
         return [];
     }
 
-    /// <summary>The origins of a committed entry; empty when it was not proposed in this life.</summary>
+    /// <summary>Moves a committed entry to the last stage and returns its proposals, or none if this instance did not
+    /// propose it.</summary>
     public ImmutableArray<ProposalTag> TakeCommitted(LogPosition position)
     {
         if (inLog.First is not { Value: var first } || first.Position.Index > position.Index)
@@ -133,7 +139,8 @@ internal sealed class PendingProposals(LifeOptions options)
             return [];
         }
 
-        Invariant.Holds(first.Position == position, "a proposal whose entry was overwritten is refused before another is committed");
+        Invariant.Holds(first.Position == position,
+            "a proposal whose entry was overwritten is refused before another is committed");
         inLog.RemoveFirst();
         applying.Enqueue(first);
         applyingCount += first.Tags.Length;
@@ -159,7 +166,8 @@ internal sealed class PendingProposals(LifeOptions options)
         return tags;
     }
 
-    /// <summary>Takes those in the log up to <paramref name="last"/> that were not handed out to be applied; what was is answered by that.</summary>
+    /// <summary>Removes and returns the uncommitted proposals up to <paramref name="last"/>. Proposals that were
+    /// already handed out are answered when their entries are applied.</summary>
     public ImmutableArray<ProposalTag> TakeInLog(LogIndex last)
     {
         var tags = ImmutableArray.CreateBuilder<ProposalTag>();
@@ -173,7 +181,7 @@ internal sealed class PendingProposals(LifeOptions options)
         return tags.ToImmutable();
     }
 
-    /// <summary>Whether a log that goes on with these entries has lost what stood at the position.</summary>
+    /// <summary>Whether writing these entries truncates or replaces the entry at <paramref name="position"/>.</summary>
     public static bool IsOverwritten(LogPosition position, ImmutableArray<Entry> written)
     {
         var place = position.Index.Value - written[0].Index.Value;

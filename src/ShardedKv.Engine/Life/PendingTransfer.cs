@@ -3,8 +3,10 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Life;
 
-/// <summary>A transfer of leadership from its TransferLeadership to its one answer. The replica takes one at a time.</summary>
-/// <param name="ticksMax">How long nobody need be heard to lead before it is given up.</param>
+/// <summary>Tracks a leadership transfer from its start until it has been answered, exactly once. Raft allows one
+/// transfer at a time.</summary>
+/// <param name="ticksMax">The ticks from the start of the transfer after which it is given up if no leader is
+/// known.</param>
 internal sealed class PendingTransfer(int ticksMax, EffectQueue effects)
 {
     private (TransferTag Tag, ReplicaId Target, Term Term)? pending;
@@ -26,7 +28,8 @@ internal sealed class PendingTransfer(int ticksMax, EffectQueue effects)
 
     public void Tick() => ticks++;
 
-    /// <summary>After each input.</summary>
+    /// <summary>Answers the transfer if the status shows its outcome. Call after each input that may change the
+    /// leader.</summary>
     public void Notice(ReplicaStatus status)
     {
         if (pending is not { } transfer)

@@ -5,10 +5,11 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Life;
 
-/// <summary>Brings commands into the replica's log and their origins to what becomes of them.</summary>
+/// <summary>Batches submitted commands into log entries, and tells their proposers when a command is refused or
+/// lost.</summary>
 internal sealed class Proposals(Replica replica, LifeOptions options, LogClock clock, EffectQueue effects)
 {
-    /// <summary>With so many bytes, the fixed costs of an entry no longer count.</summary>
+    /// <summary>From this size on, the fixed costs of an entry are negligible.</summary>
     private const int WorthAnEntryBytes = 64 * 1024;
 
     private readonly PendingProposals pending = new(options);
@@ -16,7 +17,7 @@ internal sealed class Proposals(Replica replica, LifeOptions options, LogClock c
 
     public long BufferedBytes => pending.BufferedBytes;
 
-    /// <summary>Commands stay in the buffer.</summary>
+    /// <summary>While this is true, commands stay in the buffer and no entry is proposed.</summary>
     public bool IsHeld { get; set; }
 
     /// <summary>Each entry costs every replica a sync, two messages and a write to its store, however little is in it.
@@ -37,9 +38,10 @@ internal sealed class Proposals(Replica replica, LifeOptions options, LogClock c
         }
     }
 
-    /// <summary>Group commit without a timer: what arrives during a write joins the next entry, so this is asked when none is out. What
-    /// arrives before the first tick waits for it: until then the group's log time is not known here.</summary>
-    /// <returns>False when there is nothing to propose, or not now.</returns>
+    /// <summary>Proposes one entry with buffered commands. This is group commit without a timer: the caller calls it
+    /// only when no journal write is in flight, so commands that arrive during a write share the next entry. Nothing is
+    /// proposed before the first tick, because the log time is unknown until then.</summary>
+    /// <returns>False if there is nothing to propose, or if the commands must wait.</returns>
     public bool TryPropose()
     {
         if (IsHeld || !pending.AnyBuffered || WaitsForMore || clock.Now is not { } logTime)
@@ -72,8 +74,10 @@ internal sealed class Proposals(Replica replica, LifeOptions options, LogClock c
 
     public void Deposed(ReplicaId? hint) => effects.Refuse(pending.TakeBuffered(), RefusalKind.NotLeader, hint);
 
-    /// <summary>What lay in the log up to there is not seen here; committed or not, its fate is open to the caller.</summary>
-    public void Passed(LogIndex last, ReplicaId? hint) => effects.Refuse(pending.TakeInLog(last), RefusalKind.LeadershipLost, hint);
+    /// <summary>Refuses the proposals up to <paramref name="last"/> after a snapshot has replaced their entries. This
+    /// replica cannot tell whether they were committed, so their outcome is reported as unknown.</summary>
+    public void Passed(LogIndex last, ReplicaId? hint) =>
+        effects.Refuse(pending.TakeInLog(last), RefusalKind.LeadershipLost, hint);
 
     public void End()
     {

@@ -3,7 +3,8 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Life;
 
-/// <summary>How fresh a read must be, and what may vouch for it. Closed.</summary>
+/// <summary>Says how fresh a read must be, and how the replica ensures that. The static members create its only
+/// cases.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record ReadMode
 {
@@ -11,31 +12,38 @@ public abstract record ReadMode
     {
     }
 
-    /// <summary>Confirmed by a quorum (ReadIndex, thesis §6.4): true whatever the clocks do. Who does not lead refuses, with a hint.</summary>
+    /// <summary>A linearizable read that a quorum confirms (ReadIndex, thesis §6.4), so it does not depend on clocks. A
+    /// replica that does not lead refuses it, with a hint at the leader.</summary>
     public static ReadMode Linearizable { get; } = new LinearizableMode();
 
-    /// <summary>Linearizable at any replica, learners included: who does not lead asks the leader for the index, and serves the read from its
-    /// own store once that has reached it.</summary>
+    /// <summary>A linearizable read at any replica, including a learner. A replica that does not lead asks the leader
+    /// for the read index, and serves the read once its own store has reached that index.</summary>
     public static ReadMode Forwarded { get; } = new ForwardedMode();
 
-    /// <summary>Linearizable as long as clocks keep their bound, without a round: answered by ServeLeaseReads, and shown only if
-    /// HoldsLease says so afterwards. Without a lease, and so always where leases are off, it is served as Linearizable.</summary>
+    /// <summary>A read under the leader's lease, which needs no round trip and is linearizable as long as clock drift
+    /// stays within its bound. It is answered by <see cref="ServeLeaseReads"/>. If the leader holds no lease, or leases
+    /// are off, it is handled like <see cref="Linearizable"/>.</summary>
     public static ReadMode Lease { get; } = new LeaseMode();
 
-    /// <summary>Whatever the store has. What is read says itself whether it is new enough, or it need not be.</summary>
+    /// <summary>A read of whatever the local store holds. Either the request itself checks that the data is new enough,
+    /// or freshness does not matter.</summary>
     public static ReadMode Local { get; } = new LocalMode();
 
-    /// <summary>From any replica: the store held all that was committed at a time that is no further back. That time is when the newest
-    /// confirmed read whose index the store has reached was asked for here; when it is too far back one is asked for, and the read
-    /// waits for that and no longer.</summary>
-    /// <param name="stalenessMax">Positive. By this replica's clock as of its inputs (<see cref="ReplicaLife.TimeIs"/>), so that a tick may come on top of it.</param>
+    /// <summary>A read at any replica whose store holds everything that was committed <paramref name="stalenessMax"/>
+    /// ago.</summary>
+    /// <remarks>The store is known to be current as of the time when this replica requested the newest read index that
+    /// the store has reached. If that is too long ago, the replica requests a new index, and the read waits for that
+    /// one request only.</remarks>
+    /// <param name="stalenessMax">The maximum age, which must be positive. It is measured by the time that the replica
+    /// was last given (<see cref="ReplicaLife.TimeIs"/>), so the real age may be one tick more.</param>
     public static ReadMode Bounded(TimeSpan stalenessMax)
     {
         Invariant.Holds(stalenessMax > TimeSpan.Zero, "a bound of staleness is positive");
         return new BoundedMode(stalenessMax);
     }
 
-    /// <summary>What makes sure of a tier at the replica that a router sends it to.</summary>
+    /// <summary>Returns the mode that provides a tier's guarantee at the replica that the router picks for that
+    /// tier.</summary>
     public static ReadMode Of(ReadTier tier) => tier switch
     {
         ReadTier.LinearizableTier => Linearizable,

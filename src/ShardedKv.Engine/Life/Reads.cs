@@ -4,19 +4,20 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Life;
 
-/// <summary>The reads of one life until their one answer.</summary>
+/// <summary>Tracks a replica's reads until each has been served or refused, exactly once. A linearizable read first
+/// waits for Raft to confirm its read index, and then for the store to reach that index.</summary>
 internal sealed class Reads(Replica replica, LifeOptions options, EffectQueue effects)
 {
     private readonly BoundedReads bounded = new(effects);
 
-    // Asked of the replica, by token; a read without tag refreshes what the bounded reads know.
+    // The ReadIndex requests that Raft has not confirmed yet. One without a tag is a refresh for the bounded reads.
     private readonly Dictionary<ReadToken, (ReadTag? Tag, MonotonicTime AskedAt)> unconfirmed = [];
 
-    // In the order of their confirmation. One that follows a higher index waits for it, too: that happens on a follower only, when
-    // answers overtake each other.
+    // Confirmed reads, in the order of their confirmation. A read that is queued behind a higher index waits for that
+    // one too. This only happens on a follower, when the leader's answers are reordered.
     private readonly Queue<(LogIndex Index, ReadTag? Tag, MonotonicTime AskedAt)> confirmed = [];
 
-    // Under a lease; their indexes rise.
+    // Lease reads that wait for the store. Their indexes rise.
     private readonly Queue<(LogIndex Index, Term Term, ReadTag Tag)> leased = [];
     private long tokens;
 
@@ -29,8 +30,8 @@ internal sealed class Reads(Replica replica, LifeOptions options, EffectQueue ef
 
     public void Ask(ReadTag tag, ReadMode mode, MonotonicTime now, LogIndex applied)
     {
-        // A shell that read its clock before it had the last tick carried out would make what is asked for now older than it is, and in a
-        // healthy group every bounded read too stale.
+        // Never use a time before the latest one. The caller may have read its clock before the last tick. The request
+        // would then seem older than it is, and even a healthy group would refuse every bounded read as too stale.
         bounded.Now(now);
         now = bounded.Latest;
         if (Count >= options.ReadsMax)
@@ -130,7 +131,8 @@ internal sealed class Reads(Replica replica, LifeOptions options, EffectQueue ef
         ImmutableArray<ReadTag> tags =
         [
             .. confirmed.Where(read => read.Tag is not null).Select(read => read.Tag!.Value),
-            .. unconfirmed.Where(read => read.Value.Tag is not null).OrderBy(read => read.Key.Value).Select(read => read.Value.Tag!.Value),
+            .. unconfirmed.Where(read => read.Value.Tag is not null).OrderBy(read => read.Key.Value)
+                .Select(read => read.Value.Tag!.Value),
             .. leased.Select(read => read.Tag),
             .. bounded.TakeAll(),
         ];

@@ -3,13 +3,15 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Life;
 
-/// <summary>Turns what the replica has ready into effects, in their order.</summary>
+/// <summary>Turns each <see cref="Ready"/> of the Raft core into effects, in the order in which they must be
+/// performed.</summary>
 internal sealed class ReadyCarrier(LifeParts parts)
 {
     private readonly Replica replica = parts.Replica;
     private readonly EffectQueue effects = parts.Effects;
 
-    /// <summary>Carries on until the replica has nothing to do and no entry can be made.</summary>
+    /// <summary>Processes Raft's output and proposes buffered commands, until Raft has nothing more to do and no
+    /// further entry can be proposed.</summary>
     public void Pump()
     {
         do
@@ -66,10 +68,12 @@ internal sealed class ReadyCarrier(LifeParts parts)
             parts.Follow(ready.Entries);
         }
 
-        parts.Journal.Write(new ReplicaEvent(parts.HardState, ready.Entries, start), ready.Token, ready.SendAfterPersist);
+        parts.Journal.Write(
+            new ReplicaEvent(parts.HardState, ready.Entries, start), ready.Token, ready.SendAfterPersist);
     }
 
-    /// <summary>What the journal may still hold after the start is not the log's when the log ends there.</summary>
+    /// <summary>Moves the start of the log. If that leaves the log empty, the change is recorded as a reset, because
+    /// any later entries that the journal still holds are no longer part of the log.</summary>
     private StartChange MoveStart(LogStart start)
     {
         if (replica.Status.LastLog == start.Position)

@@ -4,26 +4,28 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Life;
 
-/// <summary>The log that a journal's events add up to, while they are read in order.</summary>
-/// <remarks>When the journal's front was deleted, its first events may hold entries whose predecessors are gone. That is right as long as a
-/// later event names a start that leaves no gap: it was durable before anything was deleted.</remarks>
+/// <summary>Rebuilds a Raft log from the events of a journal, which are added in order, and checks that they are
+/// consistent.</summary>
+/// <remarks>If the oldest events were deleted, the first remaining ones may hold entries whose predecessors are gone.
+/// That is valid as long as a later event records a start of the log that leaves no gap. Such an event is always
+/// durable before anything is deleted.</remarks>
 internal sealed class RecoveredLog(Membership initial)
 {
     private readonly List<Entry> entries = [];
 
-    // The entries follow from the start, or from each other only.
+    // True if the entries are known to follow Start without a gap. False if they are only known to follow each other.
     private bool joined = true;
 
     public LogPosition Start { get; private set; } = LogPosition.Zero;
 
-    /// <summary>In force at the start.</summary>
+    /// <summary>The membership in force at <see cref="Start"/>.</summary>
     public Membership StartMembership { get; private set; } = initial;
 
     public IReadOnlyList<Entry> Entries => entries;
 
     public LogPosition Last => entries.Count == 0 ? Start : entries[^1].Position;
 
-    /// <summary>Events before the first that is read were deleted.</summary>
+    /// <summary>Call before the first event if earlier events have been deleted.</summary>
     public void FrontIsGone() => joined = false;
 
     public void Add(ReplicaEvent replicaEvent)
@@ -55,13 +57,14 @@ internal sealed class RecoveredLog(Membership initial)
         joined = true;
     }
 
-    /// <summary>Once all events are read.</summary>
+    /// <summary>Throws if there is a gap between the start of the log and its entries. Call after the last
+    /// event.</summary>
     public void CheckWhole() =>
         Check(
             joined,
             $"its oldest events were deleted, and no remaining event records the start of the log that ends at {Last}");
 
-    /// <summary>Before the start and after the end nothing is held.</summary>
+    /// <summary>Whether the position is the start of the log or one of its entries, with the same term.</summary>
     public bool Holds(LogPosition position)
     {
         if (position.Index == Start.Index)
@@ -73,7 +76,7 @@ internal sealed class RecoveredLog(Membership initial)
         return place >= 0 && place < entries.Count && entries[(int)place].Term == position.Term;
     }
 
-    /// <summary>In force when the log ends at <paramref name="index"/>.</summary>
+    /// <summary>Returns the membership in force at <paramref name="index"/>.</summary>
     public Membership MembershipAt(LogIndex index)
     {
         for (var place = entries.Count - 1; place >= 0; place--)
@@ -93,7 +96,7 @@ internal sealed class RecoveredLog(Membership initial)
         var first = entries.Count == 0 ? Start.Index.Next() : entries[0].Index;
         var dropped = (int)Math.Clamp(start.Index.Value - first.Value + 1, 0, entries.Count);
 
-        // What is known before the start reaches it, or what stays begins right after it.
+        // There is no gap if the known entries reach back to the new start, or begin right after it.
         joined |= entries.Count > 0 && start.Index.Value >= first.Value - 1;
         entries.RemoveRange(0, dropped);
         Start = start;
@@ -123,8 +126,9 @@ internal sealed class RecoveredLog(Membership initial)
             start.Index > Start.Index || start == Start,
             $"the start of the log changes from {Start} to {start} instead of moving forward");
 
-    /// <summary>What lies at the start in the journal is that, or was replaced in memory and never written; then what follows replaces
-    /// what is left of it.</summary>
+    /// <summary>Checks a compaction against the entry that the journal has at the new start. Their terms may differ
+    /// only if that entry was replaced in memory by one that was never written. The event's own entries must then
+    /// replace all later ones.</summary>
     private void CheckAgrees(LogPosition start, ImmutableArray<Entry> written)
     {
         var place = entries.Count == 0 ? -1 : start.Index.Value - entries[0].Index.Value;

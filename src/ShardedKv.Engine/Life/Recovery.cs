@@ -3,11 +3,13 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Life;
 
-/// <summary>Folds a replica's journal events, in order, into the state it starts from. What is read is taken for durable: a
-/// journal and a store sync, when they are opened, what they find.</summary>
-/// <param name="initial">The members that the group was founded with; in force while neither log nor store holds a change of them. The same
-/// at all replicas, those that were added later included: with today's members one that has not seen how they came about could be
-/// elected by a majority of its own.</param>
+/// <summary>Replays a replica's journal at startup, and creates the <see cref="ReplicaLife"/> that continues from
+/// it.</summary>
+/// <remarks>Call <see cref="Add"/> for each event in order, and then <see cref="Finish"/>. Everything that is read
+/// counts as durable, because the journal and the store sync their files when they are opened.</remarks>
+/// <param name="initial">The membership that the group was founded with. It is in force while neither the log nor the
+/// store holds a change. It must be the same at all replicas, including those added later. Given the current members
+/// instead, a replica that has not seen the changes could be elected by a separate majority.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Recovery(ReplicaId self, Membership initial)
 {
@@ -16,12 +18,12 @@ public sealed class Recovery(ReplicaId self, Membership initial)
     private HardState hardState = HardState.Fresh;
     private JournalSequence? deletable;
 
-    /// <summary>The last event's; Zero before the first.</summary>
+    /// <summary>The sequence number of the last event that was added, or zero before the first.</summary>
     public JournalSequence Newest => extent.Newest;
 
-    /// <param name="sequence">The event's number. The first may be any, as the journal's front may have been deleted; then they rise by
-    /// one.</param>
-    /// <exception cref="RecoveryException">The events do not follow from each other: the journal is damaged.</exception>
+    /// <param name="sequence">The event's sequence number. The first may be any positive number, because older events
+    /// may have been deleted. Each further one must be higher by one.</param>
+    /// <exception cref="RecoveryException">The event contradicts earlier ones, so the journal is damaged.</exception>
     public void Add(JournalSequence sequence, ReplicaEvent replicaEvent)
     {
         if (extent.Newest == JournalSequence.Zero)
@@ -45,14 +47,15 @@ public sealed class Recovery(ReplicaId self, Membership initial)
         hardState = next;
         log.Add(replicaEvent);
 
-        // What a crash kept from being deleted is deleted when the life begins.
+        // A crash may have prevented this deletion, so the replica repeats it when it starts.
         deletable = extent.Add(sequence, replicaEvent) ?? deletable;
     }
 
-    /// <summary>Call once, after the last event. When the journal lacks the store's position, the life begins by resetting the log to it
-    /// in the journal; until that is durable it takes no part.</summary>
-    /// <exception cref="RecoveryException">The journal's front is missing; or the store lies before the log's start, and entries
-    /// between are gone; or the two disagree about the members.</exception>
+    /// <summary>Creates the replica. Call it once, after the last event. If the log does not contain the store's
+    /// position, the replica first journals a reset of the log to that position, and takes no part in its group until
+    /// the reset is durable.</summary>
+    /// <exception cref="RecoveryException">Events are missing from the front of the journal, or the store is before the
+    /// start of the log, or the store and the log disagree about the membership.</exception>
     public ReplicaLife Finish(StoreState store, ReplicaOptions options, ulong seed, LifeOptions? lifeOptions = null)
     {
         Invariant.Holds(options.Self == self, "a replica recovers its own journal");
@@ -76,11 +79,11 @@ public sealed class Recovery(ReplicaId self, Membership initial)
         }
         else
         {
-            // A store that holds no change of members is of a group that has seen none.
+            // A store without a membership has applied no change, so the initial members are in force.
             log.Reset(applied, store.Membership ?? initial);
 
-            // What was voted in the lost terms is lost with them. In the store's own term, at least, no second vote is given:
-            // it counts as spent on itself, which helps nobody.
+            // The votes of the lost terms are lost too. To avoid a second vote at least in the store's term, record a
+            // vote for this replica itself, which helps no other candidate.
             if (hardState.Term < applied.Term)
             {
                 hardState = new HardState(applied.Term, self);
@@ -91,7 +94,8 @@ public sealed class Recovery(ReplicaId self, Membership initial)
 
         var state = new RecoveredState(hardState, log.Start, log.Entries, applied.Index, log.StartMembership);
         var replica = new Replica(options, state, seed);
-        return new ReplicaLife(new LifeParts(replica, options, state, extent, lifeOptions ?? new LifeOptions()), reset, deletable);
+        return new ReplicaLife(
+            new LifeParts(replica, options, state, extent, lifeOptions ?? new LifeOptions()), reset, deletable);
     }
 
     private static void Check(bool condition, string fault)

@@ -1,9 +1,10 @@
 namespace ShardedKv.Core.Life;
 
-/// <summary>What is on disk cannot be what this program wrote: the replica must not start.</summary>
+/// <summary>Thrown when a replica's data on disk is inconsistent, so that the replica must not start.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RecoveryException(string message) : Exception(message)
 {
-    /// <summary>The journal is whole, and the store lies before the log's start: another store makes it fit.</summary>
+    /// <summary>True if the journal is intact but the store is before the start of the log. Fetching a newer store
+    /// repairs this.</summary>
     public bool StoreIsBehind { get; init; }
 }

@@ -1,18 +1,21 @@
 namespace ShardedKv.Core.Life;
 
+/// <summary>The reason why a replica refused a proposal or a read.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum RefusalKind
 {
-    /// <summary>Nothing was done.</summary>
+    /// <summary>The replica does not lead. The request had no effect.</summary>
     NotLeader = 1,
 
-    /// <summary>A bound is reached; nothing was done.</summary>
+    /// <summary>A limit has been reached. The request had no effect.</summary>
     Busy = 2,
 
-    /// <summary>The proposal was in a log and its fate is open: an entry that was cut here may stand elsewhere and be committed by
-    /// a later leader (Raft figure 8). Only the same session and sequence make it safe to send again.</summary>
+    /// <summary>The replica lost its leadership or stopped before it could answer. A proposal's outcome is then
+    /// unknown: an entry that was truncated here may survive elsewhere and be committed by a later leader (Raft figure
+    /// 8). It is only safe to retry with the same session and sequence number.</summary>
     LeadershipLost = 3,
 
-    /// <summary>A bounded read: nothing here is as fresh as was asked for, and a fresher index could not be had.</summary>
+    /// <summary>The store is not fresh enough for a bounded read, and the replica could not get a newer read
+    /// index.</summary>
     TooStale = 4,
 }

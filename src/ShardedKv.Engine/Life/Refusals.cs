@@ -4,13 +4,14 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Life;
 
-/// <summary>A life's refusals as who asked hears them. All say that the same request may be sent again.</summary>
+/// <summary>Converts a replica's refusals into replies for clients. Each of these replies allows the client to retry
+/// the same request.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class Refusals
 {
     private static readonly TimeSpan BusyHint = TimeSpan.FromMilliseconds(50);
 
-    /// <param name="leader">The node of the replica that the refusal names.</param>
+    /// <param name="leader">The node of the replica that is believed to lead, or null if it is unknown.</param>
     public static KvReply Reply(RefusalKind kind, NodeName? leader) => kind switch
     {
         RefusalKind.Busy => new Busy(BusyHint),

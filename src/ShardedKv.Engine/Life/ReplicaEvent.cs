@@ -3,15 +3,18 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Life;
 
-/// <summary>One event of a replica's journal. Folding all events in order gives the replica's durable state (Recovery).</summary>
-/// <param name="HardState">In full in every event, so that the newest event alone decides.</param>
-/// <param name="Entries">Without gap. The first may lie at an index that is there: the log is cut before it.</param>
-/// <param name="Start">Null: the log's start is as before.</param>
+/// <summary>One durable write to a replica's journal. Replaying all events in order restores the replica's Raft state;
+/// see <see cref="Recovery"/>.</summary>
+/// <param name="HardState">The term and vote. Every event has them in full, so only the newest event matters.</param>
+/// <param name="Entries">Consecutive entries. If the log already has the first one's index, it is truncated before that
+/// index.</param>
+/// <param name="Start">The new start of the log, or null if it is unchanged.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReplicaEvent(HardState HardState, ImmutableArray<Entry> Entries, StartChange? Start = null)
 {
     public bool Equals(ReplicaEvent? other) =>
-        other is not null && HardState == other.HardState && Start == other.Start && Entries.SequenceEqual(other.Entries);
+        other is not null && HardState == other.HardState && Start == other.Start
+        && Entries.SequenceEqual(other.Entries);
 
     public override int GetHashCode() => HashCode.Combine(HardState, Start, Entries.Length);
 }

@@ -7,14 +7,17 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Life;
 
-/// <summary>ReplicaEventMessage of event.proto, by hand: a payload is copied once into the event, and sliced out of it.</summary>
+/// <summary>Encodes and decodes journal events as the <c>ReplicaEventMessage</c> of event.proto. It does not use the
+/// generated code, so that encoding copies each payload once and decoding does not copy it at all.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class ReplicaEventCodec
 {
-    /// <summary>The format of an event that only adds entries or changes the hard state; the first builds read it.</summary>
+    /// <summary>The format of an event that only adds entries or changes the hard state. Every version can read
+    /// it.</summary>
     private const int PlainFormat = 1;
 
-    /// <summary>The format of an event that changes the log's start: a program that does not know compaction must not take it for one that does not.</summary>
+    /// <summary>The format of an event that changes the log's start. A version without compaction must reject such an
+    /// event instead of ignoring the change.</summary>
     private const int StartFormat = 2;
     private const int ResetField = 5;
     private const int EntriesField = 6;
@@ -22,14 +25,17 @@ public static class ReplicaEventCodec
 
     public static byte[] Encode(ReplicaEvent replicaEvent) => Encode(replicaEvent, 0);
 
-    /// <summary>The same bytes in two pieces: an event that ends with an entry's payload has that apart, for whoever would only copy it on.</summary>
+    /// <summary>Encodes the event as two pieces whose concatenation is the usual encoding. If the encoding ends with an
+    /// entry's payload, that payload is the second piece and is not copied.</summary>
     public static (ReadOnlyMemory<byte> Head, ReadOnlyMemory<byte> Payload) EncodeInTwo(ReplicaEvent replicaEvent)
     {
-        var last = replicaEvent.Start is not Compact && replicaEvent.Entries is [.., { Payload: var payload }] ? payload : default;
+        var last = replicaEvent.Start is not Compact && replicaEvent.Entries is [.., { Payload: var payload }]
+            ? payload : default;
         return (Encode(replicaEvent, last.Length), last);
     }
 
-    /// <param name="apart">So many bytes at its end are left out: the last entry's payload, or none.</param>
+    /// <param name="apart">The number of bytes to omit at the end: the length of the last entry's payload, or
+    /// zero.</param>
     private static byte[] Encode(ReplicaEvent replicaEvent, int apart)
     {
         var state = replicaEvent.HardState;
@@ -78,7 +84,7 @@ public static class ReplicaEventCodec
             }
         }
 
-        // In the order of the fields' numbers, as protobuf writes them.
+        // Fields are written in the order of their numbers, as protobuf does.
         if (startField == CompactField)
         {
             WriteStart(ref writer);
@@ -94,8 +100,8 @@ public static class ReplicaEventCodec
         }
     }
 
-    /// <summary>The entries' payloads are slices of <paramref name="bytes"/>.</summary>
-    /// <exception cref="CoreFormatException">Not an event, or of a newer format.</exception>
+    /// <summary>Decodes an event. The entries' payloads are slices of <paramref name="bytes"/>.</summary>
+    /// <exception cref="CoreFormatException">The bytes are not an event, or have a newer format.</exception>
     public static ReplicaEvent Decode(ReadOnlyMemory<byte> bytes)
     {
         long term = 0, voted = 0, votedFor = 0, format = 0;
@@ -211,5 +217,6 @@ public static class ReplicaEventCodec
         WireWriter.SizeOfNumber(position.Index.Value) + WireWriter.SizeOfNumber(position.Term.Value);
 
     private static int SizeOf(Entry entry) =>
-        SizeOf(entry.Position) + WireWriter.SizeOfNumber((long)entry.Kind) + WireWriter.SizeOfBytes(entry.Payload.Length);
+        SizeOf(entry.Position) + WireWriter.SizeOfNumber((long)entry.Kind)
+        + WireWriter.SizeOfBytes(entry.Payload.Length);
 }

@@ -10,12 +10,28 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Life;
 
-/// <summary>A replica between its journal, its store and the network: decides what is written, sent, applied and answered, and in
-/// which order. One caller; each input is followed by draining <see cref="TryNextEffect"/>. Made by <see cref="Recovery"/>.</summary>
+/// <summary>Drives the Raft core for one run of a replica, from its recovery until it stops. It decides what is written
+/// to the journal (the Raft log on disk), sent, applied to the store and answered, and in which order.</summary>
+/// <remarks>
+/// The class does no I/O, reads no clock and is not thread-safe. <see cref="Recovery.Finish"/> creates it. In a node,
+/// <c>GroupReplica</c> calls it from within the replica's actor. For each input, the caller first gives the time
+/// (<see cref="TimeIs"/>), then calls the input's method, and then performs the effects from
+/// <see cref="TryNextEffect"/> in order until there are none. The completion of an effect, such as
+/// <see cref="JournalWritten"/> or <see cref="AppliedUpTo"/>, is a further input.
+/// <para>A write passes these steps: <c>Submit</c> buffers the command, <see cref="WriteJournal"/> and
+/// <see cref="Send"/> replicate its entry, and <see cref="Apply"/> hands the entry out once it is committed. After
+/// <see cref="StoreDurable"/> has covered the entry, it can be compacted.</para>
+/// <para>A message that depends on a journal write is emitted only after that write is durable. Journal writes complete
+/// in order, and entries are handed out in log order. Compaction never discards an entry that is not durable in the
+/// store. Every proposal, read, membership change and leadership transfer is answered exactly once.</para>
+/// <para>The replica takes no part in its group while recovery's reset of the log is being written, or after it has
+/// stopped. It then drops messages and refuses requests. A stopped instance is never restarted: a new one is recovered
+/// from disk.</para>
+/// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ReplicaLife
 {
-    /// <summary>Names the write of the reset that a recovery may begin with; the replica's own tokens count from 1.</summary>
+    /// <summary>The token for the write of recovery's log reset. Raft's own tokens start at 1.</summary>
     private static readonly PersistToken ResetToken = new(0);
 
     private readonly LifeParts parts;
@@ -25,8 +41,9 @@ public sealed class ReplicaLife
     private bool stopped;
     private bool isInBatch;
 
-    /// <param name="reset">To be journalled before the replica takes part; null: nothing is.</param>
-    /// <param name="deletable">Events that an earlier life could have deleted.</param>
+    /// <param name="reset">An event that must be durable before the replica takes part in its group, or null if none is
+    /// needed.</param>
+    /// <param name="deletable">The last of the obsolete events that an earlier run may have failed to delete.</param>
     internal ReplicaLife(LifeParts parts, ReplicaEvent? reset, JournalSequence? deletable)
     {
         this.parts = parts;
@@ -46,19 +63,20 @@ public sealed class ReplicaLife
 
     public ReplicaStatus Status => replica.Status;
 
-    /// <summary>The group is idle: ticks may be left out, all of them or most, until another input comes. Who leaves ticks out reports
-    /// lost nodes by NodeSuspected.</summary>
+    /// <summary>Whether the group is idle, so that the caller may skip some or all ticks until the next input. A caller
+    /// that skips ticks must report lost nodes with <see cref="NodeSuspected"/>.</summary>
     public bool IsAsleep => TakesPart && replica.IsAsleep;
 
-    /// <summary>The group's, as of the newest input; null before the first tick.</summary>
+    /// <summary>The group's log time as of the latest input. Null before the first tick.</summary>
     internal LogTime? LogTime => parts.Clock.Now;
 
     internal bool Leads => parts.Leader.LeadsItself;
 
-    /// <summary>What the log's entries and the commands for the next ones take in memory.</summary>
+    /// <summary>The payload bytes that the log's entries and the buffered commands occupy in memory.</summary>
     internal long LogBytes => parts.Log.Between(parts.Log.Start, parts.Log.Last) + parts.Proposals.BufferedBytes;
 
-    /// <summary>Null while the replica takes no part in its group, or knows no leader.</summary>
+    /// <summary>The facts that allow reads without asking the group. Null while the replica takes no part in its group
+    /// or knows no leader.</summary>
     internal ReadStanding? ReadStanding => !TakesPart || !parts.Clock.Runs ? null
         : replica.Authority is ({ } commit, var members, var isSoleVoter, var leaseEnd)
             ? new ReadStanding(commit, isSoleVoter, leaseEnd, parts.Reads.FreshAt, replica.Term, members)
@@ -66,8 +84,9 @@ public sealed class ReplicaLife
 
     private bool TakesPart => !resetting && !stopped;
 
-    /// <summary>Once a tick of the settings (20 ms by default). Time that passes while the log is being reset does not count.</summary>
-    /// <param name="applied">The log time that the store's newest applied entry left: entries made here go on from it.</param>
+    /// <summary>Advances the timers. Call once per tick interval, which is 20 ms by default. Ticks during the reset of
+    /// the log do not count towards timeouts.</summary>
+    /// <param name="applied">The log time of the store's newest applied entry. New entries continue from it.</param>
     public void Tick(MonotonicTime now, LogTime applied)
     {
         parts.Clock.Tick(now, applied);
@@ -83,18 +102,23 @@ public sealed class ReplicaLife
         }
     }
 
-    /// <summary>For callers that name the argument <c>wallClock</c>. Only <c>in</c> makes it another overload.</summary>
-    [Obsolete("Pass the log time of the newest applied entry as 'applied'."), EditorBrowsable(EditorBrowsableState.Never)]
+    /// <summary>Keeps source compatibility for callers that name the argument <c>wallClock</c>. The <c>in</c> modifier
+    /// only serves to make it a separate overload.</summary>
+    [Obsolete("Pass the log time of the newest applied entry as 'applied'."),
+        EditorBrowsable(EditorBrowsableState.Never)]
     public void Tick(MonotonicTime now, in LogTime wallClock) => Tick(now, applied: wallClock);
 
-    /// <summary>No tick: only what bounded reads are judged by. The caller tells it before every input that carries no time: a
-    /// process that stood still finds answers before its next tick, and they are as old as its rest was long.</summary>
+    /// <summary>Sets the current time without counting a tick. Call it before every input that has no time parameter.
+    /// Otherwise a process that was paused would handle old answers before its next tick, and bounded reads would take
+    /// them for fresh.</summary>
     public void TimeIs(MonotonicTime now) => parts.TimeIs(now);
 
-    /// <summary>The process was paused since the last input. That time does not count as log time.</summary>
+    /// <summary>Call when the process has been paused since the last input. The pause does not count as log
+    /// time.</summary>
     internal void StoodStillUntil(MonotonicTime now) => parts.Clock.SkipTo(now);
 
-    /// <summary>How much memory the node has for this log now; see <see cref="LogRoom"/>.</summary>
+    /// <summary>Sets the bytes of memory that the node now grants to this log, and compacts the log if necessary; see
+    /// <see cref="LogRoom"/>.</summary>
     internal void LogRoomIs(long bytes)
     {
         if (parts.RoomIs(bytes) || IsAsleep)
@@ -103,16 +127,20 @@ public sealed class ReplicaLife
         }
     }
 
-    /// <summary>How the disks are that the group's replicas write to, this one's included, as far as their nodes have said. Decides who had better lead.</summary>
+    /// <summary>Sets the reported state of the disks of the group's replicas, including this one's. It decides whether
+    /// another replica should lead.</summary>
     public void DisksAre(GroupDisks disks) => parts.Disk.Know(disks);
 
-    /// <summary>The voters whose disks are full, when no majority has room: clients' writes are to be refused then. Else empty, whatever this replica's own disk is like.</summary>
+    /// <summary>The voters whose disks are full, if no quorum has free space. Clients' writes must then be refused.
+    /// Otherwise it is empty, even if this replica's own disk is full.</summary>
     public ImmutableArray<ReplicaId> WithoutRoom => parts.Disk.WithoutRoom;
 
-    /// <summary>What a write to the journal takes, and when that was last learned. For what this node says of its disk.</summary>
+    /// <summary>The recent latency of a journal write, and when it was last measured. The node uses it for its
+    /// <see cref="DiskReport"/>.</summary>
     public (TimeSpan Time, MonotonicTime At) JournalPace => (parts.Journal.Times.Time, parts.Journal.Times.At);
 
-    /// <summary>As <see cref="Replica.AllowSleep"/>. A tick has to follow.</summary>
+    /// <summary>Calls <see cref="Replica.AllowSleep"/>. A tick must follow, because this method does not process Raft's
+    /// output.</summary>
     internal void AllowSleep(bool isAllowed) => replica.AllowSleep(isAllowed);
 
     internal bool IsJoining => replica.IsJoining;
@@ -121,7 +149,8 @@ public sealed class ReplicaLife
 
     internal ImmutableArray<Entry> Unapplied => replica.EntriesAfter(Status.Applied);
 
-    /// <summary>As <see cref="Replica.RestoreCommit"/>. A voter learns what is committed only from its group.</summary>
+    /// <summary>Restores a learner's commit index from an earlier run; see <see cref="Replica.RestoreCommit"/>. A voter
+    /// ignores the call, and learns what is committed only from its group.</summary>
     internal void RestoreCommit(LogPosition committed)
     {
         if (!Status.Membership.HasVoter(parts.Self))
@@ -147,7 +176,8 @@ public sealed class ReplicaLife
         }
     }
 
-    /// <summary>As <see cref="Replica.TakeOver"/>, with one command in the entry.</summary>
+    /// <summary>Makes this replica the only member, to recover from a lost majority; see
+    /// <see cref="Replica.TakeOver"/>. The command is appended to the log in the same write.</summary>
     internal void TakeOver(ReadOnlyMemory<byte> command)
     {
         if (TakesPart && replica.TakeOver(EntryBatchCodec.Encode(parts.Clock.Now ?? default, [command])))
@@ -158,7 +188,8 @@ public sealed class ReplicaLife
         }
     }
 
-    /// <summary>The node of another replica is thought lost. Wakes a group that sleeps and listens to it; one that is awake finds out by itself.</summary>
+    /// <summary>Call when another replica's node is suspected to be down. It wakes a sleeping group that relies on that
+    /// replica. A group that is awake notices the failure through its timeouts.</summary>
     public void NodeSuspected(ReplicaId suspect)
     {
         if (TakesPart)
@@ -168,8 +199,9 @@ public sealed class ReplicaLife
         }
     }
 
-    /// <summary>While the log is being reset, or at a bound of the options, messages are dropped: the sender sends again. So is what was
-    /// meant for another replica, one that this node hosted before: replica numbers are never given twice.</summary>
+    /// <summary>Handles a Raft message. It is dropped while the log is being reset or a limit of
+    /// <see cref="LifeOptions"/> is reached, and its sender then retries. A message for another replica ID is dropped
+    /// too: IDs are never reused, so it is for a replica that this node hosted earlier.</summary>
     public void Receive(Message message)
     {
         if (TakesPart && message.To == parts.Self && !parts.IsOverfull(message))
@@ -179,12 +211,12 @@ public sealed class ReplicaLife
         }
     }
 
-    /// <summary>What is in this entry of the log, which is not committed yet; empty when it was not proposed in this life.</summary>
+    /// <summary>Returns the proposals in an uncommitted entry, or none if this instance did not propose it.</summary>
     public ImmutableArray<ProposalTag> ProposedAt(LogPosition position) => parts.Proposals.At(position);
 
-    /// <summary>Buffers the command. With no journal write out it becomes an entry at once, together with what is buffered;
-    /// otherwise it joins the entry made when the write is done. It is answered exactly once: by an Apply that names the tag, or by
-    /// a RefuseProposals.</summary>
+    /// <summary>Proposes a command. If no journal write is in flight, it normally becomes an entry at once, together
+    /// with other buffered commands. Otherwise it joins the entry that is made when the write completes. It is answered
+    /// exactly once, by an <see cref="Apply"/> that names the tag or by <see cref="RefuseProposals"/>.</summary>
     public void Submit(ProposalTag tag, ReadOnlyMemory<byte> command) => Submit(tag, command, isOwn: false);
 
     /// <param name="isOwn">Whether the group proposes the command itself, and not for a client.</param>
@@ -207,22 +239,24 @@ public sealed class ReplicaLife
         }
     }
 
-    /// <summary>As in <see cref="LifeOptions"/>, within the memory that the node has left.</summary>
+    /// <summary>The configured <see cref="LifeOptions.ProposalBytesMax"/>, lowered to fit the memory that the node has
+    /// left.</summary>
     internal long ProposalBytesMax => parts.Options.ProposalBytesMax;
 
     /// <inheritdoc cref="Compaction.IsFarBehind"/>
     internal bool IsFarBehind(LogIndex match) =>
         parts.Options.Compaction is { } limits && Compaction.IsFarBehind(limits, parts.Log, Status.Commit, match);
 
-    /// <summary>While it is on, submitted commands are buffered and make no entry.</summary>
+    /// <summary>Pauses or resumes proposing. During the pause, submitted commands stay in the buffer.</summary>
     internal void HoldCommands(bool isOn)
     {
         parts.Proposals.IsHeld = isOn;
         Pump();
     }
 
-    /// <summary>Asks for a read; answered exactly once, by ServeReads, ServeLeaseReads or RefuseReads.</summary>
-    /// <param name="now">The time of asking; one before that of the last tick counts as that.</param>
+    /// <summary>Requests a read. It is answered exactly once, by <see cref="ServeReads"/>,
+    /// <see cref="ServeLeaseReads"/> or <see cref="RefuseReads"/>.</summary>
+    /// <param name="now">The time of the request. A time before the last tick counts as the time of that tick.</param>
     public void Read(ReadTag tag, ReadMode mode, MonotonicTime now)
     {
         if (!TakesPart)
@@ -246,18 +280,21 @@ public sealed class ReplicaLife
         Pump();
     }
 
-    /// <summary>Asked after the values of a ServeLeaseReads were read: false means that they may be stale and must not be shown.</summary>
+    /// <summary>Whether the leader's lease of this term is still valid. Call it after reading the values for a
+    /// <see cref="ServeLeaseReads"/>. If it is false, they may be stale and must not be returned.</summary>
     public bool HoldsLease(Term term, MonotonicTime now) => TakesPart && replica.HoldsLease(term, now);
 
-    /// <summary>Changes who belongs to the group; answered exactly once, by AnswerMembership.</summary>
-    /// <param name="target">Not joint. New voters must be learners that have caught up.</param>
+    /// <summary>Proposes a membership change. It is answered exactly once, by <see cref="AnswerMembership"/>.</summary>
+    /// <param name="target">The new membership, which must not be joint. New voters must be learners that have caught
+    /// up.</param>
     public void ChangeMembers(MembershipTag tag, Membership target)
     {
-        parts.Memberships.Proposed(tag, target, TakesPart ? replica.ProposeMembership(target) : new MembershipResult.NotLeader(null));
+        parts.Memberships.Proposed(
+            tag, target, TakesPart ? replica.ProposeMembership(target) : new MembershipResult.NotLeader(null));
         Settle();
     }
 
-    /// <summary>Hands leadership over; answered exactly once, by AnswerTransfer.</summary>
+    /// <summary>Starts a leadership transfer. It is answered exactly once, by <see cref="AnswerTransfer"/>.</summary>
     public void TransferLeadership(TransferTag tag, ReplicaId target)
     {
         var result = TakesPart ? replica.TransferLeadership(target) : new TransferResult.NotLeader(null);
@@ -265,7 +302,8 @@ public sealed class ReplicaLife
         Settle();
     }
 
-    /// <summary>The oldest write that is out is durable.</summary>
+    /// <summary>Call when the oldest <see cref="WriteJournal"/> in flight is durable. It releases the messages that
+    /// waited for the write.</summary>
     public void JournalWritten(PersistToken token)
     {
         if (stopped)
@@ -287,13 +325,15 @@ public sealed class ReplicaLife
         Settle();
     }
 
-    /// <summary>Ends the life: what the disk holds is not known any more. Whoever waits is refused.</summary>
+    /// <summary>Stops the replica because the journal's content on disk is no longer known. All pending requests are
+    /// refused.</summary>
     public void JournalFailed(string reason) => End(reason);
 
-    /// <summary>Ends the life: the store takes no more writes, or it is not known what it holds. Whoever waits is refused.</summary>
+    /// <summary>Stops the replica because the store accepts no more writes, or its content is no longer known. All
+    /// pending requests are refused.</summary>
     public void StoreFailed(string reason) => End(reason);
 
-    /// <summary>The store holds every entry up to <paramref name="index"/>.</summary>
+    /// <summary>Call when the store has applied every entry up to <paramref name="index"/>.</summary>
     public void AppliedUpTo(LogIndex index)
     {
         if (stopped)
@@ -310,8 +350,9 @@ public sealed class ReplicaLife
         CompactWhenDue();
     }
 
-    /// <summary>A crash keeps every entry up to <paramref name="index"/> in the store (IOrderedStore.Durable); the log may be compacted
-    /// up to there. It may be told before AppliedUpTo.</summary>
+    /// <summary>Call when the store would keep every entry up to <paramref name="index"/> in a crash
+    /// (<c>IOrderedStore.Durable</c>), so that the log may be compacted that far. The call may precede
+    /// <see cref="AppliedUpTo"/> for the same index.</summary>
     public void StoreDurable(LogIndex index)
     {
         if (!stopped)
@@ -321,9 +362,10 @@ public sealed class ReplicaLife
         }
     }
 
-    /// <summary>The part of the log that a source needs for its answer (<see cref="HandOffSource"/>): for changes, up to
-    /// <see cref="HandOffBounds.LogBytesMax"/> of what the store holds; for rows none, but it has to be there when the rows are.</summary>
-    /// <returns>Without gap; null: the log begins later.</returns>
+    /// <summary>Returns the entries that <see cref="HandOffSource"/> needs to answer a group that is copying a shard. A
+    /// pull of changes gets applied entries, up to <see cref="HandOffBounds.LogBytesMax"/>. A pull of rows gets none,
+    /// but the log must still reach back to the index that it names.</summary>
+    /// <returns>Consecutive entries, or null if the needed ones have been compacted.</returns>
     public IReadOnlyList<Entry>? LogFor(HandOffMessage pull) => pull switch
     {
         PullChanges changes => replica.AppliedAfter(changes.Since, HandOffBounds.LogBytesMax) is { } entries
@@ -333,12 +375,14 @@ public sealed class ReplicaLife
         _ => throw new ArgumentException("only rows and changes can be pulled", nameof(pull)),
     };
 
-    /// <summary>What lies after each of them in the log is needed yet. One whose log is longer than the bound that holds for snapshots has no effect, and takes
-    /// none from the others.</summary>
+    /// <summary>Asks compaction to keep the entries after each of these indexes, in place of the earlier holds. A hold
+    /// that needs more than <see cref="CompactionOptions.HeldBytesMax"/> is ignored, and the others still
+    /// apply.</summary>
     public void HoldLog(ImmutableArray<LogIndex> from) => parts.LogHeldFrom = from;
 
-    /// <summary>Answers MakeSnapshot.</summary>
-    /// <param name="position">The store's, as it was pinned. It may be ahead of AppliedUpTo.</param>
+    /// <summary>Call when a <see cref="MakeSnapshot"/> has succeeded.</summary>
+    /// <param name="position">The store's position in the snapshot. It may be ahead of the last
+    /// <see cref="AppliedUpTo"/>.</param>
     public void SnapshotMade(SnapshotId id, LogPosition position)
     {
         if (!stopped)
@@ -348,7 +392,8 @@ public sealed class ReplicaLife
         }
     }
 
-    /// <summary>Answers MakeSnapshot; one is asked for again while it is wanted.</summary>
+    /// <summary>Call when a <see cref="MakeSnapshot"/> has failed. The replica asks again as long as it needs a
+    /// snapshot.</summary>
     public void SnapshotNotMade(SnapshotId id)
     {
         if (!stopped)
@@ -357,7 +402,8 @@ public sealed class ReplicaLife
         }
     }
 
-    /// <summary>Answers FetchSnapshot: it is checked, and durable beside the store.</summary>
+    /// <summary>Call when a <see cref="FetchSnapshot"/> has succeeded: the snapshot is verified, and durable next to
+    /// the store.</summary>
     public void SnapshotStaged(SnapshotId id)
     {
         if (!stopped)
@@ -366,7 +412,8 @@ public sealed class ReplicaLife
         }
     }
 
-    /// <summary>Answers FetchSnapshot or SwapStore: the store is as before, and nothing of the snapshot is kept.</summary>
+    /// <summary>Call when a <see cref="FetchSnapshot"/> or <see cref="SwapStore"/> has failed. The store must be
+    /// unchanged, and the snapshot discarded.</summary>
     public void SnapshotFailed(SnapshotId id)
     {
         if (!stopped)
@@ -376,7 +423,8 @@ public sealed class ReplicaLife
         }
     }
 
-    /// <summary>Answers SwapStore: the store is the snapshot, durably.</summary>
+    /// <summary>Call when a <see cref="SwapStore"/> has succeeded: the snapshot has durably replaced the
+    /// store.</summary>
     public void StoreSwapped(SnapshotId id)
     {
         if (stopped)
@@ -389,14 +437,16 @@ public sealed class ReplicaLife
         parts.Store.JumpTo(index);
         parts.Clock.Forget();
 
-        // An empty log may have lost more than the snapshot covers.
-        parts.Proposals.Passed(replica.Status.LastLog == snapshot.Position ? new LogIndex(long.MaxValue) : index, parts.Leader.Hint);
+        // If the log is now empty, it may also have lost entries beyond the snapshot.
+        parts.Proposals.Passed(
+            replica.Status.LastLog == snapshot.Position ? new LogIndex(long.MaxValue) : index, parts.Leader.Hint);
         parts.Memberships.Installed(snapshot);
         Pump();
         parts.Reads.Serve(parts.Store.Applied);
         Settle();
     }
 
+    /// <summary>Takes the next effect to perform. After each input, call it until it returns false.</summary>
     public bool TryNextEffect([NotNullWhen(true)] out LifeEffect? effect) => parts.Effects.TryNext(out effect);
 
     private void CompactWhenDue()
@@ -408,7 +458,8 @@ public sealed class ReplicaLife
         }
     }
 
-    /// <summary>After an input that may change who leads.</summary>
+    /// <summary>Reports a change of leadership, processes Raft's output, and drops unused snapshots. It follows every
+    /// input that may change the leader.</summary>
     private void Settle()
     {
         if (stopped)

@@ -4,12 +4,13 @@ namespace ShardedKv.Engine.Life;
 /// between nodes.</summary>
 internal enum ReserveLevel
 {
-    /// <summary>At least a quarter.</summary>
+    /// <summary>At least a quarter of the reserve is free.</summary>
     Ample = 0,
 
-    /// <summary>Less than a quarter.</summary>
+    /// <summary>Less than a quarter of the reserve is free.</summary>
     Low = 1,
 
-    /// <summary>Less than 1/32. The rest is for elections and for the stores' own work.</summary>
+    /// <summary>Less than 1/32 of the reserve is free. That remainder is kept for elections and for the stores' own
+    /// work.</summary>
     Spent = 2,
 }

@@ -2,23 +2,28 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Life;
 
-/// <summary>Pin the store as it is now, or a moment later, so that other replicas can fetch exactly that under this id while the store
-/// goes on; then answer SnapshotMade with its position, or SnapshotNotMade. One at a time.</summary>
-/// <param name="Id">Unique in the group, over restarts too.</param>
+/// <summary>Take a snapshot of the store as it is now or slightly later, which other replicas can fetch under this ID
+/// while the store keeps changing. Then call <see cref="ReplicaLife.SnapshotMade"/> or
+/// <see cref="ReplicaLife.SnapshotNotMade"/>. Only one snapshot is made at a time.</summary>
+/// <param name="Id">An ID that is unique in the group, even across restarts.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MakeSnapshot(SnapshotId Id) : LifeEffect;
 
-/// <summary>Nobody is pointed to this snapshot of ours any more: release it. A fetch under way fails.</summary>
+/// <summary>Release this snapshot, which the replica no longer offers to any follower. A fetch that is in progress then
+/// fails.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DropSnapshot(SnapshotId Id) : LifeEffect;
 
-/// <summary>Fetch the snapshot from its source, check it and put it durably beside the store, which stays in use; then answer
-/// SnapshotStaged, or SnapshotFailed, also when the source is gone or has dropped it. One at a time.</summary>
+/// <summary>Fetch the snapshot from its source, verify it, and stage it durably next to the store, which stays in use.
+/// Then call <see cref="ReplicaLife.SnapshotStaged"/>. On any failure, including a source that is gone or has dropped
+/// the snapshot, call <see cref="ReplicaLife.SnapshotFailed"/>. Only one snapshot is fetched at a time.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FetchSnapshot(SnapshotReference Snapshot) : LifeEffect;
 
-/// <summary>Put the staged snapshot durably in the store's place, atomically: a crash leaves the old store or the new one, with its
-/// position and its membership. Then answer StoreSwapped; or SnapshotFailed when the store is as before; or StoreFailed. All that was
-/// to be applied has been, and nothing is until the answer.</summary>
+/// <summary>Replace the store with the staged snapshot, durably and atomically: a crash must leave either the old store
+/// or the new one, each with its position and membership.</summary>
+/// <remarks>Afterwards call <see cref="ReplicaLife.StoreSwapped"/>, or <see cref="ReplicaLife.SnapshotFailed"/> if the
+/// store is unchanged, or else <see cref="ReplicaLife.StoreFailed"/>. All entries that were handed out have been
+/// applied, and no more are handed out until that call.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SwapStore(SnapshotReference Snapshot) : LifeEffect;

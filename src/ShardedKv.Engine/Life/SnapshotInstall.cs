@@ -3,9 +3,11 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Life;
 
-/// <summary>A follower's snapshot on its way into the store: fetched and staged, then swapped in when nothing is being applied.</summary>
-/// <remarks>The log's new start is journalled after the swap. A crash between the two finds a store ahead of its journal, and the recovery resets the log to
-/// it before the replica votes or answers. The other order would leave a log that starts after a store which is not there yet.</remarks>
+/// <summary>Installs a snapshot on a follower. The snapshot is fetched and staged, and then replaces the store once no
+/// entry is being applied.</summary>
+/// <remarks>The log's new start is journalled after the swap. A crash between the two leaves a store that is ahead of
+/// its journal, and recovery resets the log to it before the replica votes or answers. The opposite order could leave a
+/// log that starts after the store's position.</remarks>
 internal sealed class SnapshotInstall(Replica replica, EffectQueue effects)
 {
     private SnapshotReference? snapshot;
@@ -35,7 +37,8 @@ internal sealed class SnapshotInstall(Replica replica, EffectQueue effects)
         Swap(store);
     }
 
-    /// <summary>The replica hands out nothing to apply meanwhile; what it handed out before is still applied to the old store.</summary>
+    /// <summary>Starts the swap if the snapshot is staged, and all entries that were handed out have been applied to
+    /// the old store. Raft hands out no further entries during an installation.</summary>
     public void Swap(StoreProgress store)
     {
         if (phase == Phase.Staged && store.Applied == store.HandedOut)
@@ -55,7 +58,7 @@ internal sealed class SnapshotInstall(Replica replica, EffectQueue effects)
         replica.SnapshotFailed(id);
     }
 
-    /// <returns>What the store is now.</returns>
+    /// <returns>The snapshot that has become the store.</returns>
     public SnapshotReference Swapped(SnapshotId id)
     {
         Invariant.Holds(phase == Phase.Swapping && snapshot!.Id == id, "a store is swapped only on request");

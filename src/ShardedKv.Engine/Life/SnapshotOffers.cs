@@ -3,18 +3,21 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Life;
 
-/// <summary>A leader's snapshots: made when the replica wants one, released when nobody is pointed to them any more.</summary>
+/// <summary>Manages a leader's snapshots. It has one made when Raft needs it for a follower, and releases it when Raft
+/// no longer offers it.</summary>
 internal sealed class SnapshotOffers(Replica replica, EffectQueue effects)
 {
-    // Ids are unique in the group: a term has one leader, and one life of it.
+    // An ID is the term followed by a counter of this many bits. It is unique in the group, because a term has only one
+    // leader, which never leads that term again after a restart.
     private const int IdsOfTermBits = 24;
 
-    // Told to the replica and not yet dropped, in the order they were made.
+    // The snapshots that Raft has accepted and that are not dropped yet, oldest first.
     private readonly List<(SnapshotId Id, LogIndex Index)> made = [];
     private (SnapshotId Id, LogIndex From, LogPosition? Position)? making;
     private long numbered;
 
-    /// <summary>What lies after it in the log is needed to go on from a snapshot; null: nothing is.</summary>
+    /// <summary>The index after which the log must be kept, so that a follower can continue from the snapshot. Null if
+    /// no snapshot is offered or being made.</summary>
     public LogIndex? HeldFrom
     {
         get
@@ -24,7 +27,7 @@ internal sealed class SnapshotOffers(Replica replica, EffectQueue effects)
         }
     }
 
-    /// <summary>While one is being made another is not begun.</summary>
+    /// <summary>Requests a new snapshot, unless one is already being made.</summary>
     public void Wanted(Term term, LogIndex applied)
     {
         if (making is not null)
@@ -59,7 +62,8 @@ internal sealed class SnapshotOffers(Replica replica, EffectQueue effects)
         making = null;
     }
 
-    /// <summary>The store may be ahead of what the replica knows to be applied; a snapshot of it waits until that is known.</summary>
+    /// <summary>Passes a finished snapshot to Raft once <paramref name="applied"/> has reached its position. The store,
+    /// and so the snapshot, may be ahead of what Raft knows to be applied.</summary>
     public void Offer(LogIndex applied)
     {
         if (making is not { Position: { } position, Id: var id } || position.Index > applied)
@@ -78,7 +82,7 @@ internal sealed class SnapshotOffers(Replica replica, EffectQueue effects)
         }
     }
 
-    /// <summary>After each input: one that was replaced or is needed no more goes.</summary>
+    /// <summary>Releases the snapshots that have been replaced or are no longer needed.</summary>
     public void DropUnoffered()
     {
         if (made.Count == 0)

@@ -2,10 +2,12 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Life;
 
-/// <summary>What an event says of the log's start, before its entries are added. All up to Position is in the store, durably. Closed.</summary>
-/// <remarks>The writer says which of the two it is, since it holds the log; a reader whose journal lacks its front could not tell. A start that leaves the log
-/// empty is a reset, so that no stale tail in the journal outlives it. Only the journal keeps the log's start: the store has its own position and
-/// members.</remarks>
+/// <summary>Records in a journal event that the start of the log has moved. It takes effect before the event's entries
+/// are added. Everything up to <see cref="Position"/> is durable in the store.</summary>
+/// <remarks>The only cases are <see cref="Compact"/> and <see cref="LogReset"/>. The writer chooses between them
+/// because it has the whole log, while a reader whose oldest events are deleted could not tell. A start that leaves the
+/// log empty is always a reset, so that no stale entries in the journal survive it. Only the journal records the log's
+/// start. The store has its own position and membership.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record StartChange
 {
@@ -14,16 +16,17 @@ public abstract record StartChange
         Position = position;
     }
 
-    /// <summary>The log goes on after it.</summary>
+    /// <summary>The position after which the log now begins.</summary>
     public LogPosition Position { get; }
 }
 
-/// <summary>Entries up to Position go, those after it stay.</summary>
-/// <param name="Membership">In force at Position.</param>
+/// <summary>Discards the entries up to and including the position, and keeps the later ones.</summary>
+/// <param name="Membership">The membership in force at the position.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Compact(LogPosition Position, Membership Membership) : StartChange(Position);
 
-/// <summary>All entries go: the log did not hold Position, or nothing after it.</summary>
-/// <param name="Membership">In force at Position. Null in an event of the first builds, which knew no change of members.</param>
+/// <summary>Discards all entries, because the log did not contain the position or had nothing after it.</summary>
+/// <param name="Membership">The membership in force at the position. Null in events of versions that had no membership
+/// changes.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LogReset(LogPosition Position, Membership? Membership) : StartChange(Position);

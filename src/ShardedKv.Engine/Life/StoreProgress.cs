@@ -2,19 +2,20 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Life;
 
-/// <summary>How far the store is along the log: Durable, then Applied, then HandedOut. All rise only.</summary>
+/// <summary>Tracks how far the store has followed the log. <see cref="Durable"/> never exceeds <see cref="Applied"/>,
+/// which never exceeds <see cref="HandedOut"/>, and none of them decreases.</summary>
 internal sealed class StoreProgress(LogIndex applied)
 {
-    /// <summary>The last index whose application the shell was given.</summary>
+    /// <summary>The last index that was handed to the caller to be applied.</summary>
     public LogIndex HandedOut { get; private set; } = applied;
 
-    /// <summary>The last index that the shell said is applied.</summary>
+    /// <summary>The last index that the caller has reported as applied.</summary>
     public LogIndex Applied { get; private set; } = applied;
 
-    /// <summary>The last index that a crash keeps in the store, as far as it is known to be applied.</summary>
+    /// <summary>The last index that is reported both as applied and as durable in the store.</summary>
     public LogIndex Durable => LogIndex.Min(durable, Applied);
 
-    // The store may tell before the applier does.
+    // This can be ahead of Applied, because the store may report before the applier does.
     private LogIndex durable;
 
     public void HandOut(LogIndex index) => HandedOut = index;
@@ -27,10 +28,12 @@ internal sealed class StoreProgress(LogIndex applied)
 
     public void DurableUpTo(LogIndex index) => durable = LogIndex.Max(durable, index);
 
-    /// <summary>The store is another that ends there, durably.</summary>
+    /// <summary>Records that a snapshot at this index has durably replaced the store.</summary>
     public void JumpTo(LogIndex index)
     {
-        Invariant.Holds(Applied == HandedOut && index > HandedOut, "a store is swapped for one ahead of it, when nothing is being applied");
+        Invariant.Holds(
+            Applied == HandedOut && index > HandedOut,
+            "a store is swapped for one ahead of it, when nothing is being applied");
         (HandedOut, Applied, durable) = (index, index, LogIndex.Max(durable, index));
     }
 }

@@ -2,10 +2,10 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Life;
 
-/// <summary>What a store says of itself after its own recovery.</summary>
-/// <param name="Applied">Its position; a snapshot's when one was swapped in.</param>
-/// <param name="Membership">In force at Applied, as the store's newest applied change of members says (StoredMembership); null when it
-/// holds none, and then those that the group was founded with are.</param>
+/// <summary>The position and membership that a store has after it is opened.</summary>
+/// <param name="Applied">The position of the last applied entry, or of the snapshot that replaced the store.</param>
+/// <param name="Membership">The last membership that the store has applied (<c>StoredMembership</c>). Null if it has
+/// applied no change, so that the group's initial members are in force.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StoreState(LogPosition Applied, Membership? Membership)
 {

@@ -2,7 +2,7 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Life;
 
-/// <summary>What became of a transfer of leadership. Closed.</summary>
+/// <summary>The outcome of a leadership transfer. The nested records are its only cases.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record TransferAnswer
 {
@@ -10,13 +10,14 @@ public abstract record TransferAnswer
     {
     }
 
-    /// <summary>The target leads.</summary>
+    /// <summary>The target has become the leader.</summary>
     public sealed record Done : TransferAnswer;
 
-    /// <summary>Nothing was done.</summary>
-    /// <param name="Why">Not Started.</param>
+    /// <summary>The transfer was refused, and had no effect.</summary>
+    /// <param name="Why">Raft's result, which is never <c>Started</c>.</param>
     public sealed record Refused(TransferResult Why) : TransferAnswer;
 
-    /// <summary>This replica leads on, another than the target leads, or for two of the longest election timeouts nobody was heard to.</summary>
+    /// <summary>The transfer was not seen to succeed. This replica still leads or has stopped, a replica other than the
+    /// target leads, or no leader is known after twice the longest election timeout.</summary>
     public sealed record GivenUp : TransferAnswer;
 }

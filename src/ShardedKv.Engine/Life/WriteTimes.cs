@@ -2,14 +2,15 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Life;
 
-/// <summary>What a journal's writes took of late: the middle one of the last three, so that one that stood still with its process says nothing of the disk.</summary>
-/// <param name="hangs">One write that is out for this long says it alone.</param>
+/// <summary>Estimates a journal's write latency as the median of the last three writes, so that one write during a
+/// pause of the process does not make the disk seem slow.</summary>
+/// <param name="hangs">A write that has been in flight for this long raises the estimate by itself.</param>
 internal sealed class WriteTimes(TimeSpan hangs)
 {
     private readonly TimeSpan[] last = new TimeSpan[3];
     private int next;
 
-    /// <summary>When it was last learned.</summary>
+    /// <summary>When <see cref="Time"/> was last updated.</summary>
     public MonotonicTime At { get; private set; }
 
     public TimeSpan Time { get; private set; }
@@ -21,7 +22,8 @@ internal sealed class WriteTimes(TimeSpan hangs)
         (At, Time) = (now, Middle());
     }
 
-    /// <param name="oldest">When the oldest write that is out was begun.</param>
+    /// <summary>Raises the estimate if the oldest write in flight seems to hang.</summary>
+    /// <param name="oldest">When that write began.</param>
     public void IsOut(MonotonicTime oldest, MonotonicTime now)
     {
         if (Between(oldest, now) is var time && time >= hangs && time > Time)
@@ -32,7 +34,8 @@ internal sealed class WriteTimes(TimeSpan hangs)
 
     private TimeSpan Middle() => Max(Min(last[0], last[1]), Min(Max(last[0], last[1]), last[2]));
 
-    private static TimeSpan Between(MonotonicTime begun, MonotonicTime now) => TimeSpan.FromMilliseconds(now.Milliseconds - begun.Milliseconds);
+    private static TimeSpan Between(MonotonicTime begun, MonotonicTime now) =>
+        TimeSpan.FromMilliseconds(now.Milliseconds - begun.Milliseconds);
 
     private static TimeSpan Min(TimeSpan a, TimeSpan b) => a < b ? a : b;
 

@@ -2,17 +2,20 @@ using ShardedKv.Core.Life;
 
 namespace ShardedKv.Engine.Replicas;
 
-/// <summary>Whether a replica has come, since this life began, to what its group had committed. Before that its group has one replica less to lose than it seems, and whoever restarts
-/// nodes one after the other has to wait.</summary>
+/// <summary>Finds out whether a replica has caught up, since it started, with what its group had committed. Until then
+/// the group tolerates one failure fewer than it seems to, so a rolling restart must wait.</summary>
+/// <remarks>The replica makes one forwarded linearizable read, and retries it if it is refused. The read is confirmed
+/// once the store has reached the leader's commit index.</remarks>
 internal sealed class CatchUp
 {
     private bool isAsked;
 
     public bool IsDone { get; private set; }
 
-    /// <summary>On each tick.</summary>
-    /// <param name="knowsLeader">Whom to ask: the leader's answer alone says how far the group is.</param>
-    /// <returns>Null: nothing is to be asked now.</returns>
+    /// <summary>Call on each tick.</summary>
+    /// <param name="knowsLeader">Whether a leader is known. Only the leader can say how far the group has
+    /// committed.</param>
+    /// <returns>The read to submit, or null if none is due.</returns>
     public StateRead? Next(bool knowsLeader)
     {
         if (IsDone || isAsked || !knowsLeader)

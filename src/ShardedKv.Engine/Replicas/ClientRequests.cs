@@ -6,7 +6,8 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Replicas;
 
-/// <summary>What clients ask of a replica, and what the group proposes itself: hands both to <see cref="ReplicaLife"/>, and gives its effects on with whom they are about.</summary>
+/// <summary>Passes clients' requests and the group's own commands to <see cref="ReplicaLife"/>, and translates the tags
+/// in its effects back into the origins that wait for them.</summary>
 internal sealed class ClientRequests<TOrigin>
 {
     private readonly ReplicaLife life;
@@ -22,7 +23,7 @@ internal sealed class ClientRequests<TOrigin>
         reads = new PendingReads<TOrigin>(life, told);
     }
 
-    /// <summary>Reads and proposals without an outcome.</summary>
+    /// <summary>The number of reads and proposals that have no outcome yet.</summary>
     public int Waiting => proposals.Count + reads.Count;
 
     public void Write(TOrigin origin, ReadOnlyMemory<byte> command)
@@ -39,10 +40,11 @@ internal sealed class ClientRequests<TOrigin>
 
     public void Refuse(TOrigin origin, KvReply reply) => told.Enqueue(new AnswerRequests<TOrigin>([origin], reply));
 
-    /// <summary>As in <see cref="GroupReplica{TOrigin}"/>.</summary>
+    /// <summary>Returns the clients whose writes are in an uncommitted entry.</summary>
     public IEnumerable<TOrigin> WaitingFor(LogPosition entry) => proposals.Clients(life.ProposedAt(entry));
 
-    /// <summary>For the group itself. One that is refused, or whose fate is not known, ends in <see cref="ProposalLost"/>.</summary>
+    /// <summary>Proposes a command of the group itself. If it is refused or its outcome is unknown, a
+    /// <see cref="ProposalLost"/> effect follows.</summary>
     public ProposalTag Propose(ReadOnlyMemory<byte> command)
     {
         var tag = proposals.Add();
@@ -50,7 +52,8 @@ internal sealed class ClientRequests<TOrigin>
         return tag;
     }
 
-    /// <returns>The read; null: the bytes are none, and were refused.</returns>
+    /// <returns>The decoded read, or null if the bytes are not a valid read. The request has then been
+    /// refused.</returns>
     public KvRequest? Decode(TOrigin origin, ReadOnlyMemory<byte> request)
     {
         var read = PendingReads<TOrigin>.Decode(request);
@@ -62,10 +65,10 @@ internal sealed class ClientRequests<TOrigin>
         return read;
     }
 
-    /// <param name="read">From <see cref="Decode"/>.</param>
+    /// <param name="read">A result of <see cref="Decode"/>.</param>
     public void Read(TOrigin origin, KvRequest read, MonotonicTime now)
     {
-        // A new replica replays its group's history, and would say that keys are absent which have existed for long.
+        // A new replica is still replaying its group's history, and could report long-existing keys as absent.
         if (read is { ReadAt.AnyReplica: true, MayBeHeld: false } && life.IsJoining)
         {
             Refuse(origin, Refusals.Reply(RefusalKind.NotLeader, nodes.NodeOf(life.Status.Leader)));
@@ -119,5 +122,6 @@ internal sealed class ClientRequests<TOrigin>
         clients.IsEmpty ? null : new AnswerRequests<TOrigin>(clients, Refusals.Reply(refusal, nodes.NodeOf(leader)));
 }
 
-/// <summary>To the replica itself: what the group proposed is not in its log, or its fate is not known.</summary>
+/// <summary>Reports that one of the group's own commands was refused, or that its outcome is unknown.
+/// <see cref="GroupReplica{TOrigin}"/> handles this effect itself.</summary>
 internal sealed record ProposalLost(ProposalTag Tag) : LifeEffect;

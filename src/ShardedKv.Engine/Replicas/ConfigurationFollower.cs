@@ -4,23 +4,26 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Groups;
 
-/// <summary>What the leader of a data group has to log so that its group follows the configurations one by one.</summary>
-/// <remarks>Of one replica. Pure: time comes in with each call. One caller at a time.</remarks>
+/// <summary>Decides when the leader of a data group proposes the next configuration, so that the group applies all
+/// configurations one by one, in order.</summary>
+/// <remarks>Each replica has its own instance. It does no I/O, reads no clock and is not thread-safe.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ConfigurationFollower
 {
-    // A group that has too many generations of a shard refuses: asked again with each entry, it would do nothing else.
+    // The milliseconds before a retry if the proposal was applied without effect. A group refuses a configuration while
+    // it has too many generations of a shard, and a retry after every entry would leave it no time for other work.
     private const long RefusedPause = 200;
 
-    // The proposal may have been refused at the door, or cut from the log with the term that it was made in.
+    // The milliseconds before a retry if the proposal has not been applied. It may have been refused before it reached
+    // the log, or have been truncated after its term ended.
     private const long LostPause = 1_000;
 
     private (ConfigNumber From, Term Term, LogIndex Before, long Time)? proposed;
 
-    /// <summary>To be asked whenever something is applied or g0 says something new, and on each tick.</summary>
-    /// <param name="at">The configuration that the group is at.</param>
-    /// <returns>The encoded command for the next number; null when there is none, when this replica does not lead, and while the last proposal may yet be
-    /// applied.</returns>
+    /// <summary>Call on each tick, after entries are applied, and when the cluster's metadata changes.</summary>
+    /// <param name="at">The group's current configuration.</param>
+    /// <returns>The encoded command that applies the next configuration. Null if there is none, if this replica does
+    /// not lead, or if it is too early to repeat the last proposal.</returns>
     public byte[]? Next(ReplicaStatus status, ConfigNumber at, MetaState meta, MonotonicTime now)
     {
         if (status.Role != ReplicaRole.Leader || !IsDue(status, at, now) || Next(at, meta) is not { } command)
@@ -32,7 +35,8 @@ public sealed class ConfigurationFollower
         return command;
     }
 
-    /// <returns>The encoded command for the number after <paramref name="at"/>; null when there is none yet.</returns>
+    /// <returns>The encoded command that applies the configuration after <paramref name="at"/>, or null if there is
+    /// none yet.</returns>
     public static byte[]? Next(ConfigNumber at, MetaState meta)
     {
         if (meta.ConfigurationOf(at.Next()) is not { } next)
@@ -41,7 +45,8 @@ public sealed class ConfigurationFollower
         }
 
         var moves = at.Value > 0 && !meta.ConfigurationOf(at)!.Shards.SequenceEqual(next.Shards);
-        return GroupCommandCodec.Encode(new ApplyConfiguration(next, meta.Limits), moves ? FeatureLevels.HandOff : FeatureLevels.First);
+        return GroupCommandCodec.Encode(
+            new ApplyConfiguration(next, meta.Limits), moves ? FeatureLevels.HandOff : FeatureLevels.First);
     }
 
     private bool IsDue(ReplicaStatus status, ConfigNumber at, MonotonicTime now) =>

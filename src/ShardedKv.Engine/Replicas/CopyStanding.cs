@@ -2,8 +2,9 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Replicas;
 
-/// <summary>How far a replica on a read-only node has come.</summary>
-/// <param name="Committed">As <see cref="Replica.DurableCommit"/>.</param>
-/// <param name="IsJoining">As <see cref="Replica.IsJoining"/>.</param>
-/// <param name="LacksEntries">A leader has reported entries as committed that have not arrived.</param>
+/// <summary>Describes the replication progress of a replica on a read-only node.</summary>
+/// <param name="Committed">The last entry that is both committed and durable here; see
+/// <see cref="Replica.DurableCommit"/>.</param>
+/// <param name="IsJoining">Whether the replica has yet to apply the entry that made it a member.</param>
+/// <param name="LacksEntries">Whether a leader has reported entries as committed that have not arrived.</param>
 internal readonly record struct CopyStanding(LogPosition Committed, bool IsJoining, bool LacksEntries);

@@ -7,8 +7,9 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Replicas;
 
-/// <summary>A group's part in hand-offs, at the replica that leads it: fetches the shards that come (<see cref="HandOffCoordinator"/>) and answers for those that go
-/// (<see cref="ShardSource{TOrigin}"/>). All that lasts stands in the logs of the two groups.</summary>
+/// <summary>Runs both sides of a group's shard hand-offs at its leader. <see cref="HandOffCoordinator"/> fetches
+/// incoming shards, and <see cref="ShardSource{TOrigin}"/> serves outgoing ones. All durable state of a hand-off is in
+/// the logs of the two groups.</summary>
 internal sealed class GroupHandOffs<TOrigin>(ReplicaLife life, GroupReplicaOptions options)
 {
     private readonly HandOffCoordinator target = new(options.HandOffs);
@@ -16,13 +17,13 @@ internal sealed class GroupHandOffs<TOrigin>(ReplicaLife life, GroupReplicaOptio
     private readonly Dictionary<ProposalTag, ProposeCommand> proposed = [];
     private readonly Queue<LifeEffect> effects = [];
 
-    /// <summary>How far the shards are that come here.</summary>
+    /// <summary>The progress of the incoming shards.</summary>
     public ImmutableArray<CopyProgress> Progress => target.Progress;
 
-    /// <summary>A client has asked the group for something.</summary>
+    /// <summary>Records that a client has just sent a request to the group.</summary>
     public void Used(MonotonicTime now) => target.Used(now);
 
-    /// <summary>As <see cref="HandOffCoordinator.Look"/>.</summary>
+    /// <inheritdoc cref="HandOffCoordinator.Look"/>
     public void Look(HandOffView? shards, MetaState? cluster, MonotonicTime now) => target.Look(shards, cluster, now);
 
     public void Tick(MonotonicTime now)
@@ -31,7 +32,7 @@ internal sealed class GroupHandOffs<TOrigin>(ReplicaLife life, GroupReplicaOptio
         target.Tick(life, now);
     }
 
-    /// <param name="by">The group that has sent it.</param>
+    /// <param name="by">The group that sent the message.</param>
     public void Receive(TOrigin origin, GroupId by, HandOffMessage message, MonotonicTime now)
     {
         if (message is PullRows or PullChanges or CollectRequest)
@@ -44,17 +45,19 @@ internal sealed class GroupHandOffs<TOrigin>(ReplicaLife life, GroupReplicaOptio
         }
     }
 
-    /// <summary>The node that was to be asked has no replica of the group, or cannot be reached: as good as a refusal, and much sooner than a silence is noticed.</summary>
+    /// <summary>Call when a request could not be sent, because the node is unreachable or has no replica of the group.
+    /// It is treated as a refusal, which is much faster than waiting for a timeout.</summary>
     public void NotSent(HandOffMessage question, MonotonicTime now) =>
         target.Answered(new PullRefused(question.Shard, question.Number, LogIndex.Zero, PullRefusal.NotLeader), now);
 
-    /// <summary>Ends a <see cref="ReadShard{TOrigin}"/>.</summary>
+    /// <summary>Call when a <see cref="ReadShard{TOrigin}"/> has completed.</summary>
     public void Read(HandOffMessage? answer, MonotonicTime now) => Emit(source.Read(answer, now));
 
     public void Proposed(ProposalTag tag, ProposeCommand proposal) => proposed.Add(tag, proposal);
 
-    /// <summary>What became of a proposal; of other tags nothing follows.</summary>
-    /// <param name="reply">Null: it is not in the log, or its fate is not known.</param>
+    /// <summary>Handles the outcome of a hand-off command. Tags of other proposals are ignored.</summary>
+    /// <param name="reply">The reply of the applied command, or null if it was refused or its outcome is
+    /// unknown.</param>
     public void Ended(ProposalTag tag, HandOffReply? reply, MonotonicTime now)
     {
         if (!proposed.Remove(tag, out var proposal))
@@ -76,7 +79,8 @@ internal sealed class GroupHandOffs<TOrigin>(ReplicaLife life, GroupReplicaOptio
         target.Replied(proposal.Command, reply, now);
     }
 
-    /// <summary>A <see cref="ProposeCommand"/> is for the group itself.</summary>
+    /// <summary>Takes the next effect. The caller must propose a <see cref="ProposeCommand"/> in its own
+    /// group.</summary>
     public bool TryNextEffect(MonotonicTime now, [NotNullWhen(true)] out LifeEffect? effect) =>
         effects.TryDequeue(out effect) || target.TryNextEffect(now, out effect);
 

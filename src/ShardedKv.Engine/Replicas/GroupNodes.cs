@@ -6,7 +6,8 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Replicas;
 
-/// <summary>Where a group's replicas are and how the disks there are, as the replica here was told; and what follows for clients that write.</summary>
+/// <summary>Tracks the nodes and disks of a group's replicas, and decides whether clients' writes must be refused for
+/// lack of disk space.</summary>
 internal sealed class GroupNodes(ReplicaLife life)
 {
     private ImmutableSortedDictionary<ReplicaId, NodeName> nodes = ImmutableSortedDictionary<ReplicaId, NodeName>.Empty;
@@ -17,7 +18,8 @@ internal sealed class GroupNodes(ReplicaLife life)
     /// <summary>The disks of the group's replicas, without those of read-only nodes, which decide nothing.</summary>
     public GroupDisks Disks { get; private set; } = GroupDisks.Unknown;
 
-    /// <summary>What clients that write are told. Null: their writes are accepted, or another replica leads and has to say.</summary>
+    /// <summary>The reply to clients' writes while no quorum has free disk space. Null if writes are accepted, or if
+    /// this replica does not lead.</summary>
     public ReadOnly? Refusal { get; private set; }
 
     /// <returns><see cref="Refusal"/>, unless the write may use the disks' reserve.</returns>
@@ -39,8 +41,9 @@ internal sealed class GroupNodes(ReplicaLife life)
             : new ReadOnly($"the disk reserve is too low even for this request; {Refusal.Reason}");
     }
 
-    /// <summary>Null: not known.</summary>
-    public NodeName? NodeOf(ReplicaId? replica) => replica is { } known && nodes.TryGetValue(known, out var node) ? node : null;
+    /// <summary>Returns the replica's node, or null if it is unknown.</summary>
+    public NodeName? NodeOf(ReplicaId? replica) =>
+        replica is { } known && nodes.TryGetValue(known, out var node) ? node : null;
 
     public void LocatedAt(ImmutableSortedDictionary<ReplicaId, NodeName> known)
     {
@@ -71,7 +74,8 @@ internal sealed class GroupNodes(ReplicaLife life)
         }
     }
 
-    /// <summary>On each tick, and when another replica leads: not for each write, since most of the disks' troubles leave a majority to write to.</summary>
+    /// <summary>Recomputes <see cref="Refusal"/>. It runs on each tick and when the leader or the disks change. It does
+    /// not run for each write, because most disk problems leave a quorum that can write.</summary>
     public void Look()
     {
         Refusal = life.WithoutRoom is [_, ..] full

@@ -18,10 +18,24 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Replicas;
 
-/// <summary>One member of one group on one node, and all that it decides: who may write, what its clients are told, how its group follows the cluster's configurations, members and
-/// moves of shards. Journal, log and votes are a matter of <see cref="ReplicaLife"/>.</summary>
-/// <remarks>Pure. One caller, who tells the time before each input and carries out what <see cref="TryNextEffect"/> gives after it, in that order.</remarks>
-/// <typeparam name="TOrigin">Whom a request or a question came from; comes back with the answer.</typeparam>
+/// <summary>Makes all decisions for one replica of one group. It wraps <see cref="ReplicaLife"/>, which drives Raft,
+/// and adds the store's own logic: admitting and answering clients' requests, following the cluster's configurations
+/// and placements, moving shards, and starting the sweeps for expired keys and unfinished transactions.</summary>
+/// <remarks>
+/// The class does no I/O, reads no clock and is not thread-safe. Its caller is <c>ReplicaActor</c>, which handles one
+/// message at a time, or the simulator. For each input, the caller first calls <see cref="TimeIs"/>, then the input's
+/// method, and then performs the effects from <see cref="TryNextEffect"/> in order until there are none. It publishes
+/// the result of <see cref="RenewPermit"/> before each effect and after the last one, so that readers on other threads
+/// never act on older knowledge than the rest of the cluster.
+/// <para>The inputs are ticks, clients' requests, messages from other replicas and groups, news about the cluster and
+/// its disks, and the completions of earlier effects, such as <see cref="JournalWritten"/> and
+/// <see cref="Applied"/>.</para>
+/// <para>Every client request is answered exactly once. The class never touches the store: it knows the group's shards
+/// only from the view that <see cref="Applied"/> and <see cref="StoreSwapped"/> pass in. Only the leader proposes
+/// configurations, changes members and moves shards. After <see cref="Failed"/>, the instance emits
+/// <see cref="ReplicaStops"/> and is never restarted.</para>
+/// </remarks>
+/// <typeparam name="TOrigin">Identifies the sender of a request. It is returned with the answer.</typeparam>
 internal sealed class GroupReplica<TOrigin>
     where TOrigin : notnull
 {
@@ -52,7 +66,7 @@ internal sealed class GroupReplica<TOrigin>
     private MonotonicTime? tickedAt;
     private LifeEnd end = LifeEnd.Broken;
 
-    /// <param name="shards">As in <see cref="Applied"/>.</param>
+    /// <param name="shards">The state of the group's shards in the store, or null for the meta group.</param>
     public GroupReplica(GroupId group, ReplicaLife life, HandOffView? shards, GroupReplicaOptions options)
     {
         this.group = group;
@@ -73,50 +87,54 @@ internal sealed class GroupReplica<TOrigin>
 
     public ReplicaStatus Status => life.Status;
 
-    /// <summary>The node's links, to which the replica fits its waits.</summary>
+    /// <summary>The node's measured links. The replica scales its timeouts to their round trips.</summary>
     public LinkMap Links
     {
         get => hold.Links;
         set => hold.Links = locked.Links = value;
     }
 
-    /// <summary>The group's time by this replica's clock; null before the first tick.</summary>
+    /// <summary>The group's log time by this replica's clock. Null before the first tick.</summary>
     internal LogTime? LogTime => life.LogTime;
 
-    /// <summary>As in <see cref="ReplicaLife"/>. Who leaves ticks out calls <see cref="Follow(LogTime?)"/> instead.</summary>
+    /// <summary>Whether the group is idle, so that ticks may be skipped; see <see cref="ReplicaLife.IsAsleep"/>. The
+    /// simulator calls <see cref="Follow(LogTime?)"/> in place of a skipped tick.</summary>
     public bool IsAsleep => life.IsAsleep;
 
-    /// <summary>The group sleeps, and nothing here waits for a tick.</summary>
+    /// <summary>Whether the group is asleep, and no request or background work here needs a tick.</summary>
     public bool IsResting => life.IsAsleep && !sleep.NeedsTicks && Waiting == 0;
 
-    /// <summary>As in <see cref="ReplicaLife"/>.</summary>
+    /// <summary>The recent latency of a write to the Raft log, and when it was last measured.</summary>
     public (TimeSpan Time, MonotonicTime At) JournalPace => life.JournalPace;
 
-    /// <summary>As in <see cref="CatchUp"/>.</summary>
+    /// <summary>Whether the replica has caught up with its group since it started; see <see cref="CatchUp"/>.</summary>
     public bool HasCaughtUp => catchUp.IsDone;
 
-    /// <summary>How far the shards are that come to the group; nothing while another replica leads.</summary>
+    /// <summary>The progress of the shards that are moving to this group. Empty unless this replica leads.</summary>
     public ImmutableArray<CopyProgress> Copies => handOffs.Progress;
 
-    /// <summary>The version of the placement that is followed; 0: none is known.</summary>
+    /// <summary>The version of the placement that the replica follows, or 0 if it knows none.</summary>
     public long PlacementVersion => members.PlacementVersion;
 
     /// <inheritdoc cref="ReplicaLife.LogBytes"/>
     public long LogBytes => life.LogBytes;
 
-    /// <summary>Reads and proposals without an outcome.</summary>
+    /// <summary>The number of reads and writes that have no outcome yet.</summary>
     public int Waiting => requests.Waiting + locked.Count + hold.Waiting;
 
-    /// <summary>To be published before each effect is carried out, and after the last one.</summary>
-    /// <returns>Null if all reads have to come to the replica.</returns>
+    /// <summary>Returns the permit with which other threads may read the store directly. Publish it before each effect
+    /// is performed, and after the last one.</summary>
+    /// <returns>Null if all reads must go through the replica.</returns>
     public ReadPermit? RenewPermit() => permit = life is { ReadStanding: { } standing, LogTime: { } time }
         && (standing.Leads is not null || !life.IsJoining)
             ? ReadPermit.Renew(permit, standing with { HasClaimedKeys = !claims.IsEmpty }, now, time) : null;
 
-    /// <summary>Clients have read under a permit.</summary>
+    /// <summary>Call when clients have read directly under a permit, so that shard copies know that the group is in
+    /// use.</summary>
     public void PermitUsed() => handOffs.Used(now);
 
-    /// <summary>Before every other input: a process may have stood still since the last one.</summary>
+    /// <summary>Sets the current time. Call it before every other input, because the process may have been paused since
+    /// the last one.</summary>
     public void TimeIs(MonotonicTime time)
     {
         if (tickedAt is not null && timeKeeping.StoodStill(now, time))
@@ -129,10 +147,13 @@ internal sealed class GroupReplica<TOrigin>
         hold.TimeIs(time);
     }
 
-    /// <param name="applied">The log time that the store's newest applied entry left.</param>
-    /// <param name="firstExpiry">When the first key expires, as that entry left it; null: none does.</param>
+    /// <summary>Advances Raft's timers and runs the periodic work. Call once per tick interval.</summary>
+    /// <remarks>A tick within half an interval of the last one is ignored. A busy process finds several ticks queued at
+    /// once, and counting them all could end an election timeout while the leader's messages still wait behind
+    /// them.</remarks>
+    /// <param name="applied">The log time of the store's newest applied entry.</param>
+    /// <param name="firstExpiry">The log time at which the store's next key expires, or null if no key will.</param>
     /// <returns>False if the tick comes too soon after the last, or <see cref="LateHeartbeats"/> skips it.</returns>
-    /// <remarks>A process that was busy elsewhere finds several ticks at once. Counted, they would end an election timeout while the leader's messages still wait behind them.</remarks>
     public bool Tick(LogTime applied, LogTime? firstExpiry = null)
     {
         if (heartbeats?.SkipsTick(now) == true && life.Status is { Role: ReplicaRole.Follower, Leader: not null })
@@ -146,7 +167,8 @@ internal sealed class GroupReplica<TOrigin>
         }
 
         tickedAt = now;
-        if (sleep.Tick(cluster, shards, nodes.Disks, isWaiting: firstExpiry is not null || !catchUp.IsDone) is { } maySleep)
+        if (sleep.Tick(cluster, shards, nodes.Disks, isWaiting: firstExpiry is not null || !catchUp.IsDone)
+            is { } maySleep)
         {
             life.AllowSleep(maySleep);
         }
@@ -162,11 +184,13 @@ internal sealed class GroupReplica<TOrigin>
         return true;
     }
 
-    /// <summary>Goes on with what the replica owes its group and the cluster: entries, configurations, members, shards. Part of each tick.</summary>
-    /// <param name="firstExpiry">As in <see cref="Tick"/>.</param>
+    /// <summary>Runs the periodic work besides Raft's timers: the catch-up check, timeouts of waiting requests,
+    /// membership changes, configurations, shard moves, expiry, and trimming of change history on full disks.
+    /// <see cref="Tick"/> calls it.</summary>
+    /// <param name="firstExpiry">The log time at which the store's next key expires, or null if no key will.</param>
     public void Follow(LogTime? firstExpiry = null)
     {
-        // Each look at the status makes one, and a node may have hundreds of idle groups.
+        // Read the status once. Each read allocates one, and a node may have hundreds of idle groups.
         var status = life.Status;
         if (catchUp.Next(status.Leader is not null) is { } question)
         {
@@ -186,7 +210,8 @@ internal sealed class GroupReplica<TOrigin>
         }
     }
 
-    /// <summary>The cluster is another.</summary>
+    /// <summary>Call when the cluster's metadata changes. A leader then moves its group towards the new placement and
+    /// configuration.</summary>
     public void Follow(MetaState newest)
     {
         cluster = newest;
@@ -202,10 +227,10 @@ internal sealed class GroupReplica<TOrigin>
     /// <inheritdoc cref="ReplicaLife.LogRoomIs"/>
     public void LogRoomIs(long bytes) => life.LogRoomIs(bytes);
 
-    /// <summary>Which node has which of the group's replicas.</summary>
+    /// <summary>Sets the node of each of the group's replicas.</summary>
     public void LocatedAt(ImmutableSortedDictionary<ReplicaId, NodeName> known) => nodes.LocatedAt(known);
 
-    /// <summary>How the disks are of the nodes that can be heard, this one included.</summary>
+    /// <summary>Sets the disk reports of all reachable nodes, including this one.</summary>
     public void DisksAre(ImmutableDictionary<NodeName, DiskReport> reports)
     {
         nodes.DisksAre(reports);
@@ -217,20 +242,23 @@ internal sealed class GroupReplica<TOrigin>
 
     public void EndBatch() => life.EndBatch();
 
-    /// <summary>A client's write; answered exactly once, with the entry that it is in or by <see cref="AnswerRequests{TOrigin}"/>.</summary>
+    /// <summary>Handles a client's write. It is answered exactly once, by the <see cref="ApplyEntry{TOrigin}"/> that
+    /// contains it or by <see cref="AnswerRequests{TOrigin}"/>.</summary>
     public void Write(TOrigin origin, ReadOnlyMemory<byte> command)
     {
         handOffs.Used(now);
         locked.Write(origin, command, now);
     }
 
-    /// <summary>An applied entry has answered a client's write with <see cref="KeyLocked"/>.</summary>
+    /// <summary>Call when an applied entry has answered a client's write with <see cref="KeyLocked"/>.</summary>
     public void FoundLocked(TOrigin origin) => locked.Refused(origin, now);
 
-    /// <summary>Whose writes are in this entry of the log, which is not committed yet.</summary>
+    /// <summary>Returns the clients whose writes are in an uncommitted entry.</summary>
     public IEnumerable<TOrigin> WaitingFor(LogPosition entry) => requests.WaitingFor(entry);
 
-    /// <summary>A client's read; answered exactly once, with the value by <see cref="ReadKeys{TOrigin}"/> or else by <see cref="AnswerRequests{TOrigin}"/>.</summary>
+    /// <summary>Handles a client's read. It is answered exactly once, by <see cref="ReadKeys{TOrigin}"/> or, if it is
+    /// refused, by <see cref="AnswerRequests{TOrigin}"/>. A step of a backup's cut can be answered by <c>ServeCut</c>
+    /// instead.</summary>
     public void Read(TOrigin origin, ReadOnlyMemory<byte> request)
     {
         handOffs.Used(now);
@@ -258,26 +286,31 @@ internal sealed class GroupReplica<TOrigin>
         }
     }
 
-    /// <summary>To be asked when values were read under a lease: the process may have stood still meanwhile, and another leader have changed them.</summary>
-    /// <returns>False: they are not shown. The reads are asked for again, and a round confirms them.</returns>
+    /// <summary>Checks that the lease still holds after values were read under it. The process may have been paused
+    /// meanwhile, and another leader may have changed them.</summary>
+    /// <returns>False if the values must be discarded. The reads have then been resubmitted as linearizable reads,
+    /// which a quorum confirms.</returns>
     public bool MayShow(ReadKeys<TOrigin> values) => requests.MayShow(values, now);
 
     /// <inheritdoc cref="Replica.ReportSilenceInVotes"/>
     internal void ReportSilenceInVotes() => life.ReportSilenceInVotes();
 
-    /// <summary>Ends in <see cref="StateConfirmed"/> or <see cref="StateNotConfirmed"/>.</summary>
+    /// <summary>Requests a read of the replica's state. It is answered by <see cref="StateConfirmed"/> or
+    /// <see cref="StateNotConfirmed"/>.</summary>
     public void Read(StateRead read) => requests.Read(read, now);
 
-    /// <summary>A command of the node itself, whose outcome shows in the state.</summary>
+    /// <summary>Proposes a command for the node itself. There is no reply, so the caller must watch the state for its
+    /// outcome.</summary>
     public void Propose(ReadOnlyMemory<byte> command) => requests.Propose(command);
 
-    /// <summary>The outcome shows in the group's <see cref="RecoveryMark"/>.</summary>
+    /// <summary>Handles an order to halt the group during a recovery from a lost majority. The outcome shows in the
+    /// group's <see cref="RecoveryMark"/>.</summary>
     public void Halt(HaltOrder order) => recovery.Halt(order, cluster);
 
     /// <inheritdoc cref="GroupRecovery.KnownCommit"/>
     public LogIndex KnownCommit => recovery.KnownCommit;
 
-    /// <summary>What a read-only node needs to know about this replica.</summary>
+    /// <summary>This replica's replication progress, which a read-only node needs to know.</summary>
     public CopyStanding Standing => new(life.DurableCommit, life.IsJoining, KnownCommit > life.Status.LastLog.Index);
 
     /// <summary>The entries that the store may lack, whether they are committed or not.</summary>
@@ -289,10 +322,10 @@ internal sealed class GroupReplica<TOrigin>
     /// <summary>Starts an election now, without waiting for the timeout.</summary>
     public void Campaign() => life.Campaign();
 
-    /// <summary>As in <see cref="ReplicaLife"/>.</summary>
+    /// <inheritdoc cref="ReplicaLife.NodeSuspected"/>
     public void NodeSuspected(ReplicaId suspect) => life.NodeSuspected(suspect);
 
-    /// <summary>From another replica of the group.</summary>
+    /// <summary>Handles a Raft message from another replica of the group.</summary>
     public void Receive(Message message)
     {
         if (message is AppendEntries)
@@ -308,10 +341,11 @@ internal sealed class GroupReplica<TOrigin>
         life.Receive(message);
     }
 
-    /// <summary>The oldest write that is out is durable.</summary>
+    /// <summary>Call when the oldest journal write in flight is durable.</summary>
     public void JournalWritten(PersistToken token) => life.JournalWritten(token);
 
-    /// <summary>Journal or store take no more writes, or it is not known what they hold. Whoever waits is refused, and <see cref="ReplicaStops"/> follows.</summary>
+    /// <summary>Stops the replica because the journal or the store accepts no more writes, or its content is no longer
+    /// known. All pending requests are refused, and <see cref="ReplicaStops"/> follows.</summary>
     public void Failed(LifeEnd why, string reason)
     {
         end = why;
@@ -320,8 +354,9 @@ internal sealed class GroupReplica<TOrigin>
         life.JournalFailed(reason);
     }
 
-    /// <summary>The store holds every entry up to <paramref name="index"/>.</summary>
-    /// <param name="view">Of the newest applied entry; null: the group is the meta group.</param>
+    /// <summary>Call when the store has applied every entry up to <paramref name="index"/>.</summary>
+    /// <param name="view">The state of the group's shards after the newest applied entry, or null for the meta
+    /// group.</param>
     public void Applied(LogIndex index, HandOffView? view)
     {
         life.AppliedUpTo(index);
@@ -331,28 +366,28 @@ internal sealed class GroupReplica<TOrigin>
         FollowShards(status);
         if (expired.Applied(index, now))
         {
-            // There may be more.
+            // A removal of expired keys has been applied, and more keys may have expired.
             Look(expired.Next(status.Role == ReplicaRole.Leader, life.LogTime));
         }
     }
 
-    /// <summary>As in <see cref="ReplicaLife"/>.</summary>
+    /// <inheritdoc cref="ReplicaLife.StoreDurable"/>
     public void StoreDurable(LogIndex index) => life.StoreDurable(index);
 
-    /// <summary>Answers MakeSnapshot: the store was at <paramref name="position"/>.</summary>
+    /// <inheritdoc cref="ReplicaLife.SnapshotMade"/>
     public void SnapshotMade(SnapshotId id, LogPosition position) => life.SnapshotMade(id, position);
 
-    /// <summary>Answers MakeSnapshot, which comes again while one is wanted.</summary>
+    /// <inheritdoc cref="ReplicaLife.SnapshotNotMade"/>
     public void SnapshotNotMade(SnapshotId id) => life.SnapshotNotMade(id);
 
-    /// <summary>Answers FetchSnapshot: it is checked, and durable beside the store.</summary>
+    /// <inheritdoc cref="ReplicaLife.SnapshotStaged"/>
     public void SnapshotStaged(SnapshotId id) => life.SnapshotStaged(id);
 
-    /// <summary>Answers FetchSnapshot or SwapStore: the store is as before, and nothing of the snapshot is kept.</summary>
+    /// <inheritdoc cref="ReplicaLife.SnapshotFailed"/>
     public void SnapshotFailed(SnapshotId id) => life.SnapshotFailed(id);
 
-    /// <summary>Answers SwapStore: the store is the snapshot, durably.</summary>
-    /// <param name="view">As in <see cref="Applied"/>.</param>
+    /// <summary>Call when a <c>SwapStore</c> has succeeded: the snapshot has durably replaced the store.</summary>
+    /// <param name="view">The state of the group's shards in the new store, or null for the meta group.</param>
     public void StoreSwapped(SnapshotId id, HandOffView? view)
     {
         shards = view;
@@ -360,11 +395,13 @@ internal sealed class GroupReplica<TOrigin>
         FollowShards(life.Status);
     }
 
-    /// <summary>What an applied entry says to the group's own command.</summary>
+    /// <summary>Call with the reply to one of the group's own hand-off commands, once it is applied.</summary>
     public void HandOffApplied(ProposalTag tag, HandOffReply reply) => handOffs.Ended(tag, reply, now);
 
-    /// <summary>Part of each tick: a leader has the transactions finished that nobody else does.</summary>
-    /// <param name="first">As in ShardGroupMachine.FirstUnfinished.</param>
+    /// <summary>Call on each tick. When it is due, a leader emits <see cref="FindUnfinished"/> to finish transactions
+    /// that their coordinators have abandoned.</summary>
+    /// <param name="first">The earliest log time at which a transaction needs attention
+    /// (<c>ShardGroupMachine.FirstUnfinished</c>), or null if there is none.</param>
     public void FinishTransactions(LogTime? first)
     {
         sleep.HasUnfinished = first is not null;
@@ -375,36 +412,45 @@ internal sealed class GroupReplica<TOrigin>
         }
     }
 
-    /// <summary>Ends a <see cref="FindExpired"/>.</summary>
-    /// <param name="removal">As found; null also when the store could not be read.</param>
+    /// <summary>Call when a <see cref="FindExpired"/> has completed.</summary>
+    /// <param name="removal">The command that removes the expired keys. Null if there are none, or if the store could
+    /// not be read.</param>
     public void ExpiredFound(byte[]? removal) => expired.Found(removal is null ? null : requests.Propose(removal));
 
-    /// <summary>A message about a shard that moves between this group and another.</summary>
-    public void Receive(TOrigin origin, GroupId by, HandOffMessage message) => handOffs.Receive(origin, by, message, now);
+    /// <summary>Handles a message from another group about a shard that is moving between the two.</summary>
+    public void Receive(TOrigin origin, GroupId by, HandOffMessage message) =>
+        handOffs.Receive(origin, by, message, now);
 
-    /// <summary>An <see cref="AskNode"/> could not be carried out.</summary>
+    /// <summary>Call when the request of an <see cref="AskNode"/> could not be sent.</summary>
     public void HandOffNotSent(HandOffMessage question) => handOffs.NotSent(question, now);
 
-    /// <summary>Ends a <see cref="ReadShard{TOrigin}"/>.</summary>
-    /// <param name="answer">What was sent; of its rows only the last key is kept. Null: nothing was.</param>
+    /// <summary>Call when a <see cref="ReadShard{TOrigin}"/> has completed.</summary>
+    /// <param name="answer">The answer that was sent, or null if none was. Of its rows, only the last key is
+    /// kept.</param>
     public void ShardRead(HandOffMessage? answer) => handOffs.Read(answer, now);
 
-    /// <summary>Hands leadership over, if the replica leads and the other one is fit to lead. It goes on leading when that does not come about.</summary>
-    /// <returns>False: nothing was done.</returns>
+    /// <summary>Starts a leadership transfer if this replica leads and the target is fit to lead. If the transfer
+    /// fails, this replica continues to lead.</summary>
+    /// <returns>False if no transfer was attempted.</returns>
     public bool HandOver(ReplicaId to) => members.HandOver(to, nodes.Disks);
 
-    /// <summary>As in <see cref="ReplicaLife"/>, for an operator who knows better than the placement.</summary>
-    /// <returns>Names the answer.</returns>
+    /// <summary>Starts a leadership transfer without the checks of <see cref="HandOver"/>, for an operator who
+    /// overrides the placement.</summary>
+    /// <returns>The tag that the <see cref="AnswerTransfer"/> will carry.</returns>
     public TransferTag TransferLeadership(ReplicaId to) => members.Transfer(to);
 
-    /// <summary>As in <see cref="ReplicaLife"/>, for an operator who knows better than the placement.</summary>
-    /// <returns>Names the answer.</returns>
+    /// <summary>Proposes a membership change, for an operator who overrides the placement.</summary>
+    /// <returns>The tag that the <see cref="AnswerMembership"/> will carry.</returns>
     public MembershipTag ChangeMembers(Membership target) => members.Change(target);
 
+    /// <summary>Takes the next effect to perform. After each input, call it until it returns false. Effects that only
+    /// concern this class, such as hand-off proposals and the catch-up read, are handled here and not
+    /// returned.</summary>
     public bool TryNextEffect([NotNullWhen(true)] out LifeEffect? effect)
     {
         hold.Look(now);
-        while (requests.TryNextEffect(out effect) || handOffs.TryNextEffect(now, out effect) || effects.TryDequeue(out effect))
+        while (requests.TryNextEffect(out effect) || handOffs.TryNextEffect(now, out effect)
+            || effects.TryDequeue(out effect))
         {
             switch (effect)
             {
@@ -465,7 +511,8 @@ internal sealed class GroupReplica<TOrigin>
         }
     }
 
-    /// <summary>After everything that may have changed who leads, what is applied or what the cluster wants.</summary>
+    /// <summary>Proposes the next configuration and drives shard moves, unless a recovery has halted the group. It runs
+    /// after every input that may change the leader, the applied state or the cluster's metadata.</summary>
     private void FollowShards(ReplicaStatus status)
     {
         if (shards is null || cluster is null)

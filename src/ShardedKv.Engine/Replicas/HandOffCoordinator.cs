@@ -10,30 +10,35 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Replicas;
 
-/// <summary>Has the shards fetched that come to a group, while the replica here leads it: gives a <see cref="HandOffDriver"/> what it needs to know, and finds whom its questions go to.</summary>
-/// <remarks>Pure: time comes in with each call, effects are taken with <see cref="TryNextEffect"/>. One caller at a time.</remarks>
+/// <summary>Fetches a group's incoming shards while this replica leads. It feeds a <see cref="HandOffDriver"/> with the
+/// current state, and picks the node for each of the driver's requests.</summary>
+/// <remarks>It does no I/O, reads no clock and is not thread-safe. The caller drains <see cref="TryNextEffect"/> after
+/// each input.</remarks>
 internal sealed class HandOffCoordinator(HandOffOptions options)
 {
-    /// <summary>Without a request for this long, a group has no clients that a copy could hinder.</summary>
+    /// <summary>After this many milliseconds without a client request, the group has no clients that a copy could slow
+    /// down.</summary>
     private const long UseLasts = 200;
 
     private readonly HandOffDriver driver = new(options) { MeasuresDistance = true };
     private readonly SlowFollowers followers = new();
 
-    // Null: another replica leads.
+    // Null while this replica does not drive the hand-offs, usually because it does not lead.
     private HandOffView? view;
     private MetaState? meta;
     private MonotonicTime? usedAt;
 
-    /// <summary>How far the shards are that come here; nothing while another replica leads.</summary>
+    /// <summary>The progress of the incoming shards. Empty unless this replica leads.</summary>
     public ImmutableArray<CopyProgress> Progress => view is null ? [] : driver.Progress;
 
-    /// <summary>A client has asked the group for something.</summary>
+    /// <summary>Records that a client has just sent a request to the group.</summary>
     public void Used(MonotonicTime now) => usedAt = now;
 
-    /// <summary>After everything that may have changed who leads, what is applied or what g0 says.</summary>
-    /// <param name="shards">Of the newest applied entry; null: the group has none, or the replica does not lead.</param>
-    /// <param name="known">Null: nothing is known of the cluster yet.</param>
+    /// <summary>Starts, updates or abandons the fetches. Call after every input that may change the leader, the applied
+    /// state or the cluster's metadata.</summary>
+    /// <param name="shards">The state of the group's shards after the newest applied entry. Null abandons all fetches,
+    /// as when the replica does not lead.</param>
+    /// <param name="known">The cluster's metadata, or null if none has arrived yet.</param>
     public void Look(HandOffView? shards, MetaState? known, MonotonicTime now)
     {
         if (shards is null || known is null)
@@ -53,7 +58,8 @@ internal sealed class HandOffCoordinator(HandOffOptions options)
         }
     }
 
-    /// <param name="life">Half of what its proposals may take is left to clients.</param>
+    /// <param name="life">The replica. Copies may use half of its limit on proposal bytes, which leaves the other half
+    /// to clients.</param>
     public void Tick(ReplicaLife life, MonotonicTime now)
     {
         driver.RoomBytes = life.ProposalBytesMax / 2;
@@ -66,7 +72,8 @@ internal sealed class HandOffCoordinator(HandOffOptions options)
         }
     }
 
-    /// <summary>What a group was asked, or that it could not be asked.</summary>
+    /// <summary>Handles another group's answer, or the refusal that stands for a request that could not be
+    /// sent.</summary>
     public void Answered(HandOffMessage answer, MonotonicTime now)
     {
         if (view is not null)
@@ -75,10 +82,12 @@ internal sealed class HandOffCoordinator(HandOffOptions options)
         }
     }
 
-    /// <param name="reply">Null: the command is not in the log, or its fate is not known.</param>
-    public void Replied(HandOffCommand command, HandOffReply? reply, MonotonicTime now) => driver.Replied(command, reply, now);
+    /// <param name="reply">The reply of the applied command, or null if it was refused or its outcome is
+    /// unknown.</param>
+    public void Replied(HandOffCommand command, HandOffReply? reply, MonotonicTime now) =>
+        driver.Replied(command, reply, now);
 
-    /// <summary>An <see cref="AskNode"/> or a <see cref="ProposeCommand"/>.</summary>
+    /// <summary>Takes the next effect, which is an <see cref="AskNode"/> or a <see cref="ProposeCommand"/>.</summary>
     public bool TryNextEffect(MonotonicTime now, [NotNullWhen(true)] out LifeEffect? effect)
     {
         while (driver.TryNextEffect(out var next))
@@ -92,7 +101,7 @@ internal sealed class HandOffCoordinator(HandOffOptions options)
             var ask = (AskGroup)next;
             if (ask.Question is CollectRequest && meta!.IsDissolved(ask.Group))
             {
-                // The group went with all that it had.
+                // The source group has been dissolved with all its data, so nothing is left to collect.
                 driver.Answered(new CollectAnswer(ask.Question.Shard, ask.Question.Number), now);
             }
             else if (meta!.Placements.GetValueOrDefault(ask.Group) is { Replicas: { IsEmpty: false } replicas })
@@ -106,11 +115,13 @@ internal sealed class HandOffCoordinator(HandOffOptions options)
         return false;
     }
 
-    private void NoteUse(MonotonicTime now) => driver.IsBesideClients = usedAt is { } used && now.Milliseconds - used.Milliseconds < UseLasts;
+    private void NoteUse(MonotonicTime now) =>
+        driver.IsBesideClients = usedAt is { } used && now.Milliseconds - used.Milliseconds < UseLasts;
 }
 
-/// <summary>Send the question to the group's replica on that node; its answer comes by Answered, late, twice or never.</summary>
+/// <summary>Send the request to the group's replica on that node. The answer may arrive late, twice or never.</summary>
 internal sealed record AskNode(NodeName Node, GroupId Group, HandOffMessage Question) : LifeEffect;
 
-/// <summary>To the replica itself: propose the command; what becomes of it comes by Replied.</summary>
+/// <summary>Propose the hand-off command in this replica's own group. <see cref="GroupReplica{TOrigin}"/> handles this
+/// effect itself.</summary>
 internal record ProposeCommand(HandOffCommand Command) : LifeEffect;

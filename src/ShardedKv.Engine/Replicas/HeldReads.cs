@@ -8,8 +8,10 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Replicas;
 
-/// <summary>Questions that the store has no answer to yet. They stay with who applies entries, and are read again as soon as there is news.</summary>
-/// <remarks>Who asks repeats a question after some seconds, in the place of the one before. One that is not repeated belongs to nobody any more.</remarks>
+/// <summary>Holds long-polling reads, which are watches and waits for locks, until the store has an answer for them.
+/// The applier owns it, and reads them again as soon as an entry brings news.</summary>
+/// <remarks>A client repeats its request every few seconds, and the new request replaces the old one. A request that is
+/// not repeated counts as abandoned.</remarks>
 internal sealed class HeldReads<TOrigin>
     where TOrigin : notnull
 {
@@ -17,11 +19,11 @@ internal sealed class HeldReads<TOrigin>
     private readonly HeldLockWaits<TOrigin> turns = new();
     private readonly List<KeyRead<TOrigin>> ready = [];
 
-    /// <returns>True: the answer says nothing, and the question is to be held instead.</returns>
+    /// <returns>True if the reply has no news, so that the request should be held instead of answered.</returns>
     public static bool IsNothing(KvRequest request, KvReply reply) =>
         request is ShardQuery read && read.WaitsAfter(reply);
 
-    /// <param name="request">One that <see cref="IsNothing"/> was said of.</param>
+    /// <param name="request">A request for which <see cref="IsNothing"/> returned true.</param>
     public void Hold(TOrigin origin, KvRequest request, MonotonicTime now)
     {
         if (request.Type.Subject == Subject.Lock)
@@ -34,8 +36,8 @@ internal sealed class HeldReads<TOrigin>
         }
     }
 
-    /// <summary>To be asked after each entry and each hold.</summary>
-    /// <returns>Those that the store has an answer to now; they are held no more.</returns>
+    /// <summary>Call after each applied entry and after each <see cref="Hold"/>.</summary>
+    /// <returns>The reads that the store can now answer. They are no longer held.</returns>
     public ImmutableArray<KeyRead<TOrigin>> Ready(ShardGroupMachine machine, MonotonicTime now)
     {
         ready.Clear();

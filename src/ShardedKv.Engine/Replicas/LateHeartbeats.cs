@@ -32,7 +32,7 @@ internal sealed class LateHeartbeats(long interval)
     /// <summary>The leader has said that it will be silent, so its next heartbeat is not late.</summary>
     public void Paused() => _term = null;
 
-    /// <summary>To be asked once for each tick.</summary>
+    /// <summary>Call once for each tick.</summary>
     /// <returns>True if a follower should leave this tick out.</returns>
     public bool SkipsTick(MonotonicTime now)
     {

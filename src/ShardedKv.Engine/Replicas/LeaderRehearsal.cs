@@ -9,9 +9,10 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Replicas;
 
-/// <summary>Has a replica of a group that exists nowhere elected, take writes and reads, and commit them.</summary>
-/// <remarks>.NET compiles a method when it runs for the first time. Without a rehearsal, a node that has just started would do that for some hundred methods when it first takes over a
-/// group, and the group's clients would wait for it.</remarks>
+/// <summary>Warms up the JIT for a leader's code. It elects a replica of a dummy group in memory, and runs writes and
+/// reads through it.</summary>
+/// <remarks>.NET compiles each method when it first runs. Without the warm-up, a newly started node would compile
+/// several hundred methods when it first takes over a group, while that group's clients wait.</remarks>
 internal static class LeaderRehearsal
 {
     private const int Rounds = 5;
@@ -19,9 +20,9 @@ internal static class LeaderRehearsal
     private static readonly ReplicaId Self = new(1);
     private static readonly ReplicaId Follower = new(2);
 
-    /// <param name="client">Hears nothing.</param>
-    /// <param name="cluster">Has a configuration.</param>
-    /// <returns>Entries that were committed.</returns>
+    /// <param name="client">The origin of the dummy requests. It receives no replies.</param>
+    /// <param name="cluster">The cluster's metadata, which must contain a configuration.</param>
+    /// <returns>The number of entries that were committed.</returns>
     public static int Run<TOrigin>(TOrigin client, MetaState cluster, ReplicaOptions raft, GroupReplicaOptions options)
         where TOrigin : notnull
     {
@@ -31,7 +32,8 @@ internal static class LeaderRehearsal
         var members = Membership.Of(Self, Follower, new ReplicaId(3));
         var life = new Recovery(Self, members).Finish(StoreState.Empty, raft with { Self = Self }, seed: 1);
         var replica = new GroupReplica<TOrigin>(group, life, view, options);
-        replica.LocatedAt(members.Voters.ToImmutableSortedDictionary(voter => voter, voter => new NodeName($"rehearsal-{voter}")));
+        replica.LocatedAt(
+            members.Voters.ToImmutableSortedDictionary(voter => voter, voter => new NodeName($"rehearsal-{voter}")));
         replica.Follow(cluster);
         replica.Tick(new LogTime(1));
         replica.Campaign();
@@ -48,7 +50,7 @@ internal static class LeaderRehearsal
         return committed;
     }
 
-    /// <summary>Journal, store and the follower are as quick as can be.</summary>
+    /// <summary>Performs the effects as if the journal, the store and one follower all answered at once.</summary>
     private static int CarryOut<TOrigin>(GroupReplica<TOrigin> replica, HandOffView view)
         where TOrigin : notnull
     {
@@ -79,7 +81,8 @@ internal static class LeaderRehearsal
     {
         RequestPreVote => new PreVoteReply(true) { From = Follower, To = Self, Term = message.Term },
         RequestVote => new VoteReply(true) { From = Follower, To = Self, Term = message.Term },
-        AppendEntries append => new AppendAccepted(append.Last, append.ReadRound) { From = Follower, To = Self, Term = message.Term },
+        AppendEntries append =>
+            new AppendAccepted(append.Last, append.ReadRound) { From = Follower, To = Self, Term = message.Term },
         _ => null,
     };
 }

@@ -5,7 +5,9 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Replicas;
 
-/// <summary>Changes a group's members and its leader, at the replica that leads it: towards the placement, as <see cref="MembershipReconciler"/> says, and as an operator wants.</summary>
+/// <summary>Starts membership changes and leadership transfers at a group's leader. They come from
+/// <see cref="MembershipReconciler"/>, which moves the group towards its placement, or from explicit
+/// requests.</summary>
 internal sealed class MemberChanges(ReplicaLife life, int lagMax)
 {
     private readonly MembershipReconciler reconciler = new(lagMax);
@@ -17,7 +19,7 @@ internal sealed class MemberChanges(ReplicaLife life, int lagMax)
 
     public void Follow(Placement? placement) => reconciler.Follow(placement);
 
-    /// <summary>The next step towards the placement, if it is time for one.</summary>
+    /// <summary>Proposes the next membership change towards the placement, if one is due.</summary>
     public void Reconcile(ReplicaStatus status, MonotonicTime now)
     {
         if (reconciler.Next(status, now) is { } target)

@@ -7,17 +7,18 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Replicas;
 
-/// <summary>A replica's reads, of keys and of its state, until <see cref="ReplicaLife"/> has said of each whether it may be served.</summary>
-/// <param name="told">Where the reads of the state end, in their order.</param>
+/// <summary>Remembers a replica's reads, both of keys and of its state, until <see cref="ReplicaLife"/> has confirmed
+/// or refused them.</summary>
+/// <param name="told">The queue that receives the outcomes of state reads, in order.</param>
 internal sealed class PendingReads<TOrigin>(ReplicaLife life, Queue<LifeEffect> told)
 {
-    // Of a key, or of the state when that is there.
+    // Each value is a state read if State is not null, and otherwise a read of keys.
     private readonly Dictionary<ReadTag, (KeyRead<TOrigin> Key, StateRead? State)> pending = [];
     private long tags;
 
     public int Count => pending.Count;
 
-    /// <returns>Null: the bytes are no read that this version knows.</returns>
+    /// <returns>Null if the bytes are not a read that this version knows.</returns>
     public static KvRequest? Decode(ReadOnlyMemory<byte> request)
     {
         try
@@ -34,8 +35,9 @@ internal sealed class PendingReads<TOrigin>(ReplicaLife life, Queue<LifeEffect> 
 
     public void Ask(StateRead read, MonotonicTime now) => Ask((default, read), read.Mode, now);
 
-    /// <param name="lease">As in <see cref="ReadKeys{TOrigin}"/>.</param>
-    /// <returns>The reads of keys among them; null: there are none.</returns>
+    /// <summary>Completes confirmed reads.</summary>
+    /// <param name="lease">The term of the lease that confirmed them, or null if they do not rely on a lease.</param>
+    /// <returns>The effect that serves the key reads among them, or null if there are none.</returns>
     public ReadKeys<TOrigin>? Confirmed(ImmutableArray<ReadTag> confirmed, Term? lease)
     {
         var keys = new KeyRead<TOrigin>[confirmed.Length];
@@ -58,10 +60,16 @@ internal sealed class PendingReads<TOrigin>(ReplicaLife life, Queue<LifeEffect> 
             Array.Resize(ref keys, count);
         }
 
-        return count == 0 ? null : new ReadKeys<TOrigin>(ImmutableCollectionsMarshal.AsImmutableArray(keys), lease) { Now = life.LogTime ?? default };
+        return count == 0
+            ? null
+            : new ReadKeys<TOrigin>(ImmutableCollectionsMarshal.AsImmutableArray(keys), lease)
+            {
+                Now = life.LogTime ?? default
+            };
     }
 
-    /// <returns>Whoever has asked for a key.</returns>
+    /// <summary>Completes refused reads.</summary>
+    /// <returns>The origins of the key reads among them.</returns>
     public ImmutableArray<TOrigin> Refused(RefuseReads refused)
     {
         var clients = ImmutableArray.CreateBuilder<TOrigin>(refused.Tags.Length);

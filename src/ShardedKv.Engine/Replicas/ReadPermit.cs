@@ -13,8 +13,8 @@ namespace ShardedKv.Engine.Replicas;
 /// can know more than the published permit says. A reader takes the permit first, then the time, and then a snapshot.
 /// The permit therefore held at an instant during the read, and the snapshot is at least as new as that instant.
 /// </remarks>
-/// <param name="IssuedAt">By the node's clock.</param>
-/// <param name="LogTime">The group's time at <paramref name="IssuedAt"/>.</param>
+/// <param name="IssuedAt">When the permit was issued, by the node's monotonic clock.</param>
+/// <param name="LogTime">The group's log time at <paramref name="IssuedAt"/>.</param>
 internal sealed record ReadPermit(ReadStanding Standing, MonotonicTime IssuedAt, LogTime LogTime)
 {
     /// <summary>Log time does not pass while a process is paused for a second or more. A permit ends before that, so
@@ -41,8 +41,8 @@ internal sealed record ReadPermit(ReadStanding Standing, MonotonicTime IssuedAt,
             _ => null,
         };
 
-    /// <returns>What a round has to confirm for a read from a snapshot that has reached the standing's commit index;
-    /// null if the read needs no round, or has to ask the replica.</returns>
+    /// <returns>The claim that a quorum must confirm for a read from a snapshot that has reached the permit's commit
+    /// index. Null if the read needs no confirmation, or must go to the replica.</returns>
     public LeadClaim? ClaimFor(GroupId group, ReplicaId self, ReadTier tier, MonotonicTime now) =>
         now.Milliseconds - IssuedAt.Milliseconds < LifeMilliseconds
         && Standing is { Leads: { } members, IsSoleVoter: false }

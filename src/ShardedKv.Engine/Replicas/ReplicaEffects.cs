@@ -8,27 +8,35 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Replicas;
 
-/// <summary>Apply the entry and answer whoever waits for its commands; then tell HandOffApplied for each <see cref="HandOffReply"/> of an entry that has tags, and Applied after it.</summary>
-/// <param name="Tags">Tags[i] names command i of the entry's batch; empty when nobody here waits for this entry.</param>
-/// <param name="Origins">Origins[i] gets the answer to command i; the default where the group itself proposed it. As many as tags.</param>
-internal sealed record ApplyEntry<TOrigin>(Entry Entry, ImmutableArray<ProposalTag> Tags, ImmutableArray<TOrigin?> Origins) : LifeEffect;
+/// <summary>Apply the committed entry, and reply to the clients that wait for its commands. If the entry has tags, call
+/// <c>HandOffApplied</c> for each <see cref="HandOffReply"/>. Then call <c>Applied</c>.</summary>
+/// <param name="Tags">The tag of each command in the entry's batch, in order. Empty if the entry was not proposed
+/// here.</param>
+/// <param name="Origins">The origin that gets the reply to each command, with one element for each tag. It is the
+/// default value for a command that the group proposed itself.</param>
+internal sealed record ApplyEntry<TOrigin>(
+    Entry Entry, ImmutableArray<ProposalTag> Tags, ImmutableArray<TOrigin?> Origins) : LifeEffect;
 
-/// <summary>The one answer that each of these requests gets.</summary>
+/// <summary>Send this reply to each of the origins. Their requests get no other answer.</summary>
 internal sealed record AnswerRequests<TOrigin>(ImmutableArray<TOrigin> Origins, KvReply Reply) : LifeEffect;
 
 /// <summary>Send the message to the group that has asked for a shard.</summary>
 internal sealed record AnswerGroup<TOrigin>(TOrigin Origin, GroupId Group, HandOffMessage Answer) : LifeEffect;
 
-/// <summary>Answer the group's question from the store as it is now, or later (ShardGroupMachine.Answer); then tell ShardRead.</summary>
-/// <param name="Log">As <see cref="ReplicaLife.LogFor"/> gives it.</param>
-internal sealed record ReadShard<TOrigin>(TOrigin Origin, GroupId Group, HandOffMessage Question, IReadOnlyList<Entry>? Log) : LifeEffect;
+/// <summary>Answer another group's request for a shard from the store as it is now or later
+/// (<c>ShardGroupMachine.Answer</c>), and then call <c>ShardRead</c>.</summary>
+/// <param name="Log">The result of <see cref="ReplicaLife.LogFor"/> for the request.</param>
+internal sealed record ReadShard<TOrigin>(
+    TOrigin Origin, GroupId Group, HandOffMessage Question, IReadOnlyList<Entry>? Log) : LifeEffect;
 
-/// <summary>Look which transactions nobody goes on with (ShardGroupMachine.FindUnfinished), in the store as it is now or later, and have a region do each.</summary>
+/// <summary>Search the store for abandoned transactions (<c>ShardGroupMachine.FindUnfinished</c>), and pass each to a
+/// region, which finishes it.</summary>
 /// <param name="Now">The group's log time.</param>
 internal sealed record FindUnfinished(LogTime Now) : LifeEffect;
 
-/// <summary>The last effect: the replica has ended, and is not restarted in place. Snapshots that were made or are being fetched are dropped with it.</summary>
+/// <summary>The last effect: the replica has stopped, and this instance cannot be restarted. Drop the snapshots that it
+/// has made or is fetching.</summary>
 internal sealed record ReplicaStops(LifeEnd End, string Reason) : LifeEffect;
 
-/// <summary>For the log: what was copied of the shard is not what its source has, and is copied again.</summary>
+/// <summary>Log that the copy of a shard does not match its source. The shard is copied again.</summary>
 internal sealed record CopyDiffers(ShardId Shard) : LifeEffect;

@@ -9,14 +9,15 @@ using ShardedKv.Engine.Transactions;
 
 namespace ShardedKv.Engine.Replicas;
 
-/// <summary>Which writes a group still takes when its disks are full, and down to which level of their reserve.
-/// </summary>
+/// <summary>Decides which writes a group still accepts when its disks are full, and how far each may use up their
+/// reserve.</summary>
 /// <remarks>No write that is let in stores a new key or value of a client. Some leave a little behind for a while, such
 /// as a reply that is kept for retries. Those stop first, so that they cannot use up what deletes need. The leader
 /// decides before a write is logged, so what a log entry does is not affected.</remarks>
 internal static class ReserveRules
 {
-    /// <returns>The lowest level at which the command is taken; null: it needs room outside the reserve.</returns>
+    /// <returns>The lowest reserve level at which the command is accepted, or null if it may not use the
+    /// reserve.</returns>
     public static ReserveLevel? TakenDownTo(ReadOnlyMemory<byte> command)
     {
         if (!GroupCommand.TryRead(command, FeatureLevels.Known, out var read))
@@ -37,7 +38,7 @@ internal static class ReserveRules
         var type when type.Has(RequestTraits.StoresNothing) =>
             type.ReturnsValue ? ReserveLevel.Ample : ReserveLevel.Low,
 
-        // Whether the time is shorter than before is not known until the entry is applied.
+        // Whether the new TTL is shorter than the old one is not known until the entry is applied.
         { Takes: OperandKinds.Expiry } when request.ExpiresAfter > 0 => ReserveLevel.Ample,
         _ when LoggedFootprint.BatchOf(request) is { } operations => OfAll(operations),
         _ when request.Step is { } step => Of(step),

@@ -6,22 +6,27 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Replicas;
 
-/// <summary>Answers the groups that fetch shards from this one, while the replica here leads. Of a copy it keeps only which part of the log
-/// that needs, and which pieces were sent ahead.</summary>
-/// <remarks>Only the leader answers, though a frozen shard is the same at every replica: so one replica holds the log that the copy needs yet, and the order
-/// to collect has to be logged there anyway.</remarks>
+/// <summary>Answers the groups that fetch shards from this one, while this replica leads. For each copy it only
+/// remembers which part of the log is still needed, and which pieces it has sent ahead of their requests.</summary>
+/// <remarks>Only the leader answers, although a frozen shard is the same at every replica. That way only one replica
+/// must keep its log for the copy, and the final command to collect the shard must be proposed at the leader
+/// anyway.</remarks>
 internal sealed class ShardSource<TOrigin>(ReplicaLife life, TimeSpan patience)
 {
-    /// <summary>Answers that are read at a time; a further one is told to ask again.</summary>
+    /// <summary>The maximum number of answers that are being read from the store at once. Further requests are told to
+    /// retry.</summary>
     private const int ReadsMax = 8;
 
     private readonly CopyHolds holds = new(patience);
 
-    // At most one for each shard and move that is under way.
+    // At most one stream for each shard and move in progress.
     private readonly Dictionary<(ShardId Shard, ConfigNumber Number), Streamed> streams = [];
     private int reads;
 
-    /// <returns>Null if the answer has been sent ahead, and nothing more is to be sent now.</returns>
+    /// <summary>Handles another group's request for rows, for changes, or to collect a shard that it has taken
+    /// over.</summary>
+    /// <returns>The effect to perform. Null if the answer has been sent ahead, and nothing more is to be sent
+    /// now.</returns>
     public LifeEffect? Asked(TOrigin origin, GroupId by, HandOffMessage question, MonotonicTime now)
     {
         if (life.Status.Role != ReplicaRole.Leader)
@@ -58,8 +63,9 @@ internal sealed class ShardSource<TOrigin>(ReplicaLife life, TimeSpan patience)
         return BeginRead(origin, by, question);
     }
 
-    /// <summary>An answer has left; who got it will ask for what comes after it.</summary>
-    /// <param name="answer">Null: it could not be read, and is asked for again.</param>
+    /// <summary>Call when a <see cref="ReadShard{TOrigin}"/> has completed.</summary>
+    /// <param name="answer">The answer that was sent. Null if it could not be read, in which case the other group
+    /// retries.</param>
     /// <returns>The next piece to send ahead, if there is one.</returns>
     public LifeEffect? Read(HandOffMessage? answer, MonotonicTime now)
     {
@@ -79,7 +85,8 @@ internal sealed class ShardSource<TOrigin>(ReplicaLife life, TimeSpan patience)
         return ReadAhead(streamed);
     }
 
-    /// <param name="reply">Null: the order is not in the log, or its fate is not known.</param>
+    /// <param name="reply">The reply of the applied command, or null if it was refused or its outcome is
+    /// unknown.</param>
     public AnswerGroup<TOrigin> Collected(ProposeCollect<TOrigin> order, HandOffReply? reply, MonotonicTime now)
     {
         var collect = order.Collect;
@@ -115,7 +122,8 @@ internal sealed class ShardSource<TOrigin>(ReplicaLife life, TimeSpan patience)
 
     private static PullRefused Refusal(HandOffMessage question, PullRefusal reason)
     {
-        var since = question switch { PullRows rows => rows.Since, PullChanges changes => changes.Since, _ => LogIndex.Zero };
+        var since =
+            question switch { PullRows rows => rows.Since, PullChanges changes => changes.Since, _ => LogIndex.Zero };
         return new PullRefused(question.Shard, question.Number, since, reason);
     }
 
@@ -128,5 +136,7 @@ internal sealed class ShardSource<TOrigin>(ReplicaLife life, TimeSpan patience)
     private sealed record Streamed(PieceStream Stream, TOrigin Origin, GroupId By, MonotonicTime AskedAt);
 }
 
-/// <summary>Propose the order in the own group; who sent it is answered when it is applied.</summary>
-internal sealed record ProposeCollect<TOrigin>(TOrigin Origin, GroupId Group, Collect Collect) : ProposeCommand(Collect);
+/// <summary>Propose the collect command in this replica's own group. The group that requested it is answered once the
+/// outcome is known.</summary>
+internal sealed record ProposeCollect<TOrigin>(TOrigin Origin, GroupId Group, Collect Collect)
+    : ProposeCommand(Collect);

@@ -15,29 +15,29 @@ internal readonly record struct LeadClaim(GroupId Group, ReplicaId Leader, Term 
     }
 }
 
-/// <summary>Asks a voter whether it is still in this term. Sent back, it says that the voter is.</summary>
+/// <summary>Asks a voter whether it is still in this term. The voter confirms that by sending the check back.</summary>
 internal readonly record struct TermCheck(GroupId Group, ReplicaId Voter, Term Term);
 
 /// <summary>Confirms the reads of all groups that a node leads, with one message to each other node.</summary>
 /// <remarks>
-/// This is Raft's ReadIndex without a turn of any replica. A value is read first, under the leader's
-/// <see cref="ReadPermit"/>. It is shown once a majority has said, in answer to a round that began after that, that it
-/// is still in the leader's term. No later leader can then have existed when the permit was taken. Voters answer from
-/// their own permits, which they publish before they vote. A read that is not confirmed goes to its replica.
-/// <para>A read from another voter's node brings that voter's term, which was taken after the read began. If that
-/// completes a majority, no later leader existed when the read began, and it needs no round.</para>
+/// This is Raft's ReadIndex without any replica's actor being involved. The value is read first, under the leader's
+/// <see cref="ReadPermit"/>. It is returned once a majority has confirmed, in a round that began after the read, that
+/// it is still in the leader's term. No later leader can then have existed when the permit was taken. Voters answer
+/// from their own permits, which they publish before they vote. A read that is not confirmed goes to its replica.
+/// <para>A read from another voter's node carries that voter's term, which was taken after the read began. If that
+/// completes a majority, no later leader existed when the read began, and the read needs no round.</para>
 /// </remarks>
 /// <param name="firstRound">Random, so that an answer to an earlier process matches no round.</param>
 internal sealed class SharedRounds<TRead>(long firstRound)
 {
-    /// <summary>The memory of all reads that wait here, with their values.</summary>
+    /// <summary>The maximum memory for all reads that wait here, including their values.</summary>
     public const int BytesMax = 4 << 20;
 
     /// <summary>A round that takes longer has lost a message or a majority. The replicas deal with both.</summary>
     public const long RoundMillisecondsMax = 250;
 
-    /// <summary>Reads gather until the last round has its first answer, but no longer than this, because that round may
-    /// have gone only to nodes that are down.</summary>
+    /// <summary>New reads are batched until the last round has its first answer, but no longer than this, because that
+    /// round may have gone only to nodes that are down.</summary>
     public const long GatheringMillisecondsMax = 10;
 
     private const int BytesPerRead = 256;
@@ -108,8 +108,8 @@ internal sealed class SharedRounds<TRead>(long firstRound)
         return (lastRound, questions);
     }
 
-    /// <param name="agreed">The questions that one node has answered with yes.</param>
-    /// <param name="confirmed">Gets the reads that may now be shown.</param>
+    /// <param name="agreed">The checks that one node has confirmed.</param>
+    /// <param name="confirmed">Receives the reads whose values may now be returned.</param>
     public void Answered(long number, IReadOnlyList<TermCheck> agreed, List<TRead> confirmed)
     {
         gathersSince = number == lastRound ? null : gathersSince;
@@ -137,7 +137,8 @@ internal sealed class SharedRounds<TRead>(long firstRound)
         }
     }
 
-    /// <param name="unconfirmed">Gets the reads that have to go to their replicas.</param>
+    /// <summary>Abandons the rounds that have timed out.</summary>
+    /// <param name="unconfirmed">Receives their reads, which must go to their replicas.</param>
     public void GiveUpLate(MonotonicTime now, List<TRead> unconfirmed)
     {
         var roundMax = Links.Fit(RoundMillisecondsMax, RoundTripsPerRoundMax);

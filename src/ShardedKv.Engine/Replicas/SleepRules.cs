@@ -18,16 +18,17 @@ internal sealed class SleepRules(int? groupsMin)
     /// knows this level.</summary>
     private const int LevelMin = FeatureLevels.Logins;
 
-    /// <summary>As of the last tick, or of what has become known since.</summary>
+    /// <summary>Whether the replica must stay awake. Each tick recomputes it, and news between ticks can only set
+    /// it.</summary>
     public bool NeedsTicks { get; private set; }
 
-    /// <summary>The group has a transaction that somebody may have to finish.</summary>
+    /// <summary>Whether the group has a transaction that its leader may have to finish.</summary>
     public bool HasUnfinished { get; set; }
 
-    /// <summary>To be called on each tick.</summary>
+    /// <summary>Call on each tick.</summary>
     /// <param name="shards">Null for the meta group, which never sleeps.</param>
-    /// <param name="isWaiting">Something has yet to expire, or the replica is catching up. Log time stands still while
-    /// ticks are left out.</param>
+    /// <param name="isWaiting">Whether something has yet to expire, or the replica is catching up. Log time does not
+    /// advance while ticks are skipped.</param>
     /// <returns>Whether the group may sleep; null if these rules do not decide it.</returns>
     public bool? Tick(MetaState? cluster, HandOffView? shards, GroupDisks disks, bool isWaiting)
     {

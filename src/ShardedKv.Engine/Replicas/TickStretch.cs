@@ -2,13 +2,13 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Replicas;
 
-/// <summary>How much more slowly replicas tick on a node where very many of them are awake.</summary>
+/// <summary>Computes how much more slowly replicas tick on a node where very many of them are awake.</summary>
 /// <remarks>A new configuration or the loss of a node wakes all groups at once. If their ticks and heartbeats took all
 /// of the processors, they would hold one election after another and never get back to sleep. Slower ticks only delay
 /// heartbeats and elections, so they cannot affect safety.</remarks>
 internal static class TickStretch
 {
-    /// <summary>Up to so many awake replicas for each processor tick at the configured interval.</summary>
+    /// <summary>Up to this many awake replicas per processor tick at the configured interval.</summary>
     public const int ReplicasPerProcessor = 64;
 
     /// <returns>The factor for the tick interval. It keeps a leader's heartbeats within the shortest election timeout

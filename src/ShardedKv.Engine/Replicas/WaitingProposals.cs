@@ -5,7 +5,8 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Replicas;
 
-/// <summary>Who waits for the proposals that a replica has under way, until the one outcome of each.</summary>
+/// <summary>Assigns tags to a replica's proposals, and remembers who waits for each until it is committed or
+/// refused.</summary>
 internal sealed class WaitingProposals<TOrigin>
 {
     private readonly Dictionary<ProposalTag, (TOrigin? Origin, bool IsClient)> waiting = [];
@@ -13,15 +14,16 @@ internal sealed class WaitingProposals<TOrigin>
 
     public int Count => waiting.Count;
 
-    /// <summary>A client's.</summary>
+    /// <summary>Registers a client's proposal.</summary>
     public ProposalTag Add(TOrigin origin) => Add(origin, isClient: true);
 
-    /// <summary>The group's own.</summary>
+    /// <summary>Registers a proposal of the group itself.</summary>
     public ProposalTag Add() => Add(default, isClient: false);
 
-    /// <summary>The clients among them, which go on waiting.</summary>
+    /// <summary>Returns the clients that wait for these proposals, without removing them.</summary>
     public IEnumerable<TOrigin> Clients(ImmutableArray<ProposalTag> tags) =>
-        tags.Select(tag => waiting.GetValueOrDefault(tag)).Where(proposal => proposal.IsClient).Select(proposal => proposal.Origin!);
+        tags.Select(tag => waiting.GetValueOrDefault(tag)).Where(proposal => proposal.IsClient)
+            .Select(proposal => proposal.Origin!);
 
     public ApplyEntry<TOrigin> Committed(Apply apply)
     {
@@ -36,11 +38,13 @@ internal sealed class WaitingProposals<TOrigin>
             origins[i] = Remove(apply.Origins[i]).Origin;
         }
 
-        return new ApplyEntry<TOrigin>(apply.Entry, apply.Origins, ImmutableCollectionsMarshal.AsImmutableArray(origins));
+        return new ApplyEntry<TOrigin>(
+            apply.Entry, apply.Origins, ImmutableCollectionsMarshal.AsImmutableArray(origins));
     }
 
-    /// <param name="told">Hears of the group's own.</param>
-    /// <returns>The clients among them.</returns>
+    /// <summary>Removes refused proposals.</summary>
+    /// <param name="told">Receives a <see cref="ProposalLost"/> for each of the group's own proposals.</param>
+    /// <returns>The clients that waited for the others.</returns>
     public ImmutableArray<TOrigin> Refused(ImmutableArray<ProposalTag> refused, Queue<LifeEffect> told)
     {
         var clients = ImmutableArray.CreateBuilder<TOrigin>(refused.Length);

@@ -2,25 +2,30 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Snapshots;
 
-/// <summary>The snapshot that a replica makes because another one asks for it, whose own store is withdrawn. One at a time: a second one ends the first one's. Pure.</summary>
+/// <summary>Tracks the snapshot that a replica makes on request for another replica that has discarded its store. There
+/// is at most one, and a request for a second replaces the first. The class does no I/O.</summary>
 internal sealed class AskedSnapshot
 {
-    /// <summary>One that nobody asks about for longer is over.</summary>
+    /// <summary>The snapshot is dropped if no request for it arrives for this long.</summary>
     public static readonly TimeSpan SilenceMax = TimeSpan.FromMinutes(1);
 
     private SnapshotId? current;
     private bool isForReadOnly;
 
-    /// <summary>The life has no part in these, and names none with a number below zero.</summary>
+    /// <summary>Whether the ID belongs to such a snapshot. These IDs are negative, while those of the snapshots that
+    /// Raft asks for never are.</summary>
     public static bool Is(SnapshotId id) => id.Value < 0;
 
-    /// <summary>A read-only replica must not end another replica's snapshot, so it has to ask elsewhere.</summary>
+    /// <summary>Whether the request must be refused. A read-only replica must not displace the snapshot of a regular
+    /// replica, so it has to ask elsewhere.</summary>
     public bool Refuses(SnapshotId id, bool isReadOnly) =>
         isReadOnly && !isForReadOnly && current is not null && current != id;
 
-    /// <summary>What is asked for is not there. Who asks for one of our making waits until it is made.</summary>
-    /// <param name="isManifest">False: it asks for chunks, of one that was there.</param>
-    /// <param name="isReadOnly">The replica that asks is on a read-only node.</param>
+    /// <summary>Handles a request for a snapshot that does not exist here. A request for the manifest of a negative ID
+    /// starts making the snapshot, and is told to retry until it is ready.</summary>
+    /// <param name="isManifest">False if the request is for chunks, which means that the snapshot existed
+    /// earlier.</param>
+    /// <param name="isReadOnly">Whether the requesting replica is on a read-only node.</param>
     public AskedStep Missed(SnapshotId id, bool isManifest, bool isReadOnly = false)
     {
         if (!Is(id) || !isManifest || Refuses(id, isReadOnly))
@@ -38,10 +43,10 @@ internal sealed class AskedSnapshot
         return new AskedStep(SnapshotStep.NotYet.Instance, id, before);
     }
 
-    /// <returns>False: another was asked for meanwhile, and this one is to be dropped.</returns>
+    /// <returns>False if another snapshot has been requested meanwhile, so that this one must be dropped.</returns>
     public bool Made(SnapshotId id) => id == current;
 
-    /// <summary>It is begun again when it is asked for again.</summary>
+    /// <summary>Call when making the snapshot has failed. The next request starts it again.</summary>
     public void NotMade(SnapshotId id)
     {
         if (id == current)
@@ -50,8 +55,8 @@ internal sealed class AskedSnapshot
         }
     }
 
-    /// <summary>Nobody has asked for <see cref="SilenceMax"/>.</summary>
-    /// <returns>What is to be dropped; null: nothing.</returns>
+    /// <summary>Call when no request has arrived for <see cref="SilenceMax"/>.</summary>
+    /// <returns>The snapshot to drop, or null if there is none.</returns>
     public SnapshotId? Over()
     {
         var before = current;
@@ -60,6 +65,7 @@ internal sealed class AskedSnapshot
     }
 }
 
-/// <param name="Make">Null: nothing is to be made.</param>
-/// <param name="Drop">Null: nothing is to be dropped.</param>
+/// <summary>Says how to react to a request for a snapshot that does not exist.</summary>
+/// <param name="Make">The snapshot to start making, if any.</param>
+/// <param name="Drop">The snapshot to drop, if any.</param>
 internal readonly record struct AskedStep(SnapshotStep Answer, SnapshotId? Make, SnapshotId? Drop);

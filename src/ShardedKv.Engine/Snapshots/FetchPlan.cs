@@ -2,13 +2,15 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Snapshots;
 
-/// <summary>What to ask for next, and when to give up. Pure: the source keeps nothing of who fetches, so all of it is here, and after
-/// a lost link the same question goes on from the first missing chunk.</summary>
-/// <remarks>Rejected: a stream with a position at the source, which both ends would have to agree upon after every lost link.</remarks>
+/// <summary>Decides which chunks of a snapshot to request next, with a sliding window, and when to give up. The class
+/// does no I/O.</summary>
+/// <remarks>The source keeps no state for a fetch, so after a lost connection the fetch simply continues from the first
+/// missing chunk. A stream with a position at the source would need both ends to agree on that position after every
+/// lost connection.</remarks>
 internal sealed class FetchPlan(FetchOptions options)
 {
-    /// <summary>A window is widened to what arrives in this time. That is more than a distant link holds, and on a
-    /// slow link nothing waits longer behind it.</summary>
+    /// <summary>The window is widened to the number of chunks that arrive in this time. That is more than a
+    /// long-distance link has in flight, and on a slow link other traffic waits no longer than this.</summary>
     private static readonly TimeSpan WindowTime = TimeSpan.FromMilliseconds(500);
 
     private int? chunks;
@@ -19,17 +21,18 @@ internal sealed class FetchPlan(FetchOptions options)
     private bool heard;
     private bool isBeingMade;
 
-    // The next chunk at the last call of Due, and how many were taken between that call and the one before.
+    // The next chunk at the last call of Due, and the number of chunks staged between that call and the one before.
     private int nextWhenDue;
     private int takenBefore;
 
     /// <summary>How many snapshots the node is fetching, this one included.</summary>
     public int Fetches { get; set; } = 1;
 
-    /// <summary>The first question, and the one after each pause of <see cref="FetchOptions.Retry"/>.</summary>
+    /// <summary>Returns the first request, which asks for the manifest.</summary>
     public SnapshotStep Start() => Again();
 
-    /// <summary>The manifest came; again when it was asked for twice.</summary>
+    /// <summary>Records that the manifest has arrived. A duplicate is ignored.</summary>
+    /// <returns>The first request for chunks, or null if none is needed.</returns>
     public SnapshotStep? Manifest(int count)
     {
         if (chunks is not null)
@@ -42,22 +45,23 @@ internal sealed class FetchPlan(FetchOptions options)
         return count > 0 ? Again() : null;
     }
 
-    /// <summary>The source is at it: it is asked again, for as long as it says so.</summary>
+    /// <summary>Records that the source is still making the snapshot. The request is repeated for as long as the source
+    /// says so.</summary>
     public void NotYet()
     {
         Heard();
         isBeingMade = true;
     }
 
-    /// <summary>The next chunk was taken.</summary>
-    /// <returns>Null: enough is on its way.</returns>
+    /// <summary>Records that the next chunk has been staged.</summary>
+    /// <returns>A request for more chunks, or null if enough are in flight.</returns>
     public SnapshotStep? Took()
     {
         Heard();
         next++;
         var wanted = Wanted;
 
-        // One question asks for many chunks: for half of the narrowest window, or more.
+        // Request chunks in batches of at least half the narrowest window.
         if (asked - next > Window - ((options.WindowChunks + 1) / 2) || asked >= wanted)
         {
             return null;
@@ -68,8 +72,8 @@ internal sealed class FetchPlan(FetchOptions options)
         return question;
     }
 
-    /// <summary>A chunk, or the manifest, failed its checksum.</summary>
-    /// <returns>False: there were too many.</returns>
+    /// <summary>Records that a chunk or the manifest has failed its checksum.</summary>
+    /// <returns>False if that has happened too often, so that the fetch must fail.</returns>
     public bool Damaged(out SnapshotStep? question)
     {
         damaged++;
@@ -78,10 +82,10 @@ internal sealed class FetchPlan(FetchOptions options)
         return goesOn;
     }
 
-    /// <summary>Every <see cref="FetchOptions.Retry"/>.</summary>
-    /// <param name="question">What to ask again, if anything.</param>
-    /// <param name="mayBeQueued">The answer may be waiting behind the chunks of other fetches.</param>
-    /// <returns>False: the source has been silent for too long.</returns>
+    /// <summary>Checks for a timeout. Call once per <see cref="FetchOptions.Retry"/>.</summary>
+    /// <param name="question">The request to repeat, if any.</param>
+    /// <param name="mayBeQueued">Whether the answer may be waiting behind the chunks of other fetches.</param>
+    /// <returns>False if the source has been silent for too long.</returns>
     public bool Due(out SnapshotStep? question, bool mayBeQueued = false)
     {
         question = null;
@@ -99,7 +103,8 @@ internal sealed class FetchPlan(FetchOptions options)
         return goesOn;
     }
 
-    // What comes twice, since it was only late, is passed over.
+    // Requests everything from the first missing chunk on. A chunk that was only late then arrives twice, and the
+    // duplicate is ignored.
     private SnapshotStep Again()
     {
         if (chunks is null)

@@ -3,17 +3,19 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Snapshots;
 
-/// <summary>Questions about snapshots in the order in which they are answered. Those who ask take turns, a chunk each; what one of them asks is answered in the order
-/// of its asking, since a chunk that comes before the one it waits for is of no use to it and has to be asked for again. Pure.</summary>
-/// <typeparam name="TOrigin">Takes the answer.</typeparam>
+/// <summary>Queues requests for snapshots, and serves the requesting replicas round-robin, one chunk each.</summary>
+/// <remarks>The requests of one replica are served in order, because it cannot use a chunk that arrives before the one
+/// that it waits for, and would have to request it again.</remarks>
+/// <typeparam name="TOrigin">Identifies the recipient of the answer.</typeparam>
 internal sealed class QuestionTurns<TOrigin>(int max)
 {
-    // In the order of their turns; none is empty.
+    // One queue for each requesting replica, in round-robin order. No queue is empty.
     private readonly LinkedList<(ReplicaId From, LinkedList<SnapshotQuestion<TOrigin>> Questions)> turns = new();
 
     public int Count { get; private set; }
 
     /// <summary>False: as many wait as may. Who fetches asks again.</summary>
+    /// <returns>False if the queue is full. The request is then dropped, and its sender retries.</returns>
     public bool TryAdd(SnapshotQuestion<TOrigin> question)
     {
         if (Count >= max)
@@ -26,7 +28,7 @@ internal sealed class QuestionTurns<TOrigin>(int max)
         return true;
     }
 
-    /// <summary>The question of whose turn it is.</summary>
+    /// <summary>Takes the oldest request of the replica that is next in the rotation.</summary>
     public bool TryTake([NotNullWhen(true)] out SnapshotQuestion<TOrigin>? question)
     {
         question = turns.First?.Value.Questions.First!.Value;
@@ -47,14 +49,15 @@ internal sealed class QuestionTurns<TOrigin>(int max)
         return true;
     }
 
-    /// <summary>The rest of a question that was taken: before all else that its sender asks, after everybody else's turn.</summary>
+    /// <summary>Puts back the remainder of a request. It comes before its sender's other requests, but after each other
+    /// replica has been served once.</summary>
     public void PutBack(SnapshotQuestion<TOrigin> rest)
     {
         Count++;
         OfAsker(rest).AddFirst(rest);
     }
 
-    // There are as many as the group has other replicas.
+    // A linear search is enough, because there is at most one queue for each other replica of the group.
     private LinkedList<SnapshotQuestion<TOrigin>> OfAsker(SnapshotQuestion<TOrigin> question)
     {
         var from = question.From;

@@ -1,22 +1,26 @@
 namespace ShardedKv.Engine.Snapshots;
 
-/// <summary>Fetches one snapshot, chunk by chunk, from a replica that keeps nothing of who fetches (<see cref="FetchPlan"/>). Pure: who carries it out stages what comes, and tells
-/// at once whether it was sound.</summary>
+/// <summary>Fetches one snapshot from another replica, chunk by chunk and in order; see
+/// <see cref="FetchPlan"/>.</summary>
+/// <remarks>The class does no I/O. The caller begins with <see cref="Start"/>, and performs each returned effect. After
+/// staging the manifest or a chunk, it reports at once whether the data was intact, by <see cref="Begun"/>,
+/// <see cref="Added"/> or <see cref="Damaged"/>.</remarks>
 internal sealed class SnapshotFetch(FetchOptions options)
 {
     private readonly FetchPlan plan = new(options);
 
-    // Null until the manifest is there.
+    // Null until the manifest has been accepted.
     private int? chunks;
     private int next;
 
-    /// <param name="fetches">As <see cref="FetchPlan.Fetches"/>.</param>
+    /// <param name="fetches">The number of snapshots that the node is fetching, including this one.</param>
     public void ShareAmong(int fetches) => plan.Fetches = fetches;
 
     public FetchEffect Start() => new FetchEffect.Ask(plan.Start());
 
-    /// <summary>Of this snapshot, from its source. What comes late, twice or before its turn is passed over.</summary>
-    /// <returns>Null: nothing to do.</returns>
+    /// <summary>Handles an answer from the source. Duplicates and chunks that arrive out of order are
+    /// ignored.</summary>
+    /// <returns>The effect to perform, or null if there is none.</returns>
     public FetchEffect? Receive(SnapshotStep step)
     {
         switch (step)
@@ -35,7 +39,7 @@ internal sealed class SnapshotFetch(FetchOptions options)
         }
     }
 
-    /// <summary>The manifest is sound, and names so many chunks.</summary>
+    /// <summary>Call when the manifest is intact and lists <paramref name="count"/> chunks.</summary>
     public FetchEffect? Begun(int count)
     {
         chunks = count;
@@ -48,20 +52,22 @@ internal sealed class SnapshotFetch(FetchOptions options)
         return GoOn(plan.Took());
     }
 
-    /// <summary>A chunk, or the manifest, fails its checksum.</summary>
-    /// <param name="what">In words, for the reason of a failure.</param>
+    /// <summary>Call when a chunk or the manifest fails its checksum.</summary>
+    /// <param name="what">A description of the damaged part, for the failure message.</param>
     public FetchEffect Damaged(string what) => plan.Damaged(out var question)
         ? new FetchEffect.Ask(question!)
         : new FetchEffect.Fail($"more than {options.DamagedMax} chunks failed their checksums, most recently {what}");
 
-    /// <summary>Every <see cref="FetchOptions.Retry"/>.</summary>
-    /// <param name="mayBeQueued">As in <see cref="FetchPlan.Due"/>.</param>
+    /// <summary>Checks for a timeout. Call once per <see cref="FetchOptions.Retry"/>.</summary>
+    /// <param name="mayBeQueued">Whether the answer may be waiting behind the chunks of other fetches.</param>
     public FetchEffect? Due(bool mayBeQueued = false) => plan.Due(out var question, mayBeQueued)
         ? AskFor(question)
         : new FetchEffect.Fail(
             $"the source replica did not answer {options.TriesMax} requests, sent at intervals of {options.Retry}");
 
-    private FetchEffect? GoOn(SnapshotStep? question) => next == chunks ? FetchEffect.Finish.Instance : AskFor(question);
+    private FetchEffect? GoOn(SnapshotStep? question) =>
+        next == chunks ? FetchEffect.Finish.Instance : AskFor(question);
 
-    private static FetchEffect.Ask? AskFor(SnapshotStep? question) => question is null ? null : new FetchEffect.Ask(question);
+    private static FetchEffect.Ask? AskFor(SnapshotStep? question) =>
+        question is null ? null : new FetchEffect.Ask(question);
 }

@@ -2,12 +2,12 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Snapshots;
 
-/// <summary>A question that waits, and what of it is left to answer.</summary>
-/// <param name="From">The replica that asks.</param>
-/// <param name="Next">The first chunk that is left. Null: the manifest is asked for.</param>
-/// <param name="Left">Chunks that are left.</param>
+/// <summary>A queued request for a snapshot's manifest or chunks, with the part that is still unanswered.</summary>
+/// <param name="From">The requesting replica.</param>
+/// <param name="Next">The next chunk to send, or null if the request is for the manifest.</param>
+/// <param name="Left">The number of chunks that remain to be sent.</param>
 internal sealed record SnapshotQuestion<TOrigin>(TOrigin Origin, ReplicaId From, SnapshotId Id, int? Next, int Left)
 {
-    /// <summary>The replica that asks is on a read-only node.</summary>
+    /// <summary>Whether the requesting replica is on a read-only node.</summary>
     public bool IsOfReadOnly { get; init; }
 }

@@ -3,11 +3,12 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Snapshots;
 
-/// <summary>Decides what is answered next to those who fetch a replica's snapshots. It keeps nothing of who fetches: each question names its chunks. Pure.</summary>
-/// <typeparam name="TOrigin">Takes the answer.</typeparam>
+/// <summary>Decides which request for this replica's snapshots is answered next. It keeps no state between the requests
+/// of a fetch, because each names the chunks that it wants. The class does no I/O.</summary>
+/// <typeparam name="TOrigin">Identifies the recipient of the answer.</typeparam>
 internal sealed class SnapshotServer<TOrigin>
 {
-    /// <summary>Questions that wait; beyond it they are dropped, and asked again.</summary>
+    /// <summary>The capacity of each queue. Further requests are dropped, and their senders retry.</summary>
     private const int QuestionsMax = 64;
 
     private readonly QuestionTurns<TOrigin> questions = new(QuestionsMax);
@@ -22,9 +23,10 @@ internal sealed class SnapshotServer<TOrigin>
 
     public void Drop(SnapshotId id) => made.Remove(id);
 
-    /// <param name="from">The replica that asks.</param>
-    /// <param name="asked">The manifest or chunks.</param>
-    /// <param name="isReadOnly">The replica that asks is on a read-only node.</param>
+    /// <summary>Queues a request.</summary>
+    /// <param name="from">The requesting replica.</param>
+    /// <param name="asked">A request for the manifest or for chunks.</param>
+    /// <param name="isReadOnly">Whether the requesting replica is on a read-only node.</param>
     public void Ask(TOrigin origin, ReplicaId from, SnapshotId id, SnapshotStep asked, bool isReadOnly = false)
     {
         var question = new SnapshotQuestion<TOrigin>(origin, from, id, null, 0) { IsOfReadOnly = isReadOnly };
@@ -33,9 +35,11 @@ internal sealed class SnapshotServer<TOrigin>
             : question);
     }
 
-    /// <summary>One chunk at a time, so that what else arrives comes between.</summary>
-    /// <param name="isThere">False: no such snapshot is made here.</param>
-    /// <returns>False: nothing is to be answered. There may be more questions.</returns>
+    /// <summary>Takes the next manifest or chunk to send. It yields one chunk at a time, so that the caller can handle
+    /// other messages in between.</summary>
+    /// <param name="isThere">False if the requested snapshot does not exist here.</param>
+    /// <returns>False if this call has nothing to send. Further requests may still be queued; see
+    /// <see cref="HasQuestions"/>.</returns>
     public bool TryNext([NotNullWhen(true)] out SnapshotQuestion<TOrigin>? question, out bool isThere)
     {
         isThere = false;

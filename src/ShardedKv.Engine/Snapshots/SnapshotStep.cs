@@ -1,6 +1,7 @@
 namespace ShardedKv.Engine.Snapshots;
 
-/// <summary>What who fetches a snapshot asks, and what who holds it answers. Closed.</summary>
+/// <summary>A request or an answer in the protocol that transfers a snapshot between replicas. The nested records are
+/// its only cases.</summary>
 internal abstract record SnapshotStep
 {
     private SnapshotStep()
@@ -11,26 +12,29 @@ internal abstract record SnapshotStep
     {
         public static readonly AskManifest Instance = new();
 
-        /// <summary>The format of the RocksDB stores whose files the receiver can install; 0 if it needs rows.</summary>
+        /// <summary>The format of the RocksDB stores whose files the receiver can install, or 0 if it needs
+        /// rows.</summary>
         public int CheckpointFormat { get; init; }
     }
 
-    /// <summary>Chunks [<paramref name="First"/>, First + <paramref name="Count"/>).</summary>
+    /// <summary>Requests <paramref name="Count"/> consecutive chunks, beginning with
+    /// <paramref name="First"/>.</summary>
     internal sealed record AskChunks(int First, int Count) : SnapshotStep;
 
-    /// <summary>Encoded.</summary>
+    /// <summary>Carries the snapshot's encoded manifest.</summary>
     internal sealed record Manifest(ReadOnlyMemory<byte> Bytes) : SnapshotStep;
 
-    /// <param name="Record">With its checksum.</param>
+    /// <summary>Carries one chunk.</summary>
+    /// <param name="Record">The chunk's data with its checksum.</param>
     internal sealed record Chunk(int Number, ReadOnlyMemory<byte> Record) : SnapshotStep;
 
-    /// <summary>It was dropped, or is of a former life; or cannot be read.</summary>
+    /// <summary>Says that the snapshot was dropped, was made before the source restarted, or cannot be read.</summary>
     internal sealed record Gone : SnapshotStep
     {
         public static readonly Gone Instance = new();
     }
 
-    /// <summary>The source makes it, and is asked again.</summary>
+    /// <summary>Says that the source is still making the snapshot, so the requester should retry.</summary>
     internal sealed record NotYet : SnapshotStep
     {
         public static readonly NotYet Instance = new();

@@ -4,17 +4,20 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Snapshots;
 
-/// <summary>Whom a replica whose store is withdrawn asks for another one: its group's other members, one after the other. Pure.</summary>
-/// <remarks>Any member's store will do, since stores hold committed entries only. One that lies before this log's start is found at the recovery, and another
-/// is fetched.</remarks>
-/// <param name="first">The member's node to ask before the others; null: any.</param>
+/// <summary>Chooses the replica from which a replica that has discarded its store fetches a new one. It tries the
+/// group's other members round-robin.</summary>
+/// <remarks>Any member's store is safe to use, because stores hold only committed entries. If the fetched store is
+/// before the start of this replica's log, recovery detects that, and another is fetched.</remarks>
+/// <param name="first">The node to try first, or null for no preference.</param>
 internal sealed class StoreSources(ReplicaId self, NodeName? first)
 {
     private int tries;
 
-    /// <param name="nodes">Of the group's replicas as they are now: who was replaced meanwhile has no store any more.</param>
-    /// <param name="readOnly">These are asked last, because they may be far away, far behind or absent.</param>
-    /// <returns>Null: the group has no other member.</returns>
+    /// <param name="nodes">The nodes of the group's current replicas. A replica that has been replaced no longer has a
+    /// store.</param>
+    /// <param name="readOnly">The read-only replicas. They are tried last, because they may be far away, far behind or
+    /// down.</param>
+    /// <returns>The next source, or null if the group has no other member.</returns>
     public ReplicaId? Next(ImmutableSortedDictionary<ReplicaId, NodeName> nodes, params ReplicaId[] readOnly)
     {
         var sources = nodes.Where(known => known.Key != self)
