@@ -1,9 +1,12 @@
 namespace ShardedKv.Raft;
 
-/// <param name="Match">The follower's log is durable and equal to the leader's up to here.</param>
+/// <summary>Reports how far a leader has replicated its log to one other member.</summary>
+/// <param name="Match">The last index up to which the follower's log is durable and equal to the leader's.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FollowerStatus(ReplicaId Replica, LogIndex Match)
 {
-    /// <summary>As in <see cref="Raft.Replica.SetReadOnlyLearners"/>.</summary>
+    /// <summary>
+    /// Whether the member is a read-only learner. See <see cref="Raft.Replica.SetReadOnlyLearners"/>.
+    /// </summary>
     public bool IsReadOnly { get; init; }
 }

@@ -2,12 +2,16 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace ShardedKv.Raft;
 
-/// <summary>Checks that stand in Release too: a broken one is our mistake, and the replica must stop.</summary>
+/// <summary>
+/// Provides assertions that also run in Release builds. A failed assertion means a bug in this library, and the replica
+/// must stop.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class Invariant
 {
-    /// <param name="condition">False throws <see cref="InvariantException"/>.</param>
-    /// <param name="reason">What should have held, in words. A constant: the hot path must not build strings.</param>
+    /// <param name="condition">If it is false, the method throws <see cref="InvariantException"/>.</param>
+    /// <param name="reason">Describes what should have held. Pass a constant, so that the hot path builds no
+    /// strings.</param>
     public static void Holds([DoesNotReturnIf(false)] bool condition, string reason)
     {
         if (!condition)

@@ -1,6 +1,8 @@
 namespace ShardedKv.Raft;
 
-/// <summary>An invariant is broken. Never caught to go on: whoever holds the replica stops it.</summary>
+/// <summary>
+/// Reports a broken invariant. Whoever catches it must stop the replica instead of continuing to use it.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class InvariantException : Exception
 {

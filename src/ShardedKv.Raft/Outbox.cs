@@ -4,12 +4,21 @@ using ShardedKv.Raft.Persistence;
 
 namespace ShardedKv.Raft;
 
-/// <summary>What has gathered for the caller since the last <see cref="Ready"/>.</summary>
+/// <summary>
+/// Collects the messages and read results that a replica has produced since the last <see cref="Ready"/>.
+/// </summary>
+/// <remarks>
+/// A message that reports this replica's term, vote or log must not leave before that state is durable, so such
+/// messages are held back until the write completes.
+/// </remarks>
 internal sealed class Outbox(ReplicaId self)
 {
     private readonly List<Message> _afterPersist = [];
 
-    /// <summary>A leader's; its term is durable since its election.</summary>
+    /// <summary>
+    /// The messages that need not wait for a write. These include all of a leader's messages, because its term was
+    /// durable before it was elected.
+    /// </summary>
     public List<Message> SendNow { get; } = [];
 
     public List<ReadState> ReadStates { get; } = [];
@@ -22,17 +31,24 @@ internal sealed class Outbox(ReplicaId self)
         SendNow.Count > 0 || ReadStates.Count > 0 || FailedReads.Count > 0 || SnapshotWanted
         || (_afterPersist.Count > 0 && !disk.AnyOutstanding);
 
-    /// <param name="durable">All that the message tells of this replica is on disk.</param>
+    /// <summary>Queues a message, either for sending at once or for sending after the pending writes.</summary>
+    /// <param name="durable">Whether everything that the message reports about this replica is already on disk.</param>
     public void Send(Message message, bool durable) => (durable ? SendNow : _afterPersist).Add(message);
 
     public void AskVote(ReplicaId voter, Term term, LogPosition lastLog, bool transfer) =>
         _afterPersist.Add(new RequestVote(lastLog) { From = self, To = voter, Term = term, Transfer = transfer });
 
-    /// <remarks>A heartbeat's answer tells of nothing new and does not wait for the disk, so reads do not either.</remarks>
+    /// <remarks>
+    /// The reply to a heartbeat acknowledges nothing new, so it does not wait for the disk. Reads, which depend on such
+    /// replies, therefore do not wait either.
+    /// </remarks>
     public void Accept(AppendEntries request, LogIndex match, ReplicaState state) =>
         Accept(request.From, match, request.ReadRound, state);
 
-    /// <summary>What is committed here is in the log of every leader from now on, whatever it asked.</summary>
+    /// <summary>
+    /// Acknowledges the log up to the local commit index. That is valid as a reply to any request, because every
+    /// current or future leader has all committed entries.
+    /// </summary>
     public void AcceptCommitted(ReplicaId leader, ReplicaState state) => Accept(leader, state.Cursor.Commit, 0, state);
 
     public void Reject(AppendEntries request, LogPosition conflict, ReplicaState state) => Send(
@@ -40,8 +56,9 @@ internal sealed class Outbox(ReplicaId self)
         state.Disk.HardStateDurable);
 
     /// <summary>
-    /// The sender learns from our term that it is deposed, and nothing else: if it leads our term by now, its old round and
-    /// index would be taken for those of this term.
+    /// Rejects a request from an older term. The reply carries only the current term, which tells the sender that it
+    /// was deposed. It echoes neither round nor index, because a sender that has since become leader of the current
+    /// term would mistake them for current ones.
     /// </summary>
     public void RejectOldTerm(Message request, ReplicaState state) => Send(
         new AppendRejected(LogIndex.Zero, LogPosition.Zero, ReadRound: 0) { From = self, To = request.From, Term = state.Term },
@@ -50,7 +67,9 @@ internal sealed class Outbox(ReplicaId self)
     public void RefuseSnapshot(ReplicaId leader, SnapshotId id, ReplicaState state) => Send(
         new SnapshotRefused(id) { From = self, To = leader, Term = state.Term }, state.Disk.HardStateDurable);
 
-    /// <summary>Empties the box into a Ready, with the write that is due.</summary>
+    /// <summary>
+    /// Moves everything that was collected into a <see cref="Ready"/>, together with the next write if one is due.
+    /// </summary>
     public Ready Take(ReplicaState state, ImmutableArray<Entry> committed, SnapshotReference? snapshot)
     {
         var disk = state.Disk;
@@ -71,7 +90,8 @@ internal sealed class Outbox(ReplicaId self)
             SnapshotWanted = wanted,
             SendNow = Drain(SendNow),
 
-            // With a write outstanding and none new, what waits for it stays here until its completion.
+            // If a write is outstanding and this Ready has no new one, the held messages stay here until the
+            // outstanding writes complete.
             SendAfterPersist = writes || !disk.AnyOutstanding ? Drain(_afterPersist) : [],
             Committed = committed,
             ReadStates = Drain(ReadStates),

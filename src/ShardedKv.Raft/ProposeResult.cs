@@ -1,6 +1,6 @@
 namespace ShardedKv.Raft;
 
-/// <summary>What became of a proposal at this replica's door. Accepted is no promise that it commits.</summary>
+/// <summary>The result of <see cref="Replica.Propose"/>. An accepted proposal may still fail to commit.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record ProposeResult
 {
@@ -8,14 +8,20 @@ public abstract record ProposeResult
     {
     }
 
-    /// <summary>In the leader's log. It is committed if <see cref="Ready.Committed"/> brings this very position.</summary>
+    /// <summary>
+    /// The entry is in the leader's log. It is committed if <see cref="Ready.Committed"/> later contains an entry with
+    /// the same index and term.
+    /// </summary>
     public sealed record Accepted(LogPosition Position) : ProposeResult;
 
-    /// <summary>Nothing was done.</summary>
-    /// <param name="Hint">The leader of the current term; null when not known.</param>
+    /// <summary>This replica is not the leader, and appended nothing.</summary>
+    /// <param name="Hint">The leader of the current term, or null if it is unknown.</param>
     public sealed record NotLeader(ReplicaId? Hint) : ProposeResult;
 
-    /// <summary>Nothing was done: too many uncommitted bytes, or leadership is being transferred. May be sent again later.</summary>
+    /// <summary>
+    /// The leader appended nothing, because it has too many uncommitted bytes or is transferring leadership. The caller
+    /// may retry later.
+    /// </summary>
     public sealed record Busy : ProposeResult
     {
         internal static Busy Instance { get; } = new();

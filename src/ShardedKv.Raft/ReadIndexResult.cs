@@ -1,6 +1,6 @@
 namespace ShardedKv.Raft;
 
-/// <summary>What became of a read at this replica's door.</summary>
+/// <summary>The result of <see cref="Replica.ReadIndex"/> or <see cref="Replica.ForwardReadIndex"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record ReadIndexResult
 {
@@ -8,16 +8,20 @@ public abstract record ReadIndexResult
     {
     }
 
-    /// <summary>The token comes back once, in <see cref="Ready.ReadStates"/> or <see cref="Ready.FailedReads"/>.</summary>
+    /// <summary>
+    /// The read is pending. Its token will appear exactly once, in <see cref="Ready.ReadStates"/> or in
+    /// <see cref="Ready.FailedReads"/>.
+    /// </summary>
     public sealed record Accepted : ReadIndexResult
     {
         internal static Accepted Instance { get; } = new();
     }
 
-    /// <param name="Hint">The leader of the current term; null when not known.</param>
+    /// <summary>This replica is not the leader, and has not forwarded the read.</summary>
+    /// <param name="Hint">The leader of the current term, or null if it is unknown.</param>
     public sealed record NotLeader(ReplicaId? Hint) : ReadIndexResult;
 
-    /// <summary>Too many reads wait. May be asked again later.</summary>
+    /// <summary>Too many reads are pending. The caller may retry later.</summary>
     public sealed record Busy : ReadIndexResult
     {
         internal static Busy Instance { get; } = new();

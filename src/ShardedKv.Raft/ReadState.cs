@@ -1,5 +1,8 @@
 namespace ShardedKv.Raft;
 
-/// <summary>A confirmed read: linearizable from a state that has applied Index or more.</summary>
+/// <summary>
+/// A confirmed read. It is linearizable if the caller serves it from a state that has applied at least
+/// <paramref name="Index"/>.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReadState(ReadToken Token, LogIndex Index);

@@ -1,15 +1,17 @@
 namespace ShardedKv.Raft;
 
-/// <summary>What a replica starts from: all that is durable of it.</summary>
-/// <param name="LogStart">The position before the first of <paramref name="Entries"/>; committed.</param>
-/// <param name="Entries">Without gap from LogStart on.</param>
-/// <param name="Applied">Already in the store, hence committed; within the log. Entries after it are handed out again.</param>
-/// <param name="Membership">In force at LogStart; the entries may hold changes of it.</param>
+/// <summary>The durable state from which a <see cref="Replica"/> starts.</summary>
+/// <param name="LogStart">The position just before the first of <paramref name="Entries"/>. It is committed.</param>
+/// <param name="Entries">The contiguous entries after <paramref name="LogStart"/>.</param>
+/// <param name="Applied">The last index that the store has applied, which is therefore committed. It must be between
+/// the log's start and its last entry. Later entries are handed out again.</param>
+/// <param name="Membership">The membership in force at <paramref name="LogStart"/>. The entries may contain later
+/// changes.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RecoveredState(
     HardState HardState, LogPosition LogStart, IReadOnlyList<Entry> Entries, LogIndex Applied, Membership Membership)
 {
-    /// <summary>A replica that never wrote anything.</summary>
+    /// <summary>Returns the state of a new replica that has never written anything.</summary>
     public static RecoveredState Fresh(Membership membership) =>
         new(HardState.Fresh, LogPosition.Zero, [], LogIndex.Zero, membership);
 }

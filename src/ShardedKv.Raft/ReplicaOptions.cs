@@ -1,49 +1,82 @@
 namespace ShardedKv.Raft;
 
-/// <summary>What a replica is told once. With these defaults a tick of 100 ms gives heartbeats every 100 ms and elections after 500 to 1,000 ms; a host with shorter ticks sets more of them.</summary>
+/// <summary>Configures a <see cref="Replica"/> for its whole lifetime.</summary>
+/// <remarks>
+/// With the defaults, a tick of 100 ms gives a heartbeat every 100 ms and an election timeout of 500 to 1,000 ms. A
+/// host with shorter ticks should raise the tick counts.
+/// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReplicaOptions
 {
     public required ReplicaId Self { get; init; }
 
-    /// <summary>Ticks between a leader's heartbeats; 1 or more, below <see cref="ElectionTicksMin"/>.</summary>
+    /// <summary>
+    /// The number of ticks between a leader's heartbeats. It must be at least 1 and less than
+    /// <see cref="ElectionTicksMin"/>.
+    /// </summary>
     public int HeartbeatTicks { get; init; } = 1;
 
     /// <summary>The shortest election timeout, in ticks.</summary>
     public int ElectionTicksMin { get; init; } = 5;
 
-    /// <summary>The longest election timeout, included; also how long a leader goes without a majority's answers.</summary>
+    /// <summary>
+    /// The longest election timeout in ticks, inclusive. A leader also steps down if it has not heard from a quorum for
+    /// this long.
+    /// </summary>
     public int ElectionTicksMax { get; init; } = 10;
 
-    /// <summary>Entries of one <see cref="AppendEntries"/>, and of one <see cref="Ready.Committed"/> sixteen times that.</summary>
+    /// <summary>
+    /// The maximum number of entries in one <see cref="AppendEntries"/>. <see cref="Ready.Committed"/> holds up to
+    /// sixteen times as many.
+    /// </summary>
     public int AppendEntriesMax { get; init; } = 64;
 
-    /// <summary>Payload bytes of one <see cref="AppendEntries"/>; a larger single entry goes alone.</summary>
+    /// <summary>
+    /// The maximum payload size of one <see cref="AppendEntries"/>. A larger entry is sent by itself.
+    /// </summary>
     public int AppendBytesMax { get; init; } = 1024 * 1024;
 
-    /// <summary>Unanswered <see cref="AppendEntries"/> with entries to one follower; at the bound it gets no more until it answers,
-    /// except for those of 64 entries or more, of which there may be eight times as many.</summary>
+    /// <summary>
+    /// The maximum number of unacknowledged appends with entries per follower. At the limit, the follower gets no more
+    /// until it replies. Appends of at least 64 entries are an exception, and may fill a window eight times as large.
+    /// </summary>
     public int InFlightAppendsMax { get; init; } = 64;
 
-    /// <summary>Payload bytes in them; beyond it no further append is sent. One append always fits.</summary>
+    /// <summary>
+    /// The payload size of a follower's unacknowledged appends at which the leader stops sending. One append of any
+    /// size is always allowed.
+    /// </summary>
     public long InFlightBytesMax { get; init; } = 8L * 1024 * 1024;
 
-    /// <summary>Ticks a follower may take to install a snapshot before the leader begins with it again. Each further attempt gets twice as many as the one before.</summary>
+    /// <summary>
+    /// The number of ticks that a follower gets to install a snapshot before the leader starts over. Each retry gets
+    /// twice as many as the attempt before it.
+    /// </summary>
     public int SnapshotTicksMax { get; init; } = 6000;
 
-    /// <summary>Idle ticks after which a group falls asleep; 0: never.</summary>
+    /// <summary>The number of idle ticks after which a group falls asleep. With 0, it never sleeps.</summary>
     public int QuiesceAfterTicks { get; init; }
 
-    /// <summary>Ticks after which a follower that sleeps wakes by itself, if it is ticked: the last resort should nobody report a lost node.</summary>
+    /// <summary>
+    /// The number of ticks after which a sleeping follower wakes by itself, if it still receives ticks. This is the
+    /// last resort in case nobody reports a failed node.
+    /// </summary>
     public int QuiescentTicksMax { get; init; } = 600;
 
-    /// <summary>Null: no lease reads. The same in the whole group.</summary>
+    /// <summary>
+    /// The lease settings, or null to disable lease reads. They must be the same on all replicas of the group.
+    /// </summary>
     public LeaseOptions? Lease { get; init; }
 
-    /// <summary>Payload bytes a leader holds uncommitted; beyond it proposals are Busy. One proposal always fits.</summary>
+    /// <summary>
+    /// The maximum payload size of a leader's uncommitted entries. Proposals beyond it get
+    /// <see cref="ProposeResult.Busy"/>, but a single proposal of any size is allowed.
+    /// </summary>
     public long UncommittedBytesMax { get; init; } = 64L * 1024 * 1024;
 
-    /// <summary>Reads that wait for confirmation; beyond it reads are Busy.</summary>
+    /// <summary>
+    /// The maximum number of reads that wait for confirmation. Further reads get <see cref="ReadIndexResult.Busy"/>.
+    /// </summary>
     public int PendingReadsMax { get; init; } = 65536;
 
     internal void Check()

@@ -1,6 +1,8 @@
 namespace ShardedKv.Raft;
 
-/// <summary>An option is out of its range; <see cref="ArgumentException.ParamName"/> names it.</summary>
+/// <summary>
+/// Reports an option that is out of range. <see cref="ArgumentException.ParamName"/> names the option.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ReplicaOptionsException : ArgumentException
 {

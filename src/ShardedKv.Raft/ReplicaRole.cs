@@ -1,5 +1,8 @@
 namespace ShardedKv.Raft;
 
+/// <summary>
+/// The role that a replica currently has in its group (Raft §5.1). A learner has the role of a follower.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum ReplicaRole
 {
@@ -7,6 +10,6 @@ public enum ReplicaRole
     Candidate = 1,
     Leader = 2,
 
-    /// <summary>Asks whether it would be elected (thesis §9.6).</summary>
+    /// <summary>The replica is asking for pre-votes, to learn whether it could win an election (thesis §9.6).</summary>
     PreCandidate = 3,
 }

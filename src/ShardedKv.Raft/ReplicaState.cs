@@ -10,7 +10,15 @@ using ShardedKv.Raft.Replication;
 
 namespace ShardedKv.Raft;
 
-/// <summary>What the parts of a replica share, and the changes that all of them make the same way.</summary>
+/// <summary>
+/// Holds the state that all components of a <see cref="Replica"/> share, and the transitions that must update several
+/// parts of it together.
+/// </summary>
+/// <remarks>
+/// Change the log only through <see cref="Append"/>, <see cref="TruncateFrom"/>, <see cref="CompactLog"/> and
+/// <see cref="ResetLog"/>, which keep <see cref="Log"/>, <see cref="Members"/> and <see cref="Disk"/> consistent. No
+/// entry has a newer term than <see cref="Term"/>, and no entry at or below the commit index is ever truncated.
+/// </remarks>
 internal sealed class ReplicaState
 {
     public ReplicaState(ReplicaOptions options, RecoveredState recovered, ulong seed)
@@ -26,7 +34,8 @@ internal sealed class ReplicaState
 
         Invariant.Holds(Log.Last.Term <= HardState.Term, "no recovered entry is newer than the recovered term");
         Invariant.Holds(
-            recovered.Applied >= recovered.LogStart.Index && recovered.Applied <= Log.LastIndex, "what is applied lies within the recovered log");
+            recovered.Applied >= recovered.LogStart.Index && recovered.Applied <= Log.LastIndex,
+            "what is applied lies within the recovered log");
 
         Disk = new PersistTracker(Log.LastIndex);
         Clock = new ElectionClock(options, new SeededRandom(seed));
@@ -36,9 +45,10 @@ internal sealed class ReplicaState
         Sleep = new Sleep(options.QuiescentTicksMax);
         Question = new LeaderProbe(options.HeartbeatTicks);
 
-        // A half of the numbers is left to count up.
+        // The shift keeps the first number below half of the positive range, so counting up cannot overflow.
         var firstRequest = (long)(new SeededRandom(~seed).NextUInt64() >> 2);
-        Forwarded = new ForwardedReads(options.PendingReadsMax, options.HeartbeatTicks, options.ElectionTicksMax, firstRequest);
+        Forwarded = new ForwardedReads(
+            options.PendingReadsMax, options.HeartbeatTicks, options.ElectionTicksMax, firstRequest);
     }
 
     public ReplicaOptions Options { get; }
@@ -63,16 +73,21 @@ internal sealed class ReplicaState
 
     public Sleep Sleep { get; }
 
-    /// <summary>As in <see cref="Replica.AllowSleep"/>.</summary>
+    /// <summary>See <see cref="Replica.AllowSleep"/>.</summary>
     public bool MaySleep { get; set; } = true;
 
-    /// <summary>As in <see cref="Replica.SetReadOnlyLearners"/>.</summary>
+    /// <summary>See <see cref="Replica.SetReadOnlyLearners"/>.</summary>
     public ImmutableArray<ReplicaId> ReadOnlyLearners { get; set; } = [];
 
-    /// <summary>Closed unless this replica follows a leader that it has not heard since it woke.</summary>
+    /// <summary>
+    /// The probe that asks whether the leader is alive. It is active only while a follower waits to hear from a leader
+    /// that may be asleep.
+    /// </summary>
     public LeaderProbe Question { get; }
 
-    /// <summary>Empty while this replica leads or knows no leader.</summary>
+    /// <summary>
+    /// The reads that wait for the leader's read index. There are none while this replica leads or knows no leader.
+    /// </summary>
     public ForwardedReads Forwarded { get; }
 
     public HardState HardState { get; private set; }
@@ -81,37 +96,48 @@ internal sealed class ReplicaState
 
     public ReplicaRole Role { get; set; } = ReplicaRole.Follower;
 
-    /// <summary>The leader of the current term; null when not known.</summary>
+    /// <summary>The leader of the current term, or null if it is unknown.</summary>
     public ReplicaId? Leader { get; private set; }
 
-    /// <summary>There while the role is PreCandidate or Candidate.</summary>
+    /// <summary>
+    /// The votes of the current campaign. It is null unless the replica is a pre-candidate or a candidate.
+    /// </summary>
     public VoteTally? Candidacy { get; set; }
 
-    /// <summary>There while the role is Leader.</summary>
+    /// <summary>The leader's state. It is null unless the replica leads.</summary>
     public Leadership? Leadership { get; set; }
 
+    /// <summary>The number of ticks that the replica has received while awake.</summary>
     public long Ticks { get; set; }
 
     /// <summary>The time of the last tick.</summary>
     public MonotonicTime Now { get; set; }
 
-    /// <summary>This replica helps to elect no other leader: it leads, or hears one.</summary>
+    /// <summary>
+    /// Whether this replica refuses to help elect another leader, because it leads or has recently heard from a leader.
+    /// </summary>
     public bool ProtectsLeader => Role == ReplicaRole.Leader || Contact.Protects(Ticks, Now);
 
-    /// <summary>Until then a new leader does not know which entries are committed (Raft §8; thesis §6.4, step 1).</summary>
+    /// <summary>
+    /// Whether an entry of the current term is committed. Until then, a new leader does not know which entries are
+    /// committed (Raft §8; thesis §6.4, step 1).
+    /// </summary>
     public bool HasCommittedInTerm => Log.TermAt(Cursor.Commit) == Term;
 
-    /// <summary>As in <see cref="Replica.IsJoining"/>.</summary>
+    /// <summary>See <see cref="Replica.IsJoining"/>.</summary>
     public bool IsJoining => !Members.Current.HasVoter(Self)
         && !(Cursor.Applied >= Log.Start.Index && Members.At(Cursor.Applied).HasMember(Self));
 
-    /// <summary>As in <see cref="Replica.DurableCommit"/>.</summary>
+    /// <summary>See <see cref="Replica.DurableCommit"/>.</summary>
     public LogPosition DurableCommit =>
         LogIndex.Min(Cursor.Commit, Disk.Persisted) is var index && Log.TermAt(index) is { } term
             ? new LogPosition(index, term)
             : Log.Start;
 
-    /// <summary>The log decides who votes, so a voter is never read-only, whatever the caller has said.</summary>
+    /// <summary>
+    /// Whether the replica is a read-only learner. The log decides who votes, so a voter is never read-only, even if
+    /// the caller has listed it.
+    /// </summary>
     public bool IsReadOnly(ReplicaId replica) =>
         ReadOnlyLearners.Contains(replica) && !Members.Current.HasVoter(replica);
 
@@ -123,7 +149,10 @@ internal sealed class ReplicaState
         Disk.ChangeHardState();
     }
 
-    /// <summary>The term's leader is known, or not any more. Reads that another was asked about fail.</summary>
+    /// <summary>
+    /// Records the leader of the current term, or null if it is unknown. If the leader changes, reads that were
+    /// forwarded to the previous one fail.
+    /// </summary>
     public void Follow(ReplicaId? leader)
     {
         if (leader != Leader)
@@ -134,7 +163,10 @@ internal sealed class ReplicaState
         }
     }
 
-    /// <summary>In the term of the hard state. What only a candidate or a leader has is gone; reads that wait fail.</summary>
+    /// <summary>
+    /// Makes the replica a follower in the current term. It discards any campaign or leader's state, and fails the
+    /// reads that it had accepted as leader.
+    /// </summary>
     public void BecomeFollower(ReplicaId? leader)
     {
         if (Role != ReplicaRole.Follower)
@@ -154,9 +186,12 @@ internal sealed class ReplicaState
         Leadership = null;
     }
 
-    /// <summary>A leader speaks up, a follower asks its leader to.</summary>
-    /// <param name="suspects">The node listened to may be lost: then this replica helps to elect another at once. Else it gives the
-    /// leader one shortest timeout to answer, so that one that wakes early deposes nobody.</param>
+    /// <summary>
+    /// Wakes the replica if it sleeps. A leader resumes its heartbeats, and a follower asks its leader for one.
+    /// </summary>
+    /// <param name="suspects">True if the leader's node may have failed, so this replica may help elect another as soon
+    /// as its lease promise allows. If false, it gives the leader the shortest election timeout to reply, so that a
+    /// replica that wakes early cannot depose a live leader.</param>
     public void Wake(bool suspects)
     {
         if (!Sleep.End())
@@ -182,7 +217,7 @@ internal sealed class ReplicaState
         }
     }
 
-    /// <summary>A membership is in force from here on (Raft §6).</summary>
+    /// <summary>Appends an entry to the log. A membership entry takes effect immediately (Raft §6).</summary>
     public void Append(Entry entry)
     {
         Members.Append(entry);
@@ -197,7 +232,10 @@ internal sealed class ReplicaState
         Disk.Truncate(first);
     }
 
-    /// <summary>All up to <paramref name="last"/> is in the store, or about to be said so. Also at a leader that was elected while its store was being replaced.</summary>
+    /// <summary>
+    /// Discards the entries up to <paramref name="last"/>, which the store holds. Installing a snapshot also calls
+    /// this, even if the replica was elected leader during the installation.
+    /// </summary>
     public void CompactLog(LogIndex last)
     {
         Log.CompactTo(last);
@@ -206,7 +244,7 @@ internal sealed class ReplicaState
         Leadership?.Compacted();
     }
 
-    /// <summary>The log is empty and goes on after <paramref name="start"/>.</summary>
+    /// <summary>Empties the log, which then continues after <paramref name="start"/>.</summary>
     public void ResetLog(LogPosition start, Membership membership)
     {
         Invariant.Holds(start.Term <= Term, "a snapshot is not newer than the term");

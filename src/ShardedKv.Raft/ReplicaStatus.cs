@@ -2,12 +2,14 @@ using System.Collections.Immutable;
 
 namespace ShardedKv.Raft;
 
-/// <summary>A replica as it stands; a copy.</summary>
-/// <param name="Leader">Of the current term; null when not known. The replica itself when it leads.</param>
-/// <param name="Commit">Known to be committed; may lie beyond what is durable here.</param>
-/// <param name="Applied">As last told by <see cref="Replica.Applied"/>.</param>
-/// <param name="Persisted">The last index durable here.</param>
-/// <param name="Followers">The other members, ascending; empty unless this replica leads.</param>
+/// <summary>An immutable view of a replica's state at one moment.</summary>
+/// <param name="Leader">The leader of the current term, which may be this replica, or null if it is unknown.</param>
+/// <param name="Commit">The last index known to be committed. It may be greater than
+/// <paramref name="Persisted"/>.</param>
+/// <param name="Applied">The last index reported to <see cref="Replica.Applied"/>, or that of an installed
+/// snapshot.</param>
+/// <param name="Persisted">The last index that is durable on this replica.</param>
+/// <param name="Followers">The other members in ascending order. It is empty unless this replica leads.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReplicaStatus(
     ReplicaId Self,
@@ -22,21 +24,31 @@ public sealed record ReplicaStatus(
     Membership Membership,
     ImmutableArray<FollowerStatus> Followers)
 {
-    /// <summary>The entry that brought <see cref="Membership"/>; at or below the log's start when none in the log did. Committed once <see cref="Commit"/> is there.</summary>
+    /// <summary>
+    /// The index of the entry that introduced <see cref="Membership"/>. It is at or before the log's start if that
+    /// entry is not in the log. The membership is committed once <see cref="Commit"/> reaches this index.
+    /// </summary>
     public LogIndex MembershipIndex { get; init; }
 
-    /// <summary>Leadership is being handed to it; null when not, and when this replica does not lead.</summary>
+    /// <summary>
+    /// The target of the leadership transfer in progress, or null if this replica is not transferring leadership.
+    /// </summary>
     public ReplicaId? TransferTo { get; init; }
 
-    /// <summary>The snapshot that this leader points followers to; null: none, and every other that was made may be deleted.</summary>
+    /// <summary>
+    /// The snapshot that this leader offers to its followers, or null if there is none. The caller may delete every
+    /// other snapshot that it has created.
+    /// </summary>
     public SnapshotId? OfferedSnapshot { get; init; }
 
-    /// <summary>For at least this long before this leader's election, no earlier leader began a read that it could
-    /// confirm. It is 0 if this replica does not lead, or a voter has not said
-    /// (<see cref="Replica.ReportSilenceInVotes"/>).</summary>
+    /// <summary>
+    /// The length of a period before this leader's election in which no earlier leader started a read that it could
+    /// confirm. It is a lower bound, and is 0 if this replica does not lead or a voter did not report its silence
+    /// (<see cref="Replica.ReportSilenceInVotes"/>).
+    /// </summary>
     public long LeaderGapMilliseconds { get; init; }
 
-    /// <param name="last">Is returned if it still says the same.</param>
+    /// <param name="last">The previous status, which is returned again if nothing has changed.</param>
     internal static ReplicaStatus Of(ReplicaState state, ReplicaStatus? last)
     {
         var followers = state.Leadership?.Followers.Status ?? [];

@@ -1,6 +1,9 @@
 namespace ShardedKv.Raft;
 
-/// <summary>Chance that one seed replays: splitmix64 (Steele, Lea, Flood 2014). Same seed, same sequence, on every platform.</summary>
+/// <summary>
+/// Generates pseudo-random numbers with splitmix64 (Steele, Lea, Flood 2014). The same seed gives the same sequence on
+/// every platform, so a run can be replayed.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SeededRandom(ulong seed)
 {
@@ -15,16 +18,17 @@ public sealed class SeededRandom(ulong seed)
         return z ^ (z >> 31);
     }
 
-    /// <returns>In [0, end); <paramref name="end"/> is positive. The bias of at most end/2^32 is harmless here.</returns>
+    /// <returns>A number in [0, end), where <paramref name="end"/> must be positive. The bias of at most end/2^32 is
+    /// harmless here.</returns>
     public int Next(int end)
     {
         Invariant.Holds(end > 0, "a random range is not empty");
         return (int)(((NextUInt64() >> 32) * (ulong)end) >> 32);
     }
 
-    /// <returns>In [first, end).</returns>
+    /// <returns>A number in [first, end).</returns>
     public int Next(int first, int end) => first + Next(end - first);
 
-    /// <returns>True in <paramref name="percent"/> of 100 cases.</returns>
+    /// <returns>True with a probability of <paramref name="percent"/> in 100.</returns>
     public bool Chance(int percent) => Next(100) < percent;
 }

@@ -2,18 +2,28 @@ using ShardedKv.Raft.Leading;
 
 namespace ShardedKv.Raft.Elections;
 
-/// <summary>Becoming a leader, and helping others to. Raft §5.2; pre-vote, thesis §9.6.</summary>
+/// <summary>
+/// Runs a replica's side of elections: it campaigns for leadership and answers other candidates (Raft §5.2; pre-vote,
+/// thesis §9.6).
+/// </summary>
+/// <remarks>
+/// A campaign has two phases. The replica first asks for pre-votes, which changes no term. Once a quorum has granted
+/// them, it raises its term and asks for votes. It becomes leader when a quorum has voted for it and its own term and
+/// vote are durable. A leadership transfer and a forced takeover skip the first phase.
+/// </remarks>
 internal sealed class Election(ReplicaState state)
 {
     private Term? _yieldedIn;
 
-    /// <summary>As in <see cref="Replica.AvoidSplitVotes"/>.</summary>
+    /// <summary>See <see cref="Replica.AvoidSplitVotes"/>.</summary>
     public bool AvoidsSplitVotes { get; set; }
 
-    /// <summary>No leader was heard for an election timeout.</summary>
-    /// <remarks>A learner elects nobody, but it forgets the leader as a voter does, so that it does not name a dead one.
-    /// Where groups sleep, nobody may have anything to tell it, although it has restarted and lacks what it had not synced.
-    /// So it asks for pre-votes, which wakes a sleeping leader.</remarks>
+    /// <summary>Call when an election timeout has passed without a message from a leader.</summary>
+    /// <remarks>
+    /// A learner cannot campaign, but it forgets the leader as a voter does, so that it does not report a dead one. If
+    /// groups may sleep, the leader may never contact a learner that has restarted and lost its unsynced entries. The
+    /// learner therefore asks for pre-votes, which makes a sleeping leader send to it.
+    /// </remarks>
     public void TimedOut()
     {
         if (MayLead)
@@ -31,8 +41,10 @@ internal sealed class Election(ReplicaState state)
         }
     }
 
-    /// <summary>Once a tick. A leader falls asleep without its read-only learners, so one that misses two heartbeats
-    /// asks for the next. Otherwise it would time out and forget its leader again and again while it catches up.
+    /// <summary>
+    /// Call once per tick. A leader falls asleep without waiting for its read-only learners, so a read-only learner
+    /// that misses two heartbeats asks for the next one. Otherwise it would time out and forget its leader again and
+    /// again while it catches up.
     /// </summary>
     public void AskSilentLeader()
     {
@@ -44,8 +56,9 @@ internal sealed class Election(ReplicaState state)
     }
 
     /// <summary>
-    /// Asks whether a majority would vote, before the term rises: a replica that was away, or whose log is behind, deposes nobody
-    /// by coming back. Nothing happens while this replica itself hears a leader, or has no vote.
+    /// Asks whether a quorum would vote for this replica, without raising the term. A replica that was cut off, or
+    /// whose log is behind, thus cannot depose the leader when it returns. The call does nothing if this replica leads,
+    /// has recently heard from a leader, or may not lead.
     /// </summary>
     public void PreCampaign()
     {
@@ -63,7 +76,9 @@ internal sealed class Election(ReplicaState state)
         CampaignIfWanted();
     }
 
-    /// <param name="transfer">The leader has ordered it, so no pre-vote was made.</param>
+    /// <summary>Raises the term, votes for this replica, and asks the other voters for their votes.</summary>
+    /// <param name="transfer">True if the leader ordered this election, so voters may vote although they have recently
+    /// heard from that leader.</param>
     public void Campaign(bool transfer)
     {
         if (state.Role == ReplicaRole.Leader || !MayLead)
@@ -82,11 +97,16 @@ internal sealed class Election(ReplicaState state)
         }
     }
 
-    /// <summary>Once a tick: asks again who has not voted for this replica yet (Raft §5.1). What was asked while a voter's node was still coming is lost, and who has just
-    /// heard a leader votes a moment later; without this either would cost another election timeout.</summary>
+    /// <summary>
+    /// Call once per tick. At each heartbeat interval, it repeats the request to every voter that has not granted its
+    /// vote (Raft §5.1). A request is lost if the voter's node is still starting, and a voter that has just heard from
+    /// a leader refuses now but may agree a moment later. Without the retry, either case would cost another election
+    /// timeout.
+    /// </summary>
     public void Tick()
     {
-        if (state.Candidacy is not { } candidacy || state.Ticks - candidacy.AskedTick < state.Options.HeartbeatTicks || state.Disk.AnyOutstanding)
+        if (state.Candidacy is not { } candidacy || state.Ticks - candidacy.AskedTick < state.Options.HeartbeatTicks
+            || state.Disk.AnyOutstanding)
         {
             return;
         }
@@ -105,7 +125,10 @@ internal sealed class Election(ReplicaState state)
         }
     }
 
-    /// <summary>A request that must not even raise the term here (thesis §4.2.3).</summary>
+    /// <summary>
+    /// Whether the message is a request for a vote that must be refused without even adopting its term, because this
+    /// replica leads or has recently heard from a leader (thesis §4.2.3).
+    /// </summary>
     public bool Ignores(Message message) =>
         message is RequestPreVote or RequestVote { Transfer: false } && state.ProtectsLeader;
 
@@ -113,7 +136,8 @@ internal sealed class Election(ReplicaState state)
     {
         var granted = !Ignores(request) && request.Term == state.Term && request.LastLog >= state.Log.Last;
         state.Outbox.Send(
-            new PreVoteReply(granted) { From = state.Self, To = request.From, Term = state.Term }, state.Disk.HardStateDurable);
+            new PreVoteReply(granted) { From = state.Self, To = request.From, Term = state.Term },
+            state.Disk.HardStateDurable);
         if (granted && YieldsTo(request))
         {
             _yieldedIn = state.Term;
@@ -144,7 +168,10 @@ internal sealed class Election(ReplicaState state)
         state.Outbox.Send(reply with { SilenceMilliseconds = silence }, state.Disk.HardStateDurable);
     }
 
-    /// <summary>An answer to an earlier round of the same term counts as well: it promises nothing, and the vote itself decides.</summary>
+    /// <summary>
+    /// Counts a pre-vote. A reply to an earlier attempt in the same term counts too. That is safe because a pre-vote
+    /// promises nothing, and only the real vote decides.
+    /// </summary>
     public void Count(PreVoteReply reply)
     {
         if (state is { Role: ReplicaRole.PreCandidate, Candidacy: { } candidacy } && reply.Granted)
@@ -163,7 +190,9 @@ internal sealed class Election(ReplicaState state)
         }
     }
 
-    /// <summary>A candidate's own vote counts when it is durable, like any other.</summary>
+    /// <summary>
+    /// Call after each completed write. A candidate's own vote counts only once it is durable, like any other vote.
+    /// </summary>
     public void CountOwnVote()
     {
         if (state is { Role: ReplicaRole.Candidate, Candidacy: { } candidacy } && state.Disk.HardStateDurable)
@@ -173,9 +202,11 @@ internal sealed class Election(ReplicaState state)
         }
     }
 
-    /// <summary>Of two replicas whose requests for pre-votes cross, only one goes on. A replica yields once in a term,
-    /// because a rival that can send but not receive would otherwise prevent every election. A learner asks only to
-    /// find the leader, so it is no rival.</summary>
+    /// <summary>
+    /// Whether this replica withdraws because a rival asks for pre-votes at the same time. The more up-to-date log
+    /// wins, and then the lower ID. A replica yields only once per term, because a rival that can send but not receive
+    /// would otherwise prevent every election. A learner asks only to find the leader, so it is no rival.
+    /// </summary>
     private bool YieldsTo(RequestPreVote rival) =>
         AvoidsSplitVotes && state.Role == ReplicaRole.PreCandidate && _yieldedIn != state.Term
         && state.Members.Current.HasVoter(rival.From)
@@ -190,7 +221,8 @@ internal sealed class Election(ReplicaState state)
     }
 
     private void AskForPreVote(ReplicaId voter) => state.Outbox.Send(
-        new RequestPreVote(state.Log.Last) { From = state.Self, To = voter, Term = state.Term }, state.Disk.HardStateDurable);
+        new RequestPreVote(state.Log.Last) { From = state.Self, To = voter, Term = state.Term },
+        state.Disk.HardStateDurable);
 
     private void CampaignIfWanted()
     {

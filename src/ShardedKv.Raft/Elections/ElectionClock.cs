@@ -1,6 +1,9 @@
 namespace ShardedKv.Raft.Elections;
 
-/// <summary>The randomized election timeout. Raft §5.2: drawn again each time, so that split votes are rare and end.</summary>
+/// <summary>
+/// Counts down the election timeout. Each timeout is drawn at random, so that split votes are rare and do not repeat
+/// (Raft §5.2).
+/// </summary>
 internal sealed class ElectionClock
 {
     private readonly ReplicaOptions _options;
@@ -14,13 +17,17 @@ internal sealed class ElectionClock
         Restart();
     }
 
-    /// <summary>Two more of the longest timeouts pass before this replica stands for election, so that all others can before it.</summary>
+    /// <summary>
+    /// Whether each timeout is extended by twice the longest election timeout, so that all other replicas can campaign
+    /// first.
+    /// </summary>
     public bool StandsLast { get; set; }
 
     public void Restart() =>
-        _ticksLeft = _random.Next(_options.ElectionTicksMin, _options.ElectionTicksMax + 1) + (StandsLast ? 2 * _options.ElectionTicksMax : 0);
+        _ticksLeft = _random.Next(_options.ElectionTicksMin, _options.ElectionTicksMax + 1)
+            + (StandsLast ? 2 * _options.ElectionTicksMax : 0);
 
-    /// <returns>True when the timeout has passed; it then runs again.</returns>
+    /// <returns>True if the timeout has expired, in which case a new one starts.</returns>
     public bool Tick()
     {
         if (--_ticksLeft > 0)

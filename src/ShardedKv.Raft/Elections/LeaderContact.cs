@@ -1,12 +1,14 @@
 namespace ShardedKv.Raft.Elections;
 
 /// <summary>
-/// When this replica last heard a leader. For the shortest election timeout it then helps to elect no other: a replica that was away
-/// cannot disturb the group (thesis §4.2.3), and a leader may trust in it for its lease (thesis §6.4.1).
+/// Remembers when this replica last heard from a leader. For the shortest election timeout after that, the replica
+/// refuses to help elect another. A replica that was cut off therefore cannot disrupt the group (thesis §4.2.3), and
+/// the leader can base its lease on this promise (thesis §6.4.1).
 /// </summary>
 /// <remarks>
-/// The timeout is counted in ticks, and with leases in monotonic time too: ticks that come in a burst must not shorten what the leader
-/// measures in time, nor may a step of the clock. Inputs other than ticks carry no time, so the time runs from the first tick after.
+/// The period is counted in ticks. With leases it is also measured in monotonic time, and both must have passed, so
+/// that neither a burst of ticks nor a jump of the clock can end it early. Only ticks carry the time, so the
+/// measurement starts at the first tick after the leader's message.
 /// </remarks>
 internal sealed class LeaderContact(int ticksMin, LeaseOptions? lease)
 {
@@ -29,14 +31,19 @@ internal sealed class LeaderContact(int ticksMin, LeaseOptions? lease)
         }
     }
 
-    /// <returns>Null if no leader was heard, or the leader is suspected.</returns>
+    /// <returns>The ticks since the last contact, or null if no leader was heard or the leader is suspected.</returns>
     public long? SilentTicks(long tick) => tick - _heardTick;
 
-    /// <summary>The leader is suspected. What was promised to it for its lease stands.</summary>
+    /// <summary>
+    /// Call when the leader may have failed. It ends the period that is counted in ticks, but the promise for the
+    /// leader's lease stays in force.
+    /// </summary>
     public void Suspect() => _heardTick = null;
 
-    /// <summary>No other leader may be elected with this replica's help.</summary>
-    /// <remarks>With leases one tick more: the first may come right after the message.</remarks>
+    /// <summary>Whether this replica must still refuse to help elect another leader.</summary>
+    /// <remarks>
+    /// With leases the period is one tick longer, because the first tick may come right after the leader's message.
+    /// </remarks>
     public bool Protects(long tick, MonotonicTime now) =>
         (_heardTick is { } heard && tick - heard < (lease is null ? ticksMin : ticksMin + 1))
         || _awaitsTick

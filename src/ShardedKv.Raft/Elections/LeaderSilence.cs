@@ -1,14 +1,21 @@
 namespace ShardedKv.Raft.Elections;
 
-/// <summary>How long this replica has neither led nor heard a leader. It never says more than the true time.</summary>
-/// <remarks>Every read that a leader has confirmed was acknowledged by one of its successor's voters. So the shortest
-/// silence of those voters is a time in which no earlier leader began a read that it could confirm. Inputs other than
-/// ticks carry no time, so the silence runs from the first tick after a contact, or after a restart.</remarks>
+/// <summary>
+/// Measures how long this replica has neither led nor heard from a leader. The result never exceeds the true time.
+/// </summary>
+/// <remarks>
+/// Every read that a leader confirmed was acknowledged by at least one replica that later voted for its successor.
+/// During the shortest silence among those voters, no earlier leader can therefore have started a read that it could
+/// confirm. Only ticks carry the time, so the measurement starts at the first tick after a contact or a restart.
+/// </remarks>
 internal sealed class LeaderSilence
 {
     private MonotonicTime? _since;
 
-    /// <summary>Whether votes carry the silence. Builds before version 4 of the message format refuse those.</summary>
+    /// <summary>
+    /// Whether this replica's votes include the silence. Builds that predate version 4 of the message format reject
+    /// such votes.
+    /// </summary>
     public bool IsReported { get; set; }
 
     public long Milliseconds { get; private set; }

@@ -2,20 +2,22 @@ using ShardedKv.Raft.Quorums;
 
 namespace ShardedKv.Raft.Elections;
 
-/// <summary>The votes, or pre-votes, of one candidacy. A voter counts once, however often its answer arrives.</summary>
+/// <summary>
+/// Counts the votes, or the pre-votes, of one campaign. Each voter counts once, even if its reply is duplicated.
+/// </summary>
 internal sealed class VoteTally(Membership membership)
 {
     private readonly HashSet<ReplicaId> _granted = [];
 
-    /// <summary>The leader has ordered the candidacy, by a transfer.</summary>
+    /// <summary>Whether the leader ordered this campaign, as part of a leadership transfer.</summary>
     public bool IsOrdered { get; init; }
 
-    /// <summary>When the voters were last asked.</summary>
+    /// <summary>The tick at which the voters were last asked.</summary>
     public long AskedTick { get; set; }
 
     public bool Won => JointQuorum.Has(membership, _granted.Contains);
 
-    /// <summary>The shortest <see cref="LeaderSilence"/> among the votes.</summary>
+    /// <summary>The shortest <see cref="LeaderSilence"/> among the granted votes, in milliseconds.</summary>
     public long Silence { get; private set; } = long.MaxValue;
 
     public bool HasVoteOf(ReplicaId voter) => _granted.Contains(voter);

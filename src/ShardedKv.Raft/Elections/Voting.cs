@@ -1,9 +1,14 @@
 namespace ShardedKv.Raft.Elections;
 
-/// <summary>Decides votes. Raft §5.2 (one vote per term), §5.4.1 (the voter's log is not ahead).</summary>
+/// <summary>
+/// Decides whether to grant a vote: a replica votes once per term (Raft §5.2), and only for a candidate whose log is at
+/// least as up to date as its own (§5.4.1).
+/// </summary>
 internal static class Voting
 {
-    /// <summary>Decides one request. The caller has already adopted a newer term (§5.1).</summary>
+    /// <summary>
+    /// Whether to grant the request. If the request has a newer term, the caller must already have adopted it (§5.1).
+    /// </summary>
     public static bool Grants(HardState state, LogPosition lastLog, RequestVote request)
     {
         Invariant.Holds(request.Term <= state.Term, "a newer term is adopted before the vote is decided");

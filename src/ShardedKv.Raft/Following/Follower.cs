@@ -3,7 +3,10 @@ using ShardedKv.Raft.Snapshots;
 
 namespace ShardedKv.Raft.Following;
 
-/// <summary>What a replica does on its leader's word. Raft §5.3, §7.</summary>
+/// <summary>
+/// Handles the messages that a replica receives from its leader: entries (Raft §5.3), snapshots (§7), requests to
+/// sleep, and replies to forwarded reads.
+/// </summary>
 internal sealed class Follower(ReplicaState state, Installing installing)
 {
     public void Append(AppendEntries request)
@@ -39,7 +42,10 @@ internal sealed class Follower(ReplicaState state, Installing installing)
         installing.Offered(request);
     }
 
-    /// <summary>Sleeps when it has all that the leader has, durable and known to be committed, and waits for nothing; else it answers as to a heartbeat.</summary>
+    /// <summary>
+    /// Handles the leader's request to sleep. The replica agrees if it has the leader's whole log on disk, and has no
+    /// snapshot or forwarded read pending. Otherwise it replies as it would to a heartbeat.
+    /// </summary>
     public void Sleep(Quiesce request)
     {
         if (request.Term < state.Term)
@@ -49,7 +55,8 @@ internal sealed class Follower(ReplicaState state, Installing installing)
         }
 
         Hear(request.From);
-        if (state.Log.Last != request.Last || state.Disk.Persisted < request.Last.Index || installing.Pending is not null
+        if (state.Log.Last != request.Last || state.Disk.Persisted < request.Last.Index
+            || installing.Pending is not null
             || state.Forwarded.Any)
         {
             state.Outbox.AcceptCommitted(request.From, state);
@@ -58,13 +65,17 @@ internal sealed class Follower(ReplicaState state, Installing installing)
 
         state.Cursor.CommitTo(request.Last.Index);
         state.Outbox.Send(
-            new QuiesceAgreed(request.Attempt) { From = state.Self, To = request.From, Term = state.Term }, state.Disk.HardStateDurable);
+            new QuiesceAgreed(request.Attempt) { From = state.Self, To = request.From, Term = state.Term },
+            state.Disk.HardStateDurable);
         state.Sleep.Begin();
     }
 
-    /// <summary>The leader of this term has named the index for the forwarded reads.</summary>
-    /// <remarks>That index is committed. If the entry here is of this term, the log matches the leader's up to it
-    /// (Raft §5.3), so the reads need not wait for the next append to say so.</remarks>
+    /// <summary>Handles the current leader's reply that gives the read index for the forwarded reads.</summary>
+    /// <remarks>
+    /// The read index is committed. If the local entry at that index is of the current term, the log matches the
+    /// leader's up to it (Raft §5.3). The replica can then advance its commit index, so the reads need not wait for the
+    /// next append.
+    /// </remarks>
     public void Answered(ReadIndexReply reply)
     {
         if (state.Log.TermAt(reply.Index) == state.Term)

@@ -7,14 +7,30 @@ using ShardedKv.Raft.Transfer;
 
 namespace ShardedKv.Raft.Leading;
 
-/// <summary>What a replica knows and does only while it leads. Gone with the leadership.</summary>
+/// <summary>
+/// Holds the state and logic that a replica needs only while it leads: the followers' progress, the commit rule, read
+/// confirmation, the lease, leadership transfer and the decision to sleep.
+/// </summary>
+/// <remarks>
+/// <para><see cref="Elections.Election"/> creates one instance for each election that it wins, and
+/// <see cref="ReplicaState.BecomeFollower"/> discards it, so an instance belongs to exactly one term.</para>
+/// <para>The term and vote are durable before the instance exists. The leader only appends to its log. It commits an
+/// entry by counting replicas only if the entry is of its own term, and counts itself only for entries on its own disk.
+/// It confirms no read until it has committed an entry of its term.</para>
+/// <para>Inputs mostly just record what is due. <see cref="Sender"/> builds the appends and heartbeats later, when the
+/// caller takes the next <see cref="Ready"/>.</para>
+/// </remarks>
 internal sealed class Leadership
 {
-    /// <summary>The least time between a sleeping leader's heartbeats to an absent read-only learner.</summary>
+    /// <summary>
+    /// The minimum interval between a sleeping leader's heartbeats to a read-only learner that is behind.
+    /// </summary>
     private const long ReminderMilliseconds = 5_000;
 
-    /// <summary>For so many election timeouts a silent read-only learner keeps its snapshot. Its heartbeats may wait
-    /// behind the chunks on a slow link.</summary>
+    /// <summary>
+    /// The number of election timeouts for which the leader keeps a snapshot for a silent read-only learner. On a slow
+    /// link, the learner's heartbeats may queue behind the snapshot's chunks.
+    /// </summary>
     private const long ReadOnlySilentTimeouts = 10;
 
     private readonly ReplicaState _state;
@@ -38,7 +54,7 @@ internal sealed class Leadership
         UncommittedBytes = state.Log.PayloadBytesAfter(state.Cursor.Commit);
     }
 
-    /// <summary>As <see cref="ReplicaStatus.LeaderGapMilliseconds"/>.</summary>
+    /// <summary>See <see cref="ReplicaStatus.LeaderGapMilliseconds"/>.</summary>
     public long Gap { get; init; }
 
     public Followers Followers { get; }
@@ -55,16 +71,19 @@ internal sealed class Leadership
 
     public MemberChanges MemberChanges { get; }
 
-    /// <summary>Null when no transfer is under way.</summary>
+    /// <summary>The leadership transfer in progress, or null if there is none.</summary>
     public Handover? Transfer { get; private set; }
 
-    /// <summary>Payload bytes after the commit index.</summary>
+    /// <summary>The total payload size of the entries after the commit index.</summary>
     public long UncommittedBytes { get; private set; }
 
+    /// <summary>The first index that the log still holds.</summary>
     private LogIndex First => _state.Log.Start.Index.Next();
 
-    /// <summary>Nothing is in flight or waits, and all followers but the read-only ones are there and have
-    /// everything.</summary>
+    /// <summary>
+    /// Whether the group could sleep: the whole log is committed and durable, no read, transfer or membership change is
+    /// pending, and every follower except the read-only learners is responsive and has the whole log.
+    /// </summary>
     private bool IsIdle
     {
         get
@@ -76,10 +95,16 @@ internal sealed class Leadership
         }
     }
 
-    /// <summary>Check-quorum, thesis §6.2: false once a quorum has been silent for the longest election timeout.</summary>
-    /// <remarks>A leader refuses all votes but those that it ordered, so it has to find out by itself when it is alone.</remarks>
+    /// <summary>
+    /// False once the leader has not heard from a quorum for the longest election timeout (check-quorum, thesis §6.2).
+    /// </summary>
+    /// <remarks>
+    /// A leader ignores requests for votes unless it ordered the election, so it must detect by itself that it is
+    /// isolated.
+    /// </remarks>
     private bool HearsQuorum =>
-        _state.Ticks - Followers.Reached(_state.Ticks, static follower => follower.HeardTick) < _state.Options.ElectionTicksMax;
+        _state.Ticks - Followers.Reached(_state.Ticks, static follower => follower.HeardTick)
+            < _state.Options.ElectionTicksMax;
 
     public void Tick()
     {
@@ -102,7 +127,8 @@ internal sealed class Leadership
             Offer.Drop();
         }
 
-        if (Transfer is { } transfer && (transfer.IsOver(_state.Ticks) || (!transfer.Told && IsSilent(transfer.Target))))
+        if (Transfer is { } transfer
+            && (transfer.IsOver(_state.Ticks) || (!transfer.Told && IsSilent(transfer.Target))))
         {
             Transfer = null;
         }
@@ -124,8 +150,10 @@ internal sealed class Leadership
         }
     }
 
-    /// <summary>A tick of a leader that sleeps. A read-only learner that is behind gets a heartbeat now and then,
-    /// because it may not know whom to ask. If it does not answer one, it loses the snapshot that was kept for it.
+    /// <summary>
+    /// Replaces <see cref="Tick"/> while the leader sleeps. A read-only learner that is behind gets an occasional
+    /// heartbeat, because it may not know who leads. If it does not answer one, the leader stops keeping a snapshot for
+    /// it.
     /// </summary>
     public void TickAsleep()
     {
@@ -155,7 +183,7 @@ internal sealed class Leadership
         }
     }
 
-    /// <summary>Call when the members or the read-only learners have changed.</summary>
+    /// <summary>Call when the membership or the set of read-only learners has changed.</summary>
     public void MarkReadOnly()
     {
         foreach (var follower in Followers.Span)
@@ -175,7 +203,7 @@ internal sealed class Leadership
         Quiescing.Stop();
         if (kind == EntryKind.Membership)
         {
-            // This entry is the first that a new member is asked about; its answer tells where it stands.
+            // The leader probes a new member with this entry first. The reply shows where the member's log ends.
             AdoptMembership(next: entry.Index);
         }
 
@@ -195,7 +223,8 @@ internal sealed class Leadership
         switch (reply)
         {
             case AppendAccepted accepted:
-                Invariant.Holds(accepted.Match <= _state.Log.LastIndex, "a follower's match lies within the leader's log");
+                Invariant.Holds(
+                    accepted.Match <= _state.Log.LastIndex, "a follower's match lies within the leader's log");
                 if (follower.Accepted(accepted.Match))
                 {
                     AdvanceCommit();
@@ -213,7 +242,10 @@ internal sealed class Leadership
         }
     }
 
-    /// <summary>A read-only learner cannot take a snapshot away from another member that is fetching it.</summary>
+    /// <summary>
+    /// Drops the snapshot that a follower failed to install. A read-only learner's failure does not drop it while a
+    /// member that is not read-only still needs it.
+    /// </summary>
     public void Answered(SnapshotRefused reply)
     {
         var isKept = _state.IsReadOnly(reply.From)
@@ -237,9 +269,14 @@ internal sealed class Leadership
         }
     }
 
-    /// <summary>A member asks for the index of its reads. A former member gets no answer, and gives up.</summary>
-    /// <remarks>The request shows that its sender was still in this term after those reads began. If the sender and
-    /// this leader are a quorum, as two of three voters are, a round could prove no more than that.</remarks>
+    /// <summary>
+    /// Handles a member's request for a read index. A former member gets no reply, and its reads time out.
+    /// </summary>
+    /// <remarks>
+    /// The request proves that its sender was still in this term after its reads began. If the sender and this leader
+    /// form a quorum, as two of three voters do, a round of heartbeats would prove nothing more, so the leader replies
+    /// at once.
+    /// </remarks>
     public void Asked(RequestReadIndex request)
     {
         if (Followers.Find(request.From) is not { } follower)
@@ -267,7 +304,8 @@ internal sealed class Leadership
         var before = _state.Cursor.Commit;
 
         // The leader's own durable index counts like any other (thesis §10.2.1).
-        var quorumMatch = new LogIndex(Followers.Reached(_state.Disk.Persisted.Value, static follower => follower.Match.Value));
+        var quorumMatch = new LogIndex(
+            Followers.Reached(_state.Disk.Persisted.Value, static follower => follower.Match.Value));
         _state.Cursor.CommitTo(CommitRule.Next(before, quorumMatch, _state.Log, _term));
         if (_state.Cursor.Commit == before)
         {
@@ -282,7 +320,9 @@ internal sealed class Leadership
         MemberChanges.Committed();
     }
 
-    /// <summary>A round that a quorum has answered confirms its reads and renews the lease.</summary>
+    /// <summary>
+    /// Finds the newest read round that a quorum has answered, confirms its reads and renews the lease.
+    /// </summary>
     public void ConfirmRounds()
     {
         if (Reads.IsOut || Lease.IsOn)
@@ -324,8 +364,11 @@ internal sealed class Leadership
         Sender.HeartbeatNow();
     }
 
-    /// <summary>Somebody asks whether this leader, who sleeps, still lives. It asks all whether they sleep on, which says so and puts the group back to sleep at once:
-    /// nothing else has happened.</summary>
+    /// <summary>
+    /// Call when a member asks whether this sleeping leader is alive. The leader wakes and at once asks all members to
+    /// sleep again. That request proves that it is alive, and it need not wait for another idle period because nothing
+    /// else has happened.
+    /// </summary>
     public void Stir()
     {
         _state.Sleep.End();
@@ -337,7 +380,8 @@ internal sealed class Leadership
     {
         if (read.Follower is { } follower)
         {
-            _state.Outbox.SendNow.Add(new ReadIndexReply(read.Name, index) { From = _state.Self, To = follower, Term = _term });
+            _state.Outbox.SendNow.Add(
+                new ReadIndexReply(read.Name, index) { From = _state.Self, To = follower, Term = _term });
         }
         else
         {
@@ -345,7 +389,10 @@ internal sealed class Leadership
         }
     }
 
-    /// <summary>Writes wait for the target of a transfer; for one that is not there, until the transfer is given up.</summary>
+    /// <summary>
+    /// Whether the replica has not replied for two heartbeat intervals. Proposals are refused during a transfer, so a
+    /// transfer to an unreachable target would block writes until its deadline.
+    /// </summary>
     private bool IsSilent(ReplicaId replica) => Followers.Find(replica) is { } follower && IsSilent(follower);
 
     private bool IsSilent(Progress follower) => _state.Ticks - follower.HeardTick > 2 * _state.Options.HeartbeatTicks;
@@ -361,7 +408,10 @@ internal sealed class Leadership
         MarkReadOnly();
     }
 
-    /// <summary>Raft §5.3, end: one question per conflicting term, not per entry.</summary>
+    /// <summary>
+    /// Chooses the next index to send after a rejection. It skips a whole conflicting term at a time instead of one
+    /// entry (end of Raft §5.3).
+    /// </summary>
     private LogIndex NextToTry(LogPosition conflict)
     {
         if (conflict.Term == Term.Zero)

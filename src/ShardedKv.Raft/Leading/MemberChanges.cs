@@ -3,7 +3,10 @@ using ShardedKv.Raft.Replication;
 
 namespace ShardedKv.Raft.Leading;
 
-/// <summary>A leader's changes of members: when one may begin, and what its commit brings about. Raft §6; thesis §4.</summary>
+/// <summary>
+/// Carries out membership changes on the leader. It decides when a change may start, and takes the next step when a
+/// membership entry commits (Raft §6; thesis §4).
+/// </summary>
 internal sealed class MemberChanges(ReplicaState state, Leadership leadership)
 {
     public MembershipResult Propose(Membership target)
@@ -34,7 +37,10 @@ internal sealed class MemberChanges(ReplicaState state, Leadership leadership)
             : new MembershipResult.Accepted(Append(MembershipChange.Enter(current, target)));
     }
 
-    /// <summary>The commit index has moved. A committed joint configuration is left; a leader that is no voter any more hands over.</summary>
+    /// <summary>
+    /// Call when the commit index has advanced. If a joint configuration is now committed, the leader appends the final
+    /// one. If the committed membership no longer has the leader as a voter, the leader steps down.
+    /// </summary>
     public void Committed()
     {
         var current = state.Members.Current;
@@ -57,7 +63,9 @@ internal sealed class MemberChanges(ReplicaState state, Leadership leadership)
     private LogPosition Append(Membership membership) =>
         leadership.Append(EntryKind.Membership, MembershipCodec.Encode(membership));
 
-    /// <summary>The replica lags by one append at most, so a majority that needs it does not stall the group.</summary>
+    /// <summary>
+    /// Whether the replica lags by at most one append, so that a quorum that needs it will not stall the group.
+    /// </summary>
     private bool HasCaughtUp(ReplicaId replica) =>
         leadership.Followers.Find(replica) is { State: ProgressState.Replicate } follower
         && state.Log.LastIndex.Value - follower.Match.Value <= state.Options.AppendEntriesMax;

@@ -4,9 +4,13 @@ using ShardedKv.Raft.Transfer;
 
 namespace ShardedKv.Raft.Leading;
 
-/// <summary>What a leader sends and when: heartbeats, entries, pointers to snapshots, the order to take over.</summary>
-/// <remarks>No message goes only to tell followers of a new commit index: the next append or heartbeat does. When writes pause, a follower's state lags by one
-/// heartbeat at most.</remarks>
+/// <summary>
+/// Decides what a leader sends and when: heartbeats, entries, snapshot references and <see cref="TimeoutNow"/>.
+/// </summary>
+/// <remarks>
+/// The leader sends no message just to announce a new commit index, because the next append or heartbeat carries it.
+/// When writes pause, a follower's state therefore lags by at most one heartbeat interval.
+/// </remarks>
 internal sealed class Sender(ReplicaState state, Leadership leadership)
 {
     private int _ticksToHeartbeat = state.Options.HeartbeatTicks;
@@ -29,13 +33,13 @@ internal sealed class Sender(ReplicaState state, Leadership leadership)
         }
         else if (leadership.Lease.IsOn)
         {
-            // Nobody else can be elected; the round is answered as it is sent.
+            // The group has no other member, so the round is confirmed as soon as it starts.
             StartEmptyRound();
             leadership.ConfirmRounds();
         }
     }
 
-    /// <summary>There is something to send.</summary>
+    /// <summary>Whether <see cref="Pump"/> has anything to do.</summary>
     public bool HasWork()
     {
         if (_heartbeatDue || MayStartRound || MayHandOver(out _))
@@ -55,7 +59,9 @@ internal sealed class Sender(ReplicaState state, Leadership leadership)
         return false;
     }
 
-    /// <summary>Writes all that is due to the outbox: heartbeats first, so that bulk does not delay them.</summary>
+    /// <summary>
+    /// Puts every message that is due into the outbox. Heartbeats go first, so that large appends do not delay them.
+    /// </summary>
     public void Pump()
     {
         StartRound();
@@ -86,7 +92,10 @@ internal sealed class Sender(ReplicaState state, Leadership leadership)
         }
     }
 
-    /// <summary>This leader steps down as it is no voter any more: one that has everything need not wait for its timeout.</summary>
+    /// <summary>
+    /// Call when this leader steps down because it is no longer a voter. It tells one voter that has the whole log to
+    /// campaign at once, which saves an election timeout.
+    /// </summary>
     public void TellSuccessor()
     {
         foreach (var follower in leadership.Followers.Span)
@@ -105,7 +114,10 @@ internal sealed class Sender(ReplicaState state, Leadership leadership)
 
     private bool AskDue => leadership.Offer.AskDue(state.Ticks);
 
-    /// <summary>Reads that wait begin a round. For leases every heartbeat is one, as its sending is what they run from.</summary>
+    /// <summary>
+    /// Starts a read round if reads are waiting. With leases, every heartbeat also starts a round, because a lease is
+    /// measured from the time at which a round was sent.
+    /// </summary>
     private void StartRound()
     {
         if (MayStartRound)
@@ -167,7 +179,8 @@ internal sealed class Sender(ReplicaState state, Leadership leadership)
                 return;
             }
 
-            var entries = state.Log.Batch(follower.Next, state.Options.AppendEntriesMax, state.Options.AppendBytesMax, out var payloadBytes);
+            var entries = state.Log.Batch(
+                follower.Next, state.Options.AppendEntriesMax, state.Options.AppendBytesMax, out var payloadBytes);
             var previous = follower.Next.Before();
             Invariant.Holds(previous >= state.Log.Start.Index, "entries are sent from the log's start on");
             Append(follower, Known(previous), entries);
@@ -185,7 +198,8 @@ internal sealed class Sender(ReplicaState state, Leadership leadership)
         if (Usable is { } snapshot)
         {
             follower.Offered();
-            state.Outbox.SendNow.Add(new InstallSnapshot(snapshot) { From = state.Self, To = follower.Replica, Term = state.Term });
+            state.Outbox.SendNow.Add(
+                new InstallSnapshot(snapshot) { From = state.Self, To = follower.Replica, Term = state.Term });
         }
         else if (AskDue)
         {
@@ -194,17 +208,22 @@ internal sealed class Sender(ReplicaState state, Leadership leadership)
         }
     }
 
-    /// <summary>Not under a joint configuration: to leave it this leader appends by itself, and the target would lack that.</summary>
+    /// <summary>
+    /// Whether the target of a transfer can be told to campaign now. It cannot during a joint configuration, because
+    /// the leader will still append the final configuration, and the target would lack that entry.
+    /// </summary>
     private bool MayHandOver(out Handover? transfer)
     {
         transfer = leadership.Transfer;
-        return transfer is not null && !state.Members.Current.IsJoint && leadership.Followers.Find(transfer.Target) is { } target
+        return transfer is not null && !state.Members.Current.IsJoint
+            && leadership.Followers.Find(transfer.Target) is { } target
             && transfer.MayTell(target.Match, state.Log.LastIndex);
     }
 
     private void TellToTakeOver(ReplicaId target)
     {
-        // A replica that campaigns on this order is voted for in spite of promises, now or when the order arrives late.
+        // Voters grant this campaign their votes despite their lease promises, even if the order arrives late. The
+        // lease must therefore end for the rest of the term.
         leadership.Lease.End();
         state.Outbox.SendNow.Add(new TimeoutNow { From = state.Self, To = target, Term = state.Term });
     }
@@ -222,7 +241,10 @@ internal sealed class Sender(ReplicaState state, Leadership leadership)
         });
     }
 
-    /// <summary>Before the log's start the place that every log holds: a heartbeat there is always accepted.</summary>
+    /// <summary>
+    /// Returns the position of the entry at an index. For an index before the log's start it returns
+    /// <see cref="LogPosition.Zero"/>, which every log holds, so a heartbeat that names it is always accepted.
+    /// </summary>
     private LogPosition Known(LogIndex index) =>
         state.Log.TermAt(index) is { } term ? new LogPosition(index, term) : LogPosition.Zero;
 }

@@ -1,9 +1,15 @@
 namespace ShardedKv.Raft.Leases;
 
-/// <summary>A leader's lease: it runs from the sending of a round that a quorum has answered. Off without options.</summary>
+/// <summary>
+/// Tracks a leader's lease, which starts at the send time of the newest round that a quorum has answered. If the
+/// options are null, there is never a lease.
+/// </summary>
 internal sealed class LeaseClock(LeaseOptions? options)
 {
-    /// <summary>Rounds that are out. Beyond it the oldest is forgotten: a newer one is worth more.</summary>
+    /// <summary>
+    /// The maximum number of unanswered rounds to remember. Beyond it the oldest is dropped, because a newer round
+    /// gives a longer lease.
+    /// </summary>
     private const int RoundsMax = 64;
 
     private readonly Queue<(long Round, MonotonicTime SentAt)> _out = [];
@@ -12,12 +18,14 @@ internal sealed class LeaseClock(LeaseOptions? options)
 
     public bool IsOn => options is not null;
 
-    /// <summary>The first instant at which the lease no longer holds; null if there is no lease.</summary>
+    /// <summary>The first instant at which the lease no longer holds, or null if there is no lease.</summary>
     public MonotonicTime? Until => options is not null && !_ended && _from is { } from
         ? new MonotonicTime(from.Milliseconds + options.LeaseMilliseconds)
         : null;
 
-    /// <param name="now">Not after the round's messages leave; earlier only shortens the lease.</param>
+    /// <summary>Records the time at which a round was sent.</summary>
+    /// <param name="now">Must not be later than the moment at which the round's messages leave. An earlier time only
+    /// shortens the lease.</param>
     public void Sent(long round, MonotonicTime now)
     {
         if (options is null)
@@ -42,7 +50,10 @@ internal sealed class LeaseClock(LeaseOptions? options)
         }
     }
 
-    /// <summary>For this leadership: who was told to take over may be elected while promises stand.</summary>
+    /// <summary>
+    /// Ends the lease for the rest of the term. A replica that was told to take over can be elected even while the
+    /// voters' promises last.
+    /// </summary>
     public void End() => _ended = true;
 
     public bool Holds(MonotonicTime now) => now < Until;

@@ -1,6 +1,6 @@
 namespace ShardedKv.Raft;
 
-/// <summary>What became of a lease read at this replica's door.</summary>
+/// <summary>The result of <see cref="Replica.LeaseRead"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record LeaseReadResult
 {
@@ -9,17 +9,21 @@ public abstract record LeaseReadResult
     }
 
     /// <summary>
-    /// Linearizable if it is read from a state that has applied <paramref name="Index"/> or more, and if
-    /// <see cref="Replica.HoldsLease"/> says so for <paramref name="Term"/> after the value was read.
+    /// The leader holds a lease. The read is linearizable if it uses a state that has applied at least
+    /// <paramref name="Index"/>, and if <see cref="Replica.HoldsLease"/> returns true for <paramref name="Term"/> after
+    /// the value was read.
     /// </summary>
     public sealed record Held(LogIndex Index, Term Term) : LeaseReadResult;
 
-    /// <summary>No lease now. <see cref="Replica.ReadIndex"/> answers in any case.</summary>
+    /// <summary>
+    /// The leader cannot use a lease now. The caller can fall back to <see cref="Replica.ReadIndex"/>.
+    /// </summary>
     public sealed record NotHeld : LeaseReadResult
     {
         internal static NotHeld Instance { get; } = new();
     }
 
-    /// <param name="Hint">The leader of the current term; null when not known.</param>
+    /// <summary>This replica is not the leader.</summary>
+    /// <param name="Hint">The leader of the current term, or null if it is unknown.</param>
     public sealed record NotLeader(ReplicaId? Hint) : LeaseReadResult;
 }

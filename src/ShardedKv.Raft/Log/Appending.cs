@@ -2,13 +2,20 @@ using System.Runtime.InteropServices;
 
 namespace ShardedKv.Raft.Log;
 
-/// <summary>What a follower does with entries. Raft §5.3, the receiver's rules of figure 2.</summary>
+/// <summary>
+/// Decides how a follower handles an <see cref="AppendEntries"/> request (Raft §5.3, and the receiver's rules in figure
+/// 2).
+/// </summary>
 internal static class Appending
 {
-    /// <summary>Decides; changes nothing. The caller has checked that the request is of the current term.</summary>
+    /// <summary>
+    /// Returns the decision without changing the log. The caller must have checked that the request is of the current
+    /// term.
+    /// </summary>
     public static AppendDecision Decide(ReplicaLog log, AppendEntries request)
     {
-        // What lies at or below the start is committed, hence the same in the leader's log (§5.4, leader completeness).
+        // Entries at or before the log's start are committed, so the leader has the same ones (leader completeness,
+        // §5.4).
         var skipped = Math.Max(0, log.Start.Index.Value - request.Previous.Index.Value);
         if (skipped >= request.Entries.Length && skipped > 0)
         {
@@ -40,9 +47,11 @@ internal static class Appending
     }
 }
 
-/// <param name="Accepted">The log holds the request's Previous.</param>
-/// <param name="FirstNew">The place within the request's entries of the first that the log lacks; their number if it lacks none.</param>
-/// <param name="Match">The last index that agrees with the leader afterwards.</param>
+/// <summary>Says whether a follower accepts an append, and which of its entries are new.</summary>
+/// <param name="Accepted">Whether the log holds the entry that precedes the request's entries.</param>
+/// <param name="FirstNew">The offset, within the request's entries, of the first one that the log lacks. It equals
+/// their count if the log has them all.</param>
+/// <param name="Match">The last index that is known to match the leader's log after the append.</param>
 /// <param name="Conflict">See <see cref="AppendRejected"/>.</param>
 [StructLayout(LayoutKind.Auto)]
 internal readonly record struct AppendDecision(bool Accepted, int FirstNew, LogIndex Match, LogPosition Conflict)

@@ -3,9 +3,13 @@ using System.Runtime.InteropServices;
 
 namespace ShardedKv.Raft.Log;
 
-/// <summary>The entries after the log's start, in memory, without gap. Appending costs amortized O(1), a slice one copy.</summary>
+/// <summary>
+/// Holds a replica's log in memory: the contiguous entries after <see cref="Start"/>. An append costs amortized O(1),
+/// and a slice costs one copy.
+/// </summary>
 /// <remarks>
-/// The last slice is remembered: the journal's batch and every follower's append of the same entries share one array.
+/// The most recent slice is cached, so the write to disk and the appends of the same entries to each follower share one
+/// array.
 /// </remarks>
 internal sealed class ReplicaLog
 {
@@ -28,7 +32,7 @@ internal sealed class ReplicaLog
         }
     }
 
-    /// <summary>The position before the first entry; it is committed.</summary>
+    /// <summary>The position just before the first entry. It is always committed.</summary>
     public LogPosition Start { get; private set; }
 
     public LogPosition Last => _count == 0 ? Start : _entries[_first + _count - 1].Position;
@@ -37,7 +41,8 @@ internal sealed class ReplicaLog
 
     public Entry this[LogIndex index] => _entries[Offset(index)];
 
-    /// <returns>Null before the log's start and after its end; at the start the start's own term.</returns>
+    /// <returns>The term of the entry or of <see cref="Start"/>, or null if the index is before the start or after the
+    /// last entry.</returns>
     public Term? TermAt(LogIndex index)
     {
         if (index == Start.Index)
@@ -87,7 +92,7 @@ internal sealed class ReplicaLog
         }
     }
 
-    /// <summary>Drops all; the log then starts after <paramref name="start"/>.</summary>
+    /// <summary>Drops all entries. The log then continues after <paramref name="start"/>.</summary>
     public void Reset(LogPosition start)
     {
         _entries = new Entry[CapacityMin];
@@ -96,7 +101,8 @@ internal sealed class ReplicaLog
         _lastSlice = [];
     }
 
-    /// <returns>The entries of [first, last], both included; empty when last lies before first.</returns>
+    /// <returns>The entries from <paramref name="first"/> to <paramref name="last"/> inclusive. The result is empty if
+    /// <paramref name="last"/> is less than <paramref name="first"/>.</returns>
     public ImmutableArray<Entry> Slice(LogIndex first, LogIndex last)
     {
         if (last < first)
@@ -116,7 +122,8 @@ internal sealed class ReplicaLog
         return _lastSlice;
     }
 
-    /// <returns>Entries from <paramref name="first"/> on, as many as both bounds allow, and one at least if there is one.</returns>
+    /// <returns>As many entries from <paramref name="first"/> on as both limits allow. The first entry is included even
+    /// if it exceeds the size limit.</returns>
     public ImmutableArray<Entry> Batch(LogIndex first, int entriesMax, int payloadBytesMax, out int payloadBytes)
     {
         var end = Math.Min(LastIndex.Value, first.Value + entriesMax - 1);
@@ -149,7 +156,8 @@ internal sealed class ReplicaLog
         return bytes;
     }
 
-    /// <returns>The first index of an entry whose term is <paramref name="term"/> or newer; the place after the end if none is.</returns>
+    /// <returns>The index of the first entry whose term is <paramref name="term"/> or newer, or the index after the
+    /// last entry if there is none.</returns>
     public LogIndex FirstIndexFrom(Term term)
     {
         int low = 0, high = _count;
@@ -176,7 +184,7 @@ internal sealed class ReplicaLog
         (_entries, _first) = (moved, 0);
     }
 
-    /// <returns>The entry's place in the array.</returns>
+    /// <returns>The entry's position in the array.</returns>
     private int Offset(LogIndex index)
     {
         var offset = index.Value - Start.Index.Value - 1;

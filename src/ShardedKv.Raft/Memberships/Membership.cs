@@ -3,23 +3,29 @@ using ShardedKv.Raft.Quorums;
 
 namespace ShardedKv.Raft;
 
-/// <summary>
-/// Who belongs to a group; equal by content. Joint (Raft §6) while <see cref="Outgoing"/> is not empty: then every decision needs a
-/// majority of the voters and one of the outgoing voters.
-/// </summary>
+/// <summary>Lists the voters and learners of a group. Two memberships are equal if their contents are.</summary>
+/// <remarks>
+/// A membership is a joint configuration (Raft §6) while <see cref="Outgoing"/> is not empty. Every decision then needs
+/// both a majority of <see cref="Voters"/> and a majority of <see cref="Outgoing"/>.
+/// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Membership
 {
-    /// <param name="voters">Ascending, without repetition; else <see cref="ArgumentException"/>.</param>
+    /// <param name="voters">The voters, in ascending order and without duplicates. Otherwise the constructor throws
+    /// <see cref="ArgumentException"/>.</param>
     public Membership(ImmutableArray<ReplicaId> voters)
         : this(voters, [], [])
     {
     }
 
-    /// <param name="voters">Ascending, without repetition, like the other two; else <see cref="ArgumentException"/>.</param>
-    /// <param name="outgoing">The voters before the change that is under way; empty when none is.</param>
-    /// <param name="learners">None is a voter. One may be outgoing: it stops voting when the joint configuration is left.</param>
-    public Membership(ImmutableArray<ReplicaId> voters, ImmutableArray<ReplicaId> outgoing, ImmutableArray<ReplicaId> learners)
+    /// <param name="voters">The voters. All three lists must be in ascending order and without duplicates, or the
+    /// constructor throws <see cref="ArgumentException"/>.</param>
+    /// <param name="outgoing">The voters before the change in progress. It is empty if no change is in
+    /// progress.</param>
+    /// <param name="learners">The learners, none of which may be in <paramref name="voters"/>. A learner may be in
+    /// <paramref name="outgoing"/>, and then votes until the joint configuration ends.</param>
+    public Membership(
+        ImmutableArray<ReplicaId> voters, ImmutableArray<ReplicaId> outgoing, ImmutableArray<ReplicaId> learners)
     {
         Check(voters, nameof(voters));
         Check(outgoing, nameof(outgoing));
@@ -46,31 +52,39 @@ public sealed record Membership
 
     public ImmutableArray<ReplicaId> Outgoing { get; }
 
-    /// <summary>Get the log and count in no quorum.</summary>
+    /// <summary>
+    /// The replicas that receive the log without being among <see cref="Voters"/>. Being a learner counts toward no
+    /// quorum.
+    /// </summary>
     public ImmutableArray<ReplicaId> Learners { get; }
 
-    /// <summary>All three together, ascending.</summary>
+    /// <summary>All voters, outgoing voters and learners, in ascending order.</summary>
     public ImmutableArray<ReplicaId> Members { get; }
 
     public bool IsJoint => !Outgoing.IsEmpty;
 
-    /// <summary>Sorts first.</summary>
+    /// <summary>Creates a membership of these voters, which may be in any order.</summary>
     public static Membership Of(params IEnumerable<ReplicaId> voters) => new([.. voters.Order()]);
 
-    /// <summary>Sorts first.</summary>
-    public Membership WithLearners(params IEnumerable<ReplicaId> learners) => new(Voters, Outgoing, [.. learners.Order()]);
+    /// <summary>Returns a copy whose learners are replaced by these, which may be in any order.</summary>
+    public Membership WithLearners(params IEnumerable<ReplicaId> learners) =>
+        new(Voters, Outgoing, [.. learners.Order()]);
 
-    /// <summary>Votes now: incoming or outgoing.</summary>
+    /// <summary>Whether the replica currently votes, as an incoming or an outgoing voter.</summary>
     public bool HasVoter(ReplicaId replica) => Voters.Contains(replica) || Outgoing.Contains(replica);
 
-    /// <summary>Those that agree are enough for any decision: a majority of the voters and, while it is joint, one of the outgoing voters too.</summary>
+    /// <summary>
+    /// Whether the replicas that agree form a quorum: a majority of the voters and, in a joint configuration, also a
+    /// majority of the outgoing voters.
+    /// </summary>
     public bool IsQuorum(Func<ReplicaId, bool> agrees) => JointQuorum.Has(this, agrees);
 
     public bool HasMember(ReplicaId replica) => Members.Contains(replica);
 
     public bool Equals(Membership? other) =>
         other is not null && Voters.AsSpan().SequenceEqual(other.Voters.AsSpan())
-        && Outgoing.AsSpan().SequenceEqual(other.Outgoing.AsSpan()) && Learners.AsSpan().SequenceEqual(other.Learners.AsSpan());
+        && Outgoing.AsSpan().SequenceEqual(other.Outgoing.AsSpan())
+        && Learners.AsSpan().SequenceEqual(other.Learners.AsSpan());
 
     public override int GetHashCode()
     {

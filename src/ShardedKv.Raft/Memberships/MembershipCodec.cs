@@ -5,8 +5,11 @@ using ShardedKv.Raft.Messages;
 
 namespace ShardedKv.Raft;
 
-/// <summary>The payload of a <see cref="EntryKind.Membership"/> entry: version, then voters, outgoing voters and learners, each as a
-/// count and that many replica numbers. All numbers but the version are varints. One membership has one encoding.</summary>
+/// <summary>Encodes and decodes the payload of an <see cref="EntryKind.Membership"/> entry.</summary>
+/// <remarks>
+/// The payload is a version byte followed by the voters, the outgoing voters and the learners, each as a count and that
+/// many replica IDs. Counts and IDs are varints. Each membership has exactly one encoding.
+/// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class MembershipCodec
 {
@@ -21,7 +24,8 @@ public static class MembershipCodec
         return output.WrittenSpan.ToArray();
     }
 
-    /// <exception cref="MessageFormatException">Unknown version, cut short, bytes left over, or not a membership.</exception>
+    /// <exception cref="MessageFormatException">The version is unknown, or the bytes are truncated, too long or not a
+    /// valid membership.</exception>
     public static Membership Decode(ReadOnlyMemory<byte> bytes)
     {
         var input = new WireReader(bytes);

@@ -1,19 +1,27 @@
 namespace ShardedKv.Raft.Memberships;
 
-/// <summary>The memberships along the log. The last one is in force, committed or not (Raft §6), so cutting the log undoes it.</summary>
+/// <summary>
+/// Tracks the memberships that the log's entries define. The last one is in force whether or not it is committed (Raft
+/// §6), so truncating the log can undo a change.
+/// </summary>
 internal sealed class MembershipLog
 {
-    // The first is that at the log's start.
+    // The first element is the membership at the log's start. The list is never empty.
     private readonly List<(LogIndex Index, Membership Membership)> _changes = [];
 
     public MembershipLog(LogIndex start, Membership atStart) => _changes.Add((start, atStart));
 
     public Membership Current => _changes[^1].Membership;
 
-    /// <summary>The entry that brought <see cref="Current"/>; the log's start or less when no entry did.</summary>
+    /// <summary>
+    /// The index of the entry that introduced <see cref="Current"/>. It is at or before the log's start if that entry
+    /// is not in the log.
+    /// </summary>
     public LogIndex CurrentIndex => _changes[^1].Index;
 
-    /// <summary>What is in force when the log ends at <paramref name="index"/>, which is not below its start.</summary>
+    /// <summary>
+    /// Returns the membership in force at <paramref name="index"/>, which must not be before the log's start.
+    /// </summary>
     public Membership At(LogIndex index)
     {
         var place = _changes.Count - 1;
@@ -27,13 +35,14 @@ internal sealed class MembershipLog
     }
 
     /// <summary>
-    /// Votes, or did before a change that is not known to be committed: until it is, the others may need who is being removed, since
-    /// its log may be the only one that reaches that far (thesis §4.2.2).
+    /// Whether the replica may campaign: it is a voter, or was one before a change that is not known to be committed.
+    /// Until that change commits, the group may need the removed replica as its leader, because its log may be the only
+    /// one that is long enough (thesis §4.2.2).
     /// </summary>
     public bool MayLead(ReplicaId replica, LogIndex commit) =>
         Current.HasVoter(replica) || (CurrentIndex > commit && At(CurrentIndex.Before()).HasVoter(replica));
 
-    /// <exception cref="MessageFormatException">A membership that this build cannot read.</exception>
+    /// <exception cref="MessageFormatException">The entry holds a membership that this build cannot read.</exception>
     public void Append(Entry entry)
     {
         if (entry.Kind == EntryKind.Membership)
@@ -51,7 +60,7 @@ internal sealed class MembershipLog
         }
     }
 
-    /// <summary>The log now begins after <paramref name="start"/>.</summary>
+    /// <summary>Call when the log has been compacted, so that it begins after <paramref name="start"/>.</summary>
     public void StartAt(LogIndex start)
     {
         var first = 0;

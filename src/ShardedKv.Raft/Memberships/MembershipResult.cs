@@ -1,6 +1,9 @@
 namespace ShardedKv.Raft;
 
-/// <summary>What became of a proposed change of members at this replica's door.</summary>
+/// <summary>
+/// The result of <see cref="Replica.ProposeMembership"/>. Only <see cref="Accepted"/> means that the membership has
+/// changed.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record MembershipResult
 {
@@ -8,23 +11,31 @@ public abstract record MembershipResult
     {
     }
 
-    /// <summary>In the leader's log, and in force. When voters change it is the joint configuration, which the leader leaves by itself.</summary>
+    /// <summary>
+    /// The change is in the leader's log and already in force. If voters change, the entry is the joint configuration,
+    /// and the leader appends the final one by itself.
+    /// </summary>
     public sealed record Accepted(LogPosition Position) : MembershipResult;
 
-    /// <summary>Nothing was done.</summary>
-    /// <param name="Hint">The leader of the current term; null when not known.</param>
+    /// <summary>This replica is not the leader.</summary>
+    /// <param name="Hint">The leader of the current term, or null if it is unknown.</param>
     public sealed record NotLeader(ReplicaId? Hint) : MembershipResult;
 
-    /// <summary>Nothing was done; may be sent again later.</summary>
+    /// <summary>The change cannot start yet. The caller may retry later.</summary>
     public sealed record Busy(MembershipWait Reason) : MembershipResult
     {
         public override string ToString() => $"Busy {Reason}";
     }
 
-    /// <summary>Nothing was done: that replica is no learner, or one that is behind. Make it a learner first, or wait.</summary>
+    /// <summary>
+    /// The named replica would become a voter, but it is not a learner or has not caught up. Add it as a learner first,
+    /// or wait.
+    /// </summary>
     public sealed record NotCaughtUp(ReplicaId Replica) : MembershipResult;
 
-    /// <summary>Nothing was done, and never will be: the target is joint, has no voters, or is what is in force.</summary>
+    /// <summary>
+    /// The target is a joint configuration, has no voters, or equals the current membership. Retrying does not help.
+    /// </summary>
     public sealed record Impossible : MembershipResult
     {
         internal static Impossible Instance { get; } = new();

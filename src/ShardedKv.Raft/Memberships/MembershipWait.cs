@@ -1,15 +1,18 @@
 namespace ShardedKv.Raft;
 
-/// <summary>What a change of members waits for.</summary>
+/// <summary>The reason why a membership change cannot start yet.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum MembershipWait
 {
-    /// <summary>An entry of the leader's own term to commit. Without it two changes could be decided by disjoint majorities.</summary>
+    /// <summary>
+    /// The leader has not yet committed an entry of its own term. Without that rule, disjoint majorities could decide
+    /// two different changes.
+    /// </summary>
     OwnTermCommit = 1,
 
-    /// <summary>The change before it: one at a time.</summary>
+    /// <summary>The previous change has not finished. Only one change runs at a time.</summary>
     ChangeUnderWay = 2,
 
-    /// <summary>The leadership that is being transferred.</summary>
+    /// <summary>A leadership transfer is in progress.</summary>
     Transfer = 3,
 }

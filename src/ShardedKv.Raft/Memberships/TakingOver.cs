@@ -1,9 +1,13 @@
 namespace ShardedKv.Raft.Memberships;
 
-/// <summary>Removes all other members from a group that has lost its majority for good.</summary>
+/// <summary>
+/// Removes all other members from a group that has permanently lost its majority. See <see cref="Replica.TakeOver"/>.
+/// </summary>
 internal static class TakingOver
 {
-    /// <summary>The lost members may have reached terms that this replica never heard of. None may be used twice.
+    /// <summary>
+    /// How many terms the replica skips. The lost members may have reached terms that this replica never saw, and no
+    /// term may be used twice.
     /// </summary>
     private const long TermGap = 1_000_000;
 

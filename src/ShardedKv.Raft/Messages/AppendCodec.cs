@@ -3,10 +3,13 @@ using System.Runtime.InteropServices;
 
 namespace ShardedKv.Raft.Messages;
 
-/// <summary>The body of <see cref="AppendEntries"/>: read round, commit, previous, then the entries.</summary>
+/// <summary>
+/// Encodes and decodes the body of <see cref="AppendEntries"/>: the read round, the commit index, the previous
+/// position, and then the entries.
+/// </summary>
 internal static class AppendCodec
 {
-    /// <summary>An entry takes three bytes at least: term, kind, length.</summary>
+    /// <summary>An entry takes at least three bytes: its term, its kind and its length.</summary>
     private const int EntryBytesMin = 3;
 
     public static void Write(AppendEntries request, IBufferWriter<byte> output)

@@ -2,20 +2,28 @@ using System.Collections.Immutable;
 
 namespace ShardedKv.Raft;
 
-/// <summary>Raft §5.3: entries from the leader. Without entries it is a heartbeat, or a question whether Previous is there.</summary>
-/// <param name="Previous">The entry before the first one sent.</param>
-/// <param name="Entries">Without gap after <paramref name="Previous"/>; may be empty.</param>
-/// <param name="Commit">The leader's commit index; it may lie beyond the entries.</param>
-/// <param name="ReadRound">The leader's newest read round when this was sent; the answer brings it back (thesis §6.4).</param>
+/// <summary>
+/// Carries entries from the leader to a follower (Raft §5.3). Without entries it is a heartbeat, or a check whether the
+/// follower holds <paramref name="Previous"/>.
+/// </summary>
+/// <param name="Previous">The position of the entry before the first one sent.</param>
+/// <param name="Entries">The entries that directly follow <paramref name="Previous"/>. There may be none.</param>
+/// <param name="Commit">The leader's commit index, which may be beyond these entries.</param>
+/// <param name="ReadRound">The leader's newest read round at the time of sending. The reply echoes it (thesis
+/// §6.4).</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AppendEntries(
     LogPosition Previous, ImmutableArray<Entry> Entries, LogIndex Commit, long ReadRound) : Message
 {
-    /// <summary>The last index that the receiver knows to agree with the leader once it accepted.</summary>
+    /// <summary>
+    /// The last index that the receiver knows to match the leader's log once it has accepted this message.
+    /// </summary>
     public LogIndex Last => new(Previous.Index.Value + Entries.Length);
 
-    /// <summary>This append has no entries, and asks whether those sent before it have arrived. If it overtook them as
-    /// a heartbeat may, they would be taken for lost and sent again. Only the sender's transport sees this flag.
+    /// <summary>
+    /// Whether this is an empty append that checks if the earlier appends have arrived. Unlike a heartbeat, it must not
+    /// overtake them, or the leader would consider them lost and send them again. The flag is not encoded, so only the
+    /// sender's transport sees it.
     /// </summary>
     public bool ChecksForGap { get; init; }
 
@@ -23,5 +31,6 @@ public sealed record AppendEntries(
         other is not null && base.Equals(other) && Previous == other.Previous && Commit == other.Commit
         && ReadRound == other.ReadRound && Entries.AsSpan().SequenceEqual(other.Entries.AsSpan());
 
-    public override int GetHashCode() => HashCode.Combine(base.GetHashCode(), Previous, Entries.Length, Commit, ReadRound);
+    public override int GetHashCode() =>
+        HashCode.Combine(base.GetHashCode(), Previous, Entries.Length, Commit, ReadRound);
 }

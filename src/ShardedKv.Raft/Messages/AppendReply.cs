@@ -1,6 +1,9 @@
 namespace ShardedKv.Raft;
 
-/// <summary>The answer to <see cref="AppendEntries"/>, <see cref="AppendAccepted"/> or <see cref="AppendRejected"/>.</summary>
+/// <summary>
+/// The reply to <see cref="AppendEntries"/>, which is either <see cref="AppendAccepted"/> or
+/// <see cref="AppendRejected"/>.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record AppendReply : Message
 {
@@ -10,15 +13,18 @@ public abstract record AppendReply : Message
     public long ReadRound { get; }
 }
 
-/// <summary>The sender's log equals the leader's up to Match, and that much is durable.</summary>
+/// <summary>
+/// Tells the leader that the sender's log matches the leader's up to <paramref name="Match"/>, and is durable up to
+/// that index.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AppendAccepted(LogIndex Match, long ReadRound) : AppendReply(ReadRound);
 
-/// <summary>The sender does not hold Previous, or is in a newer term.</summary>
-/// <param name="Previous">The index asked for; tells a late answer from the awaited one.</param>
-/// <param name="Conflict">
-/// Where to look next: the first index of the term that the sender holds at Previous, with that term; or, with t0, the
-/// index after the sender's last entry when its log is shorter (Raft §5.3, end).
-/// </param>
+/// <summary>Tells the leader that the sender lacks the entry that precedes the append, or is in a newer term.</summary>
+/// <param name="Previous">The previous index of the rejected append. The leader uses it to recognize stale
+/// replies.</param>
+/// <param name="Conflict">A hint for the leader's next attempt (end of Raft §5.3). It holds the term of the sender's
+/// entry at <paramref name="Previous"/> and the sender's first index of that term. If the sender's log is too short, it
+/// holds the index after the sender's last entry, with term 0.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AppendRejected(LogIndex Previous, LogPosition Conflict, long ReadRound) : AppendReply(ReadRound);

@@ -3,7 +3,10 @@ using ShardedKv.Raft.Following;
 
 namespace ShardedKv.Raft.Messages;
 
-/// <summary>Brings a message to the part that it is for, after the rules that hold for all of them (Raft §5.1).</summary>
+/// <summary>
+/// Applies the rules that hold for every incoming message, such as adopting a newer term (Raft §5.1), and then passes
+/// the message to the component that handles it.
+/// </summary>
 internal sealed class Dispatcher(ReplicaState state, Election election, Follower follower)
 {
     public void Step(Message message)
@@ -39,7 +42,7 @@ internal sealed class Dispatcher(ReplicaState state, Election election, Follower
                 follower.Sleep(request);
                 break;
             default:
-                // Answers, and the order to take over, are about the term that they name.
+                // Replies, read requests and TimeoutNow are valid only in the term in which they were sent.
                 if (message.Term == state.Term)
                 {
                     StepOfThisTerm(message);
@@ -82,10 +85,14 @@ internal sealed class Dispatcher(ReplicaState state, Election election, Follower
         }
     }
 
-    /// <summary>Answers wake nobody: a group that just fell asleep still gets some.</summary>
+    /// <summary>
+    /// Whether the message wakes a sleeping replica. Replies do not, unless they have a newer term, because a group
+    /// that has just fallen asleep still receives late ones.
+    /// </summary>
     private bool Wakes(Message message) =>
         message.Term > state.Term
-        || message is not (AppendReply or VoteReply or PreVoteReply or SnapshotRefused or QuiesceAgreed or ReadIndexReply);
+        || message is not (AppendReply or VoteReply or PreVoteReply or SnapshotRefused or QuiesceAgreed
+            or ReadIndexReply);
 
     private void Wake(Message message)
     {
@@ -107,7 +114,10 @@ internal sealed class Dispatcher(ReplicaState state, Election election, Follower
         }
     }
 
-    /// <summary>Before anything changes: a membership that cannot be read must not be half taken.</summary>
+    /// <summary>
+    /// Decodes the message's memberships before any state changes, so that an unreadable one cannot leave the message
+    /// half applied.
+    /// </summary>
     private static void CheckMemberships(Message message)
     {
         if (message is not AppendEntries append)

@@ -2,7 +2,10 @@ using ShardedKv.Raft.Elections;
 
 namespace ShardedKv.Raft;
 
-/// <summary>What replicas of one group say to each other. A closed family; none needs to arrive, or only once, or in order.</summary>
+/// <summary>
+/// The base type of all messages between the replicas of one group. Only this assembly defines subtypes. Any message
+/// may be lost, duplicated or reordered.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record Message
 {
@@ -14,64 +17,92 @@ public abstract record Message
 
     public required ReplicaId To { get; init; }
 
-    /// <summary>The sender's term when it was made.</summary>
+    /// <summary>The sender's term when it created the message.</summary>
     public required Term Term { get; init; }
 }
 
-/// <summary>Thesis §9.6: would you vote for me in the term after this one? It changes nothing at the receiver.</summary>
+/// <summary>
+/// Asks whether the receiver would vote for the sender in the next term (thesis §9.6). Granting it does not use up the
+/// receiver's vote.
+/// </summary>
 /// <param name="LastLog">The sender's last entry.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RequestPreVote(LogPosition LastLog) : Message;
 
-/// <summary>The answer to <see cref="RequestPreVote"/>. It promises nothing.</summary>
+/// <summary>The reply to <see cref="RequestPreVote"/>. Granting a pre-vote promises nothing.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PreVoteReply(bool Granted) : Message;
 
-/// <summary>Raft §5.2: a candidate asks for a vote.</summary>
-/// <param name="LastLog">The candidate's last entry, for §5.4.1.</param>
+/// <summary>A candidate's request for a vote (Raft §5.2).</summary>
+/// <param name="LastLog">The candidate's last entry, by which the voter checks that the candidate is up to date
+/// (§5.4.1).</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RequestVote(LogPosition LastLog) : Message
 {
-    /// <summary>The leader told the candidate to campaign (thesis §4.2.3, end): who hears that leader may vote all the same.</summary>
+    /// <summary>
+    /// Whether the leader told the candidate to campaign. If so, the receiver may vote even though it has recently
+    /// heard from that leader (end of thesis §4.2.3).
+    /// </summary>
     public bool Transfer { get; init; }
 }
 
-/// <summary>The answer to <see cref="RequestVote"/>. A refusal with a newer term ends the candidacy.</summary>
+/// <summary>The reply to <see cref="RequestVote"/>. A refusal with a newer term ends the campaign.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record VoteReply(bool Granted) : Message
 {
-    /// <summary>The voter's <see cref="LeaderSilence"/>, or 0. Only a granted vote has one.</summary>
+    /// <summary>
+    /// The voter's <see cref="LeaderSilence"/>. It is 0 if the vote is refused or the voter does not report its
+    /// silence.
+    /// </summary>
     internal long SilenceMilliseconds { get; init; }
 }
 
-/// <summary>Thesis §3.10: the leader of the term wants the receiver to campaign at once.</summary>
+/// <summary>
+/// The leader's order to the receiver to campaign at once, which transfers leadership (thesis §3.10).
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TimeoutNow : Message;
 
-/// <summary>Raft §7, by reference: the receiver's caller fetches the data from the sender's.</summary>
-/// <param name="Snapshot">Its source is the sender.</param>
+/// <summary>
+/// Tells a follower to install a snapshot (Raft §7). The message holds only a reference, and the receiver's host
+/// fetches the data from the sender's host.
+/// </summary>
+/// <param name="Snapshot">The snapshot, whose source is always the sender.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record InstallSnapshot(SnapshotReference Snapshot) : Message;
 
-/// <summary>The receiver could not install that snapshot. When it could, it says <see cref="AppendAccepted"/>.</summary>
+/// <summary>
+/// Tells the leader that the sender could not install the snapshot. Success is reported with
+/// <see cref="AppendAccepted"/>.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SnapshotRefused(SnapshotId Id) : Message;
 
-/// <summary>Thesis §6.4, end: a replica that is asked for reads asks its leader from which index they are linearizable.</summary>
-/// <param name="Request">Comes back in the answer; another in each life of the sender.</param>
+/// <summary>
+/// Asks the leader for the index at which the sender can serve its pending reads linearizably (end of thesis §6.4).
+/// </summary>
+/// <param name="Request">A number that the reply echoes. The sender must not reuse it after a restart.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RequestReadIndex(long Request) : Message;
 
-/// <summary>The answer to <see cref="RequestReadIndex"/>, after a round of the leader's that began when it had arrived.</summary>
+/// <summary>
+/// The reply to <see cref="RequestReadIndex"/>. The leader sends it once a quorum has confirmed its leadership at a
+/// time after the reads began.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReadIndexReply(long Request, LogIndex Index) : Message;
 
-/// <summary>The leader wants to fall silent until something happens.</summary>
-/// <param name="Last">The end of its log, all of it committed.</param>
-/// <param name="Attempt">Comes back in the answer.</param>
+/// <summary>
+/// Asks a follower to sleep. A sleeping group sends no heartbeats and holds no elections until something wakes it.
+/// </summary>
+/// <param name="Last">The last position of the leader's log, all of which is committed.</param>
+/// <param name="Attempt">A number that the reply echoes.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Quiesce(LogPosition Last, long Attempt) : Message;
 
-/// <summary>The sender has all up to the leader's end, and sleeps. Who does not agree answers as to a heartbeat.</summary>
+/// <summary>
+/// Tells the leader that the sender has its whole log and is now asleep. A follower that cannot sleep replies as it
+/// would to a heartbeat.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record QuiesceAgreed(long Attempt) : Message;

@@ -3,11 +3,14 @@ using ShardedKv.Raft.Messages;
 
 namespace ShardedKv.Raft;
 
-/// <summary>
-/// Messages as bytes: version, kind, from, to, term, then the kind's own fields. All numbers are varints. Frames, checksums and
-/// encryption are the carrier's. The core references no package, hence no protobuf here.
-/// The version is that of the build that first knew the kind, so an older build goes on reading the kinds that it knows.
-/// </summary>
+/// <summary>Encodes and decodes Raft messages.</summary>
+/// <remarks>
+/// <para>A message is a version byte, a kind byte, the sender, the receiver and the term, followed by the fields of its
+/// kind. Numbers are varints. Framing, checksums and encryption are left to the transport. This project references no
+/// package, so it does not use protobuf.</para>
+/// <para>Each message carries the format version that introduced its kind, so an older build can still read all kinds
+/// that it knows.</para>
+/// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class MessageCodec
 {
@@ -109,8 +112,12 @@ public static class MessageCodec
         }
     }
 
-    /// <summary>The entries' payloads are slices of <paramref name="bytes"/>: it must not change while they live.</summary>
-    /// <exception cref="MessageFormatException">Unknown version or kind, cut short, bytes left over, or a value out of range.</exception>
+    /// <summary>
+    /// Decodes one message. The payloads of its entries are slices of <paramref name="bytes"/>, which must not change
+    /// while the entries are in use.
+    /// </summary>
+    /// <exception cref="MessageFormatException">The version or kind is unknown, the bytes are truncated or too long, or
+    /// a value is out of range.</exception>
     public static Message Read(ReadOnlyMemory<byte> bytes)
     {
         var input = new WireReader(bytes);

@@ -1,6 +1,9 @@
 namespace ShardedKv.Raft;
 
-/// <summary>Bytes are not a message of a version that this build reads. The receiver drops them and says so.</summary>
+/// <summary>
+/// Reports bytes that are not a message in a format that this build can read. The receiver should drop them and report
+/// the problem.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MessageFormatException : Exception
 {

@@ -1,6 +1,8 @@
 namespace ShardedKv.Raft.Messages;
 
-/// <summary>Reads what <see cref="WireWriter"/> wrote; throws <see cref="MessageFormatException"/> on everything else.</summary>
+/// <summary>
+/// Reads what <see cref="WireWriter"/> wrote, and throws <see cref="MessageFormatException"/> for any other input.
+/// </summary>
 /// <remarks>
 /// This is not a protobuf reader. Raft's messages have no field tags, and each number has only one valid encoding.
 /// </remarks>
@@ -31,7 +33,7 @@ internal struct WireReader(ReadOnlyMemory<byte> input)
             value |= (ulong)(span[i] & 0x7F) << (7 * i);
             if ((span[i] & 0x80) == 0)
             {
-                // One number, one encoding: equal messages are equal bytes.
+                // Each number has only one valid encoding, so equal messages have equal bytes.
                 if (i > 0 && span[i] == 0)
                 {
                     throw new MessageFormatException("a number is not in its shortest encoding");
@@ -51,7 +53,7 @@ internal struct WireReader(ReadOnlyMemory<byte> input)
         return new LogPosition(index, new Term(ReadVarint()));
     }
 
-    /// <summary>Nothing may be left.</summary>
+    /// <summary>Checks that all input has been read.</summary>
     public readonly void End()
     {
         if (BytesLeft > 0)

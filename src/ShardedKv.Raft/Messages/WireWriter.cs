@@ -2,7 +2,9 @@ using System.Buffers;
 
 namespace ShardedKv.Raft.Messages;
 
-/// <summary>Varints of base 128, least significant group first, as protobuf has them; no negative numbers.</summary>
+/// <summary>
+/// Writes non-negative numbers as base-128 varints with the least significant group first, as protobuf does.
+/// </summary>
 internal static class WireWriter
 {
     private const int VarintBytesMax = 9;

@@ -2,10 +2,14 @@ using System.Runtime.InteropServices;
 
 namespace ShardedKv.Raft.Persistence;
 
-/// <summary>What of this replica is durable, told by the completion of writes. Writes complete in the order they were issued.</summary>
+/// <summary>
+/// Tracks which part of a replica's state is durable, from the writes that were issued and completed. Writes must
+/// complete in the order in which they were issued.
+/// </summary>
 /// <remarks>
-/// A truncation voids what earlier writes prove from its point on. Without that, (5,t2), then (5,t3), then (5,t2) again, the
-/// first write's completion would prove the third's entry, which may not be on disk.
+/// Truncating the log limits what outstanding writes prove to the entries before the truncation point. Suppose that
+/// index 5 is written with term 2, then with term 3, and then with term 2 again. Without the limit, completing the
+/// first write would mark the third write's entry as durable, although it may not be on disk.
 /// </remarks>
 internal sealed class PersistTracker
 {
@@ -23,26 +27,28 @@ internal sealed class PersistTracker
         FirstUnissued = last.Next();
     }
 
-    /// <summary>Every entry of the log up to here is durable.</summary>
+    /// <summary>The last index up to which every entry of the log is durable.</summary>
     public LogIndex Persisted { get; private set; }
 
-    /// <summary>The first entry that no write holds yet.</summary>
+    /// <summary>The first index that no issued write contains.</summary>
     public LogIndex FirstUnissued { get; private set; }
 
-    /// <summary>The hard state has changed since the last write was issued.</summary>
+    /// <summary>Whether the term or vote has changed since the last write was issued.</summary>
     public bool HardStateChanged => _hardStateChanged;
 
-    /// <summary>The log's start has moved since the last write was issued.</summary>
+    /// <summary>Whether the log's start has moved since the last write was issued.</summary>
     public bool LogStartChanged => _logStartChanged;
 
-    /// <summary>Term and vote are durable as they stand.</summary>
+    /// <summary>Whether the current term and vote are durable.</summary>
     public bool HardStateDurable => !_hardStateChanged && _hardStateWrite <= _completed;
 
     public bool AnyOutstanding => _outstanding.Count > 0;
 
     public void ChangeHardState() => _hardStateChanged = true;
 
-    /// <summary>The log was cut: the entry at <paramref name="first"/> and all after it are gone.</summary>
+    /// <summary>
+    /// Call when the entry at <paramref name="first"/> and all later ones have been removed from the log.
+    /// </summary>
     public void Truncate(LogIndex first)
     {
         var last = first.Before();
@@ -54,7 +60,9 @@ internal sealed class PersistTracker
         }
     }
 
-    /// <summary>The log was cut at its start: all up to there is in the store, which is durable.</summary>
+    /// <summary>
+    /// Call when the log has been compacted. The store holds everything up to <paramref name="start"/> durably.
+    /// </summary>
     public void Compact(LogIndex start)
     {
         _logStartChanged = true;
@@ -62,8 +70,9 @@ internal sealed class PersistTracker
     }
 
     /// <summary>
-    /// The log was emptied and begins after <paramref name="start"/>. What earlier writes prove ends before it: the start itself is
-    /// acknowledged when the write that names it is done.
+    /// Call when the log has been emptied and now begins after <paramref name="start"/>. Earlier writes then prove
+    /// nothing from <paramref name="start"/> on, so the start itself is acknowledged only when the write that records
+    /// it completes.
     /// </summary>
     public void Reset(LogIndex start)
     {
@@ -72,7 +81,10 @@ internal sealed class PersistTracker
         FirstUnissued = start.Next();
     }
 
-    /// <summary>A write takes the changed hard state and log start and all entries up to <paramref name="last"/>.</summary>
+    /// <summary>
+    /// Registers a new write, which contains the hard state and log start if they changed, and all unissued entries up
+    /// to <paramref name="last"/>.
+    /// </summary>
     public PersistToken Issue(LogIndex last)
     {
         _issued++;
@@ -88,7 +100,7 @@ internal sealed class PersistTracker
         return new PersistToken(_issued);
     }
 
-    /// <summary>A repeated completion changes nothing.</summary>
+    /// <summary>Marks this write and all earlier ones as durable. Repeating the call changes nothing.</summary>
     public void Complete(PersistToken token)
     {
         Invariant.Holds(token.Value >= 1 && token.Value <= _issued, "a completed write was issued");
@@ -103,6 +115,7 @@ internal sealed class PersistTracker
         _completed = Math.Max(_completed, token.Value);
     }
 
+    /// <summary>An outstanding write, with the last index that its completion proves to be durable.</summary>
     private struct Write
     {
         public long Number;

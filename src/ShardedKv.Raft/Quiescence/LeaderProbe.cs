@@ -1,15 +1,17 @@
 namespace ShardedKv.Raft.Quiescence;
 
-/// <summary>
-/// A follower that woke of itself, or by anybody but its leader, asks its leader whether it lives: a leader that sleeps sends no heartbeat,
-/// so its silence says nothing. Repeated with each heartbeat's time until the leader is heard, another is known, or patience ends.
-/// </summary>
+/// <summary>Schedules the messages with which a follower asks whether its leader is alive.</summary>
+/// <remarks>
+/// A sleeping leader sends no heartbeats, so its silence proves nothing. A follower that wakes for any reason other
+/// than a message from its leader must therefore ask. It repeats the probe at each heartbeat interval until it hears
+/// from the leader, learns of another one, or reaches its election timeout.
+/// </remarks>
 internal sealed class LeaderProbe(int repeatTicks)
 {
     private bool _isOpen;
     private int _ticks;
 
-    /// <summary>To be sent, for the first time or again.</summary>
+    /// <summary>Whether a probe should be sent now.</summary>
     public bool IsDue { get; private set; }
 
     public void Begin()

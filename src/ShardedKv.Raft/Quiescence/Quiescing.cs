@@ -2,23 +2,30 @@ using ShardedKv.Raft.Replication;
 
 namespace ShardedKv.Raft.Quiescence;
 
-/// <summary>A leader's way to sleep: idle for long enough, it asks every member, and sleeps when all have agreed.</summary>
-/// <remarks>A member that is away keeps its group awake, unless it is read-only.
-/// Whatever ends the idleness ends the question, too: after a proposal followers would take an
-/// uncommitted end of the log for committed.</remarks>
+/// <summary>
+/// Decides when a leader may sleep. After enough idle ticks the leader asks every member to sleep, and it sleeps itself
+/// once all have agreed.
+/// </summary>
+/// <remarks>
+/// An unreachable member keeps its group awake, unless it is a read-only learner. Any activity must cancel the attempt:
+/// followers treat the position in <see cref="Quiesce"/> as committed, which would be wrong after a new proposal.
+/// </remarks>
 internal sealed class Quiescing(int idleTicks)
 {
     private readonly HashSet<ReplicaId> _agreed = [];
     private int _idle;
 
-    /// <summary>Names the attempt that answers are about; 0 before the first.</summary>
+    /// <summary>The number of the current attempt, which replies must echo. It is 0 before the first attempt.</summary>
     public long Attempt { get; private set; }
 
+    /// <summary>
+    /// Whether an attempt is in progress, in which case the leader sends <see cref="Quiesce"/> instead of heartbeats.
+    /// </summary>
     public bool Asks { get; private set; }
 
     public bool IsOn => idleTicks > 0;
 
-    /// <param name="idle">Nothing is in flight, everyone has everything.</param>
+    /// <param name="idle">Whether nothing is in flight and the followers have the whole log.</param>
     public void Tick(bool idle)
     {
         if (!idle)
@@ -34,7 +41,7 @@ internal sealed class Quiescing(int idleTicks)
         }
     }
 
-    /// <summary>At once, since nothing has happened since all agreed.</summary>
+    /// <summary>Starts a new attempt without waiting for the idle period.</summary>
     public void AskAgain()
     {
         Asks = true;

@@ -1,11 +1,15 @@
 namespace ShardedKv.Raft.Quiescence;
 
 /// <summary>
-/// A replica that sleeps sends nothing and lets no time pass. Any message, proposal or read wakes it, and so does the suspicion of the
-/// node it listens to. As a last resort a follower that is ticked wakes by itself after <paramref name="wakeTicks"/>, and asks its leader
-/// whether it lives.
+/// Records whether a replica is asleep, and for how many ticks. A sleeping replica sends no regular heartbeats, and its
+/// election timeout does not run.
 /// </summary>
-/// <remarks>Such a wake costs a group of three some ten messages, and none where sleepers are not ticked.</remarks>
+/// <remarks>
+/// A request from another replica, a proposal or a read wakes the replica, and so does a report that a node it depends
+/// on may have failed. As a last resort, a follower that still receives ticks wakes after <paramref name="wakeTicks"/>
+/// of them and asks whether its leader is alive. That costs a group of three about ten messages. It never happens if
+/// the caller stops ticking sleeping replicas.
+/// </remarks>
 internal sealed class Sleep(int wakeTicks)
 {
     private int _ticks;
@@ -18,7 +22,7 @@ internal sealed class Sleep(int wakeTicks)
         _ticks = 0;
     }
 
-    /// <returns>False when it was awake.</returns>
+    /// <returns>False if the replica was already awake.</returns>
     public bool End()
     {
         var was = IsAsleep;
@@ -26,6 +30,6 @@ internal sealed class Sleep(int wakeTicks)
         return was;
     }
 
-    /// <returns>True when it has slept long enough for a follower.</returns>
+    /// <returns>True once a follower has slept long enough that it should wake and check on its leader.</returns>
     public bool Tick() => ++_ticks >= wakeTicks;
 }

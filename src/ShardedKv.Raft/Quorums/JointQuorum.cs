@@ -1,6 +1,9 @@
 namespace ShardedKv.Raft.Quorums;
 
-/// <summary>Decisions under a membership: a majority of its voters and, while it is joint, one of the outgoing voters too (Raft §6).</summary>
+/// <summary>
+/// Computes quorums for a membership. A quorum is a majority of the voters and, in a joint configuration, also a
+/// majority of the outgoing voters (Raft §6).
+/// </summary>
 internal static class JointQuorum
 {
     public static bool Has(Membership membership, Func<ReplicaId, bool> agrees)
@@ -9,7 +12,10 @@ internal static class JointQuorum
         return HasMajority(voters, agrees) && (outgoing.IsEmpty || HasMajority(outgoing, agrees));
     }
 
-    /// <summary>Sorts both, one value per voter; no outgoing values when the membership is not joint.</summary>
+    /// <summary>
+    /// Takes one value per voter, and sorts both spans in place. <paramref name="outgoing"/> is empty unless the
+    /// configuration is joint.
+    /// </summary>
     /// <returns>The greatest value that a quorum has reached.</returns>
     public static long Reached(Span<long> voters, Span<long> outgoing)
     {

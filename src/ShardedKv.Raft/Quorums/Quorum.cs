@@ -1,12 +1,14 @@
 namespace ShardedKv.Raft.Quorums;
 
-/// <summary>Arithmetic of majorities. One function serves commit, read rounds and check-quorum.</summary>
+/// <summary>
+/// Computes simple majorities. The commit rule, read rounds and check-quorum all use <see cref="Reached"/>.
+/// </summary>
 internal static class Quorum
 {
-    /// <returns>The smallest number of voters any two sets of which share one.</returns>
+    /// <returns>The size of a majority, which is the smallest size at which any two sets of voters overlap.</returns>
     public static int Of(int voters) => (voters / 2) + 1;
 
-    /// <summary>Sorts <paramref name="values"/>, one per voter.</summary>
+    /// <summary>Takes one value per voter, and sorts <paramref name="values"/> in place.</summary>
     /// <returns>The greatest value that a majority has reached.</returns>
     public static long Reached(Span<long> values)
     {

@@ -1,11 +1,15 @@
 namespace ShardedKv.Raft.Reads;
 
 /// <summary>
-/// The reads of a replica that does not lead, until its leader names their index (thesis §6.4, end). One request is out at a time;
-/// reads that arrive meanwhile share the next. A request is repeated, and all reads fail when it stays without an answer.
+/// Holds the reads of a follower or learner until the leader returns their read index (end of thesis §6.4).
 /// </summary>
-/// <param name="pendingMax">Reads; beyond it none is taken.</param>
-/// <param name="firstRequest">Another one in each life: an answer that a crash outlived must name no request of the next life.</param>
+/// <remarks>
+/// Only one request is in flight at a time, and reads that arrive meanwhile share the next one. An unanswered request
+/// is retried, and all reads fail if the leader does not reply in time.
+/// </remarks>
+/// <param name="pendingMax">The maximum number of pending reads.</param>
+/// <param name="firstRequest">The base of the request numbers. It must differ after each restart, so that a reply to a
+/// request from before a crash matches no new request.</param>
 internal sealed class ForwardedReads(int pendingMax, int repeatTicks, int answerTicksMax, long firstRequest)
 {
     private List<ReadToken> _asked = [];
@@ -18,10 +22,10 @@ internal sealed class ForwardedReads(int pendingMax, int repeatTicks, int answer
 
     public bool Any => _asked.Count + _waiting.Count > 0;
 
-    /// <summary>A request is to be sent: a new one, or the one that is out once more.</summary>
+    /// <summary>Whether a request should be sent now, either a new one or a retry of the one in flight.</summary>
     public bool IsDue => _isDue || (_asked.Count == 0 && _waiting.Count > 0);
 
-    /// <returns>False at the bound.</returns>
+    /// <returns>False if too many reads are pending.</returns>
     public bool TryAdd(ReadToken token)
     {
         if (_asked.Count + _waiting.Count >= pendingMax)
@@ -34,8 +38,10 @@ internal sealed class ForwardedReads(int pendingMax, int repeatTicks, int answer
         return true;
     }
 
-    /// <summary>The caller sends <see cref="Request"/> to the leader. Only a new request takes further reads: the answer to one that is
-    /// out may be older than they are.</summary>
+    /// <summary>
+    /// Records that the caller is sending <see cref="Request"/> to the leader. Waiting reads join only a new request,
+    /// never a retry, because the reply to the request in flight may predate them.
+    /// </summary>
     public void Ask()
     {
         Invariant.Holds(IsDue, "a request is sent when one is due");
@@ -48,7 +54,7 @@ internal sealed class ForwardedReads(int pendingMax, int repeatTicks, int answer
         }
     }
 
-    /// <returns>False when the leader has been silent for too long; the caller fails all.</returns>
+    /// <returns>False if the request has timed out. The caller must then call <see cref="FailAll"/>.</returns>
     public bool Tick()
     {
         _ticks++;
@@ -56,7 +62,7 @@ internal sealed class ForwardedReads(int pendingMax, int repeatTicks, int answer
         return !Any || _ticks < answerTicksMax;
     }
 
-    /// <summary>The answer to an earlier request, or a repeated one, confirms nothing.</summary>
+    /// <summary>Confirms the reads of the request in flight. A stale or duplicate reply confirms nothing.</summary>
     public void Answered(ReadIndexReply reply, List<ReadState> confirmed)
     {
         if (reply.Request != Request)

@@ -2,10 +2,12 @@ using System.Runtime.InteropServices;
 
 namespace ShardedKv.Raft.Reads;
 
-/// <summary>
-/// ReadIndex, thesis §6.4: a read may be served at the commit index of its round's start once a majority has answered a
-/// message sent after that start. One round is out at a time; reads that arrive meanwhile share the next.
-/// </summary>
+/// <summary>Batches a leader's reads into rounds of confirmation (ReadIndex, thesis §6.4).</summary>
+/// <remarks>
+/// A read may be served at the commit index at which its round started, once a quorum has answered a message that was
+/// sent after that start. Only one round with reads is in flight at a time, and reads that arrive meanwhile share the
+/// next one.
+/// </remarks>
 internal sealed class ReadRounds(int pendingMax)
 {
     private List<RoundRead> _inRound = [];
@@ -13,14 +15,16 @@ internal sealed class ReadRounds(int pendingMax)
     private LogIndex _readIndex;
     private long _readRound;
 
-    /// <summary>The newest round, with reads or without, 0 before the first; goes with every append.</summary>
+    /// <summary>
+    /// The number of the newest round, with or without reads, or 0 before the first. Every append carries it.
+    /// </summary>
     public long Round { get; private set; }
 
     public bool IsOut => _inRound.Count > 0;
 
     public bool MayStart => !IsOut && _waiting.Count > 0;
 
-    /// <returns>False at the bound.</returns>
+    /// <returns>False if too many reads are pending.</returns>
     public bool TryAdd(ReadToken token)
     {
         if (_inRound.Count + _waiting.Count >= pendingMax)
@@ -32,7 +36,10 @@ internal sealed class ReadRounds(int pendingMax)
         return true;
     }
 
-    /// <summary>A follower has one request at a time, so at most one of it waits and no bound is needed; a repeated one changes nothing.</summary>
+    /// <summary>
+    /// Queues a follower's request, unless it is already in the current round. It replaces any waiting request of the
+    /// same follower, so these requests need no limit.
+    /// </summary>
     public void Add(ReplicaId follower, long request)
     {
         var read = new RoundRead(follower, request);
@@ -45,7 +52,9 @@ internal sealed class ReadRounds(int pendingMax)
         _waiting.Add(read);
     }
 
-    /// <param name="commit">Not below any write acknowledged before: the leader has committed in its own term.</param>
+    /// <summary>Starts a round for all waiting reads.</summary>
+    /// <param name="commit">The commit index. It covers every write acknowledged so far, because the leader has
+    /// committed an entry of its own term.</param>
     public void Start(LogIndex commit)
     {
         Invariant.Holds(MayStart, "one read round at a time");
@@ -55,7 +64,7 @@ internal sealed class ReadRounds(int pendingMax)
         _readRound = Round;
     }
 
-    /// <summary>A round that confirms no read; only its sending matters.</summary>
+    /// <summary>Starts a round without reads, which serves only to renew the lease.</summary>
     public void StartEmpty() => Round++;
 
     /// <param name="majorityRound">The newest round that a majority has answered.</param>
@@ -75,16 +84,21 @@ internal sealed class ReadRounds(int pendingMax)
         _inRound.Clear();
     }
 
-    /// <summary>Fails all reads of this replica's caller. Those of followers are dropped: they notice that the leader is gone by themselves.</summary>
+    /// <summary>
+    /// Fails all local reads. Forwarded reads are just dropped, because their followers time out or notice the change
+    /// of leader by themselves.
+    /// </summary>
     public void FailAll(List<ReadToken> failed)
     {
-        failed.AddRange(from read in _inRound.Concat(_waiting) where read.Follower is null select new ReadToken(read.Name));
+        failed.AddRange(
+            from read in _inRound.Concat(_waiting) where read.Follower is null select new ReadToken(read.Name));
         _inRound.Clear();
         _waiting.Clear();
     }
 }
 
-/// <param name="Follower">The member that asks; null: this replica's own caller.</param>
-/// <param name="Name">The follower's number for its request, or the caller's token.</param>
+/// <summary>A read that waits for a round of confirmation.</summary>
+/// <param name="Follower">The member that forwarded the read, or null for a local read.</param>
+/// <param name="Name">The follower's request number, or the value of a local read's token.</param>
 [StructLayout(LayoutKind.Auto)]
 internal readonly record struct RoundRead(ReplicaId? Follower, long Name);

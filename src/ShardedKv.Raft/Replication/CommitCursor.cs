@@ -1,6 +1,9 @@
 namespace ShardedKv.Raft.Replication;
 
-/// <summary>Three places in the log that only rise: committed, handed out to be applied, applied.</summary>
+/// <summary>
+/// Tracks how far the log is committed, handed out to the caller for applying, and applied. The three indexes never
+/// decrease, and each is at most the one before it.
+/// </summary>
 internal sealed class CommitCursor(LogIndex applied, int handOutMax)
 {
     public LogIndex Commit { get; private set; } = applied;
@@ -11,14 +14,17 @@ internal sealed class CommitCursor(LogIndex applied, int handOutMax)
 
     public void CommitTo(LogIndex index) => Commit = LogIndex.Max(Commit, index);
 
-    /// <summary>The end of the next batch to apply. Never past what is durable here: else the store could be ahead of its journal.</summary>
+    /// <summary>
+    /// Returns the last index of the next batch to apply. It never hands out entries that are not yet durable on this
+    /// replica, because after a crash the store could then be ahead of the log.
+    /// </summary>
     public LogIndex NextHandOut(LogIndex persisted)
     {
         var last = LogIndex.Min(Commit, persisted);
         return LogIndex.Max(HandedOut, LogIndex.Min(last, new LogIndex(HandedOut.Value + handOutMax)));
     }
 
-    /// <summary>The store was replaced by a snapshot that ends there.</summary>
+    /// <summary>Call when a snapshot that ends at <paramref name="index"/> has replaced the store.</summary>
     public void JumpTo(LogIndex index)
     {
         CommitTo(index);

@@ -4,19 +4,22 @@ using ShardedKv.Raft.Quorums;
 
 namespace ShardedKv.Raft.Replication;
 
-/// <summary>The other members under the membership in force, and what quorums of it have reached.</summary>
+/// <summary>
+/// Holds a leader's <see cref="Progress"/> for every other member, including learners, and computes the values that a
+/// quorum has reached.
+/// </summary>
 internal sealed class Followers(ReplicaId self, Membership membership)
 {
     private Progress[] _all = [];
     private ImmutableArray<FollowerStatus> _status = [];
     private Membership _membership = membership;
 
-    /// <summary>Ascending.</summary>
+    /// <summary>The other members, in ascending order of their IDs.</summary>
     public IReadOnlyList<Progress> All => _all;
 
     public ReadOnlySpan<Progress> Span => _all;
 
-    /// <summary>The same array until it changes.</summary>
+    /// <summary>The followers' status. The same array is returned until something changes.</summary>
     public ImmutableArray<FollowerStatus> Status
     {
         get
@@ -34,7 +37,9 @@ internal sealed class Followers(ReplicaId self, Membership membership)
         }
     }
 
-    /// <summary>Members that stay keep their progress; those that left are forgotten.</summary>
+    /// <summary>
+    /// Switches to a new membership. Remaining members keep their progress, and removed members are forgotten.
+    /// </summary>
     public void Adopt(Membership next, Func<ReplicaId, Progress> create)
     {
         _all = [.. next.Members.Where(member => member != self).Select(member => Find(member) ?? create(member))];
@@ -55,7 +60,7 @@ internal sealed class Followers(ReplicaId self, Membership membership)
         return null;
     }
 
-    /// <param name="own">The leader's own value; it counts only where the leader votes.</param>
+    /// <param name="own">The leader's own value, which counts only in the voter sets that include the leader.</param>
     /// <returns>The greatest value that a quorum has reached; learners do not count.</returns>
     public long Reached(long own, Func<Progress, long> value)
     {

@@ -2,12 +2,17 @@ using System.Runtime.InteropServices;
 
 namespace ShardedKv.Raft.Replication;
 
-/// <summary>The appends one follower has not answered, oldest first: their last indexes and sizes, in a ring that grows to its bound.</summary>
-/// <param name="entriesMax">Of one append.</param>
+/// <summary>
+/// Limits the unacknowledged appends to one follower. It keeps the last index and size of each, oldest first, in a ring
+/// buffer that grows on demand.
+/// </summary>
+/// <param name="entriesMax">The maximum number of entries in one append.</param>
 internal sealed class InFlight(int appendsMax, long bytesMax, int entriesMax = 1)
 {
-    /// <summary>The bound on the number of appends keeps small ones from flooding a follower. For a distant follower
-    /// that catches up on small entries it would leave the link idle, so large appends may be so many times more.
+    /// <summary>
+    /// The factor by which large appends may exceed the limit on the number of appends. That limit keeps small appends
+    /// from flooding a follower, but it would leave the link idle while a distant follower catches up on many small
+    /// entries.
     /// </summary>
     private const int LargeAppendsFactor = 8;
 
@@ -21,10 +26,13 @@ internal sealed class InFlight(int appendsMax, long bytesMax, int entriesMax = 1
 
     public long Bytes { get; private set; }
 
-    /// <summary>Full by number or by bytes. The append that passes the bytes is let through, so that one of any size can go.</summary>
+    /// <summary>
+    /// Whether the limit on appends or on bytes has been reached. The append that crosses the byte limit is still
+    /// allowed, so an append of any size can be sent.
+    /// </summary>
     public bool IsFull => Count >= appendsMax || Bytes >= bytesMax;
 
-    /// <param name="entries">How many wait to be sent.</param>
+    /// <param name="entries">The number of entries that are waiting to be sent.</param>
     public bool HasRoomFor(long entries) => !IsFull || (entries >= LargeAppendEntries && HasRoomForLarge);
 
     private bool HasRoomForLarge => Count < _ringMax && Bytes < bytesMax;

@@ -1,23 +1,37 @@
 namespace ShardedKv.Raft.Replication;
 
-/// <summary>What a leader knows of one follower's log, and what it may send it next. Pure: it sends nothing itself.</summary>
-/// <remarks>A probe carries entries. One without them would save bytes where logs conflict, and cost each new leader a round trip.</remarks>
+/// <summary>
+/// Tracks what a leader knows about one follower's log, and decides what the leader may send it next. It sends nothing
+/// itself.
+/// </summary>
+/// <remarks>
+/// <para>A follower starts in <see cref="ProgressState.Probe"/>, and moves to <see cref="ProgressState.Replicate"/>
+/// once it accepts an append. A rejection, a long silence or compaction of the entries that it needs moves it back. A
+/// rejection that points before the leader's first entry moves it to <see cref="ProgressState.Snapshot"/>. In every
+/// state, <see cref="Match"/> is less than <see cref="Next"/> and never decreases.</para>
+/// <para><see cref="Leading.Leadership"/> reports replies and timeouts to this class, and <see cref="Leading.Sender"/>
+/// reads what is due and reports what it has sent.</para>
+/// <para>A probe normally carries entries. An empty probe would save bytes when logs conflict, but would cost every new
+/// leader an extra round trip.</para>
+/// </remarks>
 internal sealed class Progress(ReplicaId replica, LogIndex next, InFlight inFlight, long tick)
 {
-    // With the default of two minutes that is more than a day.
+    // With the default timeout of two minutes, ten doublings give more than a day.
     private const int SnapshotDoublingsMax = 10;
 
-    // Repeated probes may have been lost, and then as many rejections of later appends are passed over.
+    // The most rejections that are ignored as replies to repeated probes. If those probes were lost, the same number of
+    // rejections of later appends is ignored instead, so the limit is small.
     private const int RepeatedProbesMax = 4;
 
     private bool _probeSent;
     private bool _askedSinceHeartbeat;
+    // In the Snapshot state, this is the first index that the leader's log still holds.
     private LogIndex _first;
     private long _snapshotTick;
     private int _snapshotDoublings;
 
-    // The index of the last probe and how often it was sent, and the repetitions that a read-only learner has yet to
-    // reject.
+    // _probes holds the previous index of the last probe and how often it was sent. _repeatedProbes counts the
+    // duplicates of a rejected probe that a read-only learner has yet to reject.
     private (LogIndex Previous, int Count) _probes;
     private (LogIndex Previous, int Count) _repeatedProbes;
 
@@ -25,34 +39,47 @@ internal sealed class Progress(ReplicaId replica, LogIndex next, InFlight inFlig
 
     public ProgressState State { get; private set; }
 
-    /// <summary>Durable and equal up to here; never falls within a term.</summary>
+    /// <summary>
+    /// The last index up to which the follower's log is durable and equal to the leader's. It never decreases within a
+    /// term.
+    /// </summary>
     public LogIndex Match { get; private set; }
 
-    /// <summary>The first index to send next; always after <see cref="Match"/>.</summary>
+    /// <summary>The index of the next entry to send. It is always greater than <see cref="Match"/>.</summary>
     public LogIndex Next { get; private set; } = next;
 
-    /// <summary>The tick of the newest answer.</summary>
+    /// <summary>The tick at which the follower last replied.</summary>
     public long HeardTick { get; private set; } = tick;
 
     /// <summary>The newest read round this follower has answered.</summary>
     public long ReadRound { get; private set; }
 
-    /// <summary>An empty append at Next is due: a heartbeat was answered while appends sent before it are not.</summary>
+    /// <summary>
+    /// Whether the leader should send an empty append at <see cref="Next"/> to check for lost entries. It is set when
+    /// the follower answers a heartbeat while earlier appends are still unacknowledged.
+    /// </summary>
     public bool GapDue { get; private set; }
 
-    /// <summary>The follower is to be pointed to a snapshot: for the first time, or again after a heartbeat's answer, since the pointer may be lost.</summary>
+    /// <summary>
+    /// Whether the leader should send <see cref="InstallSnapshot"/>. That message may be lost, so it is due again after
+    /// each reply to a heartbeat.
+    /// </summary>
     public bool OfferDue { get; private set; }
 
-    /// <summary>As in <see cref="Raft.Replica.SetReadOnlyLearners"/>.</summary>
+    /// <summary>
+    /// Whether the follower is a read-only learner. See <see cref="Raft.Replica.SetReadOnlyLearners"/>.
+    /// </summary>
     public bool IsReadOnly { get; set; }
 
-    /// <summary>The leader owes this follower a heartbeat, which the others do not get.</summary>
+    /// <summary>Whether this follower alone should get a heartbeat, outside the regular schedule.</summary>
     public bool HeartbeatDue { get; set; }
 
-    /// <summary>The index up to which the last append has let this follower commit.</summary>
+    /// <summary>The index up to which the last append allowed this follower to commit.</summary>
     public LogIndex SentCommit { get; set; }
 
-    /// <summary>A sleeping leader has sent this follower a reminder, and has not heard from it since.</summary>
+    /// <summary>
+    /// Whether a sleeping leader has sent this follower a heartbeat, and has not heard from it since.
+    /// </summary>
     public bool IsReminded { get; set; }
 
     public void Heard(long tick, long readRound)
@@ -62,7 +89,10 @@ internal sealed class Progress(ReplicaId replica, LogIndex next, InFlight inFlig
         ReadRound = Math.Max(ReadRound, readRound);
     }
 
-    /// <summary>A probe goes without entries too, when there are none: else an idle group would never learn where this follower stands.</summary>
+    /// <summary>
+    /// Whether the leader may send an append now. A probe is sent even if there are no new entries, because the leader
+    /// of an idle group would otherwise never learn where this follower's log ends.
+    /// </summary>
     public bool MaySend(LogIndex last) => State switch
     {
         ProgressState.Replicate => Next <= last && inFlight.HasRoomFor(last.Value - Next.Value + 1),
@@ -91,10 +121,11 @@ internal sealed class Progress(ReplicaId replica, LogIndex next, InFlight inFlig
 
     public void HeartbeatSent() => (_askedSinceHeartbeat, HeartbeatDue) = (false, false);
 
-    /// <returns>True when Match has moved.</returns>
+    /// <returns>True if <see cref="Match"/> has advanced.</returns>
     public bool Accepted(LogIndex match)
     {
-        // A heartbeat to a follower that lags behind the log's start asks about place 0: its answer tells of no more than that it was heard.
+        // A heartbeat to a follower that is behind the log's start names index 0, so its reply only shows that the
+        // follower is alive.
         match = LogIndex.Max(match, Match);
         var moved = match > Match;
         Match = match;
@@ -124,15 +155,19 @@ internal sealed class Progress(ReplicaId replica, LogIndex next, InFlight inFlig
         return moved;
     }
 
+    /// <summary>
+    /// Handles a rejected append by probing at an earlier index, or by switching to a snapshot. Stale rejections are
+    /// ignored.
+    /// </summary>
     /// <param name="previous">The index that the follower did not hold.</param>
-    /// <param name="hint">Where its log may agree: the next index to send.</param>
-    /// <param name="first">The first index the leader's log can still send; below it only a snapshot helps.</param>
-    /// <param name="now">The tick.</param>
+    /// <param name="hint">The next index to send, at which the logs may agree.</param>
+    /// <param name="first">The first index that the leader's log still holds. Earlier entries need a snapshot.</param>
+    /// <param name="now">The current tick.</param>
     public void Rejected(LogIndex previous, LogIndex hint, LogIndex first, long now)
     {
         if (_repeatedProbes.Count > 0 && previous == _repeatedProbes.Previous)
         {
-            // The entries that are on their way by now would be sent once more for each repetition of the probe.
+            // Acting on each duplicate rejection would resend the entries that are already in flight.
             _repeatedProbes.Count--;
             return;
         }
@@ -163,8 +198,11 @@ internal sealed class Progress(ReplicaId replica, LogIndex next, InFlight inFlig
         }
     }
 
-    /// <summary>Entries for a read-only learner may be on a slow link for any length of time, so its silence does not
-    /// have them sent again. If they are lost, the check for a gap shows that when it answers a heartbeat.</summary>
+    /// <summary>
+    /// Call when the follower has been silent for too long. Entries for a read-only learner can spend any length of
+    /// time on a slow link, so its silence does not cause them to be resent. If they were lost, the gap check finds
+    /// that out when the learner answers a heartbeat.
+    /// </summary>
     public void GiveUpSilent(LogIndex first)
     {
         if (!IsReadOnly || State == ProgressState.Snapshot)
@@ -173,7 +211,7 @@ internal sealed class Progress(ReplicaId replica, LogIndex next, InFlight inFlig
         }
     }
 
-    /// <summary>The follower has not answered for long: what was sent is taken for lost.</summary>
+    /// <summary>Treats everything in flight as lost, and returns to probing.</summary>
     public void GiveUp(LogIndex first)
     {
         if (State != ProgressState.Probe)
@@ -182,10 +220,13 @@ internal sealed class Progress(ReplicaId replica, LogIndex next, InFlight inFlig
         }
     }
 
-    /// <summary>A snapshot holds the log back, so one that is not installed in time is given up. The next gets twice as long: a store that takes longer to fetch would never arrive.</summary>
-    /// <param name="ticks">What the first one gets.</param>
-    /// <param name="first">The first index the leader's log can still send.</param>
-    /// <param name="now">The tick.</param>
+    /// <summary>
+    /// Abandons a snapshot that was not installed in time, because it holds back log compaction. The next attempt gets
+    /// twice as long, since otherwise a store that takes longer to fetch could never be transferred.
+    /// </summary>
+    /// <param name="ticks">The timeout of the first attempt.</param>
+    /// <param name="first">The first index that the leader's log still holds.</param>
+    /// <param name="now">The current tick.</param>
     public void GiveUpLateSnapshot(long ticks, LogIndex first, long now)
     {
         if (State == ProgressState.Snapshot && now - _snapshotTick >= ticks << _snapshotDoublings)
@@ -195,7 +236,7 @@ internal sealed class Progress(ReplicaId replica, LogIndex next, InFlight inFlig
         }
     }
 
-    /// <summary>The leader's log now begins at <paramref name="first"/>.</summary>
+    /// <summary>Call when the leader's log has been compacted, so that it begins at <paramref name="first"/>.</summary>
     public void Compacted(LogIndex first)
     {
         if (State == ProgressState.Snapshot)
@@ -216,7 +257,10 @@ internal sealed class Progress(ReplicaId replica, LogIndex next, InFlight inFlig
         }
     }
 
-    /// <summary>Once per heartbeat what may be lost is sent or asked again: a follower whose disk is slow is not to be flooded.</summary>
+    /// <summary>
+    /// Returns true only once between two heartbeats. That limits retries, so that they do not flood a follower with a
+    /// slow disk.
+    /// </summary>
     private bool FirstSinceHeartbeat()
     {
         var first = !_askedSinceHeartbeat;

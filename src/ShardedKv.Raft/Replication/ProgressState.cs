@@ -1,13 +1,22 @@
 namespace ShardedKv.Raft.Replication;
 
+/// <summary>The mode in which a leader replicates its log to one follower.</summary>
 internal enum ProgressState
 {
-    /// <summary>Where the logs agree is not known; one append at a time, repeated after a heartbeat's answer.</summary>
+    /// <summary>
+    /// The leader does not know up to where the logs match. It sends one append at a time, and repeats it after the
+    /// follower answers a heartbeat.
+    /// </summary>
     Probe = 0,
 
-    /// <summary>The place where the logs agree is known; Next moves on when an append is sent, up to the window, without waiting for answers (thesis §10.2.1).</summary>
+    /// <summary>
+    /// The leader knows up to where the logs match. It pipelines appends without waiting for replies, up to the limits
+    /// of <see cref="InFlight"/> (thesis §10.2.1).
+    /// </summary>
     Replicate = 1,
 
-    /// <summary>The follower lacks what the leader's log no longer has; no entries until a snapshot is installed.</summary>
+    /// <summary>
+    /// The follower needs entries that the leader has compacted. It gets no entries until it has installed a snapshot.
+    /// </summary>
     Snapshot = 2,
 }

@@ -1,18 +1,22 @@
 namespace ShardedKv.Raft.Snapshots;
 
 /// <summary>
-/// A follower's side of a snapshot (Raft §7). The caller is asked to install one at a time; until it answers, nothing is handed out to
-/// be applied, since the store is about to be replaced.
+/// Handles a follower's side of installing a snapshot (Raft §7). The caller installs one snapshot at a time. Until it
+/// reports the outcome, the replica hands out no entries to apply, because the store is about to be replaced.
 /// </summary>
 internal sealed class Installing(ReplicaState state)
 {
     private SnapshotReference? _toHandOut;
 
+    /// <summary>The snapshot that is being installed, or null if there is none.</summary>
     public SnapshotReference? Pending { get; private set; }
 
     public bool HasReady => _toHandOut is not null;
 
-    /// <summary>The caller has checked that the message is of the current term and from its leader.</summary>
+    /// <summary>
+    /// Handles the leader's offer of a snapshot. The caller must have checked that the message is from the leader of
+    /// the current term.
+    /// </summary>
     public void Offered(InstallSnapshot offer)
     {
         var position = offer.Snapshot.Position;
@@ -24,13 +28,14 @@ internal sealed class Installing(ReplicaState state)
 
         if (state.Log.Holds(position))
         {
-            // The log has it all, so it is committed up to there and the leader may go on sending entries.
+            // The log already has every entry of the snapshot. They are committed, and the leader can continue with
+            // appends.
             state.Cursor.CommitTo(position.Index);
             state.Outbox.AcceptCommitted(offer.From, state);
             return;
         }
 
-        // Repeated while one is under way, or another's: the one under way is finished first.
+        // While one snapshot is being installed, further offers are ignored, even those of a different snapshot.
         if (Pending is null)
         {
             Pending = offer.Snapshot;
@@ -49,7 +54,8 @@ internal sealed class Installing(ReplicaState state)
     {
         var snapshot = Take(id);
         var position = snapshot.Position;
-        Invariant.Holds(position.Index > state.Cursor.HandedOut, "a snapshot is ahead of what was handed out to be applied");
+        Invariant.Holds(
+            position.Index > state.Cursor.HandedOut, "a snapshot is ahead of what was handed out to be applied");
         if (state.Log.Holds(position))
         {
             state.CompactLog(position.Index);
@@ -79,7 +85,9 @@ internal sealed class Installing(ReplicaState state)
 
     private SnapshotReference Take(SnapshotId id)
     {
-        Invariant.Holds(Pending is not null && Pending.Id == id && _toHandOut is null, "the answer is about the snapshot that is being installed");
+        Invariant.Holds(
+            Pending is not null && Pending.Id == id && _toHandOut is null,
+            "the answer is about the snapshot that is being installed");
         var snapshot = Pending;
         Pending = null;
         return snapshot;

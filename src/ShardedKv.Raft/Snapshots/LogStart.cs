@@ -1,6 +1,9 @@
 namespace ShardedKv.Raft;
 
-/// <summary>Where a log starts: after <paramref name="Position"/>, which is committed and in the store.</summary>
-/// <param name="Membership">In force there.</param>
+/// <summary>
+/// Describes the start of a log, which begins after <paramref name="Position"/>. Everything up to that position is
+/// committed and in the store.
+/// </summary>
+/// <param name="Membership">The membership in force at that position.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LogStart(LogPosition Position, Membership Membership);

@@ -1,6 +1,6 @@
 namespace ShardedKv.Raft;
 
-/// <summary>The sender's name for one snapshot; unique among those of one replica.</summary>
+/// <summary>Identifies a snapshot among those that one replica has created.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct SnapshotId(long Value)
 {

@@ -1,6 +1,9 @@
 namespace ShardedKv.Raft.Snapshots;
 
-/// <summary>The one snapshot that a leader points its followers to, and whether a newer one is wanted.</summary>
+/// <summary>
+/// Holds the one snapshot that a leader offers to its followers, and limits how often the leader asks its caller for a
+/// new one.
+/// </summary>
 internal sealed class SnapshotOffer(int retryTicks)
 {
     private long? _askedTick;
@@ -13,13 +16,17 @@ internal sealed class SnapshotOffer(int retryTicks)
         _askedTick = null;
     }
 
-    /// <summary>What the log goes on from; null when there is none.</summary>
-    public SnapshotReference? Usable(LogIndex logStart) => Current is { } current && current.Position.Index >= logStart ? current : null;
+    /// <summary>Returns the current snapshot if the log still has all entries after it, and null otherwise.</summary>
+    public SnapshotReference? Usable(LogIndex logStart) =>
+        Current is { } current && current.Position.Index >= logStart ? current : null;
 
-    /// <summary>A receiver could not use it, or nobody needs it.</summary>
+    /// <summary>Call when a follower failed to install the snapshot, or when no follower needs it.</summary>
     public void Drop() => Current = null;
 
-    /// <summary>The caller is to be asked for one; again after a while, in case it could not make it.</summary>
+    /// <summary>
+    /// Whether the leader may ask its caller for a snapshot now. It asks again after a timeout, in case the caller
+    /// failed to create one.
+    /// </summary>
     public bool AskDue(long tick) => _askedTick is not { } asked || tick - asked >= retryTicks;
 
     public void Asked(long tick) => _askedTick = tick;

@@ -1,9 +1,12 @@
 namespace ShardedKv.Raft;
 
-/// <summary>Says which snapshot, and what is in it. The data travels beside the core.</summary>
-/// <param name="Source">The replica that holds it.</param>
-/// <param name="Position">The last entry in it.</param>
-/// <param name="Membership">In force at <paramref name="Position"/>.</param>
+/// <summary>
+/// Identifies a snapshot and describes what it covers. The caller transfers the snapshot's data outside of Raft's
+/// messages.
+/// </summary>
+/// <param name="Source">The replica that holds the snapshot.</param>
+/// <param name="Position">The last entry that the snapshot includes.</param>
+/// <param name="Membership">The membership in force at <paramref name="Position"/>.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SnapshotReference(ReplicaId Source, SnapshotId Id, LogPosition Position, Membership Membership)
 {

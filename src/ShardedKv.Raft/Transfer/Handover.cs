@@ -1,16 +1,25 @@
 namespace ShardedKv.Raft.Transfer;
 
-/// <summary>A transfer of leadership under way (thesis §3.10): the target is brought up to date, then told to campaign at once.</summary>
+/// <summary>
+/// Tracks a leadership transfer in progress (thesis §3.10). The leader brings the target up to date, and then tells it
+/// to campaign at once.
+/// </summary>
 internal sealed class Handover(ReplicaId target, long deadlineTick)
 {
     public ReplicaId Target => target;
 
-    /// <summary>Once: when it is lost, the transfer is abandoned at its deadline.</summary>
+    /// <summary>
+    /// Whether <see cref="TimeoutNow"/> has been sent. It is sent only once, so if it is lost, the transfer ends at its
+    /// deadline.
+    /// </summary>
     public bool Told { get; private set; }
 
     public bool IsOver(long tick) => tick >= deadlineTick;
 
-    /// <summary>No proposal is taken meanwhile, and no joint configuration is in force, so a target that is up to date stays it.</summary>
+    /// <summary>
+    /// Whether the target is up to date and has not yet been told to campaign. It stays up to date, because the leader
+    /// refuses proposals during a transfer and does not ask this during a joint configuration.
+    /// </summary>
     public bool MayTell(LogIndex match, LogIndex last) => !Told && match == last;
 
     public void Tell() => Told = true;

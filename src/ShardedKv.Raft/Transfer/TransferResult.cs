@@ -1,6 +1,8 @@
 namespace ShardedKv.Raft;
 
-/// <summary>What became of a transfer of leadership at this replica's door. Started is no promise that it comes about.</summary>
+/// <summary>
+/// The result of <see cref="Replica.TransferLeadership"/>. A transfer that has started may still fail.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record TransferResult
 {
@@ -8,22 +10,26 @@ public abstract record TransferResult
     {
     }
 
-    /// <summary>Proposals are Busy until another leads, or for the longest election timeout.</summary>
+    /// <summary>
+    /// The transfer has started. Proposals get <see cref="ProposeResult.Busy"/> until it ends, which takes at most the
+    /// longest election timeout.
+    /// </summary>
     public sealed record Started : TransferResult
     {
         internal static Started Instance { get; } = new();
     }
 
-    /// <param name="Hint">The leader of the current term; null when not known.</param>
+    /// <summary>This replica is not the leader.</summary>
+    /// <param name="Hint">The leader of the current term, or null if it is unknown.</param>
     public sealed record NotLeader(ReplicaId? Hint) : TransferResult;
 
-    /// <summary>Another transfer is under way, or the target has not been heard for two heartbeats.</summary>
+    /// <summary>Another transfer is in progress, or the target has not replied for two heartbeat intervals.</summary>
     public sealed record Busy : TransferResult
     {
         internal static Busy Instance { get; } = new();
     }
 
-    /// <summary>The target leads already, or has no vote.</summary>
+    /// <summary>The target is already the leader, or is not a voter.</summary>
     public sealed record Impossible : TransferResult
     {
         internal static Impossible Instance { get; } = new();

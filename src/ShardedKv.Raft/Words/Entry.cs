@@ -1,6 +1,6 @@
 namespace ShardedKv.Raft;
 
-/// <summary>One log entry; equal by content.</summary>
+/// <summary>One entry of the Raft log. Two entries are equal if their contents are.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Entry(LogIndex Index, Term Term, EntryKind Kind, ReadOnlyMemory<byte> Payload)
 {

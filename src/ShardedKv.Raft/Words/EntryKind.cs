@@ -1,13 +1,16 @@
 namespace ShardedKv.Raft;
 
-/// <summary>What an entry's payload is. The numbers are on the wire and in journals.</summary>
+/// <summary>Says what an entry's payload contains. The numbers are sent and stored, so they must not change.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum EntryKind
 {
-    /// <summary>Empty; a leader's first entry, which lets it commit what earlier terms left (Raft §5.4.2, §8).</summary>
+    /// <summary>
+    /// A new leader's first entry, which has no payload. Committing it also commits the entries of earlier terms (Raft
+    /// §5.4.2, §8).
+    /// </summary>
     Noop = 0,
 
-    /// <summary>Commands of the state machine; opaque here.</summary>
+    /// <summary>Commands for the state machine, which Raft does not interpret.</summary>
     Normal = 1,
 
     /// <summary>A change of the group's members.</summary>

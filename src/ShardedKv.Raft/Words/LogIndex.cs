@@ -1,6 +1,6 @@
 namespace ShardedKv.Raft;
 
-/// <summary>A place in the log. The first entry is at 1; 0 is the place before it.</summary>
+/// <summary>The index of a log entry. The first entry has index 1, and 0 stands for the empty log.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct LogIndex(long Value) : IComparable<LogIndex>
 {
@@ -8,7 +8,7 @@ public readonly record struct LogIndex(long Value) : IComparable<LogIndex>
 
     public LogIndex Next() => new(Value + 1);
 
-    /// <summary>The place before; of 0 it is -1, which no log holds.</summary>
+    /// <summary>Returns the preceding index. For 0 that is -1, which no log holds.</summary>
     public LogIndex Before() => new(Value - 1);
 
     public static LogIndex Min(LogIndex left, LogIndex right) => left <= right ? left : right;

@@ -1,11 +1,16 @@
 namespace ShardedKv.Raft;
 
-/// <summary>An entry's index with its term. Two logs that hold the same position are equal up to it (Raft §5.3).</summary>
-/// <remarks>Ordered by term, then index: Raft §5.4.1's "more up-to-date". default is the place before the first entry.</remarks>
+/// <summary>
+/// Identifies an entry by its index and term. Two logs that hold the same position are equal up to it (Raft §5.3).
+/// </summary>
+/// <remarks>
+/// Positions are ordered by term and then by index, which is "more up-to-date" in Raft §5.4.1. The default value is
+/// <see cref="Zero"/>.
+/// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct LogPosition(LogIndex Index, Term Term) : IComparable<LogPosition>
 {
-    /// <summary>The place before the first entry, which every log holds.</summary>
+    /// <summary>The position before the first entry, which every log matches.</summary>
     public static LogPosition Zero => default;
 
     public int CompareTo(LogPosition other)

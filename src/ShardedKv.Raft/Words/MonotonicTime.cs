@@ -1,6 +1,9 @@
 namespace ShardedKv.Raft;
 
-/// <summary>Milliseconds of a clock that never goes back and that no one sets; comparable within one process only.</summary>
+/// <summary>
+/// A reading, in milliseconds, of a clock that never goes back and cannot be set. Readings are comparable only within
+/// one process.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct MonotonicTime(long Milliseconds) : IComparable<MonotonicTime>
 {

@@ -1,6 +1,6 @@
 namespace ShardedKv.Raft;
 
-/// <summary>Names one <see cref="Ready"/>'s write; rising, from 1.</summary>
+/// <summary>Identifies the write of one <see cref="Ready"/>. A replica numbers its writes from 1.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct PersistToken(long Value) : IComparable<PersistToken>
 {

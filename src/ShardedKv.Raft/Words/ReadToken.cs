@@ -1,6 +1,8 @@
 namespace ShardedKv.Raft;
 
-/// <summary>The caller's name for one read; the replica only gives it back.</summary>
+/// <summary>
+/// The caller's identifier for one read. The replica returns it with the outcome, and does not interpret it.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ReadToken(long Value)
 {

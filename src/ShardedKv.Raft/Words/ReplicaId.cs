@@ -1,6 +1,9 @@
 namespace ShardedKv.Raft;
 
-/// <summary>The replica number that the meta group issued; never reused, so it names one life of one disk.</summary>
+/// <summary>
+/// Identifies a replica by the number that the meta group issued. Numbers are never reused, so a replica that has lost
+/// its data returns under a new ID.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ReplicaId(long Value) : IComparable<ReplicaId>
 {
