@@ -3,16 +3,20 @@ using System.Text;
 
 namespace ShardedKv.Actors.Journals;
 
-/// <summary>What stands before an event's payload in the log. Format 1: format, serializer's id, timestamp, then three texts, each with its
-/// length in two bytes.</summary>
-/// <param name="Manifest">The event adapter's.</param>
-/// <param name="Timestamp">UTC ticks.</param>
-internal sealed record EventHead(int SerializerId, string SerializerManifest, string Manifest, string Writer, long Timestamp)
+/// <summary>The header that precedes an event's payload in the segmented log.</summary>
+/// <remarks>
+/// Format 1 has a format byte, the serializer's ID and the timestamp. The serializer's manifest, the adapter's manifest
+/// and the writer's ID follow, each as a two-byte length and UTF-8.
+/// </remarks>
+/// <param name="Manifest">The event adapter's manifest.</param>
+/// <param name="Timestamp">The time of the write, in UTC ticks.</param>
+internal sealed record EventHead(
+    int SerializerId, string SerializerManifest, string Manifest, string Writer, long Timestamp)
 {
     private const byte Format = 1;
     private const int FixedBytes = 1 + sizeof(int) + sizeof(long);
 
-    // Half a character is refused, not stored as another.
+    // An unpaired surrogate throws, instead of being stored as a replacement character.
     private static readonly UTF8Encoding Utf8 = new(false, throwOnInvalidBytes: true);
 
     public byte[] Write()
@@ -28,7 +32,7 @@ internal sealed record EventHead(int SerializerId, string SerializerManifest, st
         return bytes;
     }
 
-    /// <exception cref="FormatException">The bytes begin with no head, or with another version's.</exception>
+    /// <exception cref="FormatException">The header is missing or truncated, or has an unknown format.</exception>
     public static EventHead Read(ReadOnlySpan<byte> bytes, out int length)
     {
         if (bytes.Length < FixedBytes || bytes[0] != Format)
@@ -69,7 +73,8 @@ internal sealed record EventHead(int SerializerId, string SerializerManifest, st
 
     private static string Take(ref ReadOnlySpan<byte> rest)
     {
-        if (rest.Length < sizeof(ushort) || rest.Length - sizeof(ushort) < BinaryPrimitives.ReadUInt16LittleEndian(rest))
+        if (rest.Length < sizeof(ushort)
+            || rest.Length - sizeof(ushort) < BinaryPrimitives.ReadUInt16LittleEndian(rest))
         {
             throw new FormatException("an event's header is truncated");
         }

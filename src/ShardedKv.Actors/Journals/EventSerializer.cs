@@ -7,17 +7,23 @@ using AkkaSerialization = Akka.Serialization.Serialization;
 
 namespace ShardedKv.Actors.Journals;
 
-/// <summary>Makes log events of Akka's and back: the payload as its serializer wrote it, behind a head that says what is needed to read it.</summary>
-/// <param name="defaultSerializer">For types without a binding; null for Akka's default.</param>
+/// <summary>
+/// Converts between Akka.Persistence's events and those of the segmented log. A stored event is an
+/// <see cref="EventHead"/> followed by the serialized payload.
+/// </summary>
+/// <param name="defaultSerializer">The serializer for types without a binding, or null for Akka's default.</param>
 internal sealed class EventSerializer(ExtendedActorSystem system, string? defaultSerializer)
 {
     private readonly AkkaSerialization _serialization = system.Serialization;
 
-    /// <summary>All writes that serialize and fit. Rejections is null when all do, else it has an element for each write: null, or why it
-    /// does not.</summary>
+    /// <summary>
+    /// Serializes the messages, and returns the writes that are valid. <c>Rejections</c> is null if all are. Otherwise
+    /// it has one element per message, which is the reason for rejecting it or null.
+    /// </summary>
     public (IReadOnlyList<LogWrite> Writes, IImmutableList<Exception?>? Rejections) ToWrites(
         IEnumerable<AtomicWrite> messages, Func<LogWrite, Exception?> refusal) =>
-        AkkaSerialization.WithTransport(system, (this, messages, refusal), static s => s.Item1.SerializeAll(s.messages, s.refusal));
+        AkkaSerialization.WithTransport(
+            system, (this, messages, refusal), static s => s.Item1.SerializeAll(s.messages, s.refusal));
 
     public IPersistentRepresentation ToEvent(string persistenceId, long sequenceNr, ReadOnlySpan<byte> bytes)
     {
@@ -52,7 +58,7 @@ internal sealed class EventSerializer(ExtendedActorSystem system, string? defaul
             }
             catch (Exception failure)
             {
-                // Whatever a serializer throws is its event's fault, and its event's alone.
+                // A serializer's exception rejects only this write, not the others.
                 rejection = failure;
             }
 

@@ -9,7 +9,7 @@ using ShardedKv.Storage;
 
 namespace ShardedKv.Actors.Journals;
 
-/// <summary>What a journal plugin's exception says of the life that it ends.</summary>
+/// <summary>Classifies the exceptions of journal plugins, to decide why a replica has to stop.</summary>
 internal static class JournalFailures
 {
     // SQLITE_IOERR_FSYNC and SQLITE_IOERR_DIR_FSYNC.
@@ -23,18 +23,28 @@ internal static class JournalFailures
     private const int Corrupt = 11;
     private const int NotADatabase = 26;
 
-    /// <summary>Why a write or a recovery ended the life: what could not be read now may be readable later, what does not fit together will not.</summary>
-    /// <remarks>A failed sync and damage go before a shortage that is named beside them.</remarks>
+    /// <summary>
+    /// Returns the reason with which a replica stops after a failed write or recovery. It separates transient failures,
+    /// which a restart may overcome, from damaged or inconsistent data.
+    /// </summary>
+    /// <remarks>
+    /// If the exception has several causes, a failed sync or damage takes precedence over a resource shortage.
+    /// </remarks>
     public static LifeEnd EndOf(Exception cause) =>
         KnownEndOf(cause) ?? (IsShortage(cause) ? LifeEnd.ResourceShortage : LifeEnd.JournalRefused);
 
-    /// <summary>A disk or a server refused, and the message says it: a stack trace from each of a node's replicas would only hide it.</summary>
-    public static bool IsRefusal(Exception cause) => cause is DbException or LogException or TimeoutException or OpenCircuitException;
+    /// <summary>
+    /// Whether this is an expected failure of the disk or database, which its message explains. A stack trace from each
+    /// of the node's replicas would only bury that message.
+    /// </summary>
+    public static bool IsRefusal(Exception cause) =>
+        cause is DbException or LogException or TimeoutException or OpenCircuitException;
 
     private static bool IsShortage(Exception cause) =>
         ResourceShortage.IsCauseOf(cause) || cause.GetBaseException() is SqliteException { SqliteErrorCode: NoMemory };
 
-    // Of several causes the first that says something: a failed sync may come with the failure of the rollback behind it.
+    // The first recognized cause wins, because a failed sync may be reported together with the failed rollback that
+    // followed it.
     private static LifeEnd? KnownEndOf(Exception? cause) => cause switch
     {
         null => null,

@@ -5,18 +5,22 @@ using ShardedKv.Storage;
 
 namespace ShardedKv.Actors.Journals;
 
-/// <summary>Gives a node's journal its place in the data directory, and keeps the node on the journal that has its events: started on an
-/// empty one it would have forgotten its votes.</summary>
+/// <summary>
+/// Sets up the journal plugin that stores a node's Raft log, in the node's data directory by default. It refuses to
+/// switch to another kind of journal, because a node that started with an empty one would forget its votes.
+/// </summary>
 internal static class NodeJournal
 {
-    /// <exception cref="SettingsException">The directory's events are in a journal of another kind, or would go into the application's database.</exception>
-    /// <exception cref="DataDirectoryException">The journal that the directory had is not there, or the SQLite journal cannot be used.</exception>
-    /// <exception cref="LogException">The segmented log cannot be made.</exception>
+    /// <exception cref="SettingsException">The directory was written with another kind of journal, or the events would
+    /// go into the application's database.</exception>
+    /// <exception cref="DataDirectoryException">The directory's segmented log is missing, or the SQLite journal cannot
+    /// be used.</exception>
+    /// <exception cref="LogException">The segmented log cannot be created.</exception>
     public static void Prepare(ExtendedActorSystem system, DataDirectory directory, JournalKind kind)
     {
         Check(directory, kind);
 
-        // What the settings say goes before it.
+        // These paths are only fallbacks, so explicit settings override them.
         system.Settings.InjectTopLevelFallback(ShardedKvSettings.Defaults
             .WithText($"{JournalKind.Sqlite.PluginId}.connection-string", $"Data Source={directory.JournalPath}")
             .WithText($"{SegmentedLogSettings.Section}.directory", directory.LogPath));
@@ -32,14 +36,15 @@ internal static class NodeJournal
         directory.SaveJournal(kind.Name);
     }
 
-    /// <returns>Null where the journal is another.</returns>
+    /// <returns>The segmented log's directory, or null if the node uses another kind of journal.</returns>
     public static string? LogDirectory(ExtendedActorSystem system, JournalKind kind) => kind == JournalKind.SegmentedLog
-        ? SegmentedLogSettings.Read(system.Settings.Config.GetConfig(SegmentedLogSettings.Section), SegmentedLogSettings.Section).Directory
+        ? SegmentedLogSettings.Read(
+            system.Settings.Config.GetConfig(SegmentedLogSettings.Section), SegmentedLogSettings.Section).Directory
         : null;
 
     private static void Check(DataDirectory directory, JournalKind kind)
     {
-        // Directories of before the kind was recorded: all of them had SQL journals.
+        // Older versions did not record the kind of journal, and all of them used SQL journals.
         var recorded = directory.Journal ?? (File.Exists(directory.JournalPath) ? JournalKind.Sqlite.Name : null);
         if (recorded is not null && recorded != kind.Name)
         {
@@ -59,10 +64,12 @@ internal static class NodeJournal
         }
     }
 
-    // Made before the directory says that it is there, so that one that is missing later was lost.
+    // The log is created before the data directory records its kind. If the log is missing later, it must therefore
+    // have been lost.
     private static void PrepareLog(ExtendedActorSystem system, DataDirectory directory)
     {
-        var settings = SegmentedLogSettings.Read(system.Settings.Config.GetConfig(SegmentedLogSettings.Section), SegmentedLogSettings.Section);
+        var settings = SegmentedLogSettings.Read(
+            system.Settings.Config.GetConfig(SegmentedLogSettings.Section), SegmentedLogSettings.Section);
         if (SegmentedLog.Exists(settings.Directory))
         {
             return;
@@ -80,11 +87,15 @@ internal static class NodeJournal
         SegmentedLog.Open(settings.Directory, settings.Options).Dispose();
     }
 
-    // The plugin takes a DataOptionsSetup for all journals of the system, whatever their settings say.
+    // Akka.Persistence.Sql applies a DataOptionsSetup to every journal of the actor system, whatever their settings
+    // say.
     private static void PrepareSql(ExtendedActorSystem system, JournalKind kind)
     {
         var setup = system.Settings.Setup;
-        var own = setup.Get<MultiDataOptionsSetup>() is { HasValue: true } several && several.Value.TryGetDataOptionsFor(kind.PluginId, out var options) ? options : null;
+        var own = setup.Get<MultiDataOptionsSetup>() is { HasValue: true } several
+            && several.Value.TryGetDataOptionsFor(kind.PluginId, out var options)
+            ? options
+            : null;
         if (own is null && setup.Get<DataOptionsSetup>().HasValue)
         {
             throw new SettingsException(
@@ -96,7 +107,9 @@ internal static class NodeJournal
 
         if (kind == JournalKind.Sqlite)
         {
-            SqliteJournalFile.Prepare(own?.ConnectionOptions.ConnectionString ?? system.Settings.Config.GetString($"{kind.PluginId}.connection-string"));
+            SqliteJournalFile.Prepare(
+                own?.ConnectionOptions.ConnectionString
+                ?? system.Settings.Config.GetString($"{kind.PluginId}.connection-string"));
         }
     }
 }

@@ -13,9 +13,13 @@ using ShardedKv.Storage;
 namespace ShardedKv.Actors.Journals;
 
 /// <summary>
-/// An Akka.Persistence journal in a <see cref="SegmentedLog"/>: one append and one sync for everything that all actors of the node wait
-/// for. Settings: <c>sharded-kv.journal.segmented-log</c> in reference.conf. Tags are not kept; there are no queries.
+/// An Akka.Persistence journal that stores its events in a <see cref="SegmentedLog"/>, so that the pending writes of
+/// all its actors share one append and one sync.
 /// </summary>
+/// <remarks>
+/// Its settings are under <c>sharded-kv.journal.segmented-log</c> in reference.conf. It does not store tags, and
+/// supports no queries. A node's replicas recover through this actor, but write to the log directly.
+/// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SegmentedLogJournal : AsyncWriteJournal
 {
@@ -29,20 +33,23 @@ public sealed class SegmentedLogJournal : AsyncWriteJournal
     private string _directory = "";
     private Exception? _failure;
 
-    /// <param name="config">The plugin's section.</param>
+    /// <param name="config">The plugin's section of the configuration.</param>
     public SegmentedLogJournal(Config config)
     {
         _config = config;
     }
 
-    // An opening that failed fails everything with its reason: actors then fail their recovery at once and do not wait for a
-    // journal that is not there.
+    // If the log could not be opened, every operation fails with that cause. Actors then fail their recovery at once
+    // instead of waiting for a timeout.
     private SegmentedLog Events => _events
         ?? throw new InvalidOperationException($"The segmented log did not start: {_failure?.Message}", _failure);
 
     /// <inheritdoc />
-    /// <remarks>After the writes before it, also those of the actor's last incarnation.</remarks>
-    public override Task<long> ReadHighestSequenceNrAsync(string persistenceId, long fromSequenceNr, CancellationToken cancellationToken)
+    /// <remarks>
+    /// The result includes all writes queued before this call, even those of the actor's previous incarnation.
+    /// </remarks>
+    public override Task<long> ReadHighestSequenceNrAsync(
+        string persistenceId, long fromSequenceNr, CancellationToken cancellationToken)
     {
         ReopenAfterShortage();
         return Events.HighestAsync(persistenceId);
@@ -99,7 +106,7 @@ public sealed class SegmentedLogJournal : AsyncWriteJournal
     protected override async Task<IImmutableList<Exception?>?> WriteMessagesAsync(
         IEnumerable<AtomicWrite> messages, CancellationToken cancellationToken)
     {
-        // Serialized here, on the actor's thread, before the first await: the events are the senders'.
+        // The events belong to their senders, so they are serialized on the actor's thread, before the first await.
         var events = Events;
         var (writes, rejections) = _serializer!.ToWrites(messages, events.Refusal);
         if (writes.Count > 0)
@@ -111,7 +118,8 @@ public sealed class SegmentedLogJournal : AsyncWriteJournal
     }
 
     /// <inheritdoc />
-    protected override Task DeleteMessagesToAsync(string persistenceId, long toSequenceNr, CancellationToken cancellationToken) =>
+    protected override Task DeleteMessagesToAsync(
+        string persistenceId, long toSequenceNr, CancellationToken cancellationToken) =>
         Events.DeleteAsync(persistenceId, toSequenceNr);
 
     /// <inheritdoc />
@@ -168,8 +176,11 @@ public sealed class SegmentedLogJournal : AsyncWriteJournal
         }
     }
 
-    /// <summary>Every recovery asks for the highest sequence number first, so the actors' own pauses between their
-    /// restarts are the back-off. Opening reads the files anew, as after a crash.</summary>
+    /// <summary>
+    /// Reopens the log if a resource shortage stopped it or kept it from opening. Opening recovers from the files, as
+    /// after a crash. Every actor's recovery first asks for the highest sequence number, so the delays between the
+    /// actors' restarts serve as the backoff.
+    /// </summary>
     private void ReopenAfterShortage()
     {
         lock (_opening)
@@ -185,6 +196,6 @@ public sealed class SegmentedLogJournal : AsyncWriteJournal
         }
     }
 
-    /// <summary>For tests: what is beneath the journal.</summary>
+    /// <summary>A message with which tests run an action on the underlying log.</summary>
     internal sealed record UseLog(Action<SegmentedLog> Action);
 }

@@ -8,12 +8,15 @@ using ShardedKv.Core.Life;
 
 namespace ShardedKv.Actors.Journals;
 
-/// <summary>Akka.Persistence.Sql's journal, with what replicas need beyond it: after a failed sync nothing is acknowledged any more, and a server that does not
-/// answer fails a write before others have waited for it too long.</summary>
+/// <summary>
+/// Extends the Akka.Persistence.Sql journal with two guarantees that replicas need. It acknowledges nothing after a
+/// failed sync, and it times out quickly if a PostgreSQL server does not respond.
+/// </summary>
 /// <param name="config">The plugin's section: <c>sharded-kv.journal.sqlite</c> or <c>.postgresql</c>.</param>
 internal sealed class SqlJournal(Config config) : SqlWriteJournal(Bounded(config))
 {
-    // Below the circuit breaker's call-timeout: a connection that is dead frees its place before the calls behind it have waited too long.
+    // This is below the circuit breaker's call-timeout, so that a dead connection is released before the calls queued
+    // behind it time out.
     private const int SecondsMax = 5;
 
     private readonly string? _sqliteConnection =
@@ -22,24 +25,27 @@ internal sealed class SqlJournal(Config config) : SqlWriteJournal(Bounded(config
     private volatile Exception? _unsynced;
 
     /// <inheritdoc />
-    /// <exception cref="InvalidOperationException">A sync failed: what reads back may be on no disk.</exception>
-    public override Task<long> ReadHighestSequenceNrAsync(string persistenceId, long fromSequenceNr, CancellationToken cancellationToken)
+    /// <exception cref="InvalidOperationException">An earlier sync failed, so data that can be read may not be on
+    /// disk.</exception>
+    public override Task<long> ReadHighestSequenceNrAsync(
+        string persistenceId, long fromSequenceNr, CancellationToken cancellationToken)
     {
         ThrowIfUnsynced();
 
-        // Asked from beyond the newest event, the plugin says that there is none.
+        // The plugin reports no events if it is asked to start beyond the newest one, so the search starts at 0.
         return base.ReadHighestSequenceNrAsync(persistenceId, fromSequenceNr: 0, cancellationToken);
     }
 
     /// <inheritdoc />
-    protected override async Task<IImmutableList<Exception>> WriteMessagesAsync(IEnumerable<AtomicWrite> messages, CancellationToken cancellationToken)
+    protected override async Task<IImmutableList<Exception>> WriteMessagesAsync(
+        IEnumerable<AtomicWrite> messages, CancellationToken cancellationToken)
     {
         ThrowIfUnsynced();
         try
         {
             var rejections = await base.WriteMessagesAsync(messages, cancellationToken).ConfigureAwait(false);
 
-            // A commit that lies behind one that reached no disk is lost with it.
+            // Another write's sync may have failed meanwhile. A commit that follows a lost one is lost too.
             ThrowIfUnsynced();
             return rejections;
         }
@@ -50,7 +56,7 @@ internal sealed class SqlJournal(Config config) : SqlWriteJournal(Bounded(config
                 _unsynced ??= failure;
             }
 
-            // Where the rollback failed as well, the plugin names it first and what it was for last.
+            // If the rollback failed too, the plugin reports that failure first and the original cause second.
             throw failure is AggregateException { InnerExceptions: [_, var cause] } ? cause : failure;
         }
     }
@@ -67,7 +73,10 @@ internal sealed class SqlJournal(Config config) : SqlWriteJournal(Bounded(config
         }
     }
 
-    /// <summary>The section, with bounds on how long PostgreSQL may not answer, unless its connection string has them.</summary>
+    /// <summary>
+    /// Adds connection and command timeouts for PostgreSQL to the configuration, unless its connection string sets
+    /// them.
+    /// </summary>
     internal static Config Bounded(Config config)
     {
         if (!config.GetString("provider-name", "").StartsWith("PostgreSQL", StringComparison.Ordinal))
@@ -75,7 +84,7 @@ internal sealed class SqlJournal(Config config) : SqlWriteJournal(Bounded(config
             return config;
         }
 
-        // Of a keyword that comes twice the last one counts.
+        // If a keyword appears twice, the last value wins.
         var connection = $"Timeout={SecondsMax};Command Timeout={SecondsMax};{config.GetString("connection-string")}";
         return config.WithText("connection-string", connection);
     }

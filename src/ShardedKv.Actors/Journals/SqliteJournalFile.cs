@@ -4,17 +4,26 @@ using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Actors.Journals;
 
-/// <summary>The database of a node's SQLite journal. In WAL mode a commit is on the disk when it is acknowledged, and recoveries read beside the writer. In
-/// SQLite's own mode, DELETE, it takes effect with the deletion of a file, which a power cut may undo.</summary>
-/// <remarks>On macOS a sync leaves the drive's own cache as it is; the segmented log flushes that, too.</remarks>
+/// <summary>Prepares and repairs the database file of a node's SQLite journal.</summary>
+/// <remarks>
+/// <para>The file must be in WAL mode, in which an acknowledged commit is on disk, and recoveries can read while
+/// another connection writes. In SQLite's default mode, DELETE, a commit takes effect by deleting a file, which a power
+/// failure can undo.</para>
+/// <para>On macOS, SQLite's sync does not flush the drive's own cache, whereas the segmented log's does.</para>
+/// </remarks>
 internal static class SqliteJournalFile
 {
-    // What PRAGMA synchronous answers for FULL; less leaves the WAL unsynced.
+    // The value of PRAGMA synchronous for FULL. With a lower value, commits do not sync the WAL.
     private const long Full = 2;
 
-    /// <summary>Before its first use. A file stays in WAL mode.</summary>
-    /// <param name="connectionString">As the plugin has it: its connections are set to nothing else than this one.</param>
-    /// <exception cref="DataDirectoryException">It cannot be opened, or does not keep what it acknowledges.</exception>
+    /// <summary>
+    /// Switches the database to WAL mode, which is permanent, and checks that commits are synced. Call it before the
+    /// journal's first use.
+    /// </summary>
+    /// <param name="connectionString">The plugin's own connection string, so that the check sees the same settings as
+    /// the plugin's connections.</param>
+    /// <exception cref="DataDirectoryException">The database cannot be opened, or would not store commits
+    /// durably.</exception>
     public static void Prepare(string connectionString)
     {
         var path = "";
@@ -37,15 +46,20 @@ internal static class SqliteJournalFile
         catch (SqliteException failure)
         {
             throw new DataDirectoryException(
-                DataDirectoryRefusal.Unwritable, path, failure.Message, "Check the disk and sharded-kv.journal.sqlite.connection-string", failure);
+                DataDirectoryRefusal.Unwritable, path, failure.Message,
+                "Check the disk and sharded-kv.journal.sqlite.connection-string", failure);
         }
     }
 
-    /// <summary>Makes it fit for use again after a failed sync.</summary>
-    /// <remarks>A failed sync leaves the checkpoint where it was, so all that may be on no disk is still in the WAL, as it reads back now. It is
-    /// copied into the database, whose sync means what it says. A database without a WAL is rewritten as a whole.</remarks>
-    /// <param name="path">Of journal.db; its node must not run.</param>
-    /// <exception cref="DataDirectoryException">It is damaged, or the disk refuses again.</exception>
+    /// <summary>Makes the database usable again after a failed sync.</summary>
+    /// <remarks>
+    /// A failed sync does not advance the checkpoint, so all data that may be missing from the disk can still be read
+    /// from the WAL. A checkpoint copies it into the database, whose sync can be trusted. A database that is not in WAL
+    /// mode is rewritten completely.
+    /// </remarks>
+    /// <param name="path">The path of journal.db. Its node must be stopped.</param>
+    /// <exception cref="DataDirectoryException">The database is damaged or in use, or the disk failed
+    /// again.</exception>
     public static void Repair(string path)
     {
         try
@@ -85,7 +99,10 @@ internal static class SqliteJournalFile
         }
     }
 
-    /// <summary>SQLite gives the WAL the mode of this file. An existing database may be the application's.</summary>
+    /// <summary>
+    /// Restricts a new database file to its owner. SQLite gives the WAL the same permissions. An existing database is
+    /// left alone, because it may be the application's.
+    /// </summary>
     private static void CloseIfNew(string path)
     {
         if (path.Length > 0 && new FileInfo(path) is { Exists: true, Length: 0 })
@@ -106,7 +123,7 @@ internal static class SqliteJournalFile
         }
     }
 
-    /// <returns>First column of the first row; null without a row.</returns>
+    /// <returns>The first column of the first row, or null if there is no row.</returns>
     private static object? First(SqliteConnection connection, string sql)
     {
         using var command = connection.CreateCommand();

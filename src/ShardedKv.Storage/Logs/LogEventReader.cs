@@ -1,5 +1,5 @@
 namespace ShardedKv.Storage;
 
-/// <summary>Is given an event that is read back: its sequence number, and its bytes, which are only there during the call.</summary>
+/// <summary>Receives one event during a replay. The bytes are valid only during the call.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public delegate void LogEventReader(long sequenceNumber, ReadOnlySpan<byte> bytes);

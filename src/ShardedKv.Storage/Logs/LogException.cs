@@ -31,7 +31,8 @@ public sealed class LogException : Exception
     /// <summary>What the log expected to find at <see cref="Offset"/>, or null for other kinds of failure.</summary>
     public string? Expected { get; private init; }
 
-    internal static LogException Damaged(string path, long offset, string expected, string found, Exception? inner = null) => new(
+    internal static LogException Damaged(
+        string path, long offset, string expected, string found, Exception? inner = null) => new(
         LogFailure.Damaged,
         path,
         $"damage at byte {offset}: expected {expected}, found {found}",
@@ -53,7 +54,7 @@ public sealed class LogException : Exception
     internal static LogException Stopped(LogException cause) => new(
         LogFailure.Stopped, cause.Path, $"an earlier failure stopped it: {cause.Message}", cause.Remedy, cause);
 
-    /// <summary>What the disk said, in the log's words.</summary>
+    /// <summary>Converts an I/O failure into a <see cref="LogException"/> with a remedy.</summary>
     internal static LogException Of(Exception cause, string path) => cause switch
     {
         LogException already => already,

@@ -6,17 +6,20 @@ using ShardedKv.Storage.Logs.Recovery;
 
 namespace ShardedKv.Storage;
 
-/// <summary>Makes a log whose sync failed fit for use again.</summary>
-/// <remarks>Each batch is synced before the next is written, so only the newest segment may hold what is on no disk. It is read, checked and
-/// written again into another file, whose sync means what it says. Damage is reported, never cut away: what it hit was promised to others.</remarks>
+/// <summary>Makes a log usable again after a failed sync.</summary>
+/// <remarks>
+/// Each batch is synced before the next is written, so only the newest segment can have data that is in the page cache
+/// but not on disk. The repair checks all segments, and copies the newest into a new file, whose sync can be trusted.
+/// It reports damage instead of truncating it, because the damaged data may have been acknowledged.
+/// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class LogRepair
 {
-    /// <exception cref="LogException">It is damaged, in use, or the disk fails.</exception>
+    /// <exception cref="LogException">The log is damaged or in use, or the disk failed.</exception>
     public static LogRepairReport Run(string directory) => Locked(directory, files => Run(files));
 
-    /// <summary>Reads and checks as <see cref="Run(string)"/> does, and changes nothing.</summary>
-    /// <exception cref="LogException">It is damaged, in use, or the disk fails.</exception>
+    /// <summary>Checks the log as <see cref="Run(string)"/> does, but does not repair it.</summary>
+    /// <exception cref="LogException">The log is damaged or in use, or the disk failed.</exception>
     public static LogRepairReport Check(string directory) => Locked(directory, files => Run(files, isCheck: true));
 
     internal static LogRepairReport Run(ILogFiles files, bool isCheck = false) => LogRecovery.OnDisk(files, () =>

@@ -1,5 +1,8 @@
 namespace ShardedKv.Storage;
 
-/// <summary>Events of one persistence id that are stored all or none, with rising sequence numbers. Gaps are allowed.</summary>
+/// <summary>
+/// A list of events of one persistence id that is stored atomically. Their sequence numbers must increase, but may have
+/// gaps.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LogWrite(string PersistenceId, IReadOnlyList<LogEvent> Events);

@@ -10,7 +10,19 @@ using ShardedKv.Storage.Logs.Writing;
 
 namespace ShardedKv.Storage;
 
-/// <summary>Events of many persistence ids in one append-only log of segment files. What is acknowledged is synced. Thread-safe.</summary>
+/// <summary>
+/// Stores the events of many persistence ids in one append-only log of segment files. A node uses it as the write-ahead
+/// log of all its Raft replicas, so that they can share syncs.
+/// </summary>
+/// <remarks>
+/// <para>The class is thread-safe. Appends, deletions and queries for the highest sequence number enter one bounded
+/// queue, and a single writer thread (<see cref="LogWriter"/>) handles them in order. Each replay reads on a thread of
+/// its own. A directory lock keeps anyone else from opening the same log.</para>
+/// <para>A write succeeds only after it has been synced, and each <see cref="LogWrite"/> is atomic. The sequence
+/// numbers of a persistence id must increase. If the disk fails a write, later writes for the same persistence id are
+/// refused until <see cref="HighestAsync"/> is called for it, so that they cannot leave a gap. A failed sync stops the
+/// log until <see cref="LogRepair"/> has run.</para>
+/// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SegmentedLog : IDisposable
 {
@@ -59,18 +71,20 @@ public sealed class SegmentedLog : IDisposable
         set => writer.BeforeBatch = value;
     }
 
-    /// <summary>Runs on the writer's thread after each sync, and must call its argument, which answers all calls that
-    /// the sync has served. Set it before the first write.</summary>
+    /// <summary>
+    /// Runs on the writer thread after each batch. It must call its argument, which completes all calls of that batch.
+    /// Set it before the first write.
+    /// </summary>
     internal Action<Action> AroundAnswers
     {
         get => writer.AroundAnswers;
         set => writer.AroundAnswers = value;
     }
 
-    /// <summary>Bytes of a write that a crash cut short, which the opening has cut away.</summary>
+    /// <summary>The size of the incomplete last write that recovery truncated, or 0 if there was none.</summary>
     public long CutBytes { get; }
 
-    /// <summary>Nothing waits for the disk but what it is at.</summary>
+    /// <summary>Whether the queue is empty. The writer thread may still be writing a batch.</summary>
     public bool IsIdle => writer.Queue.Count == 0;
 
     public LogStatus Status
@@ -78,12 +92,15 @@ public sealed class SegmentedLog : IDisposable
         get
         {
             var (segments, total, live) = index.Sizes();
-            return new LogStatus(segments, total, live, writer.Appender.Batches, writer.Appender.SyncTime, writer.Queue.Count, writer.Appender.Failure);
+            return new LogStatus(
+                segments, total, live, writer.Appender.Batches, writer.Appender.SyncTime, writer.Queue.Count,
+                writer.Appender.Failure);
         }
     }
 
-    /// <summary>Opens the log of a directory, or makes one when there is none.</summary>
-    /// <exception cref="LogException">It is damaged, marked, of another version, in use, or the disk fails.</exception>
+    /// <summary>Opens the log in a directory, or creates one if there is none.</summary>
+    /// <exception cref="LogException">The log is damaged, marked after a failed sync, of an unknown format or in use,
+    /// or the disk failed.</exception>
     public static SegmentedLog Open(string directory, SegmentedLogOptions options)
     {
         var path = Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory));
@@ -99,11 +116,14 @@ public sealed class SegmentedLog : IDisposable
         }
     }
 
-    /// <summary>Whether the directory has a log, in whatever state.</summary>
+    /// <summary>Whether the directory has any segment file, intact or not.</summary>
     public static bool Exists(string directory) =>
-        Directory.Exists(directory) && Directory.EnumerateFiles(directory).Any(path => SegmentHeader.TryNumber(Path.GetFileName(path), out _));
+        Directory.Exists(directory)
+        && Directory.EnumerateFiles(directory).Any(path => SegmentHeader.TryNumber(Path.GetFileName(path), out _));
 
-    /// <summary>What a write takes in the log; see <see cref="SegmentedLogOptions.WriteBytesMax"/>.</summary>
+    /// <summary>
+    /// Returns the size of a write, as it counts toward <see cref="SegmentedLogOptions.WriteBytesMax"/>.
+    /// </summary>
     public static long SizeOf(LogWrite write)
     {
         var bytes = RecordFrame.HeaderBytes + (long)Encoding.UTF8.GetByteCount(write.PersistenceId);
@@ -115,7 +135,8 @@ public sealed class SegmentedLog : IDisposable
         return bytes;
     }
 
-    /// <returns>Why a write cannot be taken, whatever the state of the log; null when it can.</returns>
+    /// <summary>Validates a write's persistence id and size, which do not depend on the state of the log.</summary>
+    /// <returns>The reason why the write is invalid, or null if it is valid.</returns>
     public LogException? Refusal(LogWrite write)
     {
         var fault = IdFault(write.PersistenceId);
@@ -132,8 +153,10 @@ public sealed class SegmentedLog : IDisposable
                 : null;
     }
 
-    /// <summary>Stores the writes in their order, each all or not at all. Done when they are synced. When it fails, the first of them may
-    /// be stored.</summary>
+    /// <summary>
+    /// Stores the writes in order, each atomically. The task completes when all are synced. If it fails, some of the
+    /// first writes may still have been stored.
+    /// </summary>
     public Task AppendAsync(IReadOnlyList<LogWrite> writes)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -151,8 +174,10 @@ public sealed class SegmentedLog : IDisposable
         return done.Task;
     }
 
-    /// <summary>As <see cref="AppendAsync"/>.</summary>
-    /// <param name="done">Gets the failure, or null. It runs on the thread that writes, which does nothing else meanwhile.</param>
+    /// <summary>Works like <see cref="AppendAsync"/>, but reports the outcome to a callback.</summary>
+    /// <param name="done">Receives the failure, or null on success. It runs on the writer thread, and holds up all
+    /// other writes meanwhile. If the call is refused before it is queued, the callback runs on the caller's
+    /// thread.</param>
     public void Append(IReadOnlyList<LogWrite> writes, Action<LogException?> done) =>
         Append(writes, done, wakesWriter: true);
 
@@ -177,21 +202,31 @@ public sealed class SegmentedLog : IDisposable
 
     internal void WakeWriter() => writer.Queue.WakeWriter();
 
-    /// <summary>Whether no more than so many calls and bytes wait for the next write.</summary>
+    /// <summary>Whether the queue holds at most this many calls and bytes.</summary>
     internal bool HasQueuedAtMost(int calls, long bytes) => writer.Queue.HoldsAtMost(calls, bytes);
 
-    /// <summary>Tells the log whether its disk is running out of room. While it is, new segments are small, and the
-    /// space of deleted events is given back much sooner. A log whose queue is full ignores the call.</summary>
+    /// <summary>
+    /// Tells the log whether its disk is nearly full. While it is, new segments are small, and the space of deleted
+    /// events is freed much sooner. A log whose queue is full ignores the call.
+    /// </summary>
     public void SaveSpace(bool isOn) => writer.Queue.Add(new SaveSpaceItem(isOn));
 
-    /// <summary>Deletes events up to the sequence number; the highest sequence number stays known.</summary>
+    /// <summary>
+    /// Deletes the events up to a sequence number. The log still remembers the highest sequence number.
+    /// </summary>
     public Task DeleteAsync(string persistenceId, long upTo) => Run(new DeleteItem(persistenceId, upTo));
 
-    /// <summary>The highest sequence number that was ever stored, after all calls before this one; 0 when there is none.</summary>
+    /// <summary>
+    /// Returns the highest sequence number ever stored for the persistence id, or 0, after all earlier calls have
+    /// finished. It also allows writes again after a failed one.
+    /// </summary>
     public Task<long> HighestAsync(string persistenceId) => Run(new HighestItem(persistenceId));
 
-    /// <summary>Gives the live events between two sequence numbers, both included, in order, but not more than <paramref name="max"/>.</summary>
-    /// <exception cref="LogException">An event is not what was written, or the log is stopped.</exception>
+    /// <summary>
+    /// Passes the live events from <paramref name="from"/> to <paramref name="to"/> inclusive to the reader, in order,
+    /// and stops after <paramref name="max"/> events.
+    /// </summary>
+    /// <exception cref="LogException">An event is damaged, or the log has stopped.</exception>
     public async Task ReplayAsync(string persistenceId, long from, long to, long max, LogEventReader reader)
     {
         await readers.WaitAsync().ConfigureAwait(false);
@@ -203,7 +238,7 @@ public sealed class SegmentedLog : IDisposable
                 throw LogException.Stopped(failure);
             }
 
-            // On a thread of its own: on a disk that hangs, replays would hold the pool's.
+            // Each replay gets its own thread, so that a hung disk cannot block threads of the pool.
             await Task.Factory.StartNew(
                 () =>
                 {
@@ -218,7 +253,7 @@ public sealed class SegmentedLog : IDisposable
         }
     }
 
-    /// <summary>Waits for what was called before and for replays that read, then closes the files.</summary>
+    /// <summary>Waits for queued calls and running replays to finish, and then closes the files.</summary>
     public void Dispose()
     {
         if (Interlocked.Exchange(ref disposed, 1) == 0)
@@ -234,12 +269,15 @@ public sealed class SegmentedLog : IDisposable
         }
     }
 
-    /// <summary>For tests: without a thread, calls are done in <see cref="Turn"/>.</summary>
-    internal static SegmentedLog Open(ILogFiles files, SegmentedLogOptions options, bool hasThread) => new(files, options, null, hasThread);
+    /// <summary>
+    /// Opens a log for tests. If it has no writer thread, the test must call <see cref="Turn"/> to process the queue.
+    /// </summary>
+    internal static SegmentedLog Open(ILogFiles files, SegmentedLogOptions options, bool hasThread) =>
+        new(files, options, null, hasThread);
 
     internal void Turn() => writer.Turn(wait: false);
 
-    /// <summary>Done once no cleaning is due.</summary>
+    /// <summary>Returns a task that completes once no cleaning is due.</summary>
     internal Task SettledAsync() => Run(new SettledItem());
 
     internal static DirectoryLock Lock(string path)

@@ -6,7 +6,7 @@ namespace ShardedKv.Storage.Logs.Disk;
 /// <param name="pause">The time between two steps.</param>
 internal sealed class DeletedFiles(TimeSpan pause)
 {
-    /// <summary>A further file is closed at once.</summary>
+    /// <summary>The maximum number of deleted files that are kept open. Any further file is closed at once.</summary>
     public const int OpenMax = 4;
 
     public const int StepBytes = 4 << 20;
@@ -14,7 +14,7 @@ internal sealed class DeletedFiles(TimeSpan pause)
     private readonly Queue<ILogFile> open = [];
     private bool isFreeing;
 
-    /// <param name="file">Writable, and without a name.</param>
+    /// <param name="file">A writable file that has already been deleted. This class disposes of it.</param>
     public void Add(ILogFile file)
     {
         lock (open)
@@ -29,7 +29,7 @@ internal sealed class DeletedFiles(TimeSpan pause)
         file.Dispose();
     }
 
-    /// <summary>Frees their space now, on the caller's thread.</summary>
+    /// <summary>Frees the space of all deleted files now, on the caller's thread.</summary>
     public void CloseAll()
     {
         lock (open)
@@ -84,7 +84,7 @@ internal sealed class DeletedFiles(TimeSpan pause)
         while (Step());
     }
 
-    /// <returns>False if nothing is left.</returns>
+    /// <returns>False if no file is left to free.</returns>
     private bool Step()
     {
         lock (open)

@@ -5,7 +5,7 @@ using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Storage.Logs.Disk;
 
-/// <summary>A file of the file system.</summary>
+/// <summary>Implements <see cref="ILogFile"/> with a real file.</summary>
 internal sealed class DiskLogFile(SafeFileHandle handle) : ILogFile
 {
     public long Length => RandomAccess.GetLength(handle);
@@ -41,7 +41,7 @@ internal sealed class DiskLogFile(SafeFileHandle handle) : ILogFile
             return;
         }
 
-        // A length alone would leave a hole, and a write into it could find the disk full.
+        // Setting only the length would create a sparse file, and a later write into it could find the disk full.
         var error = posix_fallocate(handle, length, bytes - length);
         if (error != 0)
         {
@@ -57,8 +57,10 @@ internal sealed class DiskLogFile(SafeFileHandle handle) : ILogFile
         }
         else if (fdatasync(handle) != 0)
         {
-            // Never repeated, not even when interrupted: the first call may have used up the error.
-            throw new IOException($"fdatasync failed: {Marshal.GetLastPInvokeErrorMessage()}", Marshal.GetLastPInvokeError());
+            // The call is never retried, even after an interruption, because the kernel may report a write error only
+            // once.
+            throw new IOException(
+                $"fdatasync failed: {Marshal.GetLastPInvokeErrorMessage()}", Marshal.GetLastPInvokeError());
         }
     }
 

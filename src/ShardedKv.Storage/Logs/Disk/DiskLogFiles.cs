@@ -2,7 +2,7 @@ using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Storage.Logs.Disk;
 
-/// <summary>A directory of the file system.</summary>
+/// <summary>Implements <see cref="ILogFiles"/> with a real directory.</summary>
 internal sealed class DiskLogFiles(string directory) : ILogFiles
 {
     private const FileShare Shared = FileShare.ReadWrite | FileShare.Delete;
@@ -67,8 +67,8 @@ internal sealed class DiskLogFiles(string directory) : ILogFiles
     private DiskLogFile OpenFile(string name, bool writable) => new(Patiently.Open(() =>
         File.OpenHandle(PathOf(name), FileMode.Open, writable ? FileAccess.ReadWrite : FileAccess.Read, Shared)));
 
-    /// <returns>Null if it cannot be opened, or on a system where <see cref="DiskLogFile.HasNoName"/> is not known.
-    /// </returns>
+    /// <returns>Null if the file cannot be opened, or on a system that does not support
+    /// <see cref="DiskLogFile.HasNoName"/>.</returns>
     private DiskLogFile? TryOpen(string name)
     {
         try

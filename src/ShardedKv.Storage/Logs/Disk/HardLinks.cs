@@ -4,7 +4,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace ShardedKv.Storage.Logs.Disk;
 
-/// <summary>Counts the names of an open file, which .NET cannot do.</summary>
+/// <summary>Counts the hard links of an open file, for which .NET has no API.</summary>
 /// <remarks>It uses statx(2), because the layout of its result is the same on all processors.</remarks>
 [SupportedOSPlatform("linux")]
 internal static class HardLinks
@@ -12,7 +12,7 @@ internal static class HardLinks
     private const int EmptyPath = 0x1000;
     private const uint LinkCount = 0x4;
 
-    /// <returns>Null if the system does not say.</returns>
+    /// <returns>Null if the system does not report the count.</returns>
     public static uint? CountOf(SafeFileHandle file)
     {
         try

@@ -1,20 +1,23 @@
 namespace ShardedKv.Storage.Logs.Disk;
 
-/// <summary>A file that is written by one thread. Reads may be at the same time, of what is not being written.</summary>
+/// <summary>
+/// One open file of the log. Only one thread writes to it, and other threads may concurrently read the parts that are
+/// not being written.
+/// </summary>
 internal interface ILogFile : IDisposable
 {
     long Length { get; }
 
     /// <summary>Reads until the span is full or the file ends.</summary>
-    /// <returns>How many bytes.</returns>
+    /// <returns>The number of bytes read.</returns>
     int Read(long offset, Span<byte> into);
 
-    /// <summary>When it throws, any part may have been written.</summary>
+    /// <summary>Writes the bytes at an offset. If it throws, any part of them may have been written.</summary>
     void Write(long offset, ReadOnlySpan<byte> bytes);
 
-    /// <summary>Cuts, or extends by zero bytes for which the disk has room.</summary>
+    /// <summary>Truncates the file, or extends it with zeros and reserves disk space for them.</summary>
     void SetLength(long bytes);
 
-    /// <summary>Bytes and length survive a power cut once this has returned.</summary>
+    /// <summary>Flushes the file, so that its contents and length survive a power failure.</summary>
     void Sync();
 }

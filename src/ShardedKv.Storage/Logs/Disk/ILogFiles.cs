@@ -1,20 +1,22 @@
 namespace ShardedKv.Storage.Logs.Disk;
 
-/// <summary>The directory of a log. Failures are IOExceptions. The second implementation is the tests', which fails and crashes at every
-/// step.</summary>
+/// <summary>
+/// The directory that holds a log's files. Its methods report failures as <see cref="IOException"/>. The interface
+/// exists so that tests can inject a failure or a crash at every step.
+/// </summary>
 internal interface ILogFiles
 {
     string PathOf(string name);
 
     IReadOnlyList<string> Names();
 
-    /// <summary>A new file of so many zero bytes, for which the disk has room.</summary>
+    /// <summary>Creates a file of <paramref name="bytes"/> zeros, and reserves disk space for them.</summary>
     ILogFile Create(string name, long bytes);
 
-    /// <exception cref="FileNotFoundException">It is not there.</exception>
+    /// <exception cref="FileNotFoundException">The file does not exist.</exception>
     ILogFile Open(string name, bool writable);
 
-    /// <summary>Replaces what has the new name.</summary>
+    /// <summary>Renames a file, and replaces any file that already has the new name.</summary>
     void Rename(string from, string to);
 
     void Delete(string name);
@@ -27,6 +29,8 @@ internal interface ILogFiles
     {
     }
 
-    /// <summary>What was created, renamed and deleted survives a power cut once this has returned.</summary>
+    /// <summary>
+    /// Flushes the directory, so that all earlier creations, renames and deletions survive a power failure.
+    /// </summary>
     void SyncDirectory();
 }

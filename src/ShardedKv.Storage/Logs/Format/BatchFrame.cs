@@ -4,18 +4,22 @@ using ShardedKv.Core.Wire;
 namespace ShardedKv.Storage.Logs.Format;
 
 /// <summary>
-/// Around the records of one append: a header that says where it belongs, zeros up to a multiple of <see cref="Alignment"/>, and a trailer.
-/// A batch counts as a whole or not at all, and each is synced before the next is written, so that only the last one can be torn.
+/// Defines the layout of a batch, which is the unit of one write and one sync. A batch consists of a header that names
+/// its log, segment and offset, the records, zero padding, and a trailer that ends at a multiple of
+/// <see cref="Alignment"/>.
 /// </summary>
-/// <remarks>A header never straddles a sector, and the last bytes of header and batch are never zero: where they are, the end was not
-/// written.</remarks>
+/// <remarks>
+/// Recovery accepts a batch completely or not at all. Each batch is synced before the next is written, so only the last
+/// one can be torn. A header never crosses a sector boundary. The last byte of a header and of a batch is never zero,
+/// so a zero in either position shows that the write did not finish.
+/// </remarks>
 internal static class BatchFrame
 {
     public const int Alignment = 64;
     public const int HeaderBytes = 64;
     public const int TrailerBytes = 8;
 
-    /// <summary>What a batch takes beside its records, at most.</summary>
+    /// <summary>An upper bound on the bytes that a batch needs in addition to its records.</summary>
     public const int Overhead = HeaderBytes + TrailerBytes + Alignment;
 
     private const uint Magic = 0x4256_4B53; // "SKVB"
@@ -25,7 +29,10 @@ internal static class BatchFrame
     /// <summary>The length of a batch whose header and records end at <paramref name="recordsEnd"/>.</summary>
     public static int LengthOf(int recordsEnd) => (recordsEnd + TrailerBytes + Alignment - 1) / Alignment * Alignment;
 
-    /// <summary>Writes header, padding and trailer around the records in <paramref name="batch"/>, which has the batch's length.</summary>
+    /// <summary>
+    /// Writes the header, padding and trailer around the records in <paramref name="batch"/>, which must have exactly
+    /// the batch's length.
+    /// </summary>
     public static void Seal(Span<byte> batch, int recordsEnd, Guid log, long segment, long offset, long number)
     {
         batch[recordsEnd..].Clear();
@@ -43,7 +50,8 @@ internal static class BatchFrame
 
     /// <summary>Whether a batch of this log and segment begins at this offset of the file.</summary>
     public static bool TryHeader(
-        ReadOnlySpan<byte> file, int offset, Guid log, long segment, out long number, out int length, out int recordsEnd)
+        ReadOnlySpan<byte> file, int offset, Guid log, long segment, out long number,
+        out int length, out int recordsEnd)
     {
         (number, length, recordsEnd) = (0, 0, 0);
         if (file.Length - offset < HeaderBytes || BinaryPrimitives.ReadUInt32LittleEndian(file[offset..]) != Magic)
@@ -66,10 +74,10 @@ internal static class BatchFrame
         return recordsEnd >= HeaderBytes && length == LengthOf(recordsEnd);
     }
 
-    /// <param name="batch">From header to trailer.</param>
+    /// <param name="batch">The whole batch, including its header and trailer.</param>
     public static bool HasTrailer(ReadOnlySpan<byte> batch, long number) =>
         BinaryPrimitives.ReadUInt64LittleEndian(batch[^TrailerBytes..]) == TrailerOf(number);
 
-    // Numbers are far too small to make its last byte zero.
+    // Batch numbers are far too small to turn the trailer's last byte into zero.
     private static ulong TrailerOf(long number) => (ulong)number ^ TrailerMask;
 }

@@ -3,16 +3,22 @@ using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Storage.Logs.Format;
 
-/// <summary>One record: length, CRC-32C, kind, number of the persistence id in this segment, sequence number, payload.</summary>
-/// <remarks>The checksum includes segment and offset, so that bytes that strayed, or of a file's former life, do not count.</remarks>
+/// <summary>
+/// Defines the layout of a record: its length, a CRC-32C, its kind, the number of its persistence id in this segment, a
+/// sequence number and the payload.
+/// </summary>
+/// <remarks>
+/// The checksum also covers the segment number and the offset, so a misdirected write or stale data from a deleted file
+/// fails the check.
+/// </remarks>
 internal static class RecordFrame
 {
     public const int HeaderBytes = 24;
 
     private const int CrcFrom = 8;
 
-    /// <summary>Writes header and checksum before a payload that is in place.</summary>
-    /// <param name="record">From header to the payload's end.</param>
+    /// <summary>Writes the header and checksum in front of a payload that is already in the buffer.</summary>
+    /// <param name="record">The whole record, from its header to the end of its payload.</param>
     public static void Seal(Span<byte> record, RecordKind kind, int stream, long sequence, long segment, long offset)
     {
         BinaryPrimitives.WriteInt32LittleEndian(record, record.Length);
@@ -22,8 +28,8 @@ internal static class RecordFrame
         BinaryPrimitives.WriteUInt32LittleEndian(record[4..], CrcOf(record, segment, offset));
     }
 
-    /// <summary>The record that begins here.</summary>
-    /// <returns>Null when it is whole, else what is wrong.</returns>
+    /// <summary>Checks and decodes the record at the start of <paramref name="bytes"/>.</summary>
+    /// <returns>Null if the record is intact, or else a description of the damage.</returns>
     public static string? Read(ReadOnlySpan<byte> bytes, long segment, long offset, out Record record)
     {
         record = default;
@@ -53,7 +59,8 @@ internal static class RecordFrame
         return null;
     }
 
-    public static ReadOnlySpan<byte> Payload(ReadOnlySpan<byte> bytes, Record record) => bytes[HeaderBytes..record.Length];
+    public static ReadOnlySpan<byte> Payload(ReadOnlySpan<byte> bytes, Record record) =>
+        bytes[HeaderBytes..record.Length];
 
     private static uint CrcOf(ReadOnlySpan<byte> record, long segment, long offset)
     {

@@ -1,16 +1,23 @@
 namespace ShardedKv.Storage.Logs.Format;
 
+/// <summary>The type of a record in a segment. The numbers are stored, so they must not change.</summary>
 internal enum RecordKind : byte
 {
-    /// <summary>Gives a persistence id a number in this segment, which can so be read or dropped without any other. The payload is its UTF-8.</summary>
+    /// <summary>
+    /// Assigns a number to a persistence id, which is the payload in UTF-8. The number is valid only in this segment,
+    /// so reading a segment never depends on another.
+    /// </summary>
     Define = 1,
 
-    /// <summary>An event, with a sequence number above all earlier ones of its persistence id.</summary>
+    /// <summary>An event, whose sequence number is greater than all earlier ones of its persistence id.</summary>
     Event = 2,
 
-    /// <summary>An event again, so that an older segment can go.</summary>
+    /// <summary>A copy of a live event, which the cleaner wrote so that an older segment can be deleted.</summary>
     Copy = 3,
 
-    /// <summary>Events up to the sequence number are deleted. The payload is the highest sequence number that was given.</summary>
+    /// <summary>
+    /// Deletes the events up to the record's sequence number. The payload is the highest sequence number that the
+    /// persistence id has ever used.
+    /// </summary>
     State = 4,
 }

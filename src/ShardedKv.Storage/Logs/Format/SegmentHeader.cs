@@ -4,12 +4,16 @@ using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Storage.Logs.Format;
 
-/// <summary>The first sector of a segment file. Segments are numbered without gaps, and each says where the one before it ends: a file, or
-/// the end of one, that is missing is noticed.</summary>
-/// <param name="Log">Made with the log; a file of another log does not count.</param>
-/// <param name="First">The oldest segment that is needed when this one begins; older files are rubbish.</param>
+/// <summary>
+/// The first sector of a segment file. Segments are numbered consecutively, and each header records where the previous
+/// segment ends, so recovery detects a missing or truncated file.
+/// </summary>
+/// <param name="Log">The ID that the log got when it was created. It exposes files that belong to another log.</param>
+/// <param name="First">The oldest segment that was still needed when this one was created. Older files can be
+/// deleted.</param>
 /// <param name="FirstBatch">The number of the first batch in this segment.</param>
-/// <param name="PreviousEnd">Where the last batch of the segment before ends; 0 in the first segment.</param>
+/// <param name="PreviousEnd">The offset at which the previous segment's last batch ends, or 0 in the first
+/// segment.</param>
 internal sealed record SegmentHeader(Guid Log, long Number, long First, long FirstBatch, long PreviousEnd)
 {
     public const int Bytes = 512;
@@ -44,7 +48,7 @@ internal sealed record SegmentHeader(Guid Log, long Number, long First, long Fir
         return bytes;
     }
 
-    /// <exception cref="LogException">Damaged, or of another version.</exception>
+    /// <exception cref="LogException">The header is damaged, or has an unknown format version.</exception>
     public static SegmentHeader Decode(ReadOnlySpan<byte> bytes, string path)
     {
         if (bytes.Length < Bytes || BinaryPrimitives.ReadUInt64LittleEndian(bytes) != Magic)
@@ -52,7 +56,7 @@ internal sealed record SegmentHeader(Guid Log, long Number, long First, long Fir
             throw LogException.Damaged(path, 0, "a segment's header", "other data");
         }
 
-        // Before the checksum, whose place another version may have changed.
+        // The version is checked first, because another version may store the checksum elsewhere.
         var version = BinaryPrimitives.ReadUInt32LittleEndian(bytes[8..]);
         if (version != Version)
         {
@@ -70,6 +74,7 @@ internal sealed record SegmentHeader(Guid Log, long Number, long First, long Fir
                 BinaryPrimitives.ReadInt64LittleEndian(bytes[40..]),
                 BinaryPrimitives.ReadInt64LittleEndian(bytes[48..]),
                 BinaryPrimitives.ReadInt64LittleEndian(bytes[56..]))
-            : throw LogException.Damaged(path, 0, $"a segment's header with checksum {stored:x8}", $"checksum {crc:x8}");
+            : throw LogException.Damaged(
+                path, 0, $"a segment's header with checksum {stored:x8}", $"checksum {crc:x8}");
     }
 }

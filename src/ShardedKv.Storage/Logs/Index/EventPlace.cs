@@ -1,7 +1,7 @@
 namespace ShardedKv.Storage.Logs.Index;
 
-/// <summary>Where an event's record lies in its segment, and how long it is, header included.</summary>
+/// <summary>The offset of an event's record in its segment, and the record's length including its header.</summary>
 internal readonly record struct EventPlace(uint Offset, int Length);
 
-/// <summary>The same, with what it is the place of.</summary>
+/// <summary>An event's sequence number, together with the segment and location of its record.</summary>
 internal readonly record struct EventAt(long Sequence, long Segment, EventPlace Place);

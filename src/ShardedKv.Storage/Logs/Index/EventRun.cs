@@ -1,6 +1,9 @@
 namespace ShardedKv.Storage.Logs.Index;
 
-/// <summary>Events of one persistence id with sequence numbers without gaps, in one segment: eight bytes of memory each.</summary>
+/// <summary>
+/// Holds the locations of events that have one persistence id and consecutive sequence numbers, and are in one segment.
+/// Each event needs eight bytes of memory.
+/// </summary>
 internal sealed class EventRun
 {
     private EventPlace[] places;
@@ -38,7 +41,7 @@ internal sealed class EventRun
     {
         if (start + Count == places.Length)
         {
-            // Once more than half of the room in front is free, moving down is cheaper than growing.
+            // If more than half of the array is unused at the front, shifting the elements is cheaper than growing it.
             var grown = start > Count ? places : new EventPlace[Math.Max(4, Count * 2)];
             Array.Copy(places, start, grown, 0, Count);
             (places, start) = (grown, 0);
@@ -54,7 +57,7 @@ internal sealed class EventRun
         return places[start++];
     }
 
-    /// <summary>Cuts this run before the sequence number and gives the rest.</summary>
+    /// <summary>Removes the events from <paramref name="sequence"/> on, and returns them as a new run.</summary>
     public EventRun SplitAt(long sequence)
     {
         var kept = (int)(sequence - First);

@@ -1,11 +1,11 @@
 namespace ShardedKv.Storage.Logs.Index;
 
-/// <summary>All live events of one persistence id, in the order of their sequence numbers.</summary>
+/// <summary>Holds the locations of all live events of one persistence id, ordered by sequence number.</summary>
 internal sealed class EventRuns
 {
     private readonly List<EventRun> runs = [];
 
-    /// <summary>Behind all others.</summary>
+    /// <summary>Adds an event whose sequence number is greater than all others.</summary>
     public void Append(long sequence, long segment, EventPlace place)
     {
         if (runs.Count > 0 && runs[^1].GoesOn(segment, sequence))
@@ -18,8 +18,9 @@ internal sealed class EventRuns
         }
     }
 
-    /// <summary>Gives an event another place; one that is not known takes its place among the others.</summary>
-    /// <param name="former">Where it was, when the result is true.</param>
+    /// <summary>Records a new location for an event. An unknown event is inserted in order.</summary>
+    /// <param name="former">The event's previous location, if the result is true.</param>
+    /// <returns>Whether the event was known.</returns>
     public bool Move(long sequence, long segment, EventPlace place, out EventAt former)
     {
         former = default;
@@ -52,7 +53,7 @@ internal sealed class EventRuns
         return known;
     }
 
-    /// <summary>Forgets the first event when it is at or below the sequence number.</summary>
+    /// <summary>Removes the first event if its sequence number is at most <paramref name="upTo"/>.</summary>
     public bool TryRemoveFirst(long upTo, out EventAt removed)
     {
         if (runs.Count == 0 || runs[0].First > upTo)
@@ -70,7 +71,10 @@ internal sealed class EventRuns
         return true;
     }
 
-    /// <summary>Adds up to <paramref name="max"/> events between the two sequence numbers, both included.</summary>
+    /// <summary>
+    /// Adds the events from <paramref name="from"/> to <paramref name="to"/> inclusive, until the page has
+    /// <paramref name="max"/> elements.
+    /// </summary>
     public void Page(long from, long to, long max, List<EventAt> page)
     {
         for (var at = IndexOf(from); at < runs.Count && runs[at].First <= to; at++)
@@ -90,20 +94,25 @@ internal sealed class EventRuns
 
     public bool HasIn(long segment) => runs.Exists(run => run.Segment == segment);
 
-    /// <summary>Adds up to <paramref name="max"/> events of one segment from a sequence number on.</summary>
+    /// <summary>
+    /// Adds the events that are in one segment, starting at sequence number <paramref name="from"/>, until the page has
+    /// <paramref name="max"/> elements.
+    /// </summary>
     public void PageIn(long segment, long from, int max, List<EventAt> page)
     {
         for (var at = IndexOf(from); at < runs.Count && page.Count < max; at++)
         {
             var run = runs[at];
-            for (var sequence = Math.Max(from, run.First); run.Segment == segment && sequence < run.End && page.Count < max; sequence++)
+            for (var sequence = Math.Max(from, run.First);
+                run.Segment == segment && sequence < run.End && page.Count < max;
+                sequence++)
             {
                 page.Add(new EventAt(sequence, segment, run[sequence]));
             }
         }
     }
 
-    // The run that holds the number, else the first one above it.
+    // Returns the index of the run that holds the sequence number, or else of the first run after it.
     private int IndexOf(long sequence)
     {
         var (low, high) = (0, runs.Count);

@@ -2,7 +2,11 @@ using System.Text;
 
 namespace ShardedKv.Storage.Logs.Index;
 
-/// <summary>What is known of one persistence id. Changed by the writer's thread under the index's lock.</summary>
+/// <summary>Holds the in-memory state of one persistence id.</summary>
+/// <remarks>
+/// Only the writer thread changes it after recovery. Other threads read <see cref="Events"/> and <see cref="Highest"/>,
+/// so those change only under the lock of <see cref="StreamIndex"/>.
+/// </remarks>
 internal sealed class LogStream(string persistenceId)
 {
     public string PersistenceId { get; } = persistenceId;
@@ -11,26 +15,38 @@ internal sealed class LogStream(string persistenceId)
 
     public EventRuns Events { get; } = new();
 
-    /// <summary>Events up to here are deleted.</summary>
+    /// <summary>The sequence number up to which events are deleted.</summary>
     public long Deleted { get; set; }
 
     /// <summary>The highest sequence number that was ever stored.</summary>
     public long Highest { get; set; }
 
-    /// <summary>Where the last <see cref="Format.RecordKind.State"/> record lies; 0 when there is none.</summary>
+    /// <summary>
+    /// The segment that holds the latest <see cref="Format.RecordKind.State"/> record, or 0 if there is none.
+    /// </summary>
     public long StateSegment { get; set; }
 
     public int StateBytes { get; set; }
 
-    /// <summary>The writer's: <see cref="Deleted"/> and <see cref="Highest"/> once the batch that it puts together is on the disk.</summary>
+    /// <summary>
+    /// The value that <see cref="Deleted"/> will have once the batch being built is on disk. Only the writer thread
+    /// uses it.
+    /// </summary>
     public long PendingDeleted { get; set; }
 
+    /// <summary>The value that <see cref="Highest"/> will have once the batch being built is on disk.</summary>
     public long PendingHighest { get; set; }
 
-    /// <summary>The writer's: a write failed, and what follows it would leave a gap. Reading the highest sequence number ends it.</summary>
+    /// <summary>
+    /// Whether writes are refused because an earlier one failed, and a later one would leave a gap. Reading the highest
+    /// sequence number clears the flag. Only the writer thread uses it.
+    /// </summary>
     public bool IsRefused { get; set; }
 
-    /// <summary>The writer's: the last segment that it is defined in, and its number there.</summary>
+    /// <summary>
+    /// The last segment that has a definition of this persistence id. <see cref="DefinedAs"/> is its number in that
+    /// segment. Only the writer thread uses them.
+    /// </summary>
     public long DefinedIn { get; set; }
 
     public int DefinedAs { get; set; }

@@ -2,6 +2,10 @@ using ShardedKv.Storage.Logs.Format;
 
 namespace ShardedKv.Storage.Logs.Index;
 
-/// <summary>A record that is in the log, or will be once its batch is.</summary>
-/// <param name="Highest">Of a <see cref="RecordKind.State"/>.</param>
-internal readonly record struct Placed(RecordKind Kind, LogStream Stream, long Sequence, EventPlace Place, long Highest);
+/// <summary>
+/// Describes a record and its location, so that the index can be updated once the record's batch is on disk.
+/// </summary>
+/// <param name="Highest">The highest sequence number that a <see cref="RecordKind.State"/> record stores. It is 0 for
+/// other kinds.</param>
+internal readonly record struct Placed(
+    RecordKind Kind, LogStream Stream, long Sequence, EventPlace Place, long Highest);

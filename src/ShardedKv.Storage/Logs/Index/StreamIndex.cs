@@ -2,8 +2,17 @@ using ShardedKv.Storage.Logs.Format;
 
 namespace ShardedKv.Storage.Logs.Index;
 
-/// <summary>Where every live event is, and how much of each segment is live. Built at recovery and kept by the writer's thread from the same
-/// records; others read under the lock.</summary>
+/// <summary>
+/// Indexes the location of every live (not deleted) event, and counts the live bytes of each segment.
+/// </summary>
+/// <remarks>
+/// <para>Recovery builds the index, and the writer thread then keeps it up to date. Both use the same method to apply
+/// records, and the writer does so only after their batch is synced, so the index matches what a restart would
+/// find.</para>
+/// <para>Only one thread changes the index. It takes the lock for changes, and may read without it. Other threads may
+/// call only <see cref="Page"/>, <see cref="Highest"/>, <see cref="HasSegment"/> and <see cref="Sizes"/>, which take
+/// the lock.</para>
+/// </remarks>
 internal sealed class StreamIndex
 {
     private readonly Lock gate = new();
@@ -18,14 +27,17 @@ internal sealed class StreamIndex
 
     public long LiveBytes { get; private set; }
 
-    /// <summary>The writer's thread only.</summary>
+    /// <summary>All known persistence ids. Only the writer thread may enumerate them.</summary>
     public IEnumerable<LogStream> Streams => streams.Values;
 
     public long LiveBytesOf(long segment) => segments[segment].Live;
 
     public long BytesOf(long segment) => segments[segment].Total;
 
-    /// <summary>The writer's thread only.</summary>
+    /// <summary>
+    /// Returns the state of a persistence id, and creates it if necessary. Only recovery and the writer thread may call
+    /// this.
+    /// </summary>
     public LogStream StreamOf(string persistenceId)
     {
         if (!streams.TryGetValue(persistenceId, out var stream))
@@ -78,7 +90,9 @@ internal sealed class StreamIndex
         }
     }
 
-    /// <summary>The oldest segment with anything live; the newest when no other has.</summary>
+    /// <summary>
+    /// Returns the oldest segment that has live records, or the newest segment if no older one has any.
+    /// </summary>
     public long OldestLive()
     {
         var number = OldestSegment;
@@ -90,7 +104,7 @@ internal sealed class StreamIndex
         return number;
     }
 
-    /// <summary>Takes in records that are on the disk, in their order.</summary>
+    /// <summary>Updates the index with records that are on disk, in the order in which they were written.</summary>
     public void Apply(long segment, IEnumerable<Placed> records)
     {
         lock (gate)
@@ -110,7 +124,7 @@ internal sealed class StreamIndex
         }
     }
 
-    /// <summary>Up to <paramref name="max"/> live events, in order.</summary>
+    /// <summary>Returns the locations of up to <paramref name="max"/> live events, in order.</summary>
     public List<EventAt> Page(string persistenceId, long from, long to, long max)
     {
         var page = new List<EventAt>();
@@ -175,7 +189,7 @@ internal sealed class StreamIndex
         (stream.PendingDeleted, stream.PendingHighest) = (stream.Deleted, stream.Highest);
     }
 
-    // A segment that recovery no longer found held nothing that lives.
+    // A segment that is not in the index has been deleted, and held no live records.
     private void Add(long segment, int bytes)
     {
         if (segments.TryGetValue(segment, out var size))

@@ -4,16 +4,23 @@ using ShardedKv.Storage.Logs.Index;
 
 namespace ShardedKv.Storage.Logs.Reading;
 
-/// <summary>One replay: reads neighbours in one go, with one file open.</summary>
+/// <summary>
+/// Reads the events of one persistence id for a single replay. It keeps one segment open at a time, and fetches nearby
+/// records with a single read.
+/// </summary>
+/// <remarks>
+/// It runs concurrently with the writer thread. If the cleaner deletes a segment meanwhile, the replay looks up the
+/// events' new locations and continues.
+/// </remarks>
 internal sealed class LogReplay(ILogFiles files, StreamIndex index) : IDisposable
 {
-    /// <summary>Events whose places are looked up at a time.</summary>
+    /// <summary>The number of events to look up in the index at a time.</summary>
     private const int PageMax = 4096;
 
-    /// <summary>One read ends here, or with the one record that is larger.</summary>
+    /// <summary>The maximum size of one read, unless a single record is larger.</summary>
     private const int ReadBytesMax = 1024 * 1024;
 
-    /// <summary>What lies between two records is read with them up to this much, instead of a read for each.</summary>
+    /// <summary>The largest gap between two records that are still fetched with a single read.</summary>
     private const int GapBytesMax = 4096;
 
     private byte[] buffer = [];
@@ -45,7 +52,7 @@ internal sealed class LogReplay(ILogFiles files, StreamIndex index) : IDisposabl
 
     public void Dispose() => file?.Dispose();
 
-    // False: the segment was cleaned away meanwhile, and the rest of the page has other places.
+    // Returns false if the cleaner has deleted the segment, so that the rest of the page must be looked up again.
     private bool TryRead(List<EventAt> page, ref int given, LogEventReader reader)
     {
         var first = page[given];
@@ -81,13 +88,16 @@ internal sealed class LogReplay(ILogFiles files, StreamIndex index) : IDisposabl
         {
             var at = page[given];
             var start = Math.Min(read, (int)(at.Place.Offset - first.Place.Offset));
-            reader(at.Sequence, EventReader.Check(buffer.AsSpan(start, Math.Min(at.Place.Length, read - start)), at, path));
+            reader(
+                at.Sequence,
+                EventReader.Check(buffer.AsSpan(start, Math.Min(at.Place.Length, read - start)), at, path));
             given++;
         }
 
         return true;
     }
 
+    /// <summary>Returns how many of the page's next records one read can fetch, and the size of that read.</summary>
     private static (int Count, int Bytes) PeerConnections(List<EventAt> page, int from)
     {
         var first = page[from];
@@ -128,7 +138,9 @@ internal sealed class LogReplay(ILogFiles files, StreamIndex index) : IDisposabl
         }
         catch (FileNotFoundException failure)
         {
-            return index.HasSegment(wanted) ? throw LogException.Damaged(files.PathOf(name), 0, $"segment {wanted}", "no such file", failure) : false;
+            return index.HasSegment(wanted)
+                ? throw LogException.Damaged(files.PathOf(name), 0, $"segment {wanted}", "no such file", failure)
+                : false;
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

@@ -4,10 +4,13 @@ using ShardedKv.Storage.Logs.Index;
 
 namespace ShardedKv.Storage.Logs.Recovery;
 
-/// <summary>Opens what a log left behind, or makes a new one: reads each segment once, cuts a torn batch at the end, refuses damage.</summary>
+/// <summary>
+/// Opens an existing log, or creates a new one. It scans each segment once to build the index, truncates a torn last
+/// batch, and refuses to open a log with any other damage.
+/// </summary>
 internal static class LogRecovery
 {
-    /// <exception cref="LogException">The log is damaged, marked or not to be read.</exception>
+    /// <exception cref="LogException">The log is damaged or unreadable, or is marked after a failed sync.</exception>
     public static RecoveredLog Open(ILogFiles files, SegmentedLogOptions options)
     {
         if (SyncMark.IsLeft(files))
@@ -18,7 +21,7 @@ internal static class LogRecovery
         return OnDisk(files, () => Recover(files, options));
     }
 
-    /// <summary>Gives the disk's failures the log's words.</summary>
+    /// <summary>Runs an action, and converts its I/O failures into <see cref="LogException"/>.</summary>
     public static T OnDisk<T>(ILogFiles files, Func<T> act)
     {
         try
@@ -72,9 +75,11 @@ internal static class LogRecovery
         return Settle(files, options, index, last!, buffer.Last);
     }
 
-    // What is found is taken for durable from here on, so it is made so. Only the last batch can be unsynced, and it is written again: after
-    // a sync that failed, a page may read back that is on no disk, and a further sync would pass over it.
-    private static RecoveredLog Settle(ILogFiles files, SegmentedLogOptions options, StreamIndex index, ScannedSegment last, ReadOnlySpan<byte> bytes)
+    // From now on the log treats everything that it found as durable, so this method makes it durable. Only the last
+    // batch can be unsynced, and it is written again: after a failed sync, the page cache may return data that never
+    // reached the disk, and another sync alone would skip it.
+    private static RecoveredLog Settle(
+        ILogFiles files, SegmentedLogOptions options, StreamIndex index, ScannedSegment last, ReadOnlySpan<byte> bytes)
     {
         var number = last.Header.Number;
         var file = files.Open(SegmentHeader.NameOf(number), writable: true);
@@ -97,7 +102,7 @@ internal static class LogRecovery
             }
             catch (IOException)
             {
-                // No room to go on in this segment, which is no reason to refuse what it holds.
+                // The disk is too full to preallocate the rest of the segment, but its contents can still be served.
                 capacity = last.End;
                 file.SetLength(capacity);
             }
@@ -105,7 +110,8 @@ internal static class LogRecovery
             index.Resize(number, capacity);
             file.Sync();
             files.SyncDirectory();
-            return new RecoveredLog(last.Header.Log, index, file, last.End, last.NextBatch, last.Definitions, last.TornBytes);
+            return new RecoveredLog(
+                last.Header.Log, index, file, last.End, last.NextBatch, last.Definitions, last.TornBytes);
         }
         catch
         {

@@ -4,14 +4,18 @@ using ShardedKv.Storage.Logs.Format;
 
 namespace ShardedKv.Storage.Logs.Recovery;
 
-/// <summary>The segments of a log, as its directory has them.</summary>
+/// <summary>Finds the segment files in a log's directory.</summary>
 internal static class LogSegments
 {
-    /// <summary>The numbers of the segments that count, without a gap. Empty when there is no log.</summary>
+    /// <summary>
+    /// Returns the consecutive numbers of the segments in use, or none if there is no log. <paramref name="rubbish"/>
+    /// receives the names of unfinished and obsolete files, which can be deleted.
+    /// </summary>
     public static IReadOnlyList<long> Find(ILogFiles files, out IReadOnlyList<string> rubbish)
     {
         var names = files.Names();
-        var unfinished = names.Where(name => name.EndsWith(SegmentHeader.Suffix + Durably.UnfinishedSuffix, StringComparison.Ordinal));
+        var unfinished = names.Where(
+            name => name.EndsWith(SegmentHeader.Suffix + Durably.UnfinishedSuffix, StringComparison.Ordinal));
         var numbers = names.Where(name => SegmentHeader.TryNumber(name, out _)).Select(NumberOf).Order().ToArray();
         if (numbers.Length == 0)
         {
@@ -26,7 +30,8 @@ internal static class LogSegments
         {
             if (numbers[i] != first + i)
             {
-                throw LogException.Damaged(files.PathOf(SegmentHeader.NameOf(first + i)), 0, $"segment {first + i}", "no such file");
+                throw LogException.Damaged(
+                    files.PathOf(SegmentHeader.NameOf(first + i)), 0, $"segment {first + i}", "no such file");
             }
         }
 

@@ -4,10 +4,13 @@ using ShardedKv.Storage.Logs.Format;
 
 namespace ShardedKv.Storage.Logs.Recovery;
 
-/// <summary>A segment is made under another name and synced before it gets its own: a file with a segment's name has a header.</summary>
+/// <summary>
+/// Creates a segment under a temporary name, and renames it only after a sync. Every file with a segment's name
+/// therefore has a complete header.
+/// </summary>
 internal static class NewSegment
 {
-    /// <summary>Under the unfinished name. When it throws, the file is gone again, as far as the disk allows.</summary>
+    /// <summary>Creates and syncs the file under its temporary name. On failure, it tries to delete the file.</summary>
     public static ILogFile Create(ILogFiles files, SegmentHeader header, long bytes, Action<ILogFile> sync)
     {
         var name = SegmentHeader.NameOf(header.Number) + Durably.UnfinishedSuffix;
@@ -28,6 +31,7 @@ internal static class NewSegment
         }
     }
 
+    /// <summary>Gives the file its final name. The caller must then sync the directory.</summary>
     public static void Name(ILogFiles files, long number)
     {
         var name = SegmentHeader.NameOf(number);
@@ -42,7 +46,7 @@ internal static class NewSegment
         }
         catch (IOException)
         {
-            // The next opening, or the next attempt, deletes it.
+            // The next attempt, or the next recovery, deletes the file.
         }
     }
 }

@@ -4,23 +4,26 @@ using ShardedKv.Storage.Logs.Index;
 
 namespace ShardedKv.Storage.Logs.Recovery;
 
-/// <summary>A segment that was read as a whole, and follows the one before it.</summary>
-/// <param name="End">Where the last whole batch ends.</param>
-/// <param name="LastBatch">Where it begins; 0 when there is none.</param>
-/// <param name="TornBytes">Of a batch that was cut short and does not count.</param>
-internal sealed record ScannedSegment(SegmentHeader Header, int End, int LastBatch, long NextBatch, int Definitions, int TornBytes)
+/// <summary>The result of reading a whole segment and checking that it continues the previous one.</summary>
+/// <param name="End">The offset at which the last intact batch ends.</param>
+/// <param name="LastBatch">The offset at which that batch begins, or 0 if the segment has no batch.</param>
+/// <param name="TornBytes">The size of an incomplete batch after it, which is ignored.</param>
+internal sealed record ScannedSegment(
+    SegmentHeader Header, int End, int LastBatch, long NextBatch, int Definitions, int TornBytes)
 {
     /// <summary>Reads one segment into the index.</summary>
-    /// <param name="previous">The header and end of the segment before; null for the first.</param>
-    /// <param name="next">The header of the segment after; null for the newest.</param>
+    /// <param name="previous">The preceding segment, or null for the oldest.</param>
+    /// <param name="next">The header of the following segment, or null for the newest.</param>
     public static ScannedSegment Read(
-        ILogFiles files, long number, ScannedSegment? previous, SegmentHeader? next, StreamIndex index, SegmentBytes buffer)
+        ILogFiles files, long number, ScannedSegment? previous, SegmentHeader? next, StreamIndex index,
+        SegmentBytes buffer)
     {
         var path = files.PathOf(SegmentHeader.NameOf(number));
         using var file = files.Open(SegmentHeader.NameOf(number), writable: false);
         if (file.Length > SegmentedLogOptions.SegmentBytesMax)
         {
-            throw LogException.Damaged(path, file.Length, $"{SegmentedLogOptions.SegmentBytesMax} bytes at most", $"{file.Length} bytes");
+            throw LogException.Damaged(
+                path, file.Length, $"{SegmentedLogOptions.SegmentBytesMax} bytes at most", $"{file.Length} bytes");
         }
 
         var length = (int)file.Length;
@@ -41,14 +44,16 @@ internal sealed record ScannedSegment(SegmentHeader Header, int End, int LastBat
         {
             if (scan.Offset != next.PreviousEnd || scan.NextBatch != next.FirstBatch)
             {
-                throw LogException.Damaged(path, scan.Offset, $"batch {scan.NextBatch} of {next.FirstBatch - 1}", found);
+                throw LogException.Damaged(
+                    path, scan.Offset, $"batch {scan.NextBatch} of {next.FirstBatch - 1}", found);
             }
         }
         else
         {
-            if (TornTail.Damage(bytes, written, scan.Offset, scan.FaultyLength, header.Log, number, scan.NextBatch) is { } why)
+            if (TornTail.Damage(bytes, written, scan.Offset, scan.FaultyLength, header.Log, number, scan.NextBatch)
+                is { } why)
             {
-                // A file that ends with its last batch was cut there, and is whole.
+                // A file that ends exactly after its last batch was truncated to that length, and is intact.
                 if (scan.Offset != length)
                 {
                     throw LogException.Damaged(path, scan.Offset, $"batch {scan.NextBatch}", $"{found}, and {why}");
@@ -69,7 +74,8 @@ internal sealed record ScannedSegment(SegmentHeader Header, int End, int LastBat
         }
 
         if (previous is not null
-            && (header.Log != previous.Header.Log || header.FirstBatch != previous.NextBatch || header.PreviousEnd != previous.End))
+            && (header.Log != previous.Header.Log || header.FirstBatch != previous.NextBatch
+                || header.PreviousEnd != previous.End))
         {
             throw LogException.Damaged(
                 path,

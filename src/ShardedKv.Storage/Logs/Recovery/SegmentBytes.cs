@@ -3,9 +3,13 @@ using ShardedKv.Storage.Logs.Disk;
 
 namespace ShardedKv.Storage.Logs.Recovery;
 
-/// <summary>A segment in memory. The newest one is preallocated and mostly zeros: those are looked at in a piece of memory that is used again and again, since the system
-/// takes far longer to give a process new pages than to read the file.</summary>
-/// <remarks>The memory is not the collector's. An array of this size would have it wait for several times as much garbage in large arrays, long after the start.</remarks>
+/// <summary>A reusable buffer that holds one segment during recovery or repair.</summary>
+/// <remarks>
+/// <para>The newest segment is preallocated and mostly zeros. The file is therefore read through a small array, and
+/// only pieces with data are copied, because the system takes far longer to map new pages than to read the file.</para>
+/// <para>The buffer is native memory. A managed array of this size would make the garbage collector let several times
+/// as much garbage accumulate in large arrays, long after startup.</para>
+/// </remarks>
 internal sealed unsafe class SegmentBytes : IDisposable
 {
     private const int PieceBytes = 256 << 10;
@@ -13,17 +17,17 @@ internal sealed unsafe class SegmentBytes : IDisposable
     private void* memory;
     private int capacity;
 
-    /// <summary>Begins with the segment that was read last.</summary>
+    /// <summary>The whole buffer, which begins with the segment that was read last.</summary>
     public ReadOnlySpan<byte> Last => new(memory, capacity);
 
-    /// <param name="written">From there on the segment is all zeros.</param>
-    /// <returns>The whole segment, zeros included; valid until the next one is read.</returns>
+    /// <param name="written">Receives an offset from which the rest of the segment is all zeros.</param>
+    /// <returns>The whole segment, including its zeros. It is valid until the next read.</returns>
     public ReadOnlySpan<byte> Read(ILogFile file, int length, out int written)
     {
         var isNew = capacity < length;
         if (isNew)
         {
-            // Zeros that take no memory until they are touched.
+            // Zeroed pages use no physical memory until they are touched.
             Dispose();
             memory = NativeMemory.AllocZeroed((nuint)length);
             capacity = length;

@@ -5,7 +5,7 @@ using ShardedKv.Storage.Logs.Index;
 
 namespace ShardedKv.Storage.Logs.Recovery;
 
-/// <summary>Reads a segment's batches in order into the index.</summary>
+/// <summary>Reads a segment's batches in order, and adds the records of each intact batch to the index.</summary>
 internal ref struct SegmentScan(ReadOnlySpan<byte> file, SegmentHeader header, string path, StreamIndex index)
 {
     private static readonly UTF8Encoding StrictUtf8 = new(false, throwOnInvalidBytes: true);
@@ -14,27 +14,31 @@ internal ref struct SegmentScan(ReadOnlySpan<byte> file, SegmentHeader header, s
     private readonly List<LogStream> streams = [];
     private readonly List<Placed> placed = [];
 
-    /// <summary>Where the next batch begins.</summary>
+    /// <summary>The offset at which the next batch begins.</summary>
     public int Offset { get; private set; } = SegmentHeader.Bytes;
 
-    /// <summary>The last batch that was read; 0 when none was.</summary>
+    /// <summary>The offset of the last batch that was read, or 0 if there was none.</summary>
     public int LastOffset { get; private set; }
 
     public long NextBatch { get; private set; } = header.FirstBatch;
 
-    /// <summary>Persistence ids that the segment defines.</summary>
+    /// <summary>The number of persistence ids that the segment has defined so far.</summary>
     public readonly int Definitions => streams.Count;
 
-    /// <summary>The length of the batch at <see cref="Offset"/>, after <see cref="ReadNext"/> gave a fault, when its header is whole.</summary>
+    /// <summary>
+    /// After <see cref="ReadNext"/> has returned a fault, this is the length of the batch at <see cref="Offset"/>, or 0
+    /// if that batch has no valid header.
+    /// </summary>
     public int FaultyLength { get; private set; }
 
-    /// <summary>Takes one batch in.</summary>
-    /// <returns>Null when it was whole; else what is there instead.</returns>
-    /// <exception cref="LogException">The records are whole and make no sense.</exception>
+    /// <summary>Reads the next batch into the index.</summary>
+    /// <returns>Null if the batch was intact, or else a description of what was found instead.</returns>
+    /// <exception cref="LogException">A record has a valid checksum but invalid contents.</exception>
     public string? ReadNext()
     {
         FaultyLength = 0;
-        if (!BatchFrame.TryHeader(file, Offset, header.Log, header.Number, out var number, out var length, out var recordsEnd))
+        if (!BatchFrame.TryHeader(
+            file, Offset, header.Log, header.Number, out var number, out var length, out var recordsEnd))
         {
             return file.Length == Offset ? "the end of the file" : "no valid batch header";
         }
@@ -87,7 +91,7 @@ internal ref struct SegmentScan(ReadOnlySpan<byte> file, SegmentHeader header, s
         return null;
     }
 
-    // The batch does not count, so what its first records said is taken back.
+    // The batch is not intact, so this undoes the effects of the records that were already read from it.
     private readonly void Forget(int known)
     {
         foreach (var record in placed)
@@ -107,7 +111,9 @@ internal ref struct SegmentScan(ReadOnlySpan<byte> file, SegmentHeader header, s
     {
         if (record.Kind == RecordKind.Define)
         {
-            Require(record.Stream == streams.Count + 1, offset, $"definition {streams.Count + 1}", $"definition {record.Stream}");
+            Require(
+                record.Stream == streams.Count + 1,
+                offset, $"definition {streams.Count + 1}", $"definition {record.Stream}");
             try
             {
                 var defined = index.StreamOf(StrictUtf8.GetString(payload));
@@ -122,8 +128,12 @@ internal ref struct SegmentScan(ReadOnlySpan<byte> file, SegmentHeader header, s
             return;
         }
 
-        Require(record.Kind is RecordKind.Event or RecordKind.Copy or RecordKind.State, offset, "a known kind of record", $"kind {(int)record.Kind}");
-        Require(record.Stream >= 1 && record.Stream <= streams.Count, offset, "a persistence id that is defined", $"number {record.Stream}");
+        Require(
+            record.Kind is RecordKind.Event or RecordKind.Copy or RecordKind.State,
+            offset, "a known kind of record", $"kind {(int)record.Kind}");
+        Require(
+            record.Stream >= 1 && record.Stream <= streams.Count,
+            offset, "a persistence id that is defined", $"number {record.Stream}");
         var stream = streams[record.Stream - 1];
         var highest = 0L;
         switch (record.Kind)
@@ -139,11 +149,14 @@ internal ref struct SegmentScan(ReadOnlySpan<byte> file, SegmentHeader header, s
             case RecordKind.State:
                 Require(payload.Length == sizeof(long), offset, "a highest sequence number", $"{payload.Length} bytes");
                 highest = BinaryPrimitives.ReadInt64LittleEndian(payload);
-                Require(record.Sequence >= stream.Deleted, offset, $"a deletion up to {stream.Deleted} or more", $"{record.Sequence}");
+                Require(
+                    record.Sequence >= stream.Deleted,
+                    offset, $"a deletion up to {stream.Deleted} or more", $"{record.Sequence}");
                 break;
         }
 
-        placed.Add(new Placed(record.Kind, stream, record.Sequence, new EventPlace((uint)offset, record.Length), highest));
+        placed.Add(
+            new Placed(record.Kind, stream, record.Sequence, new EventPlace((uint)offset, record.Length), highest));
     }
 
     private readonly void Require(bool holds, int offset, string expected, string found)

@@ -2,14 +2,18 @@ using ShardedKv.Storage.Logs.Disk;
 
 namespace ShardedKv.Storage.Logs.Recovery;
 
-/// <summary>A file that keeps a log down whose sync failed.</summary>
+/// <summary>Manages the marker file that keeps a log from opening after a failed sync, until it is repaired.</summary>
 internal static class SyncMark
 {
     public const string Name = "SYNC-FAILED";
 
-    private static ReadOnlySpan<byte> Text => "A sync of this log failed. Check the disk, then run 'skv repair' on the node's data directory.\n"u8;
+    private static ReadOnlySpan<byte> Text =>
+        "A sync of this log failed. Check the disk, then run 'skv repair' on the node's data directory.\n"u8;
 
-    /// <summary>Does what it can: on the disk that just failed, this may fail as well. The log that runs is stopped either way.</summary>
+    /// <summary>
+    /// Tries to create the marker, which may fail on a disk that has just failed. The running log is stopped in either
+    /// case.
+    /// </summary>
     public static void Leave(ILogFiles files)
     {
         try
@@ -21,7 +25,7 @@ internal static class SyncMark
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            // The mark may be there nevertheless. When it is not, an opening writes the last batch again before it trusts it.
+            // The marker may exist anyway. If it does not, recovery still rewrites the last batch before it trusts it.
         }
     }
 

@@ -3,22 +3,26 @@ using ShardedKv.Storage.Logs.Format;
 namespace ShardedKv.Storage.Logs.Recovery;
 
 /// <summary>
-/// Tells a batch that a crash cut short from one that was damaged later. Each batch is synced before the next is written, so a later batch
-/// proves that this one was whole once. Without a later one, a batch that the crash cut short has a sector that was never written, and
-/// reads as zeros, as it was preallocated; or it ends in zeros, where a write stopped half-way. A disk that damages a sector does not make
-/// it zero.
+/// Distinguishes a batch that a crash left incomplete (torn) from one that was damaged after it was written.
 /// </summary>
-/// <remarks>The one error that remains: damage to the very last batch, when one of its values has a sector of zeros, is taken for torn.</remarks>
+/// <remarks>
+/// <para>Each batch is synced before the next is written, so a later batch proves that this one was once complete.
+/// Segments are preallocated with zeros, so a torn batch either has a sector of zeros or ends in zeros. The check
+/// assumes that damage does not turn a sector into zeros.</para>
+/// <para>One case is misjudged: a damaged last batch is considered torn if one of its values contains a whole sector of
+/// zeros.</para>
+/// </remarks>
 internal static class TornTail
 {
     private const int SectorBytes = 512;
 
-    /// <param name="file">The newest segment, whole.</param>
-    /// <param name="written">From there on it is all zeros.</param>
-    /// <param name="offset">Where the batch begins that is not whole.</param>
-    /// <param name="length">Of that batch when its header is whole, else 0.</param>
-    /// <returns>Null when it is torn, or nothing was written there; else why it is damage.</returns>
-    public static string? Damage(ReadOnlySpan<byte> file, int written, int offset, int length, Guid log, long segment, long batch)
+    /// <param name="file">The whole of the newest segment.</param>
+    /// <param name="written">An offset from which the rest of the segment is all zeros.</param>
+    /// <param name="offset">The offset of the batch that is not intact.</param>
+    /// <param name="length">The length of that batch, or 0 if its header is invalid.</param>
+    /// <returns>Null if the batch is torn or was never written. Otherwise, the evidence that it is damaged.</returns>
+    public static string? Damage(
+        ReadOnlySpan<byte> file, int written, int offset, int length, Guid log, long segment, long batch)
     {
         for (var at = offset + BatchFrame.Alignment; at < written; at += BatchFrame.Alignment)
         {
@@ -33,7 +37,7 @@ internal static class TornTail
             return $"the end of the file at byte {file.Length}";
         }
 
-        // A header lies in one sector and does not end in zeros, nor does a batch.
+        // A complete header lies within one sector, and neither it nor a complete batch ends in a zero.
         var end = offset + (length == 0 ? Math.Min(BatchFrame.HeaderBytes, file.Length - offset) : length);
         if (end > offset && file[end - 1] == 0)
         {

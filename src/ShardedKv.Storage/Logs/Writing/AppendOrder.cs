@@ -2,12 +2,17 @@ using ShardedKv.Storage.Logs.Index;
 
 namespace ShardedKv.Storage.Logs.Writing;
 
-/// <summary>Which writes may be appended next: sequence numbers of a persistence id rise, and none is stored without those before it.</summary>
-/// <param name="path">The log's, for texts.</param>
+/// <summary>
+/// Enforces the order of each persistence id's writes: sequence numbers must increase, and no write is stored after an
+/// earlier one has failed.
+/// </summary>
+/// <param name="path">The log's directory, for error messages.</param>
 internal sealed class AppendOrder(StreamIndex index, string path)
 {
-    /// <summary>Everything is checked before anything is taken: the caller's writes belong together as far as order goes.</summary>
-    /// <returns>Null: they may be appended.</returns>
+    /// <summary>
+    /// Checks all writes of a call before any is added to a batch, so that one write out of order fails the whole call.
+    /// </summary>
+    /// <returns>The reason for refusing the call, or null if its writes may be appended.</returns>
     public LogException? Fault(AppendItem item)
     {
         var last = new Dictionary<LogStream, long>();
@@ -41,14 +46,16 @@ internal sealed class AppendOrder(StreamIndex index, string path)
         return null;
     }
 
-    /// <summary>Why a stream that is refused takes no write.</summary>
+    /// <summary>Creates the error for a write that follows a failed write of the same persistence id.</summary>
     public LogException Gap(LogWrite write) => new(
         LogFailure.OutOfOrder,
         path,
         $"an earlier write of '{write.PersistenceId}' failed, and this one would leave a gap",
         "Restart the persistent actor, so that it recovers its highest sequence number");
 
-    /// <summary>The item was not stored, so what waits behind it is not either.</summary>
+    /// <summary>
+    /// Call when the item was not stored. It makes later writes of the same persistence ids fail too.
+    /// </summary>
     public void Refuse(AppendItem item)
     {
         foreach (var write in item.Writes)

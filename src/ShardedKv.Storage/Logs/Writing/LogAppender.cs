@@ -7,12 +7,16 @@ using ShardedKv.Storage.Logs.Recovery;
 
 namespace ShardedKv.Storage.Logs.Writing;
 
-/// <summary>The segment that is written to, and the way to the next one. The writer's thread only.</summary>
+/// <summary>
+/// Appends batches to the newest segment, starts new segments and deletes obsolete ones. Only the writer thread calls
+/// it, except that any thread may read <see cref="Failure"/>, <see cref="Batches"/> and <see cref="SyncTime"/>.
+/// </summary>
 /// <remarks>
-/// A failed write is taken back: the file is cut to its last good end and that is synced before anything else is written, so that what
-/// the failed write left cannot be met again behind a later batch. When that fails too, the log stops. After a failed sync it stops in
-/// any case, and the directory is marked: the system may have dropped what it could not write, and would answer the next sync with
-/// success.
+/// <para>A failed write is rolled back. The file is truncated to the end of the last good batch and synced before
+/// anything else is written, so that remains of the failed write cannot appear after a later batch. If the rollback
+/// fails, the log stops.</para>
+/// <para>A failed sync always stops the log and leaves a <see cref="SyncMark"/>, because the kernel may have dropped
+/// the pages that it could not write, and would report success for the next sync.</para>
 /// </remarks>
 internal sealed class LogAppender : IDisposable
 {
@@ -28,7 +32,8 @@ internal sealed class LogAppender : IDisposable
     private long nextBatch;
     private LogException? failure;
 
-    // The directory has changed and could not be opened to sync it. Nothing is written before that is made up for.
+    // True if the directory has changed but could not be opened for a sync. Nothing is written until that sync
+    // succeeds.
     private bool areNamesUnsynced;
     private long batches;
     private long syncTicks;
@@ -46,40 +51,46 @@ internal sealed class LogAppender : IDisposable
         nextBatch = recovered.NextBatch;
     }
 
-    /// <summary>Why the log is stopped for good.</summary>
+    /// <summary>The failure that permanently stopped the log, or null while it works.</summary>
     public LogException? Failure => Volatile.Read(ref failure);
 
     public long Batches => Interlocked.Read(ref batches);
 
     public TimeSpan SyncTime => Stopwatch.GetElapsedTime(0, Interlocked.Read(ref syncTicks));
 
-    /// <summary>Bytes of whole batches, since the log was opened.</summary>
+    /// <summary>The total size of the batches written since the log was opened.</summary>
     public long Written { get; private set; }
 
     public bool IsNew => end == SegmentHeader.Bytes;
 
     public long Segment => segment;
 
-    /// <summary>Preallocated in the newest segment and not written yet.</summary>
+    /// <summary>The preallocated bytes of the newest segment that have not been written yet.</summary>
     public long UnusedBytes => capacity - end;
 
-    /// <summary>As in <see cref="SegmentedLog.SaveSpace"/>.</summary>
+    /// <summary>See <see cref="SegmentedLog.SaveSpace"/>.</summary>
     public bool SavesSpace { get; set; }
 
     /// <summary>The size of the next segment, unless a write needs more.</summary>
     public long SegmentBytes => SavesSpace ? options.SmallSegmentBytes : options.SegmentBytes;
 
-    /// <summary>Whether records of so many bytes fit behind the batch's own.</summary>
+    /// <summary>
+    /// Whether the batch still fits into the segment with <paramref name="bytes"/> more of records, and leaves
+    /// <paramref name="reserve"/> bytes free.
+    /// </summary>
     public bool HasRoom(LogBatch batch, long bytes, int reserve)
     {
         var recordsEnd = Math.Max(batch.RecordsEnd, BatchFrame.HeaderBytes) + bytes;
-        return recordsEnd <= int.MaxValue - BatchFrame.Overhead && end + BatchFrame.LengthOf((int)recordsEnd) <= capacity - reserve;
+        return recordsEnd <= int.MaxValue - BatchFrame.Overhead
+            && end + BatchFrame.LengthOf((int)recordsEnd) <= capacity - reserve;
     }
 
     public void Begin(LogBatch batch) => batch.Begin(segment, end);
 
-    /// <summary>Appends and syncs. When it throws, the log is as it was before, or stopped.</summary>
-    /// <exception cref="LogException">Why the batch is not kept.</exception>
+    /// <summary>
+    /// Writes and syncs the batch, and then updates the index. If it throws, the log is either unchanged or stopped.
+    /// </summary>
+    /// <exception cref="LogException">The batch could not be written or synced.</exception>
     public void Commit(LogBatch batch)
     {
         SyncNamesIfChanged();
@@ -104,9 +115,9 @@ internal sealed class LogAppender : IDisposable
         index.Apply(segment, batch.Records);
     }
 
-    /// <summary>Goes on in a new segment, and drops the oldest ones that nothing lives in.</summary>
-    /// <param name="recordBytes">Records that have to fit into the new segment.</param>
-    /// <exception cref="LogException">Nothing can be written now.</exception>
+    /// <summary>Starts a new segment, and deletes the oldest segments that have no live records.</summary>
+    /// <param name="recordBytes">The size of the records that must fit into the new segment.</param>
+    /// <exception cref="LogException">The disk failed or is full.</exception>
     public void Roll(long recordBytes = 0)
     {
         SyncNamesIfChanged();
@@ -121,7 +132,7 @@ internal sealed class LogAppender : IDisposable
         {
             created = NewSegment.Create(files, header, bytes, made => Sync(made, next));
 
-            // The old one ends where the new one's header says. A longer one would hold zeros that look like lost batches.
+            // The old segment must end where the new header says. Trailing zeros would look like lost batches.
             file.SetLength(end);
             Sync(file, segment);
             capacity = end;
@@ -139,7 +150,7 @@ internal sealed class LogAppender : IDisposable
         }
         catch (Exception cause) when (IsOfTheDisk(cause))
         {
-            // It is not known whether the name is there: the old segment may be written no more, nor the new one.
+            // It is unknown whether the rename took effect, so neither segment can safely be written.
             created.Dispose();
             throw Stop(LogException.Of(cause, path));
         }
@@ -177,7 +188,7 @@ internal sealed class LogAppender : IDisposable
             }
             catch (IOException)
             {
-                // No room to go on here; the next write begins a segment, or fails likewise.
+                // The disk is too full to preallocate again. The next write starts a new segment, or fails too.
                 file.SetLength(end);
                 capacity = end;
                 index.Resize(segment, end);
@@ -221,7 +232,7 @@ internal sealed class LogAppender : IDisposable
         }
         catch (IOException cause) when (ResourceShortage.IsCauseOf(cause))
         {
-            // Only the opening of the directory reports a shortage. No sync was tried, so none has failed.
+            // A shortage can only come from opening the directory. No sync was tried, so none has failed.
             throw LogException.Of(cause, files.PathOf(""));
         }
         catch (Exception cause) when (IsOfTheDisk(cause))
@@ -237,15 +248,15 @@ internal sealed class LogAppender : IDisposable
         return reason;
     }
 
-    /// <summary>The first reason stays: a later shortage must not hide a failed sync.</summary>
+    /// <summary>Stops the log. The first reason is kept, so that a later shortage cannot hide a failed sync.</summary>
     public LogException Stop(LogException reason)
     {
         Interlocked.CompareExchange(ref failure, reason, null);
         return reason;
     }
 
-    // Oldest first, one durable before the next: what a crash leaves has no hole. A file that cannot be deleted is tried again with the
-    // next ones; it takes room and means nothing.
+    // Deletes the segments before the given one, oldest first. Each deletion is synced before the next, so a crash
+    // leaves no gap in the numbers. A file that cannot be deleted only wastes space, and is retried on the next call.
     private void Drop(long first)
     {
         while (index.OldestSegment < first)

@@ -4,9 +4,16 @@ using ShardedKv.Storage.Logs.Index;
 
 namespace ShardedKv.Storage.Logs.Writing;
 
-/// <summary>The bytes of one append, put together in one buffer that is used again and again, for a known place.</summary>
-/// <param name="segment">The segment that is written to.</param>
-/// <param name="definitions">Persistence ids that it defines.</param>
+/// <summary>
+/// Builds the bytes of one batch in a reusable buffer. The batch's segment and offset must be known in advance, because
+/// the checksums include them.
+/// </summary>
+/// <remarks>
+/// For each batch, the writer thread calls <see cref="Begin"/>, adds records, calls <see cref="Finish"/> to get the
+/// bytes, and calls <see cref="End"/> with the outcome of the write.
+/// </remarks>
+/// <param name="segment">The segment that is being written.</param>
+/// <param name="definitions">The number of persistence ids that this segment already defines.</param>
 internal sealed class LogBatch(long segment, int definitions)
 {
     private const int BufferBytesMin = 64 * 1024;
@@ -20,7 +27,7 @@ internal sealed class LogBatch(long segment, int definitions)
 
     public long Offset { get; private set; }
 
-    /// <summary>Up to the last record; 0 while nothing is begun.</summary>
+    /// <summary>The offset in the batch at which the last record ends, or 0 between batches.</summary>
     public int RecordsEnd { get; private set; }
 
     public bool IsEmpty => records.Count == 0;
@@ -29,10 +36,12 @@ internal sealed class LogBatch(long segment, int definitions)
 
     public bool HasGrown => buffer.Length > BufferBytesMin;
 
-    /// <summary>What an event's record takes.</summary>
+    /// <summary>Returns the size of an event's record.</summary>
     public static long SizeOf(LogEvent logEvent) => RecordFrame.HeaderBytes + logEvent.Length;
 
-    /// <summary>What the persistence id's definition takes, which comes once in a segment.</summary>
+    /// <summary>
+    /// Returns the size of the record that defines the persistence id, which each segment needs once.
+    /// </summary>
     public static int DefinitionSize(LogStream stream) => RecordFrame.HeaderBytes + stream.Utf8.Length;
 
     public static int StateSize(LogStream stream) => DefinitionSize(stream) + RecordFrame.HeaderBytes + sizeof(long);
@@ -74,7 +83,9 @@ internal sealed class LogBatch(long segment, int definitions)
         stream.PendingDeleted = deleted;
     }
 
-    /// <summary>The finished batch; it may be written until the next <see cref="Begin"/>.</summary>
+    /// <summary>
+    /// Completes the batch and returns its bytes, which are valid until the next <see cref="Begin"/>.
+    /// </summary>
     public ReadOnlyMemory<byte> Finish(Guid log, long number)
     {
         var length = BatchFrame.LengthOf(RecordsEnd);
@@ -83,7 +94,10 @@ internal sealed class LogBatch(long segment, int definitions)
         return buffer.AsMemory(0, length);
     }
 
-    /// <summary>The batch is on the disk, or nothing of it is.</summary>
+    /// <summary>
+    /// Ends the batch. If it was not stored, this undoes its pending changes, and refuses further writes for the
+    /// persistence ids that had events in it.
+    /// </summary>
     public void End(bool kept)
     {
         if (!kept)
@@ -97,7 +111,8 @@ internal sealed class LogBatch(long segment, int definitions)
             foreach (var record in records)
             {
                 record.Stream.IsRefused |= record.Kind == RecordKind.Event;
-                (record.Stream.PendingDeleted, record.Stream.PendingHighest) = (record.Stream.Deleted, record.Stream.Highest);
+                (record.Stream.PendingDeleted, record.Stream.PendingHighest) =
+                    (record.Stream.Deleted, record.Stream.Highest);
             }
         }
 
@@ -106,7 +121,7 @@ internal sealed class LogBatch(long segment, int definitions)
         RecordsEnd = 0;
     }
 
-    /// <summary>Gives up the room that large batches have needed. Only between two batches.</summary>
+    /// <summary>Releases the memory that large batches needed. Call it only between batches.</summary>
     public void Shrink() => buffer = new byte[BufferBytesMin];
 
     private Span<byte> Reserve(LogStream stream, int payloadBytes)
@@ -138,7 +153,8 @@ internal sealed class LogBatch(long segment, int definitions)
     private void Seal(RecordKind kind, LogStream stream, long sequence, int payloadBytes)
     {
         var length = RecordFrame.HeaderBytes + payloadBytes;
-        RecordFrame.Seal(buffer.AsSpan(RecordsEnd, length), kind, stream.DefinedAs, sequence, Segment, Offset + RecordsEnd);
+        RecordFrame.Seal(
+            buffer.AsSpan(RecordsEnd, length), kind, stream.DefinedAs, sequence, Segment, Offset + RecordsEnd);
         RecordsEnd += length;
     }
 

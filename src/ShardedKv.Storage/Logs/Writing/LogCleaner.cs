@@ -6,21 +6,24 @@ using ShardedKv.Storage.Logs.Reading;
 namespace ShardedKv.Storage.Logs.Writing;
 
 /// <summary>
-/// Keeps the files' size bounded. Segments go oldest first, so that a deletion outlives the events that it deletes; what lives in the
-/// oldest one is copied to the end, in steps of bounded size between the callers' batches. The writer's thread only.
+/// Bounds the size of the log by copying the live records of the oldest segment to the end, so that the segment can be
+/// deleted. It runs on the writer thread, in bounded steps between the callers' batches.
 /// </summary>
 /// <remarks>
-/// Cleaning begins when the files have more than <see cref="LiveFactor"/> times the live bytes and <see cref="SpareSegments"/> segments.
-/// One round copies at most what is live and frees at least as much. A step copies as much as was written since the last one, so that
-/// the files stay below twice <see cref="LiveFactor"/> times the live bytes and a few segments while the round goes on.
-/// Rejected: the emptiest segment first. It copies less, but a deletion could go before the events that it deletes, and they would come back.
+/// <para>Cleaning starts when the files exceed <see cref="LiveFactor"/> times the live bytes plus
+/// <see cref="SpareSegments"/> segments. One pass copies at most the live bytes, and frees at least as much. Each step
+/// copies at least as much as was written since the previous one, so during a pass the files stay below twice
+/// <see cref="LiveFactor"/> times the live bytes plus a few segments.</para>
+/// <para>Segments are always deleted oldest first. Cleaning the emptiest segment first would copy less, but it could
+/// remove a deletion record before the events that it deletes, and recovery would then bring those events back.</para>
 /// </remarks>
-internal sealed class LogCleaner(ILogFiles files, SegmentedLogOptions options, StreamIndex index, LogAppender appender) : IDisposable
+internal sealed class LogCleaner(
+    ILogFiles files, SegmentedLogOptions options, StreamIndex index, LogAppender appender) : IDisposable
 {
     public const int LiveFactor = 2;
     public const int SpareSegments = 3;
 
-    // Events whose places are looked up at a time.
+    // The number of events to look up in the index at a time.
     private const int EventsMax = 1024;
 
     private readonly Queue<LogStream> toCopy = [];
@@ -29,14 +32,18 @@ internal sealed class LogCleaner(ILogFiles files, SegmentedLogOptions options, S
     private long writtenBefore;
     private byte[] buffer = [];
 
-    // After a failure a batch of the callers' has to get through first: a full disk is not asked again and again.
+    // After a failure, cleaning pauses until a caller's batch succeeds or SaveSpace is called, so that it does not
+    // retry endlessly on a full disk.
     private bool isBlocked;
 
-    public bool IsDue => !isBlocked && appender.Failure is null && (DeadBytes() >= appender.SegmentBytes || IsTooLarge());
+    public bool IsDue =>
+        !isBlocked && appender.Failure is null && (DeadBytes() >= appender.SegmentBytes || IsTooLarge());
 
     public void Allow() => isBlocked = false;
 
-    /// <summary>Nothing is due: what was written up to here is not made up for by the first step that will be.</summary>
+    /// <summary>
+    /// Call when no cleaning is due. What has been written so far then does not enlarge the next step.
+    /// </summary>
     public void Rest()
     {
         writtenBefore = appender.Written;
@@ -46,7 +53,11 @@ internal sealed class LogCleaner(ILogFiles files, SegmentedLogOptions options, S
         victim = null;
     }
 
-    /// <param name="batch">Empty, and empty again after it.</param>
+    /// <summary>
+    /// Does one step of cleaning: it either starts a new segment, which deletes the obsolete ones, or copies some live
+    /// records.
+    /// </summary>
+    /// <param name="batch">The writer's batch, which is empty before and after the call.</param>
     public void Step(LogBatch batch)
     {
         try
@@ -63,7 +74,8 @@ internal sealed class LogCleaner(ILogFiles files, SegmentedLogOptions options, S
         }
         catch (LogException failure)
         {
-            // The callers' next write meets the same disk and is told. A record that is not what was written must not be dropped.
+            // A disk failure needs no report here, because the callers' next write will meet it too. A damaged record
+            // stops the log, because cleaning must not silently drop it.
             isBlocked = true;
             toCopy.Clear();
             if (failure.Failure == LogFailure.Damaged)
@@ -88,10 +100,10 @@ internal sealed class LogCleaner(ILogFiles files, SegmentedLogOptions options, S
         TakenBytes > (LiveFactor * index.LiveBytes) + (SpareSegments * appender.SegmentBytes)
         && (index.OldestLive() != appender.Segment || !appender.IsNew);
 
-    // On a disk that is running out of room, what is preallocated is no waste: votes and deletes are written there.
+    // On a nearly full disk, preallocated space does not count as waste, because votes and deletions are written to it.
     private long TakenBytes => index.TotalBytes - (appender.SavesSpace ? appender.UnusedBytes : 0);
 
-    // Of the oldest segments that nothing lives in: they go when the next one begins.
+    // Returns the size of the oldest segments without live records, which are deleted when the next segment starts.
     private long DeadBytes()
     {
         var dead = 0L;

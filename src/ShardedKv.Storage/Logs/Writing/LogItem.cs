@@ -2,23 +2,24 @@ using ShardedKv.Storage.Logs.Index;
 
 namespace ShardedKv.Storage.Logs.Writing;
 
-/// <summary>A call that waits for the writer's thread.</summary>
+/// <summary>A call that is queued for the writer thread.</summary>
 internal abstract class LogItem
 {
     public virtual long Bytes => 0;
 
-    /// <summary>Answered already.</summary>
+    /// <summary>Whether the call has already succeeded or failed.</summary>
     public abstract bool IsDone { get; }
 
-    /// <summary>All that it put into batches is on the disk.</summary>
+    /// <summary>Completes the call, once all records that it added to batches are on disk.</summary>
     public abstract void Succeed(StreamIndex index);
 
     public abstract void Fail(LogException failure);
 }
 
+/// <summary>A queued call whose caller awaits a task.</summary>
 internal abstract class LogItem<T> : LogItem
 {
-    // The writer's thread does not run what waits for it.
+    // Continuations must not run on the writer thread.
     private readonly TaskCompletionSource<T> outcome = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public Task<T> Outcome => outcome.Task;
@@ -32,7 +33,9 @@ internal abstract class LogItem<T> : LogItem
     protected abstract T Result(StreamIndex index);
 }
 
-/// <param name="done">Gets the failure, or null, once, on the writer's thread.</param>
+/// <summary>A queued call that appends events.</summary>
+/// <param name="done">Called once with the failure, or with null on success. It runs on the writer thread, unless the
+/// queue refuses the call.</param>
 internal sealed class AppendItem(IReadOnlyList<LogWrite> writes, long bytes, Action<LogException?> done) : LogItem
 {
     private bool _isDone;
@@ -57,6 +60,7 @@ internal sealed class AppendItem(IReadOnlyList<LogWrite> writes, long bytes, Act
     }
 }
 
+/// <summary>A queued call that deletes a persistence id's events up to a sequence number.</summary>
 internal sealed class DeleteItem(string persistenceId, long upTo) : LogItem<bool>
 {
     public string PersistenceId { get; } = persistenceId;
@@ -66,7 +70,7 @@ internal sealed class DeleteItem(string persistenceId, long upTo) : LogItem<bool
     protected override bool Result(StreamIndex index) => true;
 }
 
-/// <summary>The highest sequence number after everything that waited before it.</summary>
+/// <summary>A queued call that returns the highest sequence number, after all earlier calls have finished.</summary>
 internal sealed class HighestItem(string persistenceId) : LogItem<long>
 {
     public string PersistenceId { get; } = persistenceId;
@@ -74,13 +78,13 @@ internal sealed class HighestItem(string persistenceId) : LogItem<long>
     protected override long Result(StreamIndex index) => index.Highest(PersistenceId);
 }
 
-/// <summary>Answered once no cleaning is due.</summary>
+/// <summary>A queued call that completes once no cleaning is due.</summary>
 internal sealed class SettledItem : LogItem<bool>
 {
     protected override bool Result(StreamIndex index) => true;
 }
 
-/// <summary>As in <see cref="SegmentedLog.SaveSpace"/>. Nobody waits for it.</summary>
+/// <summary>A queued call of <see cref="SegmentedLog.SaveSpace"/>. Nobody waits for its outcome.</summary>
 internal sealed class SaveSpaceItem(bool isOn) : LogItem
 {
     private bool _isDone;

@@ -1,6 +1,6 @@
 namespace ShardedKv.Storage.Logs.Writing;
 
-/// <summary>What waits for the writer's thread, which takes all of it at once.</summary>
+/// <summary>The bounded, thread-safe queue of calls for the writer thread, which takes all of them at once.</summary>
 internal sealed class LogQueue(string path, SegmentedLogOptions options)
 {
     private readonly object gate = new();
@@ -8,7 +8,7 @@ internal sealed class LogQueue(string path, SegmentedLogOptions options)
     private long bytes;
     private bool closed;
 
-    /// <summary>Calls that wait.</summary>
+    /// <summary>The number of queued calls.</summary>
     public int Count
     {
         get
@@ -20,7 +20,7 @@ internal sealed class LogQueue(string path, SegmentedLogOptions options)
         }
     }
 
-    /// <summary>Whether no more than so many calls and bytes wait.</summary>
+    /// <summary>Whether the queue holds at most this many calls and bytes.</summary>
     public bool HoldsAtMost(int callsMax, long bytesMax)
     {
         lock (gate)
@@ -29,7 +29,7 @@ internal sealed class LogQueue(string path, SegmentedLogOptions options)
         }
     }
 
-    /// <summary>Fails the item when there is no room, or the queue is closed.</summary>
+    /// <summary>Queues the item, or fails it if the queue is full or closed.</summary>
     /// <param name="wakesWriter">If it is false, the caller must call <see cref="WakeWriter"/> soon.</param>
     public void Add(LogItem item, bool wakesWriter = true)
     {
@@ -70,7 +70,7 @@ internal sealed class LogQueue(string path, SegmentedLogOptions options)
         }
     }
 
-    /// <summary>Takes all that waits, and leaves the emptied list in its place.</summary>
+    /// <summary>Takes all queued items, by clearing the caller's list and swapping it with the queue's.</summary>
     /// <param name="wait">Whether to wait for the first item.</param>
     /// <returns>False when the queue is closed and empty.</returns>
     public bool Take(ref List<LogItem> taken, bool wait)
@@ -89,7 +89,7 @@ internal sealed class LogQueue(string path, SegmentedLogOptions options)
         }
     }
 
-    /// <returns>False if nothing has come in that time.</returns>
+    /// <returns>False if no item arrived before the timeout.</returns>
     public bool WaitForItem(TimeSpan patience)
     {
         lock (gate)

@@ -4,13 +4,23 @@ using ShardedKv.Storage.Logs.Recovery;
 
 namespace ShardedKv.Storage.Logs.Writing;
 
-/// <summary>The one thread that writes. It takes everything that waits, appends it with one write and one sync, and answers it then.</summary>
-/// <remarks>Each batch is synced before the next is written; that costs nothing, since the next one gathers meanwhile. The way to this thread and back takes
-/// some 20 us of a commit. Waiting busily for the next call gains nothing that can be measured and takes a core. Answers on this thread would save a step, and
-/// end in a deadlock when what awaits them closes the log. So one caller after another reaches 85 % of a bare loop of writes and syncs.</remarks>
+/// <summary>
+/// Runs the log's only writer thread, which implements group commit: it takes all queued calls, stores them with one
+/// write and one sync, and then completes them.
+/// </summary>
+/// <remarks>
+/// <para>Each iteration takes the whole queue, adds the calls to a batch in order, commits the batch, and does one step
+/// of cleaning if that is due. Calls that exceed the batch limit or the segment go into further batches. Each batch is
+/// synced before the next is written, which recovery relies on. That costs no throughput, because new calls queue up
+/// meanwhile. No call succeeds before its records are synced, and once the log has stopped, new calls fail.</para>
+/// <para>Handing a call to this thread and back adds about 20 microseconds to a commit, so a sequential caller reaches
+/// 85 % of a bare loop of writes and syncs. Spinning for the next call gains nothing measurable and occupies a core.
+/// Running task continuations on this thread would save a thread switch, but would deadlock if one of them closed the
+/// log.</para>
+/// </remarks>
 internal sealed class LogWriter : IDisposable
 {
-    /// <summary>After so long without a write, the batch's buffer returns to its first size.</summary>
+    /// <summary>After this long without a call, the batch's buffer shrinks to its initial size.</summary>
     private static readonly TimeSpan BufferIdleMax = TimeSpan.FromSeconds(10);
 
     private readonly StreamIndex index;
@@ -50,7 +60,10 @@ internal sealed class LogWriter : IDisposable
         isStarted = true;
     }
 
-    /// <summary>For tests, instead of <see cref="Start"/>: one turn of the thread's loop.</summary>
+    /// <summary>
+    /// Runs one iteration of the writer's loop. Tests call it directly instead of <see cref="Start"/>.
+    /// </summary>
+    /// <returns>False once the queue is closed and empty.</returns>
     public bool Turn(bool wait)
     {
         var mayWait = wait && !cleaner.IsDue;
@@ -73,10 +86,10 @@ internal sealed class LogWriter : IDisposable
 
     public LogQueue Queue => queue;
 
-    /// <summary>As <see cref="SegmentedLog.AroundAnswers"/>.</summary>
+    /// <summary>See <see cref="SegmentedLog.AroundAnswers"/>.</summary>
     public Action<Action> AroundAnswers { get; set; } = static answer => answer();
 
-    /// <summary>What waits is still done.</summary>
+    /// <summary>Closes the queue, waits for the thread to finish the queued calls, and closes the files.</summary>
     public void Dispose()
     {
         queue.Close();
@@ -99,7 +112,8 @@ internal sealed class LogWriter : IDisposable
         }
         catch (Exception mistake)
         {
-            // Our mistake, or a lack of memory. Nobody who waits must wait for ever.
+            // This is a bug or a lack of memory. The thread stays to fail all present and future calls, so that no
+            // caller waits forever.
             appender.Stop(new LogException(
                 LogFailure.Stopped, path, $"the writer stopped: {mistake.Message}", "Open it again", mistake));
             inBatch.ForEach(item => item.Fail(appender.Failure!));
@@ -159,14 +173,14 @@ internal sealed class LogWriter : IDisposable
             var stream = index.StreamOf(write.PersistenceId);
             if (!TryMakeRoom(item, SegmentedLog.SizeOf(write), options.DeletionReserve))
             {
-                // What waits behind it must not be stored without it.
+                // Later writes of these persistence ids must not be stored without this one.
                 order.Refuse(item);
                 return;
             }
 
             if (stream.IsRefused)
             {
-                // An earlier call's, in the batch that just made room.
+                // The batch that was just flushed has failed, and held an earlier write of this persistence id.
                 item.Fail(order.Gap(write));
                 order.Refuse(item);
                 return;
@@ -193,7 +207,8 @@ internal sealed class LogWriter : IDisposable
         }
     }
 
-    // False: the item is answered with what went wrong.
+    // Prepares a batch that can take the bytes. It first commits the current batch or starts a new segment if
+    // necessary. If it returns false, the item has been failed.
     private bool TryMakeRoom(LogItem item, long bytes, int reserve)
     {
         var full = batch.RecordsEnd + bytes > options.BatchBytesMax || !appender.HasRoom(batch, bytes, reserve);
@@ -201,7 +216,8 @@ internal sealed class LogWriter : IDisposable
         {
             if (inBatch.Count > 0 && inBatch[^1] == item)
             {
-                // It has more to come: this part's success does not answer it, this part's failure does.
+                // The item continues in the next batch. This batch's failure must fail it, but this batch's success
+                // must not complete it.
                 inBatch.RemoveAt(inBatch.Count - 1);
                 Commit(item);
             }
