@@ -80,31 +80,8 @@ internal readonly record struct LayerRow(Key Key, long Revision, ReadOnlyMemory<
 
     private static LayerRow Decode(ReadOnlyMemory<byte> bytes)
     {
-        ReadOnlyMemory<byte> key = default, value = default;
-        long revision = 0, expiresAt = 0;
-        var reader = new WireReader(bytes);
-        while (reader.TryReadTag(out var field, out var type))
-        {
-            switch (field)
-            {
-                case 1:
-                    key = reader.ReadBytes(type);
-                    break;
-                case 2:
-                    revision = reader.ReadNumber(type);
-                    break;
-                case 3:
-                    value = reader.ReadBytes(type);
-                    break;
-                case 4:
-                    expiresAt = reader.ReadNumber(type);
-                    break;
-                default:
-                    reader.Skip(type);
-                    break;
-            }
-        }
-
+        var fields = new WireFields(bytes);
+        var (key, revision, value, expiresAt) = (fields.Bytes(1), fields.Number(2), fields.Bytes(3), fields.Number(4));
         return Key.TryOf(key, out var valid) && revision >= 0
             ? new LayerRow(valid, revision, value, expiresAt)
             : throw new CoreFormatException($"a row has a key of {key.Length} bytes and the revision {revision}");

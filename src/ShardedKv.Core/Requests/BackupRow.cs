@@ -35,32 +35,8 @@ public readonly record struct BackupRow(Key Key, Revision Revision, ReadOnlyMemo
     /// <exception cref="CoreFormatException">No row: it has no key, or no revision.</exception>
     internal static BackupRow Read(ReadOnlyMemory<byte> bytes)
     {
-        ReadOnlyMemory<byte> key = default, value = default;
-        var revision = 0L;
-        var expiry = 0L;
-        var reader = new WireReader(bytes);
-        while (reader.TryReadTag(out var field, out var type))
-        {
-            switch (field)
-            {
-                case 1:
-                    key = reader.ReadBytes(type);
-                    break;
-                case 2:
-                    revision = reader.ReadNumber(type);
-                    break;
-                case 3:
-                    value = reader.ReadBytes(type);
-                    break;
-                case 4:
-                    expiry = reader.ReadNumber(type);
-                    break;
-                default:
-                    reader.Skip(type);
-                    break;
-            }
-        }
-
+        var fields = new WireFields(bytes);
+        var (key, revision, value, expiry) = (fields.Bytes(1), fields.Number(2), fields.Bytes(3), fields.Number(4));
         return Keys.Key.TryOf(key, out var named) && revision >= 1 && expiry >= 0 && expiry <= ExpiryBounds.Max.TotalMilliseconds
             ? new BackupRow(named, new Revision(revision), value) { ExpiresIn = expiry == 0 ? null : TimeSpan.FromMilliseconds(expiry) }
             : throw new CoreFormatException(

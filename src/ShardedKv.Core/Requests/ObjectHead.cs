@@ -40,32 +40,9 @@ public sealed record ObjectHead(Guid Id, long Length, int PartBytes, ReadOnlyMem
 
         try
         {
-            Guid id = default;
-            long length = 0, part = 0;
-            ReadOnlyMemory<byte> sha = default;
-            var reader = new WireReader(value[Mark.Length..]);
-            while (reader.TryReadTag(out var field, out var type))
-            {
-                switch (field)
-                {
-                    case 1:
-                        id = reader.ReadId(type);
-                        break;
-                    case 2:
-                        length = reader.ReadNumber(type);
-                        break;
-                    case 3:
-                        part = reader.ReadNumber(type);
-                        break;
-                    case 4:
-                        sha = reader.ReadBytes(type);
-                        break;
-                    default:
-                        reader.Skip(type);
-                        break;
-                }
-            }
-
+            var fields = new WireFields(value[Mark.Length..]);
+            var (id, length, part, sha) =
+                (fields.Id(1) ?? default, fields.Number(2), fields.Number(3), fields.Bytes(4));
             return length > 0 && part is > 0 and <= int.MaxValue && sha.Length == ShaBytes ? new ObjectHead(id, length, (int)part, sha) : null;
         }
         catch (CoreFormatException)

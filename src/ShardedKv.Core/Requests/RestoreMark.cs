@@ -35,32 +35,8 @@ public sealed record RestoreMark(RestoreId Id, Revision Base, long Rows, long Pa
     /// <exception cref="CoreFormatException">The bytes are no mark.</exception>
     internal static RestoreMark Read(ReadOnlyMemory<byte> bytes)
     {
-        Guid? id = null;
-        long @base = 0, rows = 0, parts = 0;
-        var reader = new WireReader(bytes);
-        while (reader.TryReadTag(out var field, out var type))
-        {
-            switch (field)
-            {
-                case 1:
-                    id = reader.ReadId(type);
-                    break;
-                case 2:
-                    @base = reader.ReadNumber(type);
-                    break;
-                case 3:
-                    rows = reader.ReadNumber(type);
-                    break;
-                case 4:
-                    parts = reader.ReadNumber(type);
-                    break;
-                default:
-                    reader.Skip(type);
-                    break;
-            }
-        }
-
-        return Checked(id, @base, rows, parts);
+        var fields = new WireFields(bytes);
+        return Checked(fields.Id(1), fields.Number(2), fields.Number(3), fields.Number(4));
     }
 
     /// <exception cref="CoreFormatException">The id is missing, or a number is negative.</exception>

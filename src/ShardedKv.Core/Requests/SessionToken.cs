@@ -219,31 +219,9 @@ public sealed class SessionToken : IEquatable<SessionToken>
     /// <exception cref="CoreFormatException">No token.</exception>
     internal static SessionToken Decode(ReadOnlyMemory<byte> bytes)
     {
-        var format = 0L;
-        ReadOnlyMemory<byte> packed = default;
-        ClusterId? cluster = null;
-        var reader = new WireReader(bytes);
-        while (reader.TryReadTag(out var field, out var type))
-        {
-            switch (field)
-            {
-                case 1:
-                    format = reader.ReadFormat(type);
-                    break;
-                case MarksField:
-                    packed = reader.ReadBytes(type);
-                    break;
-                case ClusterField:
-                    cluster = new ClusterId(reader.ReadId(type));
-                    break;
-                default:
-                    reader.Skip(type);
-                    break;
-            }
-        }
-
-        return format == Format
-            ? Unpack(cluster, packed)
+        var fields = new WireFields(bytes);
+        return fields.Format() == Format
+            ? Unpack(fields.Id(ClusterField) is { } id ? new ClusterId(id) : null, fields.Bytes(MarksField))
             : throw new CoreFormatException("the token has no valid format number");
     }
 

@@ -85,15 +85,25 @@ internal ref struct WireReader(ReadOnlyMemory<byte> memory)
             throw new CoreFormatException($"expected bytes, but found the wire type {type}");
         }
 
+        var length = SkipBytes();
+        return memory.Slice(at - length, length);
+    }
+
+    /// <summary>Moves behind the value of a field whose wire type is <see cref="WireType.Bytes"/>.</summary>
+    /// <returns>The length of the value.</returns>
+    public int SkipBytes()
+    {
         var length = ReadVarint();
         if (length > (ulong)(span.Length - at))
         {
-            throw new CoreFormatException($"a field declares {length} bytes, but only {span.Length - at} are left");
+            throw TooLong(length, span.Length - at);
         }
 
-        var slice = memory.Slice(at, (int)length);
         at += (int)length;
-        return slice;
+        return (int)length;
+
+        static CoreFormatException TooLong(ulong length, int left) =>
+            new($"a field declares {length} bytes, but only {left} are left");
     }
 
     /// <summary>As <see cref="WireWriter.Id"/> writes it.</summary>
@@ -104,15 +114,14 @@ internal ref struct WireReader(ReadOnlyMemory<byte> memory)
         ? new Guid(bytes, bigEndian: true)
         : throw new CoreFormatException($"an id must have 16 bytes, but this one has {bytes.Length}");
 
-    /// <summary>Formats count from 1; one beyond those known must not be half understood.</summary>
-    public long ReadFormat(WireType type, long newest = 1)
-    {
-        var format = ReadNumber(type);
-        return format >= 1 && format <= newest
-            ? format
-            : throw new CoreFormatException(
-                $"format {format} is not supported; this version reads format {newest} and older");
-    }
+    /// <inheritdoc cref="CheckedFormat"/>
+    public long ReadFormat(WireType type, long newest = 1) => CheckedFormat(ReadNumber(type), newest);
+
+    /// <summary>Formats count from 1. A newer one is refused, because it could be understood only in part.</summary>
+    public static long CheckedFormat(long format, long newest) => format >= 1 && format <= newest
+        ? format
+        : throw new CoreFormatException(
+            $"format {format} is not supported; this version reads format {newest} and older");
 
     public void Skip(WireType type)
     {
@@ -122,7 +131,7 @@ internal ref struct WireReader(ReadOnlyMemory<byte> memory)
                 ReadVarint();
                 break;
             case WireType.Bytes:
-                ReadBytes(type);
+                SkipBytes();
                 break;
             case WireType.Fixed64:
                 SkipFixed(8);

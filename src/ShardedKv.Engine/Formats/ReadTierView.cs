@@ -43,28 +43,9 @@ internal readonly record struct ReadTierView(ReadTierKind Kind, long StalenessMi
     /// applying a logged request does not need the tier.</summary>
     public static ReadTierView Of(ReadOnlyMemory<byte> request)
     {
-        long kind = 0, staleness = 0;
-        ReadOnlyMemory<byte> token = default;
-        var reader = new WireReader(request);
-        while (reader.TryReadTag(out var field, out var type))
-        {
-            switch (field)
-            {
-                case KindField:
-                    kind = reader.ReadNumber(type);
-                    break;
-                case StalenessField:
-                    staleness = reader.ReadNumber(type);
-                    break;
-                case TokenField:
-                    token = reader.ReadBytes(type);
-                    break;
-                default:
-                    reader.Skip(type);
-                    break;
-            }
-        }
-
+        var fields = new WireFields(request);
+        var (kind, staleness) = (fields.Number(KindField), fields.Number(StalenessField));
+        var token = fields.Bytes(TokenField);
         return kind is >= (long)ReadTierKind.Linearizable and <= (long)ReadTierKind.Eventual
             ? new ReadTierView((ReadTierKind)kind, staleness, token)
             : throw new CoreFormatException($"unknown read tier {kind}");

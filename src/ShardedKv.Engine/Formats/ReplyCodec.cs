@@ -118,61 +118,12 @@ public static class ReplyCodec
     /// know.</exception>
     public static KvReply Decode(ReadOnlyMemory<byte> bytes)
     {
-        var kind = 0L;
-        var number = 0L;
-        ReadOnlyMemory<byte> value = default;
-        ReadOnlyMemory<byte> text = default;
-        ReadOnlyMemory<byte> next = default;
-        ReadOnlyMemory<byte> seen = default;
-        var leftOut = false;
-        long shard = 0, revision = 0, time = 0, expiry = 0;
-        var reader = new WireReader(bytes);
-        while (reader.TryReadTag(out var field, out var type))
-        {
-            switch (field)
-            {
-                case 1:
-                    reader.ReadFormat(type);
-                    break;
-                case 2:
-                    kind = reader.ReadNumber(type);
-                    break;
-                case 3:
-                    number = reader.ReadNumber(type);
-                    break;
-                case 4:
-                    value = reader.ReadBytes(type);
-                    break;
-                case 5:
-                    text = reader.ReadBytes(type);
-                    break;
-                case 6:
-                    leftOut = reader.ReadNumber(type) != 0;
-                    break;
-                case 7:
-                    shard = reader.ReadNumber(type);
-                    break;
-                case 8:
-                    revision = reader.ReadNumber(type);
-                    break;
-                case 9:
-                    time = reader.ReadNumber(type);
-                    break;
-                case 14:
-                    next = reader.ReadBytes(type);
-                    break;
-                case 15:
-                    seen = reader.ReadBytes(type);
-                    break;
-                case ExpiryField.Number:
-                    expiry = ExpiryField.Checked(reader.ReadNumber(type));
-                    break;
-                default:
-                    reader.Skip(type);
-                    break;
-            }
-        }
-
+        var fields = new WireFields(bytes);
+        fields.Format();
+        var (kind, number, value, text) = (fields.Number(2), fields.Number(3), fields.Bytes(4), fields.Bytes(5));
+        var (leftOut, shard, revision, time) = (fields.Flag(6), fields.Number(7), fields.Number(8), fields.Number(9));
+        var (next, seen) = (fields.Bytes(14), fields.Bytes(15));
+        var expiry = ExpiryField.Checked(fields.Number(ExpiryField.Number));
         if (shard is < 0 or > int.MaxValue || revision < 0 || time < 0)
         {
             throw new CoreFormatException(

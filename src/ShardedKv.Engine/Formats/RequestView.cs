@@ -41,53 +41,15 @@ internal readonly struct RequestView(
 
     public static RequestView Of(ReadOnlyMemory<byte> bytes)
     {
-        var kind = 0L;
-        ReadOnlyMemory<byte> key = default;
-        ReadOnlyMemory<byte> value = default;
-        var condition = 0L;
-        var revision = 0L;
-        ReadOnlyMemory<byte> expected = default;
-        var expiresAfter = 0L;
-        LockToken? holding = null;
-        ReadOnlyMemory<byte>? label = null;
-        var reader = new WireReader(bytes);
-        while (reader.TryReadTag(out var field, out var wire))
-        {
-            switch (field)
-            {
-                case 1:
-                    kind = reader.ReadNumber(wire);
-                    break;
-                case 2:
-                    key = reader.ReadBytes(wire);
-                    break;
-                case 3:
-                    value = reader.ReadBytes(wire);
-                    break;
-                case ConditionView.KindField:
-                    condition = reader.ReadNumber(wire);
-                    break;
-                case ConditionView.RevisionField:
-                    revision = reader.ReadNumber(wire);
-                    break;
-                case ConditionView.ValueField:
-                    expected = reader.ReadBytes(wire);
-                    break;
-                case ExpiryField.Number:
-                    expiresAfter = ExpiryField.Checked(reader.ReadNumber(wire));
-                    break;
-                case LockCodec.LabelField:
-                    label = reader.ReadBytes(wire);
-                    break;
-                case LockCodec.HoldingField:
-                    holding = LockCodec.ReadToken(reader.ReadBytes(wire));
-                    break;
-                default:
-                    reader.Skip(wire);
-                    break;
-            }
-        }
-
+        var fields = new WireFields(bytes);
+        var (kind, key, value) = (fields.Number(1), fields.Bytes(2), fields.Bytes(3));
+        var condition = fields.Number(ConditionView.KindField);
+        var (revision, expected) = (fields.Number(ConditionView.RevisionField), fields.Bytes(ConditionView.ValueField));
+        var expiresAfter = ExpiryField.Checked(fields.Number(ExpiryField.Number));
+        var label = fields.BytesOrNull(LockCodec.LabelField);
+        LockToken? holding = fields.BytesOrNull(LockCodec.HoldingField) is { } token
+            ? LockCodec.ReadToken(token)
+            : null;
         if (RequestTypes.Of(kind) is not { } type || !type.Has(RequestTraits.Logged))
         {
             throw new CoreFormatException($"unknown request kind {kind}");

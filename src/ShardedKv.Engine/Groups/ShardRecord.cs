@@ -24,7 +24,6 @@ internal sealed record ShardRecord(
     private const int RestoredField = 7;
     private const int CopyField = 11;
     private const int ChangesField = 14;
-    private const int Fields = 14;
     private const int LocksField = 15;
     private const int RestartsField = 16;
 
@@ -107,67 +106,39 @@ internal sealed record ShardRecord(
 
     public static ShardRecord Decode(ReadOnlyMemory<byte> bytes)
     {
-        Span<long> numbers = stackalloc long[Fields];
-        RestoreMark? restored = null;
-        CopyCursor? copy = null;
-        KeptChanges? changes = null;
-        var (hasLocks, restarts) = (false, 0);
-        var reader = new WireReader(bytes);
-        while (reader.TryReadTag(out var field, out var type))
-        {
-            switch (field)
-            {
-                case 1:
-                    reader.ReadFormat(type);
-                    break;
-                case RestoredField:
-                    restored = RestoreMark.Read(reader.ReadBytes(type));
-                    break;
-                case CopyField:
-                    copy = CopyCursor.From(StrictParser.Parse(CopyCursorMessage.Parser, reader.ReadBytes(type)));
-                    break;
-                case LocksField:
-                    hasLocks = reader.ReadNumber(type) != 0;
-                    break;
-                case RestartsField:
-                    restarts = (int)reader.ReadNumber(type);
-                    break;
-                case ChangesField:
-                    changes = KeptChanges.Read(reader.ReadBytes(type));
-                    break;
-                case >= 2 and < Fields:
-                    numbers[field] = reader.ReadNumber(type);
-                    break;
-                default:
-                    reader.Skip(type);
-                    break;
-            }
-        }
-
-        var state = (ShardState)numbers[2];
-        var lost = numbers[8] > 0;
+        var fields = new WireFields(bytes);
+        fields.Format();
+        RestoreMark? restored = fields.BytesOrNull(RestoredField) is { } mark ? RestoreMark.Read(mark) : null;
+        CopyCursor? copy = fields.BytesOrNull(CopyField) is { } cursor
+            ? CopyCursor.From(StrictParser.Parse(CopyCursorMessage.Parser, cursor))
+            : null;
+        KeptChanges? changes = fields.BytesOrNull(ChangesField) is { } kept ? KeptChanges.Read(kept) : null;
+        var state = (ShardState)fields.Number(2);
+        var lost = fields.Number(8) > 0;
 
         // A serving shard must not have been lost, and a frozen one must have been. A staging one may be either.
         if (state is < ShardState.Serving or > ShardState.Frozen
             || (state != ShardState.Staging && lost != (state == ShardState.Frozen)))
         {
             throw new CoreFormatException(
-                $"a shard's record is invalid: state {numbers[2]}{(lost ? $", lost at {numbers[8]}" : "")}");
+                $"a shard's record is invalid: state "
+                + $"{fields.Number(2)}{(lost ? $", lost at {fields.Number(8)}" : "")}");
         }
 
         return new ShardRecord(
-            state, new ConfigNumber(numbers[3]), new RoutingRange(numbers[4], numbers[5]), new Revision(numbers[6]),
+            state, new ConfigNumber(fields.Number(3)), new RoutingRange(fields.Number(4), fields.Number(5)),
+            new Revision(fields.Number(6)),
             restored)
         {
-            LostAt = lost ? new ConfigNumber(numbers[8]) : null,
-            To = GroupOf(numbers[9]),
-            From = GroupOf(numbers[10]),
+            LostAt = lost ? new ConfigNumber(fields.Number(8)) : null,
+            To = GroupOf(fields.Number(9)),
+            From = GroupOf(fields.Number(10)),
             Copy = copy,
-            FrozenAt = new LogIndex(numbers[12]),
-            TimeOffset = numbers[13],
+            FrozenAt = new LogIndex(fields.Number(12)),
+            TimeOffset = fields.Number(13),
             Changes = changes,
-            HasLocks = hasLocks,
-            Restarts = restarts,
+            HasLocks = fields.Flag(LocksField),
+            Restarts = (int)fields.Number(RestartsField),
         };
     }
 

@@ -35,27 +35,8 @@ public readonly record struct StagedRow(ReadOnlyMemory<byte> Key, ReadOnlyMemory
     /// deletion flag.</exception>
     internal static StagedRow Read(ReadOnlyMemory<byte> bytes)
     {
-        ReadOnlyMemory<byte> key = default, value = default;
-        var deleted = 0L;
-        var reader = new WireReader(bytes);
-        while (reader.TryReadTag(out var field, out var type))
-        {
-            switch (field)
-            {
-                case 1:
-                    key = reader.ReadBytes(type);
-                    break;
-                case 2:
-                    value = reader.ReadBytes(type);
-                    break;
-                case 3:
-                    deleted = reader.ReadNumber(type);
-                    break;
-                default:
-                    reader.Skip(type);
-                    break;
-            }
-        }
+        var fields = new WireFields(bytes);
+        var (key, value, deleted) = (fields.Bytes(1), fields.Bytes(2), fields.Number(3));
 
         // A stored row begins with its format and is never empty.
         return !key.IsEmpty && value.IsEmpty == (deleted != 0)

@@ -183,31 +183,8 @@ public static class ReplicaEventCodec
 
     private static Entry DecodeEntry(ReadOnlyMemory<byte> bytes)
     {
-        long index = 0, term = 0, kind = 0;
-        ReadOnlyMemory<byte> payload = default;
-        var reader = new WireReader(bytes);
-        while (reader.TryReadTag(out var field, out var type))
-        {
-            switch (field)
-            {
-                case 1:
-                    index = reader.ReadNumber(type);
-                    break;
-                case 2:
-                    term = reader.ReadNumber(type);
-                    break;
-                case 3:
-                    kind = reader.ReadNumber(type);
-                    break;
-                case 4:
-                    payload = reader.ReadBytes(type);
-                    break;
-                default:
-                    reader.Skip(type);
-                    break;
-            }
-        }
-
+        var fields = new WireFields(bytes);
+        var (index, term, kind, payload) = (fields.Number(1), fields.Number(2), fields.Number(3), fields.Bytes(4));
         return kind is >= (long)EntryKind.Noop and <= (long)EntryKind.Membership
             ? new Entry(new LogIndex(index), new Term(term), (EntryKind)kind, payload)
             : throw new CoreFormatException($"unknown log entry kind {kind}");

@@ -37,63 +37,16 @@ internal readonly struct CommandView(
 
     public static CommandView Of(ReadOnlyMemory<byte> bytes)
     {
-        Guid session = default;
-        var openedAt = 0L;
-        var sequence = 0L;
-        var lowWater = 0L;
-        var after = 0L;
-        RequestDigest? digest = null;
-        SessionId? name = null;
-        Guid? writer = null;
-        var check = TokenCheck.Trusted;
-        ReadOnlyMemory<byte> request = default;
-        var reader = new WireReader(bytes);
-        while (reader.TryReadTag(out var field, out var type))
+        var fields = new WireFields(bytes);
+        var key = new SessionKey(new LogTime(fields.Number(2)), new SessionId(fields.Id(1) ?? default));
+        RequestDigest? digest = fields.Id(CommandCodec.DigestField) is { } hash ? new RequestDigest(hash) : null;
+        SessionId? name = fields.Id(CommandCodec.NameField) is { } id ? new SessionId(id) : null;
+        var (sequence, lowWater, request) = (fields.Number(3), fields.Number(4), RequestView.Of(fields.Bytes(5)));
+        return new CommandView(key, sequence, lowWater, digest, name, request)
         {
-            switch (field)
-            {
-                case 1:
-                    session = reader.ReadId(type);
-                    break;
-                case 2:
-                    openedAt = reader.ReadNumber(type);
-                    break;
-                case 3:
-                    sequence = reader.ReadNumber(type);
-                    break;
-                case 4:
-                    lowWater = reader.ReadNumber(type);
-                    break;
-                case 5:
-                    request = reader.ReadBytes(type);
-                    break;
-                case CommandCodec.DigestField:
-                    digest = new RequestDigest(reader.ReadId(type));
-                    break;
-                case CommandCodec.NameField:
-                    name = new SessionId(reader.ReadId(type));
-                    break;
-                case CommandCodec.TokenCheckField:
-                    check = (TokenCheck)reader.ReadNumber(type);
-                    break;
-                case CommandCodec.AfterField:
-                    after = reader.ReadNumber(type);
-                    break;
-                case CommandCodec.WriterField:
-                    writer = reader.ReadId(type);
-                    break;
-                default:
-                    reader.Skip(type);
-                    break;
-            }
-        }
-
-        var key = new SessionKey(new LogTime(openedAt), new SessionId(session));
-        return new CommandView(key, sequence, lowWater, digest, name, RequestView.Of(request))
-        {
-            TokenCheck = check,
-            After = after,
-            Writer = writer,
+            TokenCheck = (TokenCheck)fields.Number(CommandCodec.TokenCheckField),
+            After = fields.Number(CommandCodec.AfterField),
+            Writer = fields.Id(CommandCodec.WriterField),
         };
     }
 

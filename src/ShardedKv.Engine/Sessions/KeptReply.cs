@@ -37,45 +37,10 @@ internal readonly record struct KeptReply(
 
     public static KeptReply Decode(ReadOnlyMemory<byte> bytes)
     {
-        long sequence = 0, kind = 0, number = 0, leftOut = 0;
-        ReadOnlyMemory<byte> value = default;
-        SessionId? name = null;
-        RequestDigest digest = default;
-        var reader = new WireReader(bytes);
-        while (reader.TryReadTag(out var field, out var type))
-        {
-            switch (field)
-            {
-                case 1:
-                    sequence = reader.ReadNumber(type);
-                    break;
-                case 2:
-                    kind = reader.ReadNumber(type);
-                    break;
-                case 3:
-                    number = reader.ReadNumber(type);
-                    break;
-                case 4:
-                    value = reader.ReadBytes(type);
-                    break;
-                case 5:
-                    leftOut = reader.ReadNumber(type);
-                    break;
-                case NameField:
-                    name = new SessionId(reader.ReadId(type));
-                    break;
-                case DigestField:
-                    digest = new RequestDigest(reader.ReadId(type));
-                    break;
-                default:
-                    reader.Skip(type);
-                    break;
-            }
-        }
-
+        var fields = new WireFields(bytes);
+        var reply = new StoredReply((ReplyKind)fields.Number(2), fields.Number(3), fields.Bytes(4), fields.Flag(5));
+        var digest = new RequestDigest(fields.Id(DigestField) ?? default);
         return new KeptReply(
-            sequence,
-            new StoredReply((ReplyKind)kind, number, value, leftOut != 0),
-            name is { } given ? (given, digest) : null);
+            fields.Number(1), reply, fields.Id(NameField) is { } name ? (new SessionId(name), digest) : null);
     }
 }

@@ -77,40 +77,14 @@ internal readonly record struct CallAnswer(int Place, int Status = 0, ReadOnlyMe
 
     private static CallAnswer Read(ReadOnlyMemory<byte> bytes)
     {
-        var answer = default(CallAnswer);
-        var reader = new WireReader(bytes);
-        while (reader.TryReadTag(out var field, out var type))
+        var fields = new WireFields(bytes);
+        var longest = (long)Core.Requests.ExpiryBounds.Max.TotalMilliseconds;
+        return new(int.CreateSaturating(fields.Number(1)), int.CreateSaturating(fields.Number(2)), fields.Bytes(3))
         {
-            switch (field)
-            {
-                case 1:
-                    answer = answer with { Place = int.CreateSaturating(reader.ReadNumber(type)) };
-                    break;
-                case 2:
-                    answer = answer with { Status = int.CreateSaturating(reader.ReadNumber(type)) };
-                    break;
-                case 3:
-                    answer = answer with { Body = reader.ReadBytes(type) };
-                    break;
-                case 4:
-                    answer = answer with { Revision = reader.ReadNumber(type) };
-                    break;
-                case 5:
-                    answer = answer with { SessionToken = Encoding.ASCII.GetString(reader.ReadBytes(type).Span) };
-                    break;
-                case 6:
-                    var longest = (long)Core.Requests.ExpiryBounds.Max.TotalMilliseconds;
-                    answer = answer with { ExpiresInMilliseconds = Math.Clamp(reader.ReadNumber(type), 0, longest) };
-                    break;
-                case 7:
-                    answer = answer with { RetryAfterSeconds = Math.Clamp(reader.ReadNumber(type), 0, int.MaxValue) };
-                    break;
-                default:
-                    reader.Skip(type);
-                    break;
-            }
-        }
-
-        return answer;
+            Revision = fields.Number(4),
+            SessionToken = fields.Has(5) ? Encoding.ASCII.GetString(fields.Bytes(5).Span) : null,
+            ExpiresInMilliseconds = Math.Clamp(fields.Number(6), 0, longest),
+            RetryAfterSeconds = Math.Clamp(fields.Number(7), 0, int.MaxValue),
+        };
     }
 }

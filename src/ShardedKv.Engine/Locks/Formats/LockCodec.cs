@@ -41,24 +41,8 @@ internal static class LockCodec
     /// <exception cref="CoreFormatException">The lock's name or the holder has an invalid length.</exception>
     public static KvRequest Decode(ReadOnlyMemory<byte> request)
     {
-        var reader = new WireReader(request);
-        ReadOnlyMemory<byte> name = default, holder = default;
-        while (reader.TryReadTag(out var field, out var type))
-        {
-            switch (field)
-            {
-                case 2:
-                    name = reader.ReadBytes(type);
-                    break;
-                case 3:
-                    holder = reader.ReadBytes(type);
-                    break;
-                default:
-                    reader.Skip(type);
-                    break;
-            }
-        }
-
+        var fields = new WireFields(request);
+        var (name, holder) = (fields.Bytes(2), fields.Bytes(3));
         if (!Key.TryOf(name, out var key))
         {
             throw new CoreFormatException($"a lock's name has an invalid length of {name.Length} bytes");
@@ -144,31 +128,9 @@ internal static class LockCodec
 
     private static (Key Name, long Number, long Milliseconds, long Ahead) Read(ReadOnlyMemory<byte> bytes, long number)
     {
-        ReadOnlyMemory<byte> name = default;
-        long milliseconds = 0, ahead = 0;
-        var reader = new WireReader(bytes);
-        while (reader.TryReadTag(out var field, out var type))
-        {
-            switch (field)
-            {
-                case 1:
-                    name = reader.ReadBytes(type);
-                    break;
-                case 2:
-                    number = reader.ReadNumber(type);
-                    break;
-                case 3:
-                    milliseconds = reader.ReadNumber(type);
-                    break;
-                case 4:
-                    ahead = reader.ReadNumber(type);
-                    break;
-                default:
-                    reader.Skip(type);
-                    break;
-            }
-        }
-
+        var fields = new WireFields(bytes);
+        var (name, milliseconds, ahead) = (fields.Bytes(1), fields.Number(3), fields.Number(4));
+        number = fields.Has(2) ? fields.Number(2) : number;
         return Key.TryOf(name, out var key) && ahead is >= 0 and <= int.MaxValue
             ? (key, number, milliseconds, ahead)
             : throw new CoreFormatException($"a lock's name has an invalid length of {name.Length} bytes");

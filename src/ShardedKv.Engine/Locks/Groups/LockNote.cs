@@ -25,24 +25,7 @@ internal sealed record LockNote(ReadOnlyMemory<byte> Label, LogTime Since)
 
     public static LockNote Decode(ReadOnlyMemory<byte> bytes)
     {
-        var note = new LockNote(default, default);
-        var reader = new WireReader(bytes);
-        while (reader.TryReadTag(out var field, out var type))
-        {
-            switch (field)
-            {
-                case 1:
-                    note = note with { Label = reader.ReadBytes(type) };
-                    break;
-                case 2:
-                    note = note with { Since = new LogTime(reader.ReadNumber(type)) };
-                    break;
-                default:
-                    reader.Skip(type);
-                    break;
-            }
-        }
-
-        return note;
+        var fields = new WireFields(bytes);
+        return new LockNote(Label: fields.Bytes(1), Since: new LogTime(fields.Number(2)));
     }
 }

@@ -120,35 +120,11 @@ internal sealed record LockWaiter(LockHolder Holder, TimeSpan For, LogTime Until
 
     public static LockWaiter Decode(ReadOnlyMemory<byte> bytes)
     {
-        Guid holder = default;
-        LockNote? note = null;
-        long milliseconds = 0, until = 0;
-        var reader = new WireReader(bytes);
-        while (reader.TryReadTag(out var field, out var type))
+        var fields = new WireFields(bytes);
+        var holder = new LockHolder(fields.Id(1) ?? default);
+        return new LockWaiter(holder, TimeSpan.FromMilliseconds(fields.Number(2)), new LogTime(fields.Number(3)))
         {
-            switch (field)
-            {
-                case 1:
-                    holder = reader.ReadId(type);
-                    break;
-                case 2:
-                    milliseconds = reader.ReadNumber(type);
-                    break;
-                case 3:
-                    until = reader.ReadNumber(type);
-                    break;
-                case 4:
-                    note = LockNote.Decode(reader.ReadBytes(type));
-                    break;
-                default:
-                    reader.Skip(type);
-                    break;
-            }
-        }
-
-        return new LockWaiter(new LockHolder(holder), TimeSpan.FromMilliseconds(milliseconds), new LogTime(until))
-        {
-            Note = note,
+            Note = fields.BytesOrNull(4) is { } note ? LockNote.Decode(note) : null,
         };
     }
 }

@@ -128,55 +128,11 @@ internal static class ScanCodec
 
     private static KvRequest Read(ReadOnlyMemory<byte> bytes, ReadTier tier)
     {
-        ReadOnlyMemory<byte> from = default, to = default, after = default, others = default;
-        long limit = 0, descending = 0, content = 0, first = 0, end = 0, bytesMax = 0, view = 0, valueBytesMin = 0;
-        var reader = new WireReader(bytes);
-        while (reader.TryReadTag(out var field, out var type))
-        {
-            switch (field)
-            {
-                case 1:
-                    from = reader.ReadBytes(type);
-                    break;
-                case 2:
-                    to = reader.ReadBytes(type);
-                    break;
-                case 3:
-                    after = reader.ReadBytes(type);
-                    break;
-                case 4:
-                    limit = reader.ReadNumber(type);
-                    break;
-                case 5:
-                    descending = reader.ReadNumber(type);
-                    break;
-                case 6:
-                    content = reader.ReadNumber(type);
-                    break;
-                case 7:
-                    first = reader.ReadNumber(type);
-                    break;
-                case 8:
-                    end = reader.ReadNumber(type);
-                    break;
-                case 9:
-                    bytesMax = reader.ReadNumber(type);
-                    break;
-                case 10:
-                    view = reader.ReadNumber(type);
-                    break;
-                case 11:
-                    valueBytesMin = reader.ReadNumber(type);
-                    break;
-                case 12:
-                    others = reader.ReadBytes(type);
-                    break;
-                default:
-                    reader.Skip(type);
-                    break;
-            }
-        }
-
+        var fields = new WireFields(bytes);
+        var (from, to, after) = (fields.Bytes(1), fields.Bytes(2), fields.Bytes(3));
+        var (limit, descending, content) = (fields.Number(4), fields.Number(5), fields.Number(6));
+        var (first, end, bytesMax) = (fields.Number(7), fields.Number(8), fields.Number(9));
+        var (view, valueBytesMin, others) = (fields.Number(10), fields.Number(11), fields.Bytes(12));
         if (limit is < 1 or > Scan.LimitMax || content is < (long)ScanContent.Values or > (long)ScanContent.Count
             || first < 0 || end is < 0 or > RoutingRange.EndMax || (end != 0 && first >= end)
             || bytesMax is < 0 or > Scan.BytesMax || view is < 0 or > (long)ScanView.Locks)
@@ -225,31 +181,9 @@ internal static class ScanCodec
 
     private static ScannedRow ReadRow(ReadOnlyMemory<byte> bytes)
     {
-        ReadOnlyMemory<byte> key = default, value = default;
-        long revision = 0, left = 0;
-        var reader = new WireReader(bytes);
-        while (reader.TryReadTag(out var field, out var type))
-        {
-            switch (field)
-            {
-                case 1:
-                    key = reader.ReadBytes(type);
-                    break;
-                case 2:
-                    revision = reader.ReadNumber(type);
-                    break;
-                case 3:
-                    value = reader.ReadBytes(type);
-                    break;
-                case 4:
-                    left = ExpiryField.Checked(reader.ReadNumber(type));
-                    break;
-                default:
-                    reader.Skip(type);
-                    break;
-            }
-        }
-
+        var fields = new WireFields(bytes);
+        var (key, revision, value) = (fields.Bytes(1), fields.Number(2), fields.Bytes(3));
+        var left = ExpiryField.Checked(fields.Number(4));
         return KeyOf(key) is { } named && revision >= 1
             ? new ScannedRow(named, new Revision(revision), value) { ExpiresIn = ExpiryField.ToTime(left) }
             : throw new CoreFormatException(

@@ -122,34 +122,10 @@ internal sealed record ConditionalPuts(Key Key, ReadOnlyMemory<byte> Encoded) : 
 
     private static PutsPart ReadPart(ReadOnlyMemory<byte> bytes)
     {
-        ReadOnlyMemory<byte> key = default, value = default, expected = default;
-        long condition = 0, revision = 0;
-        var reader = new WireReader(bytes);
-        while (reader.TryReadTag(out var field, out var type))
-        {
-            switch (field)
-            {
-                case KeyField:
-                    key = reader.ReadBytes(type);
-                    break;
-                case ValueField:
-                    value = reader.ReadBytes(type);
-                    break;
-                case ConditionView.KindField:
-                    condition = reader.ReadNumber(type);
-                    break;
-                case ConditionView.RevisionField:
-                    revision = reader.ReadNumber(type);
-                    break;
-                case ConditionView.ValueField:
-                    expected = reader.ReadBytes(type);
-                    break;
-                default:
-                    reader.Skip(type);
-                    break;
-            }
-        }
-
+        var fields = new WireFields(bytes);
+        var (key, value) = (fields.Bytes(KeyField), fields.Bytes(ValueField));
+        var condition = fields.Number(ConditionView.KindField);
+        var (revision, expected) = (fields.Number(ConditionView.RevisionField), fields.Bytes(ConditionView.ValueField));
         return condition is >= (long)ConditionKind.None and <= (long)ConditionKind.Present
             ? new PutsPart(key, value, new ConditionView((ConditionKind)condition, revision, expected))
             : throw new CoreFormatException($"unknown condition kind {condition}");

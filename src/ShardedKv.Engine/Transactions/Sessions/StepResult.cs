@@ -77,42 +77,10 @@ internal sealed record StepResult(Decision Decision)
     /// <exception cref="CoreFormatException">The reply does not contain a valid result.</exception>
     public static StepResult Of(StepDone done)
     {
-        ReadOnlyMemory<byte> conflict = default, then = default, otherwise = default, replies = default,
-            found = default;
-        Guid? attempt = null;
-        int? place = null;
-        var reader = new WireReader(done.Value);
-        while (reader.TryReadTag(out var field, out var type))
-        {
-            switch (field)
-            {
-                case 1:
-                    conflict = reader.ReadBytes(type);
-                    break;
-                case 2:
-                    then = reader.ReadBytes(type);
-                    break;
-                case 3:
-                    otherwise = reader.ReadBytes(type);
-                    break;
-                case 4:
-                    replies = reader.ReadBytes(type);
-                    break;
-                case 5:
-                    attempt = reader.ReadId(type);
-                    break;
-                case 6:
-                    found = reader.ReadBytes(type);
-                    break;
-                case 7:
-                    place = (int)reader.ReadNumber(type) - 1;
-                    break;
-                default:
-                    reader.Skip(type);
-                    break;
-            }
-        }
-
+        var fields = new WireFields(done.Value);
+        var (conflict, then, otherwise) = (fields.Bytes(1), fields.Bytes(2), fields.Bytes(3));
+        var (replies, attempt, found) = (fields.Bytes(4), fields.Id(5), fields.Bytes(6));
+        int? place = fields.Has(7) ? (int)fields.Number(7) - 1 : null;
         return new StepResult((Decision)done.Number)
         {
             Conflict = conflict.IsEmpty ? null : Key.Of(conflict),
@@ -138,24 +106,7 @@ internal sealed record StepResult(Decision Decision)
 
     private static (Key Key, StoredReply Why) DecodeRefusal(ReadOnlyMemory<byte> bytes)
     {
-        ReadOnlyMemory<byte> key = default, why = default;
-        var reader = new WireReader(bytes);
-        while (reader.TryReadTag(out var field, out var type))
-        {
-            switch (field)
-            {
-                case 1:
-                    key = reader.ReadBytes(type);
-                    break;
-                case 2:
-                    why = reader.ReadBytes(type);
-                    break;
-                default:
-                    reader.Skip(type);
-                    break;
-            }
-        }
-
-        return (Key.Of(key), KeptReply.Decode(why).Reply);
+        var fields = new WireFields(bytes);
+        return (Key.Of(fields.Bytes(1)), KeptReply.Decode(fields.Bytes(2)).Reply);
     }
 }

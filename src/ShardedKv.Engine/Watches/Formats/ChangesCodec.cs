@@ -146,35 +146,9 @@ internal static class ChangesCodec
 
     private static ShardChange Read(ReadOnlyMemory<byte> bytes, out long revision, out long shard)
     {
-        (revision, shard) = (0, 0);
-        var kind = 0L;
-        ReadOnlyMemory<byte> key = default, value = default;
-        var reader = new WireReader(bytes);
-        while (reader.TryReadTag(out var field, out var type))
-        {
-            switch (field)
-            {
-                case 1:
-                    kind = reader.ReadNumber(type);
-                    break;
-                case 2:
-                    key = reader.ReadBytes(type);
-                    break;
-                case 3:
-                    value = reader.ReadBytes(type);
-                    break;
-                case 4:
-                    revision = reader.ReadNumber(type);
-                    break;
-                case 5:
-                    shard = reader.ReadNumber(type);
-                    break;
-                default:
-                    reader.Skip(type);
-                    break;
-            }
-        }
-
+        var fields = new WireFields(bytes);
+        var (kind, key, value) = (fields.Number(1), fields.Bytes(2), fields.Bytes(3));
+        (revision, shard) = (fields.Number(4), fields.Number(5));
         return kind switch
         {
             (long)ChangeKind.Put => new(ChangeKind.Put, key, value),

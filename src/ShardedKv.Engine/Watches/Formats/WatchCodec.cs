@@ -54,38 +54,9 @@ internal static class WatchCodec
 
     private static KvRequest Read(ReadOnlyMemory<byte> bytes)
     {
-        ReadOnlyMemory<byte> first = default, last = default, from = default;
-        long start = 0, end = 0;
-        var wantsPersistence = false;
-        var reader = new WireReader(bytes);
-        while (reader.TryReadTag(out var field, out var type))
-        {
-            switch (field)
-            {
-                case 1:
-                    first = reader.ReadBytes(type);
-                    break;
-                case 2:
-                    last = reader.ReadBytes(type);
-                    break;
-                case 3:
-                    from = reader.ReadBytes(type);
-                    break;
-                case 4:
-                    start = reader.ReadNumber(type);
-                    break;
-                case 5:
-                    end = reader.ReadNumber(type);
-                    break;
-                case 6:
-                    wantsPersistence = reader.ReadNumber(type) != 0;
-                    break;
-                default:
-                    reader.Skip(type);
-                    break;
-            }
-        }
-
+        var fields = new WireFields(bytes);
+        var (first, last, from) = (fields.Bytes(1), fields.Bytes(2), fields.Bytes(3));
+        var (start, end, wantsPersistence) = (fields.Number(4), fields.Number(5), fields.Flag(6));
         if (start < 0 || end is < 0 or > RoutingRange.EndMax || (end != 0 && start >= end))
         {
             throw new CoreFormatException($"a watch has the invalid shard range [{start}, {end})");

@@ -42,26 +42,11 @@ internal sealed record KeptChanges(Revision Newer, long Bytes, LogTime Until)
     /// <exception cref="CoreFormatException">The record is malformed.</exception>
     public static KeptChanges Read(ReadOnlyMemory<byte> bytes)
     {
-        Span<long> numbers = stackalloc long[5];
-        var reader = new WireReader(bytes);
-        while (reader.TryReadTag(out var field, out var type))
-        {
-            if (field is >= 1 and < 5)
-            {
-                numbers[field] = reader.ReadNumber(type);
-            }
-            else
-            {
-                reader.Skip(type);
-            }
-        }
-
-        return numbers[1] > 0 && numbers[2] >= 0 && numbers[3] >= 0
-            ? new KeptChanges(new Revision(numbers[1]), numbers[2], new LogTime(numbers[3]))
-            {
-                OmitsParts = numbers[4] != 0,
-            }
+        var fields = new WireFields(bytes);
+        var (revision, size, time) = (fields.Number(1), fields.Number(2), fields.Number(3));
+        return revision > 0 && size >= 0 && time >= 0
+            ? new KeptChanges(new Revision(revision), size, new LogTime(time)) { OmitsParts = fields.Flag(4) }
             : throw new CoreFormatException(
-                $"the record of a shard's change history is invalid: {numbers[2]} bytes from revision {numbers[1]}");
+                $"the record of a shard's change history is invalid: {size} bytes from revision {revision}");
     }
 }
