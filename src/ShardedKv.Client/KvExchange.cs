@@ -70,7 +70,7 @@ internal static class KvExchange
     };
 
     private static string? LabelOf(KvRequest request) =>
-        request.HolderLabel is { Length: > 0 } label ? Uri.EscapeDataString(LockLabels.Kept(label)) : null;
+        request is AcquireLock { Label: { Length: > 0 } label } ? Uri.EscapeDataString(LockLabels.Kept(label)) : null;
 
     /// <returns>Null if the response does not fit the request.</returns>
     private static KvReply? Success(KvRequest request, NodeAnswer.Answered answer) => request switch

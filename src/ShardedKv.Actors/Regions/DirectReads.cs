@@ -88,7 +88,7 @@ internal sealed class DirectReads(NodeGate gate, RequestInstruments instruments)
         var (request, door) = message is RegionRequest timed
             ? (timed.Request, timed.Door)
             : (message as KvRequest, RequestDoor.Actor);
-        if (request?.AsPlainRead is null || sender is null || !LocalActors.IsAsk(sender) || EndsStretch()
+        if (request is not Get { IsPlain: true } || sender is null || !LocalActors.IsAsk(sender) || EndsStretch()
             || TryRead(request, door) is not { } reply)
         {
             return false;
@@ -101,7 +101,7 @@ internal sealed class DirectReads(NodeGate gate, RequestInstruments instruments)
     /// <returns>Null if the request has to go to the router.</returns>
     public KvReply? TryRead(KvRequest request, RequestDoor door, bool isOnCallersThread = false)
     {
-        if (request.AsPlainRead is not { } get || _routes is not { } routes
+        if (request is not Get { IsPlain: true } get || _routes is not { } routes
             || gate.Refusal is not null
             || RequestRules.Refusal(get, routes.Meta) is not null)
         {

@@ -245,7 +245,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
 
     private void AcceptOfActor(KvRequest request, TimeSpan deadline, in RegionClient client)
     {
-        if (request.AsPlainRead is not null && !_admission.HasRequestsOf(client.Actor)
+        if (request is Get { IsPlain: true } && !_admission.HasRequestsOf(client.Actor)
             && _partitions.Direct.TryRead(request, client.Door) is { } read)
         {
             client.Answer(read);

@@ -18,7 +18,7 @@ internal sealed class RegionAsk(
 
     /// <summary>The request. A watch is copied, because the region finds it by reference and callers may share one
     /// instance.</summary>
-    public KvRequest Request { get; } = request.ResumesFrom is null ? request : request with { };
+    public KvRequest Request { get; } = request is Watch { From: not null } ? request with { } : request;
 
     /// <summary>The caller's trace span; null if the request is not traced.</summary>
     public string? Parent { get; } = Spans.Current;

@@ -43,7 +43,7 @@ internal sealed class RegionInbox(IActorRef region, TimeProvider time)
         CancellationToken cancellation)
     {
         var ask = new RegionAsk(this, request, deadline, door, continuations);
-        var (isWatch, end) = (request.ResumesFrom is not null, Now + (deadline + SilenceMax).Ticks);
+        var (isWatch, end) = (request is Watch { From: not null }, Now + (deadline + SilenceMax).Ticks);
         bool isFirst;
         lock (_gate)
         {

@@ -115,7 +115,7 @@ internal sealed class RegionPartitions
     public Task<KvReply> AskAsync(
         KvRequest request, TimeSpan deadline, RequestDoor door, TaskCreationOptions continuations,
         CancellationToken cancellation) => Direct.TryAsk(request, door)
-        ?? (request.AsScan is { IsShortLookup: true } lookup ? TryLookUp(lookup, deadline, door, cancellation) : null)
+        ?? (request is Scan { IsShortLookup: true } lookup ? TryLookUp(lookup, deadline, door, cancellation) : null)
         ?? _inboxes[PlaceOf(request)].AskAsync(request, deadline, door, continuations, cancellation);
 
     /// <summary>Notes how many requests are in progress at one partition.</summary>

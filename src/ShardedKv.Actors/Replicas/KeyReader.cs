@@ -40,7 +40,7 @@ internal sealed class KeyReader(
         List<KvReply>? replies = null;
         foreach (var read in reads.Reads)
         {
-            if (read.Request.AsPlainRead is not { } get || replies?.Count == ReadsFromMemoryMax
+            if (read.Request is not Get { IsPlain: true } get || replies?.Count == ReadsFromMemoryMax
                 || store.ReadFromMemory(get, LogIndex.Zero, reads.Now, cluster: null) is not { } reply)
             {
                 break;

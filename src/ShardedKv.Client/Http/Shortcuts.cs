@@ -107,7 +107,7 @@ internal sealed class Shortcuts
         {
             offers?.Forget();
         }
-        else if (request.Keyed is { AsPlainRead: not null } or { Turn: not null }
+        else if (request.Keyed is Get { IsPlain: true } or { Turn: not null }
             && answer is NodeAnswer.Answered { Status: 200, Body.Length: var bytes }
             && bytes > BatchedCall.ItemBytesMax != _readsLargeValues)
         {

@@ -22,7 +22,8 @@ public sealed record Get(Key Key) : KvRequest(Key)
 
     internal override KvRequest WithTier(ReadTier tier) => this with { Tier = tier };
 
-    internal override Get? AsPlainRead => Holding is null && OwnTurn is null ? this : null;
+    /// <summary>True if one row in a replica's memory can answer it.</summary>
+    internal bool IsPlain => Holding is null && OwnTurn is null;
 
     /// <summary>A fenced get has none, because it goes through the log.</summary>
     internal override ReadTurn? Turn => Holding is null ? OwnTurn : null;

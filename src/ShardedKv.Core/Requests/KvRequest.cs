@@ -63,26 +63,14 @@ public abstract record KvRequest
     /// <summary>The same read at another tier. Other requests return themselves.</summary>
     internal virtual KvRequest WithTier(ReadTier tier) => this;
 
-    /// <summary>This request, if one row in a replica's memory can answer it; otherwise null.</summary>
-    internal virtual Get? AsPlainRead => null;
-
     /// <summary>Null unless this is a get that belongs to an update.</summary>
     internal virtual ReadTurn? Turn => null;
 
     /// <summary>The same get with another <see cref="Turn"/>. Other requests return themselves.</summary>
     internal virtual KvRequest WithTurn(ReadTurn? turn) => this;
 
-    /// <summary>This request, if it is a listing; otherwise null.</summary>
-    internal virtual Scan? AsScan => null;
-
-    /// <inheritdoc cref="ReleaseLock.RevokesWriter"/>
-    internal virtual Guid? RevokedWriter => null;
-
-    /// <inheritdoc cref="Restore.IsOfStart"/>
-    internal virtual bool FillsNewCluster => false;
-
     /// <summary>The store sends this write for its own purposes, and no application has asked for it.</summary>
-    internal virtual bool IsInternalWrite => RevokedWriter is not null || FillsNewCluster;
+    internal virtual bool IsInternalWrite => false;
 
     /// <summary>A replica may keep it until there is something to tell.</summary>
     internal virtual bool MayBeHeld => false;
@@ -90,15 +78,6 @@ public abstract record KvRequest
     /// <summary>A replica needs as long for it as for a scan, so reads of single keys must not wait behind it.
     /// </summary>
     internal virtual bool IsLongRead => false;
-
-    /// <summary>It is a listing whose reply has no values.</summary>
-    internal virtual bool ListsOnlyKeys => false;
-
-    /// <summary>The position after which the request waits for changes; null if it waits for none.</summary>
-    internal virtual SessionToken? ResumesFrom => null;
-
-    /// <summary>The conditions that decide which of its <see cref="Parts"/> are applied.</summary>
-    internal virtual ImmutableArray<Compare> Comparisons => [];
 
     /// <summary>The same read without the parts of its session token that concern other shards.</summary>
     internal virtual KvRequest ForShard(ShardId shard) => this;
@@ -113,12 +92,6 @@ public abstract record KvRequest
 
     /// <summary>The same request for another holder, if it is one that names a lock's holder.</summary>
     internal virtual KvRequest WithHolder(LockHolder holder) => this;
-
-    /// <summary>The label of a request that acquires a lock; null if it has none.</summary>
-    internal virtual string? HolderLabel => null;
-
-    /// <summary>Only a request that acquires a lock has a label.</summary>
-    internal virtual KvRequest WithLabel(string? label) => this;
 
     /// <summary>Decides the shard.</summary>
     internal virtual RoutingKey PlaceBy(KeyHashing hashing) => RoutingKey.Of(Key.Span, hashing);

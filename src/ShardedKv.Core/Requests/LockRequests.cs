@@ -48,8 +48,6 @@ public sealed record AcquireLock(Key Key, LockHolder Holder, TimeSpan For) : KvR
 
     public override bool IsWrite => true;
 
-    internal override string? HolderLabel => Label;
-
     internal override int NeededLevel => Label is null ? 0 : Groups.FeatureLevels.Operators;
 
     internal override RequestType Type => Waits ? RequestTypes.AcquireLock : RequestTypes.TryLock;
@@ -58,7 +56,6 @@ public sealed record AcquireLock(Key Key, LockHolder Holder, TimeSpan For) : KvR
 
     internal override KvRequest WithHolder(LockHolder holder) => this with { Holder = holder };
 
-    internal override KvRequest WithLabel(string? label) => label == Label ? this : this with { Label = label };
 }
 
 /// <summary>
@@ -94,7 +91,7 @@ public sealed record ReleaseLock(Key Key, LockHolder Holder) : KvRequest(Key)
     /// request changes nothing else. Only the node's own router sees this, and puts it into the command.</summary>
     internal bool RevokesWriter { get; init; }
 
-    internal override Guid? RevokedWriter => RevokesWriter ? Holder.Value : null;
+    internal override bool IsInternalWrite => RevokesWriter;
 
     internal override RequestType Type => RequestTypes.ReleaseLock;
 

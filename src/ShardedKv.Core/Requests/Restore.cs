@@ -32,7 +32,7 @@ public sealed record Restore(
     /// encoded, so only the node that leads that restore can set it.</summary>
     internal bool IsOfStart { get; init; }
 
-    internal override bool FillsNewCluster => IsOfStart;
+    internal override bool IsInternalWrite => IsOfStart;
 
     public override bool IsWrite => true;
 

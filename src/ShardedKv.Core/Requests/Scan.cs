@@ -102,14 +102,10 @@ public sealed record Scan(KeyRange Range) : KvRequest(default(Key))
     internal override KvRequest WithPrefix(KeyPrefix prefix) =>
         this with { Range = prefix.Add(Range), After = prefix.Add(After) };
 
-    internal override Scan? AsScan => this;
-
     internal override KvRequest WithRange(KeyRange range) => this with { Range = range };
 
     internal override IEnumerable<Touch> OwnFootprint =>
         [View == ScanView.Locks ? Touch.OfLocks(Range) : Touch.OfRange(Range, Access.Read)];
-
-    internal override bool ListsOnlyKeys => Content == ScanContent.Keys;
 
     internal override long CollectedBytesMax => Content switch
     {

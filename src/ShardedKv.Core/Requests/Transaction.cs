@@ -88,8 +88,6 @@ public sealed record Transaction(ImmutableArray<Compare> If, ImmutableArray<KvRe
 
     internal override KvRequest ForResend() => GivesWay ? this with { GivesWay = false } : this;
 
-    internal override ImmutableArray<Compare> Comparisons => If;
-
     internal override IEnumerable<KvRequest> Parts => [.. Then.AsSpan(), .. Else.AsSpan()];
 
     internal override IEnumerable<Touch> OwnFootprint =>

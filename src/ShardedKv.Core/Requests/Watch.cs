@@ -57,8 +57,6 @@ public sealed record Watch(KeyRange Range) : KvRequest(default(Key))
 
     public override bool IsWrite => false;
 
-    internal override SessionToken? ResumesFrom => From;
-
     internal override ReadTier? ReadAt => From is null ? ReadTier.Linearizable : ReadTier.Eventual;
 
     internal override RequestType Type => RequestTypes.Watch;

@@ -17,7 +17,7 @@ public sealed class WatchCanceledException : TaskCanceledException
     /// <exception cref="WatchCanceledException">The reply has a newer token than the watch.</exception>
     internal static void ThrowIfAdvanced(KvRequest watch, KvReply reply, CancellationToken cancellation)
     {
-        if (reply is Watched last && watch.ResumesFrom is { } from && !last.Next.Marks.SequenceEqual(from.Marks))
+        if (reply is Watched last && watch is Watch { From: { } from } && !last.Next.Marks.SequenceEqual(from.Marks))
         {
             throw new WatchCanceledException(last, cancellation);
         }

@@ -118,7 +118,7 @@ internal sealed class AdmissionQueue<TClient>(
     private AdmissionPlace PlaceOf(KvRequest request, long bytes)
     {
         // These requests bypass the lanes, because they wait by design or release what other requests wait for.
-        if (request.Type.Has(RequestTraits.Waits | RequestTraits.Urgent) || request.FillsNewCluster)
+        if (request.Type.Has(RequestTraits.Waits | RequestTraits.Urgent) || request is Restore { IsOfStart: true })
         {
             return default;
         }

@@ -108,7 +108,7 @@ internal sealed class RequestAdmission<TClient>(
 
         // Step 4. A request is refused if the node has too many. Overload must not cost a holder its lock, or keep the
         // keys of a transaction locked. Nor may requests that wait for a restore keep it from ending.
-        var isUrgent = request.Type.Has(RequestTraits.Urgent) || request.FillsNewCluster;
+        var isUrgent = request.Type.Has(RequestTraits.Urgent) || request is Restore { IsOfStart: true };
         if (!isUrgent && Waiting + Admitted + InOtherPartitions >= options.RequestsMax)
         {
             return Overloaded(request);
@@ -161,7 +161,8 @@ internal sealed class RequestAdmission<TClient>(
             Predecessor = after,
             Hold = hold,
         };
-        if ((table.Count >= options.RequestsMax && !request.FillsNewCluster) || !table.TryBegin(request))
+        if ((table.Count >= options.RequestsMax && request is not Restore { IsOfStart: true })
+            || !table.TryBegin(request))
         {
             // Step 8. It is refused if the router is full, counting the parts of requests, or runs the same job.
             outbox.Answer(pending, _busy);
@@ -212,7 +213,7 @@ internal sealed class RequestAdmission<TClient>(
             // order.
             Pause(pending, now);
         }
-        else if (request.ResumesFrom is not null)
+        else if (request is Watch { From: not null })
         {
             table.Remove(pending);
             watches.Accept(pending, routes.Configuration, routes.Meta, now);

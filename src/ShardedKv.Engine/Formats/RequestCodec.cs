@@ -107,7 +107,7 @@ public static class RequestCodec
             + ConditionView.Of(operands.Condition).Size
             + ReadTierView.Of(request).Size
             + WireWriter.SizeOfNumber(ExpiryField.Of(operands.ExpiresAfter))
-            + LockCodec.SizeOfLabel(request.HolderLabel)
+            + LockCodec.SizeOfLabel((request as AcquireLock)?.Label)
             + LockCodec.SizeOf(request.Holding);
     }
 
@@ -133,7 +133,7 @@ public static class RequestCodec
 
         ConditionView.Of(operands.Condition).Write(ref writer);
         ReadTierView.Of(request).Write(ref writer);
-        LockCodec.WriteLabel(ref writer, request.HolderLabel);
+        LockCodec.WriteLabel(ref writer, (request as AcquireLock)?.Label);
         writer.Number(ExpiryField.Number, ExpiryField.Of(operands.ExpiresAfter));
         LockCodec.Write(ref writer, request.Holding);
     }

@@ -53,7 +53,8 @@ internal sealed record ReadPermit(ReadStanding Standing, MonotonicTime IssuedAt,
     /// <summary>An update's read only waits for claimed keys, so it is a plain get while there are none.</summary>
     /// <returns>Null if the read has to go to the replica.</returns>
     public Get? PlainGetOf(KvRequest read) =>
-        (read.Turn is { Use: TurnUse.Wait } && !Standing.HasClaimedKeys ? read.WithTurn(null) : read).AsPlainRead;
+        (read.Turn is { Use: TurnUse.Wait } && !Standing.HasClaimedKeys ? read.WithTurn(null) : read)
+            is Get { IsPlain: true } get ? get : null;
 
     /// <summary>The permit's age does not matter here: the replica replaces it before it acts in a later term.
     /// </summary>

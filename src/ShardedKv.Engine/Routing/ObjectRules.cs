@@ -29,7 +29,8 @@ internal static class ObjectRules
         request.Parts.Any(part => HeadOf(part) is { } head && !EndsUpload(request, head));
 
     private static bool EndsUpload(KvRequest request, ObjectHead head) =>
-        request.Comparisons.Any(compare => compare.Key == ObjectKeys.Record(head.Id));
+        request is Transaction { If: var comparisons }
+            && comparisons.Any(compare => compare.Key == ObjectKeys.Record(head.Id));
 
     private static ObjectHead? HeadOf(KvRequest request) =>
         request.Type.Has(RequestTraits.SetsValue | RequestTraits.RewritesValue)

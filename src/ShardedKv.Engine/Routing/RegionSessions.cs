@@ -38,7 +38,7 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
             return true;
         }
 
-        if (request.Request.RevokedWriter is { } revoked)
+        if (request.Request is ReleaseLock { RevokesWriter: true, Holder.Value: var revoked })
         {
             request.OpenedAt = _times.Of(request.Shard, now);
             var stamp = new SessionStamp(new SessionId(revoked), request.OpenedAt, 1, 0)
@@ -205,7 +205,9 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
             Level = level > FeatureLevels.TransactionParts ? Math.Min(level, FeatureLevels.Known) : 0,
             TokenCheck = checksToken ? check : TokenCheck.Trusted,
             After = after,
-            Writer = write.RevokedWriter ?? options.Standing?.Invoke().Writer,
+            Writer = write is ReleaseLock { RevokesWriter: true } release
+                ? release.Holder.Value
+                : options.Standing?.Invoke().Writer,
         });
     }
 }

@@ -44,7 +44,7 @@ internal static class RequestRules
         : null;
 
     private static SessionToken? TokenOf(KvRequest request) =>
-        request.ReadAt is ReadTier.SessionTier { Token: var token } ? token : request.ResumesFrom;
+        request.ReadAt is ReadTier.SessionTier { Token: var token } ? token : (request as Watch)?.From;
 
     private static Rejected? Bounds(KvRequest request, StoreLimits limits)
     {

@@ -114,7 +114,7 @@ public sealed record RouterOptions
     internal TimeSpan TimeoutOf(KvRequest request, int bytes, int attempt, LinkMap links) => request switch
     {
         // Each retry of these is logged, so retries at a fixed rate would keep a slow group busy forever.
-        _ when request.Type.Has(RequestTraits.LoggedPerCopy) || request.RevokedWriter is not null =>
+        _ when request.Type.Has(RequestTraits.LoggedPerCopy) || request is ReleaseLock { RevokesWriter: true } =>
             AttemptTimeoutOn(links) * (1 << Math.Min(attempt - 1, DoublingsMax)),
         { IsLongRead: true } => ScanTimeout,
         { MayBeHeld: true } => WatchTimeout,

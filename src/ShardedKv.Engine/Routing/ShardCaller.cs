@@ -205,7 +205,7 @@ internal sealed class ShardCaller<TClient>(
     private void Attempt(PendingRequest<TClient> request, MonotonicTime now)
     {
         var assignment = routes.ShardOf(request.Request);
-        request.WaitsForLease = request.Request.RevokedWriter is null
+        request.WaitsForLease = request.Request is not ReleaseLock { RevokesWriter: true }
             && options.Standing?.Invoke().MayUse(assignment.Shard, now) == false;
         if (request.WaitsForLease)
         {

@@ -47,7 +47,8 @@ internal static class LockJson
         var operands = new Operands(
             ExpiresAfter: JsonFields.ExpiryOf(document.ExpiresAfterMs) ?? KvStoreLocks.Usual,
             Holder: document.Holder is { } holder ? LockHolder.FromText(holder) : default);
-        return op.Create(name, operands, document.Wait ?? true).WithLabel(document.Holder);
+        var request = op.Create(name, operands, document.Wait ?? true);
+        return request is AcquireLock acquire ? acquire with { Label = document.Holder } : request;
     });
 
     /// <exception cref="FormatException">The text is not a valid request. The message says why.</exception>

@@ -83,7 +83,7 @@ public sealed class KvTestRegion(TimeProvider? time = null) : IKvStore, IServesB
             OutcomeUnknown or ReadOnly => static request => request.IsWrite,
             TooStale => static request => !request.IsWrite,
             RangePartlyDeleted => static request => request is { IsWrite: true, Type.Subject: Subject.Range },
-            Compacted => static request => request.ResumesFrom is not null,
+            Compacted => static request => request is Watch { From: not null },
             _ => throw new ArgumentException(
                 $"{reply} is not a failure that can be injected. To control what a request finds, "
                 + "write the data with Put first.",
@@ -122,7 +122,7 @@ public sealed class KvTestRegion(TimeProvider? time = null) : IKvStore, IServesB
     private Task<KvReply> Apply(KvRequest request, TimeSpan? deadline, CancellationToken cancellation)
     {
         // A waiting watch is found by its identity, and callers may share one object.
-        request = request.ResumesFrom is null ? request : request with { };
+        request = request is Watch { From: not null } ? request with { } : request;
         Task<KvReply> answer;
         lock (_lock)
         {
@@ -151,7 +151,7 @@ public sealed class KvTestRegion(TimeProvider? time = null) : IKvStore, IServesB
         {
             return await answer.WaitAsync(cancellation).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (request.ResumesFrom is not null)
+        catch (OperationCanceledException) when (request is Watch { From: not null })
         {
             lock (_lock)
             {

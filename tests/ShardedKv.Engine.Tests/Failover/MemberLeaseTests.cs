@@ -39,7 +39,8 @@ public sealed class MemberLeaseTests
         Assert.Equal([new MemberNews.Granted(), new MemberNews.Lapsed(), new MemberNews.Granted()], News());
         Assert.NotEqual(before, lease.Standing.Writer);
         Assert.Equal(Self, MemberId.OfWriter(lease.Standing.Writer));
-        Assert.Equal(before, lease.Revocations.Next()!.Request.RevokedWriter);
+        var release = Assert.IsType<ReleaseLock>(lease.Revocations.Next()!.Request);
+        Assert.Equal((true, before), (release.RevokesWriter, release.Holder.Value));
     }
 
     [Fact]

@@ -24,7 +24,9 @@ internal static class LockRequestRules
     /// <summary>A lock must not be refused for its label during an upgrade, so the label is left out until all nodes
     /// know labels. From then on every request has one, which makes the shard record the lock's age.</summary>
     public static KvRequest AtLevel(KvRequest request, int level) =>
-        request.WithLabel(level < FeatureLevels.Operators ? null : request.HolderLabel ?? "");
+        request is AcquireLock acquire
+            ? acquire with { Label = level < FeatureLevels.Operators ? null : acquire.Label ?? "" }
+            : request;
 
     private static Rejected NoHolder => Malformed(
         "the lock's holder is all zeros, so it is not unique; create one with LockHolder.New or LockHolder.FromText");

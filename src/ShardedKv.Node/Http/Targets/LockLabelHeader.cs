@@ -10,7 +10,12 @@ internal static class LockLabelHeader
     public static KvRequest Apply(KvRequest request, Exchange exchange)
     {
         var given = exchange.RequestHeaders[StoreHeaders.LockLabel].ToString();
-        var label = given.Length > 0 ? Uri.UnescapeDataString(given) : request.HolderLabel;
-        return request.WithLabel(exchange.Caller.Credential is { User: var user } ? $"{user}: {label}" : label);
+        if (request is not AcquireLock acquire)
+        {
+            return request;
+        }
+
+        var label = given.Length > 0 ? Uri.UnescapeDataString(given) : acquire.Label;
+        return acquire with { Label = exchange.Caller.Credential is { User: var user } ? $"{user}: {label}" : label };
     }
 }

@@ -83,7 +83,7 @@ internal sealed class KeyRingGuard(IKvStore store, HiddenKeys ring, TimeSpan usu
         KvRequest request, KeyRange range, TimeSpan? deadline, CancellationToken cancellation)
     {
         var parts = ring.VisibleParts(range);
-        var showsParts = request.AsScan is { Content: ScanContent.Values } && ObjectKeys.ListsParts(range);
+        var showsParts = request is Scan { Content: ScanContent.Values } && ObjectKeys.ListsParts(range);
         if (showsParts || (parts.Length == 0 && ring.Overlaps(range)))
         {
             return Task.FromResult<KvReply>(Refusal);
@@ -94,9 +94,9 @@ internal sealed class KeyRingGuard(IKvStore store, HiddenKeys ring, TimeSpan usu
             return store.AskAsync(request, deadline, cancellation);
         }
 
-        return request.IsWrite || request.AsScan is { Content: ScanContent.Count }
+        return request.IsWrite || request is Scan { Content: ScanContent.Count }
             ? AskPartByPartAsync(request, parts, deadline ?? usualDeadline, cancellation)
-            : AskAndFilterAsync(request.AsScan is { } scan ? ring.Continue(scan) : request, deadline, cancellation);
+            : AskAndFilterAsync(request is Scan scan ? ring.Continue(scan) : request, deadline, cancellation);
     }
 
     /// <summary>A listing or a watch stays one request, so that its reply shows each shard at one moment.</summary>

@@ -18,7 +18,7 @@ internal static class PartRules
     public static Guid? ObjectOf(KvRequest request, Touch touch) => touch switch
     {
         _ when request.Holding is not null => null,
-        { Range: { } range } when ObjectKeys.AreParts(range) && request.ListsOnlyKeys =>
+        { Range: { } range } when ObjectKeys.AreParts(range) && request is Scan { Content: ScanContent.Keys } =>
             ObjectKeys.IdOf(range.From!.Value),
         { Key: var key } when request.Type.IsOperation
             && (ObjectKeys.IsPart(key) || ObjectKeys.IsRecord(key) || IsNote(key)) => ObjectKeys.IdOf(key),
