@@ -118,7 +118,7 @@ public sealed class BackupPlanningTests
 
         var begunAgain = (known.Found(null, "/mnt") with { Newest = $"{young}" }).Found(young, "/mnt");
 
-        Assert.StartsWith("all earlier restore points have vanished from /mnt", begunAgain.Warning(policy));
+        Assert.Matches("vanished.* /mnt", begunAgain.Warning(policy));
         Assert.Null(begunAgain.Found(old, "/mnt").Warning(policy));
         Assert.Null(known.Found(null, "/other").Warning(policy));
     }

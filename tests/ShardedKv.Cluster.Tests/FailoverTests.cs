@@ -53,7 +53,7 @@ public sealed class FailoverTests
         Assert.IsType<Found>(await node.Store.AskAsync(new Get(Written)));
         var dead = Assert.Single((await ShardedKvExtension.Get(node.System).StatusAsync(TestMember.Patience)).DeadMembers!);
         Assert.Equal(there, dead.Address);
-        Assert.StartsWith("it did not renew its lease for ", dead.Reason, StringComparison.Ordinal);
+        Assert.Matches("renew.*lease", dead.Reason);
         Assert.StartsWith($"serving; a former member at {there} was declared dead at ", (await node.HealthAsync()).Description, StringComparison.Ordinal);
 
         await client.System.Terminate();

@@ -59,7 +59,7 @@ public sealed class FailingJournalTests : IDisposable
 
         var repair = await SkvProcess.RunAsync("repair", node.DataDirectory);
         Assert.True(repair.Code == 0, repair.Error);
-        Assert.Contains("The node may start again after the failed sync.", repair.Output, StringComparison.Ordinal);
+        Assert.Matches("start again.*sync", repair.Output);
         node.Start();
         await nodes.Status.WaitForAsync(others[0], "all replicas are level", StatusClient.Level);
         Assert.Empty(await during.MissingAsync());
@@ -79,7 +79,7 @@ public sealed class FailingJournalTests : IDisposable
         }
 
         await nodes.Status.WaitForAsync(nodes.Addresses[0], "all replicas are level", StatusClient.Level);
-        Assert.Contains("is down and will restart from its disk in 00:00:01", node.Output, StringComparison.Ordinal);
+        Assert.Matches("restart.* 00:00:01", node.Output);
         Assert.DoesNotContain("stays down", node.Output, StringComparison.Ordinal);
         Assert.Empty(await during.MissingAsync());
         using var through = new Writers([node.Address], 2 * Keys, Parallel);

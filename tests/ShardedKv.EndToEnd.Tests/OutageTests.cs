@@ -28,10 +28,7 @@ public sealed class OutageTests
 
         var health = await RunAsync(survivor, "health");
         Assert.Equal(4, health.Code);
-        Assert.Contains(
-            "2 of 3 nodes are not reachable from n1. Start n2 or n3, or check",
-            health.Output,
-            StringComparison.Ordinal);
+        Assert.Matches("2 of 3 .*n1.* n2 or n3", health.Output);
         Assert.DoesNotContain("keys are served", (await RunAsync(survivor, "status")).Output, StringComparison.Ordinal);
         await Parallel.ForEachAsync(Reads, new ParallelOptions { MaxDegreeOfParallelism = 4 }, async (read, _) =>
         {

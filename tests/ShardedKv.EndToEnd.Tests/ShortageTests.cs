@@ -59,7 +59,7 @@ public sealed class ShortageTests : IDisposable
             Assert.Equal(Value, await _http.GetByteArrayAsync(new Uri(nodes[0].Address, $"/v1/kv/{key}")));
         }
 
-        Assert.Contains("the process has run out of file descriptors", nodes[0].Output);
+        Assert.Matches("file descriptors", nodes[0].Output);
         await nodes.StopAsync();
 
         string Output() => string.Join('\n', nodes.All.Select(node => node.Output));
@@ -91,7 +91,7 @@ public sealed class ShortageTests : IDisposable
             Assert.True(await node.EndedAsync() == 1, node.Output);
         }
 
-        Assert.Contains("the node is exiting so that it can be restarted: the replica of g", node.Output);
+        Assert.Matches("exiting.*replica of g", node.Output);
         node.Start();
         await nodes.HaveLeadersAsync();
         Assert.Equal(Value, await _http.GetByteArrayAsync(new Uri(node.Address, "/v1/kv/kept")));

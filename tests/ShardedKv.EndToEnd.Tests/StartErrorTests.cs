@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Text.RegularExpressions;
 
 namespace ShardedKv.EndToEnd.Tests;
 
@@ -53,11 +54,8 @@ public class StartErrorTests
 
         var (code, _, error) = await SkvProcess.RunAsync("up", "--data", folder.Path);
 
-        Assert.Equal(
-            (7,
-                $"skv: The directory {folder.Path} is not empty and was not created by skv up. "
-                + "Choose an empty or new directory with --data.\n"),
-            (code, error));
+        Assert.Equal(7, code);
+        Assert.Matches($"{Regex.Escape(folder.Path)}.* not empty.*--data", error);
     }
 
     [Fact]

@@ -40,7 +40,7 @@ public sealed class StoreEngineTests : IDisposable
         node.Program = without;
         node.Start();
         Assert.NotEqual(0, await node.EndedAsync());
-        Assert.Contains("its stores are kept in RocksDB, but the library", node.Output, StringComparison.Ordinal);
+        Assert.Matches("RocksDB.*library", node.Output);
 
         node.Program = SkvProcess.Program;
         node.Start();

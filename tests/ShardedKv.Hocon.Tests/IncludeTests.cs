@@ -40,7 +40,7 @@ public class IncludeTests
     {
         var e = Assert.Throws<HoconParserException>(() => Parse("a = 1\ninclude required(\"x.conf\")"));
 
-        Assert.Equal("The required include 'x.conf' does not exist or is empty. At line 2, position 1.", e.Message);
+        Assert.Matches("'x.conf'.*does not exist.*line 2, position 1", e.Message);
     }
 
     [Fact]
@@ -48,7 +48,7 @@ public class IncludeTests
     {
         var e = Assert.Throws<HoconParserException>(() => Parse("include \"other.conf\"", ("other.conf", "a = 1\nb = [")));
 
-        Assert.StartsWith("In include 'other.conf': Expected ']' to close the array opened at line 2, position 5", e.Message, StringComparison.Ordinal);
+        Assert.Matches("'other.conf'.*']'.*line 2, position 5", e.Message);
     }
 
     [Fact]

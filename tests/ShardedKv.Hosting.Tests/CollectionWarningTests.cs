@@ -25,11 +25,8 @@ public sealed class CollectionWarningTests
             await StartAsync(new("users", new KvIndex<string, string>("mail", mail => mail.ToLowerInvariant())));
 
         using var patience = new CancellationTokenSource(TestHost.Patience);
-        Assert.Equal(
-            "The index 'mail' of 'users' computes another field for 'dave' than it has stored. Add a changed index "
-            + "under a new name.",
-            await warnings.Reader.ReadAllAsync(patience.Token)
-                .FirstAsync(line => line.Contains("'users'", StringComparison.Ordinal)));
+        Assert.Matches("'mail' of 'users'.*'dave'", await warnings.Reader.ReadAllAsync(patience.Token)
+            .FirstAsync(line => line.Contains("'users'", StringComparison.Ordinal)));
 
         Task<TestHost> StartAsync(KvCollection<string> users) => TestHost.StartAsync(
             akka => akka

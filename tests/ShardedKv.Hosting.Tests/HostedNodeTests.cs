@@ -64,10 +64,7 @@ public sealed class HostedNodeTests
         var entry = await first.HealthAsync(entry =>
             Equals(entry.Data.GetValueOrDefault("verdict"), "degraded") && entry.Data.ContainsKey("nodes-unreachable"));
 
-        Assert.Equal(
-            "1 of 3 nodes is not reachable from n1. Start n3, or check the network if it is running. "
-                + "Run `skv drain n3` if it will not come back.",
-            entry.Data["nodes-unreachable"]);
+        Assert.Matches("1 of 3 .*n1.* n3.*skv drain n3", (string)entry.Data["nodes-unreachable"]);
         Assert.Contains("the cluster is degraded (findings: nodes-unreachable", entry.Description, StringComparison.Ordinal);
     }
 

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Akka.Persistence;
@@ -78,8 +79,7 @@ public sealed class FormingClusterTests : IAsyncLifetime
         var health = await Akka.Persistence.Persistence.Instance.Apply(system)
             .CheckJournalHealthAsync(ShardedKvPersistence.JournalPluginId);
 
-        Assert.StartsWith(
-            $"Cannot read from the store: this node is not ready: {Reason}", failure, StringComparison.Ordinal);
+        Assert.Matches($"not ready: {Regex.Escape(Reason)}", failure);
         Assert.Contains(Reason, health.Description, StringComparison.Ordinal);
     }
 

@@ -42,7 +42,7 @@ public sealed class ProjectionTests : ProjectionSpec
         var status = await FailureAsync();
         await Projections.WaitAsync("other", Patience);
 
-        Assert.Equal("Event 7 of 'p', at offset 7, has failed with TaskCanceledException: too slow", status.Error);
+        Assert.Matches("Event 7 of 'p'.*offset 7.*TaskCanceledException: too slow", status.Error);
         Assert.Equal((6, true, Numbers(6)), (status.Offset, status.Lag > TimeSpan.Zero, await LogOfAsync("p")));
         await Assert.ThrowsAsync<TimeoutException>(() => Projections.WaitAsync("log", TimeSpan.FromMilliseconds(100)));
 

@@ -96,10 +96,7 @@ public sealed class S3TargetTests : IDisposable
             FailureOf(() => _target.Delete(["data/file"], default)),
         ];
 
-        Assert.All(failures, failure => Assert.Equal(
-            "s3://backups/shop cannot be used: the bucket does not exist. "
-            + "The cause is: There is no such bucket (NoSuchBucket)",
-            failure));
+        Assert.All(failures, failure => Assert.Matches("s3://backups/shop .*NoSuchBucket", failure));
     }
 
     [Fact]

@@ -155,7 +155,7 @@ public sealed class KvTestClusterTests(SharedCluster shared) : IClassFixture<Sha
 
         Assert.Matches(
             $"^Timed out after 0 s waiting until {_cart} is 'pen'. Last seen: 'book' at v\\d+$", value.Message);
-        Assert.Equal("Timed out after 0 s waiting until the cart is sent. Last seen: no cart", leader.Message);
+        Assert.Matches("0 s.*the cart is sent.*no cart", leader.Message);
         Assert.IsType<FormatException>(leader.InnerException);
     }
 

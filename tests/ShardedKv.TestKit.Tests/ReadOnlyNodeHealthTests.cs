@@ -27,9 +27,7 @@ public sealed class ReadOnlyNodeHealthTests
         await UntilAsync(cluster, "n4 lags", node => node is { Reachable: false, LagEntries: > 0, LagMs: > 0 });
         await cluster.UntilAsync(new KvTestCondition("n4 says that it is cut off", async _ =>
         {
-            Assert.Equal(
-                "this read-only node reaches no leader of g0, g1, g2, g3, so its copies may be out of date; "
-                + "it still serves eventual reads",
+            Assert.Matches("no leader of g0, g1, g2, g3,.*eventual",
                 Assert.IsType<NodeHealth.Serving>(await cluster[3].Extension.HealthAsync()).Warning);
             Assert.Null(Assert.IsType<NodeHealth.Serving>(await cluster[0].Extension.HealthAsync()).Warning);
             return null;

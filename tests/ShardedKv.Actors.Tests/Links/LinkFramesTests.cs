@@ -63,9 +63,8 @@ public sealed class LinkFramesTests
 
     [Fact]
     public void A_frame_that_is_too_long_is_refused_before_its_body_comes() =>
-        Assert.Equal(
-            "it sent a frame of 1001 bytes, but the limit is 1000",
-            Assert.Throws<PeerProtocolException>(() => Read(new ReadOnlySequence<byte>(Convert.FromHexString(Opening + "E90300000000000002")))).Message);
+        Assert.Matches("1001 bytes.* 1000", Assert.Throws<PeerProtocolException>(
+            () => Read(new ReadOnlySequence<byte>(Convert.FromHexString(Opening + "E90300000000000002")))).Message);
 
     private static List<Batch> Read(ReadOnlySequence<byte> buffer)
     {

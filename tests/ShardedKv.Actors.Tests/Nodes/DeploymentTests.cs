@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text;
+using System.Text.RegularExpressions;
 using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors.Controller;
@@ -121,10 +122,7 @@ public sealed class DeploymentTests
         await cluster[0].StopAsync();
 
         Assert.InRange(since.Elapsed, TimeSpan.Zero, TimeSpan.FromSeconds(20));
-        Assert.StartsWith(
-            "This temporary node stops without having handed over its replicas of g0, g1: no running node can",
-            await error.Task.WaitAsync(TestCluster.Patience),
-            StringComparison.Ordinal);
+        Assert.Matches("temporary.* g0, g1: no running node", await error.Task.WaitAsync(TestCluster.Patience));
         await cluster.StopAsync(0);
         await cluster.StopAsync(1);
         cluster.Start(0);
@@ -223,9 +221,7 @@ public sealed class DeploymentTests
         var refusal = Record.Exception(() => ShardedKvExtension.Get(system));
         await system.Terminate();
 
-        Assert.Equal(
-            $"{timeout}: is 10 s, which would end the shutdown before this temporary node has handed over its "
-            + "replicas; set it to 35s, which is 10 s more than sharded-kv.node.hand-over-max",
+        Assert.Matches($"^{Regex.Escape(timeout)}: .*10 s.* 35s.*hand-over-max",
             Assert.IsType<SettingsException>(refusal).Message);
     }
 

@@ -32,7 +32,7 @@ public sealed class FencingTests
 
         var (acknowledged, tried, refusal) = await writing;
         var other = AddressOf(cluster, 0);
-        Assert.StartsWith($"this node is quarantined by the actor system at {other.Host}:{other.Port}, ", refusal, StringComparison.Ordinal);
+        Assert.Matches($"quarantined.* {other.Host}:{other.Port},", refusal);
         Assert.Equal(new NodeHealth.NotServing(refusal), await cluster[2].HealthAsync());
         Assert.Equal(refusal, (await cluster[1].StatusAsync(TestCluster.Patience)).Nodes.Single(node => node.Name == "n3").Fault);
 

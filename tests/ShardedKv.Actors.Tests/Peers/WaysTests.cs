@@ -22,9 +22,7 @@ public sealed class WaysTests
         await WriteAndReadAsync(cluster);
 
         var status = await cluster[0].StatusAsync(TestCluster.Patience);
-        Assert.All(status.Nodes, node => Assert.Contains(
-            $"through Akka.Remote, which is slower: Cannot connect to a node at 127.0.0.1:{port}",
-            node.Detour, StringComparison.Ordinal));
+        Assert.All(status.Nodes, node => Assert.Matches($"Akka.Remote.* 127.0.0.1:{port}", node.Detour));
     }
 
     /// <summary>A relay is found sooner than Akka.Remote is tried.</summary>

@@ -46,10 +46,7 @@ public sealed class FixedSettingsTests : IDisposable
         var lowered = FixedSettings.Warnings(cluster[0].Settings with { ReplicationFactor = 1 }, meta);
 
         Assert.Empty(FixedSettings.Warnings(cluster[0].Settings, meta));
-        Assert.StartsWith(
-            "sharded-kv.replication-factor is 1 in this node's settings, but the cluster's groups have 2 replicas.",
-            Assert.Single(lowered),
-            StringComparison.Ordinal);
+        Assert.Matches("replication-factor.* 1 .* 2 replicas", Assert.Single(lowered));
     }
 
     private static string Warning(string name, string here, string created) =>

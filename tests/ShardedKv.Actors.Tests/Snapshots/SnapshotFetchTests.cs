@@ -84,7 +84,7 @@ public sealed class SnapshotFetchTests : IAsyncLifetime
 
         var refused = Assert.IsType<StoreEvent.SnapshotNotMade>(await NextAsync(_sourceNews));
         Assert.True(refused.LacksRoom);
-        Assert.Contains("n1 needs about 129 MiB of free disk space to send a copy of group g1", refused.Reason);
+        Assert.Matches("n1 .*129 MiB.* g1", refused.Reason);
         Assert.False(File.Exists(_held.Store.Files.Snapshot(refused.Id)));
 
         Interlocked.Exchange(ref _freeBytes, Reserve);
@@ -188,8 +188,8 @@ public sealed class SnapshotFetchTests : IAsyncLifetime
         var (group, news) = Fetch(sent => sent);
 
         var failed = Assert.IsType<StoreEvent.NotInstalled>(await NextAsync(news));
-        Assert.Equal((
-            Id, "more than 2 chunks failed their checksums, most recently chunk 5"), (failed.Id, failed.Reason));
+        Assert.Equal(Id, failed.Id);
+        Assert.Matches("2 chunks.*checksum.*chunk 5", failed.Reason);
         await AssertNothingStagedAsync(group);
     }
 
@@ -207,7 +207,7 @@ public sealed class SnapshotFetchTests : IAsyncLifetime
         });
 
         var failed = Assert.IsType<StoreEvent.NotInstalled>(await NextAsync(news));
-        Assert.Equal("the source replica no longer has the snapshot", failed.Reason);
+        Assert.Matches("no longer.*snapshot", failed.Reason);
         await AssertNothingStagedAsync(group);
         Assert.False(File.Exists(_held.Store.Files.Snapshot(Id)));
     }

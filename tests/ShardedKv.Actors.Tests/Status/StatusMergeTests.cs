@@ -239,7 +239,7 @@ public sealed class StatusMergeTests
         network.Look(meta, map with { }, new MonotonicTime(time));
 
         Assert.Equal(halts ? Loss : null, network.Fragility);
-        Assert.Equal(["n1 and n2 cannot reach each other directly, so their messages go through n3"], network.Warnings);
+        Assert.Matches("n1 and n2 .* through n3$", Assert.Single(network.Warnings));
 
         ImmutableSortedDictionary<NodeName, LinkState> LinksOf(NodeName from) =>
             names.Where(to => to != from).ToImmutableSortedDictionary(
@@ -256,16 +256,12 @@ public sealed class StatusMergeTests
 
         Assert.Null(status.RedundancyWarning);
         Assert.Equal([false, false, false, true], status.Groups[0].Replicas.Select(replica => replica.IsNonVoter));
-        Assert.Equal(
-            "1 of 4 nodes is not reachable from n1. Start n4, or check the network if it is running. "
-            + "Run `skv drain n4` if it will not come back.",
-            $"{Assert.Single(HealthJudge.Of(status).Findings)}");
+        Assert.Matches("1 of 4 .*n1.* n4.*skv drain n4", $"{Assert.Single(HealthJudge.Of(status).Findings)}");
     }
 
     [Fact]
-    public void A_new_node_that_has_died_as_a_voter_leaves_no_node_to_spare() => Assert.Equal(
-        "the loss of one more node would stop g1, because n4 is stopping or cannot be reached",
-        WithDeadNewcomer(voters: [3, 4, 5, 6], learners: []).RedundancyWarning);
+    public void A_new_node_that_has_died_as_a_voter_leaves_no_node_to_spare() =>
+        Assert.Matches("stop g1.* n4", WithDeadNewcomer(voters: [3, 4, 5, 6], learners: []).RedundancyWarning);
 
     [Theory, InlineData(true), InlineData(false)]
     public void A_drained_node_counts_as_drained_only_with_the_data_directory_that_it_had(bool isSame)

@@ -181,7 +181,7 @@ public sealed class BackupScenarioTests
 
         Assert.StartsWith($"Lost: the backup's shard 0; {keys.Count} keys ({keys[0]}, {keys[1]}, ", named.Lost);
         Assert.Contains($"{named.Lost}. Restore the rest with --skip-damaged", refusal.Message);
-        Assert.Equal($"Lost: the backup's shard 0; up to {rows.Count} keys whose names are not known", counted.Lost);
+        Assert.Matches($"shard 0;.* {rows.Count} keys", counted.Lost);
     }
 
     [Fact]

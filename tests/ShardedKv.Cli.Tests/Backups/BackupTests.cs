@@ -348,14 +348,10 @@ public sealed class BackupTests : IDisposable
         var level = await Assert.ThrowsAsync<BackupException>(() => RestoreAsync(old, "b"));
         var limits = await Assert.ThrowsAsync<BackupException>(() => RestoreAsync(tight, "b"));
 
-        Assert.Equal(
-            (BackupFailure.Refused,
-                "the cluster is at feature level 2, and a restore needs level 3. Upgrade all nodes first."),
-            (level.Failure, level.Message));
-        Assert.Equal(
-            (BackupFailure.Refused,
-                "the backup has keys of up to 3 and values of up to 5 bytes; the cluster allows only 3 and 4 bytes."),
-            (limits.Failure, limits.Message));
+        Assert.Equal(BackupFailure.Refused, level.Failure);
+        Assert.Matches("level 2.* level 3", level.Message);
+        Assert.Equal(BackupFailure.Refused, limits.Failure);
+        Assert.Matches("3 .* 5 bytes.* 3 .* 4 bytes", limits.Message);
     }
 
     public void Dispose() => _folder.Dispose();

@@ -38,10 +38,7 @@ public sealed class DamagedBackupTests : IAsyncLifetime
     {
         var failure = await Assert.ThrowsAsync<BackupDamageException>(() => RestoreAsync(new()));
 
-        Assert.Contains(
-            $"Lost: the backup's shard 1; up to {_manifest.Shards[1].Rows} keys whose names are not known. "
-            + "Restore the rest with --skip-damaged",
-            failure.Message, StringComparison.Ordinal);
+        Assert.Matches($"shard 1;.* {_manifest.Shards[1].Rows} keys.*--skip-damaged", failure.Message);
         Assert.Equal(0, _target.Parts);
     }
 

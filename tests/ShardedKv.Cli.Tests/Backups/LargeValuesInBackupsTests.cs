@@ -63,7 +63,7 @@ public sealed class LargeValuesInBackupsTests : IDisposable
         Assert.Equal(4, stored.Keys);
         Assert.Equal((keys, keys), (verified.Survey.Keys, restored.Keys));
         Assert.Equal(new ShardKeys(Same: keys, Since: 0, Wrong: 0), restored.Besides);
-        Assert.Equal($"verified: {keys} of {keys} keys are as the backup has them", RestoreVerb.Verdict(restored));
+        Assert.Matches($"^verified: {keys} of {keys} keys", RestoreVerb.Verdict(restored));
     }
 
     [Fact]

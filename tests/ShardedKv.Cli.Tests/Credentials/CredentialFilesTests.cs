@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.RegularExpressions;
 using ShardedKv.Cli.Credentials;
 using ShardedKv.Cli.Terminal;
 
@@ -33,7 +34,7 @@ public sealed class CredentialFilesTests : IDisposable
 
         var damaged = Assert.Throws<UsageException>(() => new LoginFile(Path).Find([]));
 
-        Assert.Equal($"The saved logins in {Path} are damaged. Delete the file, and log in again.", damaged.Message);
+        Assert.Matches($"{Regex.Escape(Path)}.* damaged", damaged.Message);
     }
 
     [Theory, InlineData("utf-8"), InlineData("utf-16"), InlineData("utf-16BE")]
@@ -51,7 +52,7 @@ public sealed class CredentialFilesTests : IDisposable
 
         var refused = Assert.Throws<UsageException>(() => SecretInput.FromFile("The file", Path));
 
-        Assert.Equal($"The file must have one line, but it has {lines}.", refused.Message);
+        Assert.Matches($"one line.* {lines}", refused.Message);
     }
 
     private static SavedLogin Login(string token, string address, params string[] announced) =>

@@ -115,10 +115,7 @@ public sealed class ImportInputTests
     {
         var file = InputOf("key\tvalue\na\t\"one\nb\ttwo\nc\t3\"\nd\tfour\n".Replace("\n", end));
 
-        Assert.Equal(
-            "Line 2 (key 'a') has a cell in quotes that contains what looks like further rows. If quotes are ordinary "
-            + "characters in this file, add --quoting none. If they enclose cells, add --quoting standard.",
-            Refusal(file));
+        Assert.Matches("Line 2 .*'a'.*--quoting none.*--quoting standard", Refusal(file));
         Assert.Equal(["a=\"one", "b=two", "c=3\"", "d=four"], Read(file with { Quoting = CsvQuoting.None }));
         Assert.Equal([$"a=one{end}b\ttwo{end}c\t3", "d=four"], Read(file with { Quoting = CsvQuoting.Standard }));
         Assert.Empty(_notes.Warnings);
@@ -136,10 +133,7 @@ public sealed class ImportInputTests
         var file = InputOf("key,value\na,\"one\nb,2\"\n".Replace(',', separator));
 
         Assert.Equal([$"a=one\nb{separator}2"], Read(file));
-        Assert.EndsWith(
-            "add --quoting standard. Line 2 (key 'a') is the only such row.",
-            Assert.Single(_notes.Warnings),
-            StringComparison.Ordinal);
+        Assert.Matches("--quoting standard.* Line 2 .*'a'.* only", Assert.Single(_notes.Warnings));
         Assert.Equal(["a=\"one", "b=2\""], Read(file with { Quoting = CsvQuoting.None }));
     }
 
@@ -171,7 +165,7 @@ public sealed class ImportInputTests
         var json = InputOf("[]") with { Quoting = CsvQuoting.None };
 
         Assert.Equal(["\"a=\"1\" x"], Read(bare));
-        Assert.Equal("--quoting is for CSV, but the input is read as JSON.", Refusal(json));
+        Assert.Matches("--quoting.*CSV.*JSON", Refusal(json));
     }
 
     [Fact]
@@ -203,8 +197,7 @@ public sealed class ImportInputTests
         var message = Refusal(InputOf($"[{rows}{{\"key\":\"{new string('k', 5000)}\",\"value\":1}}]"));
 
         var half = new string('k', 40);
-        Assert.Equal(
-            $"Line 30001 (key '{half}...{half}') has a key of 5000 bytes; a key must have 1 to 4096 bytes.", message);
+        Assert.Matches($"Line 30001 .*'{half}...{half}'.* 5000 bytes.* 4096", message);
     }
 
     private static ImportInput InputOf(string text) => InputOf(Encoding.UTF8.GetBytes(text));

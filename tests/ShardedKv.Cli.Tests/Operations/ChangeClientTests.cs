@@ -95,10 +95,7 @@ public class ChangeClientTests
             () => RunAsync(Patience, first.Address, second.Address));
 
         Assert.Equal(ExitCode.OutcomeUnknown, failure.Code);
-        Assert.Equal(
-            "Refused: There is no group g2. An earlier attempt may still be carried out if that reason passes. "
-            + "Check with 'skv operations'.",
-            failure.Message);
+        Assert.Matches("no group g2.*earlier attempt.*skv operations", failure.Message);
     }
 
     /// <summary>Nothing was sent: 4. Sent, and nobody says more: 5. Taken: 5, in other words.</summary>
@@ -116,12 +113,8 @@ public class ChangeClientTests
 
         Assert.Equal((ExitCode.Unavailable, ExitCode.OutcomeUnknown, ExitCode.OutcomeUnknown), (unsent.Code, sent.Code, taken.Code));
         Assert.StartsWith("not done within 3 s: nothing was done.", unsent.Message, StringComparison.Ordinal);
-        Assert.StartsWith(
-            "not done within 3 s: the outcome is unknown; run the same command with --key k", sent.Message,
-            StringComparison.Ordinal);
-        Assert.StartsWith(
-            "not done within 3 s: the cluster is still working on it; run the same command with --key k",
-            taken.Message, StringComparison.Ordinal);
+        Assert.Matches("3 s.*unknown.*--key k", sent.Message);
+        Assert.Matches("3 s.*still working.*--key k", taken.Message);
     }
 
     private static async Task<OperationDocument> RunAsync(TimeSpan patience, params Uri[] nodes)

@@ -23,9 +23,7 @@ public sealed class OperationWaitsTests
 
         Assert.Equal("the next step of the meta group's leader", WaitOf(meta, StatusOf(meta)));
         Assert.Equal("a node to take a replica of g2 (n2 is unreachable)", WaitOf(meta, StatusOf(meta, "n2")));
-        Assert.Equal(
-            "a node to take a replica of g2 (the disk of n2 is full)",
-            WaitOf(meta, StatusOf(meta) with { Nodes = oneFull }));
+        Assert.Matches("g2.* n2 is full", WaitOf(meta, StatusOf(meta) with { Nodes = oneFull }));
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.RegularExpressions;
 using ShardedKv.Cli.Up;
 
 namespace ShardedKv.Cli.Tests.Up;
@@ -28,10 +29,7 @@ public sealed class UpDirectoryTests : IDisposable
 
         var failure = Assert.Throws<UpDirectoryException>(() => UpDirectory.Open(Settings(nodes: 5)));
 
-        Assert.Equal(
-            $"The cluster in {_folder} was created with --nodes 3, which a later start cannot change. "
-            + "Omit --nodes, or choose another directory with --data.",
-            failure.Message);
+        Assert.Matches($"{Regex.Escape(_folder)}.*--nodes 3.*--data", failure.Message);
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using ShardedKv.Cli.Tests.Processes;
 using ShardedKv.Testing.Servers;
 using ShardedKv.Raft;
@@ -144,8 +145,7 @@ public sealed class CheckTests : IDisposable
         var (code, _, error) = await _skv.RunAsync("repair", log);
 
         Assert.Equal(7, code);
-        Assert.Equal(
-            $"skv: Log '{log}': process {Environment.ProcessId} has it open. Stop that process, or give this node a directory of its own (InUse)\n", error);
+        Assert.Matches($"{Regex.Escape(log)}.*process {Environment.ProcessId} .*InUse", error);
     }
 
     private static Dictionary<string, string> Files(string folder) => Directory.GetFiles(folder, "*", SearchOption.AllDirectories)

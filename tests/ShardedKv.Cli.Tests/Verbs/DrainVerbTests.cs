@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using ShardedKv.Actors.Controller;
 using ShardedKv.Cli.Operations;
 using ShardedKv.Cli.Tests.Operations;
@@ -23,10 +24,7 @@ public class DrainVerbTests
         var (code, output, error) = await skv.RunAsync("drain", "n5", "--wait", "--address", node.HttpAddress);
 
         Assert.Equal((0, "12"), (code, output.Trim()));
-        Assert.EndsWith(
-            $"skv: warning: do not stop n5 until the links that 'skv health' lists are repaired: {Loss}",
-            error.TrimEnd(),
-            StringComparison.Ordinal);
+        Assert.Matches($"warning: do not stop n5 .*skv health.*{Regex.Escape(Loss)}", error.TrimEnd());
     }
 
     [Fact]

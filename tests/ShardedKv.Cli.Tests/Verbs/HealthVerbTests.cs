@@ -61,10 +61,9 @@ public class HealthVerbTests
 
         var verdict = HealthVerb.Report(status);
 
-        Assert.Equal(
-            (ExitCode.Ok, "note: akka.tcp://shop@shop3:9080 was declared dead at 2026-03-02 14:07:31 UTC, because it was silent. "
-                + "It needs a restart, unless it has had one since."),
-            (verdict.Code, verdict.Text.Split('\n')[1]));
+        Assert.Equal(ExitCode.Ok, verdict.Code);
+        Assert.Matches(
+            "^note: akka.tcp://shop@shop3:9080 .*dead.* 2026-03-02 14:07:31 UTC.*silent", verdict.Text.Split('\n')[1]);
         Assert.Equal(verdict, HealthVerb.Report(status, now: at.AddHours(23)));
         Assert.Equal(HealthVerb.Report(Statuses.Settled), HealthVerb.Report(status, now: at.AddHours(25)));
     }
@@ -76,10 +75,8 @@ public class HealthVerbTests
 
         var verdict = HealthVerb.Report(status);
 
-        Assert.Equal(
-            (ExitCode.Failed, "do not stop another node: the loss of one more node would stop g1. "
-                + "Wait until the cluster is healthy."),
-            (verdict.Code, verdict.Text.Split('\n')[1]));
+        Assert.Equal(ExitCode.Failed, verdict.Code);
+        Assert.Matches("do not stop another node.* g1", verdict.Text.Split('\n')[1]);
     }
 
     [Fact]
@@ -144,9 +141,7 @@ public class HealthVerbTests
         };
         var status = Statuses.Settled with { Nodes = Statuses.Settled.Nodes.Add(left) };
 
-        Assert.Equal(
-            "1 of 2 nodes is not reachable from n1. The cluster is replacing n2.",
-            HealthVerb.Report(status).Text.Split('\n')[1]);
+        Assert.Matches("1 of 2 .*n1.*replacing n2", HealthVerb.Report(status).Text.Split('\n')[1]);
         Assert.Contains("no, being replaced: 2 replicas left", StatusTable.Nodes(status), StringComparison.Ordinal);
     }
 

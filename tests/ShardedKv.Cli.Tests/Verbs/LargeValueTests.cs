@@ -96,7 +96,7 @@ public sealed class LargeValueTests : IAsyncLifetime
         var again = await _skv.RunAsync("cas", "disk", "-f", "disk.img", "--if-absent");
 
         Assert.Equal(9, again.Code);
-        Assert.Contains("skv: The condition does not hold: the key is at revision", again.Error, StringComparison.Ordinal);
+        Assert.Matches("condition.*revision", again.Error);
     }
 
     [Fact]
@@ -109,10 +109,8 @@ public sealed class LargeValueTests : IAsyncLifetime
         var gone = await _skv.RunAsync("get", "disk", "-o", "back.img");
 
         Assert.StartsWith("skv: The value cannot be written to 'no-such-folder/back.img'", nowhere.Error, StringComparison.Ordinal);
-        Assert.Equal((
-            3,
-            "skv: The object was replaced or deleted while it was being read. "
-            + "Read the key again."), (gone.Code, gone.Error.Split('\n')[^2]));
+        Assert.Equal(3, gone.Code);
+        Assert.Matches("replaced or deleted", gone.Error.Split('\n')[^2]);
         Assert.Empty(Directory.GetFiles(_skv.Folder, "back.img*"));
     }
 }

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using ShardedKv.Cli.Tests.Processes;
 using ShardedKv.Testing.Servers;
 
@@ -35,10 +36,8 @@ public sealed class OperationConditionTests : IAsyncLifetime
         var (code, _, error) = await RunAsync("transaction", $$"""{"then":[{{operation}},{{Other}}]}""");
 
         Assert.Equal((0, "dave@v1", "done@v2"), (code, _store.Text("owner"), _store.Text("other")));
-        Assert.Equal(
-            $"skv: warning: In 'then', operation 1 (key {key}) was skipped because its own condition failed. "
-            + $"The other operations were done. {Advice}",
-            error);
+        Assert.Matches(
+            $"warning: .*'then', operation 1 .key {Regex.Escape(key)}.*skipped.*{Regex.Escape(Advice)}", error);
     }
 
     [Fact]

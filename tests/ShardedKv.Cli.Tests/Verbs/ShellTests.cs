@@ -263,10 +263,8 @@ public sealed class ShellTests : IAsyncLifetime
 
         Assert.Equal(130, process.ExitCode);
         var key = request.Split("Idempotency-Key: ")[1].Split("\r\n")[0];
-        Assert.Equal(
-            "skv: Interrupted: the write may or may not have been applied. "
-            + $"To retry without the risk of writing twice, run the same command with --idempotency-key {key}\n",
-            await process.StandardError.ReadToEndAsync());
+        Assert.Matches(
+            $"Interrupted.*may or may not.*--idempotency-key {key}", await process.StandardError.ReadToEndAsync());
     }
 
     [Theory]

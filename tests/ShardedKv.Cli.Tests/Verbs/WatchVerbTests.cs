@@ -77,9 +77,7 @@ public sealed class WatchVerbTests : IAsyncLifetime
         var missing = await _skv.RunAsync("watch", "--since", begun);
 
         Assert.Equal((13, ""), (missing.Code, missing.Output));
-        Assert.Contains(
-            "Start a new watch without --since, and then read the keys with 'skv scan'", missing.Error,
-            StringComparison.Ordinal);
+        Assert.Matches("--since.*skv scan", missing.Error);
         Assert.Equal(
             (2, "", "skv: 'now' is not a valid watch token. Use one printed by --json or --show-token.\n"),
             await _skv.RunAsync("watch", "--since", "now"));

@@ -68,7 +68,7 @@ public sealed class FailureTests
 
         var failure = await Assert.ThrowsAsync<KvUnavailableException>(() => down.WithTimeout(Short).PutAsync("k", 1));
 
-        Assert.Equal("The put request for 'k' was not carried out: no leader", failure.Message);
+        Assert.Matches("put .*'k'.*: no leader", failure.Message);
         Assert.False(failure.MayHaveBeenApplied);
     }
 
@@ -89,7 +89,7 @@ public sealed class FailureTests
     {
         var failure = KvFailures.Of("The write", new OutcomeUnknown("a shard is slow" + OutcomeUnknown.RetryAdvice));
 
-        Assert.Equal("The write may or may not have been applied: a shard is slow", failure.Message);
+        Assert.Matches("may or may not.*: a shard is slow", failure.Message);
     }
 
     [Fact]

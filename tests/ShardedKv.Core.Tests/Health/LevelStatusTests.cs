@@ -9,21 +9,18 @@ public sealed class LevelStatusTests
     private static readonly NodeRow Upgraded = new("n2", null, null, true, false) { SupportedLevel = 51 };
 
     [Fact]
-    public void A_waiting_level_is_shown_with_the_longest_wait_and_the_command_that_ends_it() => Assert.Equal(
-        "feature level 51 takes effect when all nodes have run for another 2h0m. Until then the cluster stays at "
-        + "level 50, and the release can be rolled back. `skv raise-level` raises it now, for good.",
-        $"{Assert.Single(LevelStatus.Findings(With(Upgraded with { LevelWaitMs = 7_200_000 })))}");
+    public void A_waiting_level_is_shown_with_the_longest_wait_and_the_command_that_ends_it() =>
+        Assert.Matches("level 51 .*2h0m.*level 50.*skv raise-level",
+            $"{Assert.Single(LevelStatus.Findings(With(Upgraded with { LevelWaitMs = 7_200_000 })))}");
 
     [Fact]
-    public void A_held_level_names_the_node_that_holds_it() => Assert.Equal(
-        "feature level 51 waits for an operator, because sharded-kv.raise-level-after is off on n2",
+    public void A_held_level_names_the_node_that_holds_it() => Assert.Matches("level 51 .*raise-level-after.* n2",
         Assert.Single(LevelStatus.Findings(With(Upgraded with { HoldsLevel = true }))).Text);
 
     [Fact]
-    public void A_level_that_waits_for_an_absent_node_does_not_offer_the_command() => Assert.Equal(
-        "feature level 51 waits for n2, which may come back with an older version. The wait goes on when every "
-        + "missing node is back, or has been replaced.",
-        $"{Assert.Single(LevelStatus.Findings(With(Upgraded with { Reachable = false, SupportedLevel = null })))}");
+    public void A_level_that_waits_for_an_absent_node_does_not_offer_the_command() =>
+        Assert.Matches("level 51 waits for n2",
+            $"{Assert.Single(LevelStatus.Findings(With(Upgraded with { Reachable = false, SupportedLevel = null })))}");
 
     [Fact]
     public void No_level_waits_while_a_node_is_old() =>

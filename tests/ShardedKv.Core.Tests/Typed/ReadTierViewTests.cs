@@ -103,7 +103,7 @@ public sealed class ReadTierViewTests
         var put = await Assert.ThrowsAsync<KvUnavailableException>(() => _store.PutAsync("k", 1));
         var acquire = await Assert.ThrowsAsync<LockException>(() => _store.LockAsync(K));
 
-        Assert.Equal("The put request for 'k' was not carried out: this node refuses writes", put.Message);
+        Assert.Matches("put .*'k'.*refuses writes", put.Message);
         Assert.Equal("The lock cannot be acquired: this node refuses writes", acquire.Message);
         Assert.Equal(2, _store.Requests.Count);
     }

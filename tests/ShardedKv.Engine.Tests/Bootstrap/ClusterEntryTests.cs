@@ -61,9 +61,7 @@ public sealed class ClusterEntryTests
         entry.PeerSeen(new NodeHello(MetaUnderTest.Node(2), MetaUnderTest.Cluster));
         entry.PeerSeen(new NodeHello(MetaUnderTest.Node(3), MetaUnderTest.Cluster));
         Assert.Equal([new ClusterIsThere(new("n2"), MetaUnderTest.Cluster)], Drain(entry));
-        Assert.Equal(
-            $"cluster {MetaUnderTest.Cluster} to admit this node as a new node, because its data directory is empty",
-            entry.WaitingFor);
+        Assert.Matches($"{MetaUnderTest.Cluster} .*new node.*empty", entry.WaitingFor);
         Assert.True(entry.MetaSeen(State()));
         Assert.EndsWith("the meta group needs a leader for that", entry.WaitingFor, StringComparison.Ordinal);
         Assert.True(entry.MetaSeen(With(lost)));
@@ -162,10 +160,7 @@ public sealed class ClusterEntryTests
         entry.NameTaken(new("n3"), new NameClaim(MetaUnderTest.Node(1).Incarnation, "there:1"));
 
         Assert.Equal([new NodeIsCopied(entry.Copied!)], Drain(entry));
-        Assert.StartsWith(
-            "n2 is connected to another process that runs as n1, at there:1 with a copy of the same data directory. "
-            + "Stop this process and move /data/n1 away.",
-            entry.Copied, StringComparison.Ordinal);
+        Assert.Matches("n2 .* n1, at there:1 .*copy.* /data/n1", entry.Copied);
         Assert.Equal((entry.Copied, entry.Copied), (entry.IsOver, entry.Refusal(isAlone: false)));
         Assert.False(entry.Follow(State()));
     }

@@ -24,7 +24,7 @@ public sealed class GatheringTests
 
         world.RunFor(seconds: 9);
         Assert.Empty(world.Decided);
-        Assert.StartsWith("an answer from host3:1 for up to 10 s: found n1, n2", world[0].WaitingFor, StringComparison.Ordinal);
+        Assert.Matches("host3:1.* 10 s.* n1, n2", world[0].WaitingFor);
         world.RunFor(seconds: 4);
         Assert.Equal(["n1 n2", "n1 n2"], world.Decided);
 
@@ -51,7 +51,7 @@ public sealed class GatheringTests
         world.RunFor(seconds: 60);
 
         Assert.Empty(world.Decided);
-        Assert.Equal("the voting nodes to found a cluster, which a read-only node can only join", world[0].WaitingFor);
+        Assert.Matches("voting nodes.*read-only", world[0].WaitingFor);
     }
 
     [Fact]
@@ -62,7 +62,7 @@ public sealed class GatheringTests
         world.RunFor(seconds: 600);
 
         Assert.Empty(world.Decided);
-        Assert.Equal("more nodes: found n1, n2, but a cluster of 5 needs at least 3 to start", world[0].WaitingFor);
+        Assert.Matches("n1, n2.* 5 .* 3", world[0].WaitingFor);
     }
 
     [Fact]

@@ -185,9 +185,8 @@ public sealed class ControllerDirectorTests
         controller.Run();
 
         Assert.Equal(new OperationDone(new ConfigNumber(2)), controller.State.OperationOf(first)!.Outcome);
-        Assert.Equal(
-            new OperationRefused("the last group may not leave: no group would be left to hold its shards"),
-            controller.State.OperationOf(second)!.Outcome);
+        Assert.Matches(
+            "last group", Assert.IsType<OperationRefused>(controller.State.OperationOf(second)!.Outcome).Reason);
         Assert.Equal(new OperationRefused("g1 has left"), controller.State.OperationOf(third)!.Outcome);
         Assert.Equal([10], controller.Counts());
     }

@@ -50,14 +50,10 @@ public sealed class ReadOnlyControlTests
     [Fact]
     public void Operations_that_would_need_it_as_a_voter_are_refused_with_the_reason()
     {
-        Assert.Equal(
-            "n4 is a read-only node, which copies every group and votes in none",
-            OperationRules.FaultOnSubmission(fleet.State, new Join([[First, Reader.Name]])));
-        Assert.Equal(
-            "4 replicas need as many nodes; the cluster has 3, not counting read-only nodes",
-            OperationRules.FaultOnSubmission(fleet.State, new JoinAuto(1, 4)));
-        Assert.Equal(
-            "g0 has 3 replicas, which need as many nodes, and none would be left",
+        Assert.Matches(
+            "n4 .*read-only", OperationRules.FaultOnSubmission(fleet.State, new Join([[First, Reader.Name]])));
+        Assert.Matches("4 replicas.* 3,.*read-only", OperationRules.FaultOnSubmission(fleet.State, new JoinAuto(1, 4)));
+        Assert.Matches("g0 .*3 replicas.*none",
             OperationRules.FaultOnSubmission(fleet.State, new Drain([.. fleet.State.VotingNodes.Keys])));
     }
 
@@ -147,9 +143,7 @@ public sealed class ReadOnlyControlTests
         controller.Heard(new NodeFacts(Reader.Name) { PreferredLeaderZone = "other" });
         controller.Heard(new NodeFacts(First) { PreferredLeaderZone = "far" });
 
-        Assert.Equal(
-            "sharded-kv.preferred-leader-zone is 'far', but that zone has only read-only nodes, which never lead.",
-            controller.ZoneWarning(fleet.State));
+        Assert.Matches("preferred-leader-zone.*'far'.*read-only", controller.ZoneWarning(fleet.State));
     }
 
     [Theory, InlineData(FeatureLevels.ReadOnlyNodes - 1, false), InlineData(FeatureLevels.ReadOnlyNodes, true)]

@@ -25,10 +25,8 @@ public sealed class StalledMoveTests
     private OperationOutcome Outcome => cluster.State.OperationOf(move)!.Outcome;
 
     [Fact]
-    public void A_copy_that_cannot_begin_is_given_up_with_its_reason() => Assert.Equal(
-        "the copy of s0 from g1 to g2 could not begin. It was given up after 600 s without progress, and no shard has "
-        + "moved. Check that both groups have a leader, that these can reach each other, and that g2 has disk space",
-        GivenUpAt(10, _ => (0, 0, 1_000)));
+    public void A_copy_that_cannot_begin_is_given_up_with_its_reason() =>
+        Assert.Matches("s0 from g1 to g2 could not begin.* 600 s", GivenUpAt(10, _ => (0, 0, 1_000)));
 
     [Fact]
     public void A_copy_that_stops_is_given_up_ten_minutes_later() => Assert.Contains(

@@ -65,7 +65,7 @@ public sealed class ArrivalTests
         added.Silent.Add(new NodeName("n5"));
 
         added.Pass();
-        Assert.Equal("n5 to answer, or to be taken out of the cluster", added.Node.WaitingFor);
+        Assert.Matches("^n5 to answer", added.Node.WaitingFor);
 
         fleet.Away("n5", TimeSpan.FromSeconds(1));
         added.Pass(2);

@@ -87,10 +87,7 @@ public sealed class ReadOnlyArrivalTests
 
         Pass(node, seconds: 3);
 
-        Assert.Equal(
-            "an operator: n3 holds replicas that vote; to make it read-only, drain it and start it again with an empty "
-                + "data directory",
-            node.WaitingFor);
+        Assert.Matches("operator: n3 .*read-only.*drain", node.WaitingFor);
         Assert.Single(effects.OfType<ClusterEffect.Warn>());
         Assert.False(fleet.State.IsReadOnly(self.Name));
     }

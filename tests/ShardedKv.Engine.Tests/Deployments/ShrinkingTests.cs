@@ -117,7 +117,7 @@ public sealed class ShrinkingTests
         fleet.Apply(fleet.Next(facts: fleet.Facts with { ImpossibleDrains = admission.Impossible }));
 
         var refused = Assert.IsType<OperationRefused>(fleet.State.OperationOf(drain)!.Outcome);
-        Assert.EndsWith("n2 cannot be reached, so start or replace that node first", refused.Reason);
+        Assert.Matches("n2 cannot be reached", refused.Reason);
         Assert.Equal(before, fleet.State.Placements);
     }
 

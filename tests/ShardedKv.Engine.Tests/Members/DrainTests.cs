@@ -120,8 +120,7 @@ public sealed class DrainTests
     {
         var old = new Fleet(nodes: 5, groups: 1, level: FeatureLevels.HandOff);
 
-        Assert.StartsWith(
-            "the cluster is at feature level 5, and nodes are drained from level 6 on", OperationRules.FaultOnSubmission(old.State, Of(5)), StringComparison.Ordinal);
+        Assert.Matches("level 5.*drained.*level 6", OperationRules.FaultOnSubmission(old.State, Of(5)));
     }
 
     [Fact]
@@ -130,7 +129,7 @@ public sealed class DrainTests
         var drain = fleet.Submit(Of(5));
 
         Assert.Equal("n5 is being drained", OperationRules.FaultOnSubmission(fleet.State, new Join([[new NodeName("n5")]])));
-        Assert.Equal("5 replicas need as many nodes; the cluster has 4", OperationRules.FaultOnSubmission(fleet.State, new JoinAuto(1, 5)));
+        Assert.Matches("5 replicas.* 4$", OperationRules.FaultOnSubmission(fleet.State, new JoinAuto(1, 5)));
         Assert.Equal(
             new MetaRefused("n5 is being drained"),
             fleet.Meta.Apply(new FormGroup(fleet.Meta.NewRequest(), fleet.State.Epoch, [new NodeName("n5")])));

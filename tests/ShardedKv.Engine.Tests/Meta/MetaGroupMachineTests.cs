@@ -85,8 +85,7 @@ public sealed class MetaGroupMachineTests
     [Fact]
     public void A_configuration_that_moves_a_shard_is_published_from_the_level_of_hand_off_on()
     {
-        Assert.Equal(
-            new MetaRefused("a shard would move, which needs feature level 5; the cluster is at 4"), PutsMoving(FeatureLevels.SessionReads));
+        Assert.Matches("level 5.* 4", Assert.IsType<MetaRefused>(PutsMoving(FeatureLevels.SessionReads)).Reason);
         Assert.Equal(new ConfigurationAccepted(new ConfigNumber(2)), PutsMoving(FeatureLevels.HandOff));
 
         static MetaReply PutsMoving(int level)

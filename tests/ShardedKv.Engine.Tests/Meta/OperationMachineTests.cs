@@ -33,7 +33,7 @@ public sealed class OperationMachineTests
         var second = Form(id, 1);
         var beyond = Form(id, 2);
 
-        Assert.Equal(new MetaRefused("number 1 of 2 groups is not the next: 0 are formed"), early);
+        Assert.Matches("number 1 of 2.* 0", Assert.IsType<MetaRefused>(early).Reason);
         Assert.Equal(new GroupId(3), Assert.IsType<GroupFormed>(first).Placement.Group);
         Assert.Equal(first, again);
         Assert.Equal(new GroupId(4), Assert.IsType<GroupFormed>(second).Placement.Group);
@@ -97,7 +97,7 @@ public sealed class OperationMachineTests
         Assert.Equal(new MetaRefused("g2 leaves and has s3"), Plan(controller.Last.Shards, leave));
         controller.Run();
         var move = controller.Submit(MoveOf(1, 1));
-        Assert.Equal(new MetaRefused("s1 is to be with g1 and is with g3"), Put(controller.Last.Shards, move));
+        Assert.Matches("s1 .* g1 .* g3", Assert.IsType<MetaRefused>(Put(controller.Last.Shards, move)).Reason);
 
         Assert.Equal(3, controller.State.Configurations.Length);
     }

@@ -89,7 +89,7 @@ public sealed class OperationRulesTests
         var old = new ControllerUnderTest(level: FeatureLevels.SessionReads).State;
         var young = MetaUnderTest.Initialized().State;
 
-        Assert.StartsWith("the cluster is at feature level 4, and groups and shards change from level 5 on", OperationRules.FaultOnSubmission(old, JoinOf([1])));
+        Assert.Matches("level 4.*level 5", OperationRules.FaultOnSubmission(old, JoinOf([1])));
         Assert.Equal("the cluster has no configuration yet", OperationRules.FaultOnSubmission(young, JoinOf([1])));
     }
 

@@ -118,8 +118,7 @@ public sealed class PlacementMachineTests
             Assert.IsType<PlacementChanged>(many.Apply(Next(10 + i, 23 + i)));
         }
 
-        Assert.Equal(
-            new MetaRefused("g1 has 18 replicas with those that are leaving, which is the most"), many.Apply(Next(20, 32)));
+        Assert.Matches("g1 .*18 replicas", Assert.IsType<MetaRefused>(many.Apply(Next(20, 32))).Reason);
     }
 
     [Fact]

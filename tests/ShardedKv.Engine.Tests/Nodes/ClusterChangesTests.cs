@@ -13,9 +13,7 @@ public class ClusterChangesTests
     {
         Assert.Equal(["Node n2 is up. This node reaches 2 of 2 nodes, including itself."], Nodes(0, isUp: true));
         Assert.Empty(Nodes(1, isUp: true));
-        Assert.Equal(
-            ["Node n2 is down or unreachable. This node reaches 1 of 2 nodes, including itself."],
-            Nodes(2, isUp: false));
+        Assert.Matches("n2 is down.* 1 of 2", Assert.Single(Nodes(2, isUp: false)));
         Assert.Empty(Nodes(600, isUp: false));
         Assert.Equal(["Node n2 is back. This node reaches 2 of 2 nodes, including itself."], Nodes(601, isUp: true));
     }

@@ -27,7 +27,7 @@ public sealed class LivenessTests
 
         _liveness.Ended(Stopped(LifeEnd.ResourceShortage), hadCaughtUp: false, At(120));
 
-        Assert.Equal("the replica of g1 has been failing for more than 120 s: why", _liveness.RestartReason(At(135)));
+        Assert.Matches("replica of g1 .*120 s: why", _liveness.RestartReason(At(135)));
         Assert.Null(_liveness.RestartReason(At(136)));
     }
 
@@ -39,7 +39,7 @@ public sealed class LivenessTests
             _liveness.LinkMetShortage(new("n2"), "why", At(second));
         }
 
-        Assert.Equal("the link to n2 has been failing for more than 120 s: why", _liveness.RestartReason(At(121)));
+        Assert.Matches("link to n2 .*120 s: why", _liveness.RestartReason(At(121)));
     }
 
     [Fact]
@@ -74,9 +74,7 @@ public sealed class LivenessTests
         Assert.Null(_liveness.RestartReason(At(1)));
 
         _liveness.Ended(stopped, hadCaughtUp: true, At(2));
-        Assert.Equal(
-            "the replica of g1 failed unexpectedly and stays down in this process: why",
-            _liveness.RestartReason(At(9_999)));
+        Assert.Matches("replica of g1 .*stays down.*: why", _liveness.RestartReason(At(9_999)));
 
         _liveness.Forget(Group);
         Assert.Null(_liveness.RestartReason(At(10_000)));

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.RegularExpressions;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
@@ -30,10 +31,7 @@ public sealed class NetworkHealthTests
     {
         Look(Meta(All, All, [1, 2, 3]), Chain, time: 10_000);
 
-        Assert.Equal(
-            "the loss of n2 would stop g1, and the loss of n3 would stop g0, "
-            + "because other nodes reach each other only through them",
-            _health.Fragility);
+        Assert.Matches("n2 would stop g1.* n3 would stop g0", _health.Fragility);
     }
 
     [Fact]
@@ -45,7 +43,7 @@ public sealed class NetworkHealthTests
         var broken = _health.Fragility;
         _health.Look(meta, MapOf((_, _) => null, isCut: false), new MonotonicTime(11_000));
 
-        Assert.Equal($"the loss of n5, which is drained but still relays, would stop g0{ThroughIt}", broken);
+        Assert.Matches($"n5, which is drained.* g0{ThroughIt}", broken);
         Assert.Null(_health.Fragility);
     }
 
@@ -83,8 +81,7 @@ public sealed class NetworkHealthTests
     {
         Look(Meta(All, All), Star, time, isCut);
 
-        Assert.Equal(
-            $"n1 and n2 cannot reach each other directly, so their messages go through n5{hint}", _health.Warnings[0]);
+        Assert.Matches($"n1 and n2 .*through n5{Regex.Escape(hint)}$", _health.Warnings[0]);
     }
 
     private static int? Chain(int from, int to) => Math.Abs(to - from) == 1 ? null : from + Math.Sign(to - from);

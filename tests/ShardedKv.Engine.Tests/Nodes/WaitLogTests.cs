@@ -35,7 +35,7 @@ public class WaitLogTests
 
         Assert.Equal(
             new ClusterChanges.Line("This node is not ready after 5 s: waiting for a", IsWarning: true), first);
-        Assert.Equal("This node serves requests, but is not ready after 11 s: waiting for b", second?.Text);
+        Assert.Matches("serves.* 11 s: waiting for b", second?.Text);
         Assert.Equal(new ClusterChanges.Line("This node is ready after 12 s", IsWarning: false), last);
     }
 

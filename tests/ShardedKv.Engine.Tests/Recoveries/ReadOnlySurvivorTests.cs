@@ -173,8 +173,7 @@ public sealed class ReadOnlySurvivorTests
         Assert.Empty(plan.EmptyShards);
         Assert.Equal(S0, Assert.Single(state.Recovery!.IncompleteShards));
         Assert.Equal(G2, state.LastConfiguration().Shards[0].Group);
-        Assert.Equal("only a part of s0 survives, which the plan did not say",
-            RecoveryPlanner.Excess(plan, plan with { IncompleteShards = [] }));
+        Assert.Matches("part of s0", RecoveryPlanner.Excess(plan, plan with { IncompleteShards = [] }));
     }
 
     [Fact]

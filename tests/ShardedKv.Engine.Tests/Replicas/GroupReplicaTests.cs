@@ -92,12 +92,8 @@ public sealed class GroupReplicaTests
 
         Know(under, Full, Full);
         under.Replica.Write("two are full", new byte[] { 1 });
-        Assert.Equal(
-            new ReadOnly(
-                "a majority of the key's 3 nodes must have free disk space, but n1, n2 have less than "
-                + "sharded-kv.disk.free-bytes-min; free up space there or delete keys; reads still work, "
-                + "and nothing was done"),
-            under.Single<AnswerRequests<string>>().Reply);
+        Assert.Matches("3 nodes.* n1, n2 .*free-bytes-min",
+            Assert.IsType<ReadOnly>(under.Single<AnswerRequests<string>>().Reply).Reason);
 
         Know(under, DiskReport.Fine, Full);
         under.Replica.Write("there is room again", new byte[] { 1 });

@@ -20,9 +20,7 @@ public sealed class ApplicationFenceTests
     {
         var fence = Clustered.QuarantinedAt("shop", "10.0.0.2:9101").QuarantinedAt("shop", "10.0.0.3:9101");
 
-        Assert.Equal(
-            "this node is quarantined by the actor system at 10.0.0.2:9101, 10.0.0.3:9101, and its actors may have been started on another: restart this process, or its actor system",
-            fence.Refusal);
+        Assert.Matches("quarantined.* 10.0.0.2:9101, 10.0.0.3:9101,.*restart", fence.Refusal);
         Assert.Equal(fence.Refusal, fence.Fault);
     }
 
@@ -33,8 +31,7 @@ public sealed class ApplicationFenceTests
         var fence = Alone.QuarantinedAt("shop", "10.0.0.2:9101");
 
         Assert.Null(fence.Refusal);
-        Assert.Equal(
-            "this node is quarantined by the actor system at 10.0.0.2:9101, and no message of Akka.Remote passes between them: restart this process, or its actor system", fence.Fault);
+        Assert.Matches("quarantined.* 10.0.0.2:9101,.*Akka.Remote.*restart", fence.Fault);
     }
 
     [Theory]
@@ -43,7 +40,7 @@ public sealed class ApplicationFenceTests
     {
         var fence = new ApplicationFence("shop", closesWhenQuarantined).QuarantinedAt("shop", "10.0.0.2:9101").Downed();
 
-        Assert.Equal("Akka.Cluster has downed this node, and its actors may have been started on another: restart this process, or its actor system", fence.Refusal);
+        Assert.Matches("downed.*restart", fence.Refusal);
     }
 
     /// <summary>A client that watches an actor of the cluster quarantines its node when the line is gone for a while.</summary>

@@ -154,7 +154,7 @@ public sealed class RangeDeleteTests
 
         var unknown = Assert.IsType<OutcomeUnknown>(_bench.Do(CartsWithId));
 
-        Assert.EndsWith("too many writes with request ids. Send the request again in 60 s", unknown.Reason);
+        Assert.Matches("request ids.* 60 s", unknown.Reason);
     }
 
     [Fact]

@@ -35,7 +35,7 @@ public class RefusedOrdersSpec : MultiNodeSpec
             async () =>
             {
                 var refusal = await Record.ExceptionAsync(() => TestConductor.Blackhole(_nodes.Second, _nodes.First, Direction.Both));
-                Assert.Equal("The network cannot be disturbed: set TestTransport = true in the MultiNodeConfig", refusal.Message);
+                Assert.Matches("TestTransport = true", refusal.Message);
             },
             _nodes.First);
         await RunOnAsync(

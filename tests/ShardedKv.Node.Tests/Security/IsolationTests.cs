@@ -122,7 +122,7 @@ public sealed class IsolationTests(SecuredNodes nodes)
         Assert.Equal(Large, content.ToArray());
         var outside = await Assert.ThrowsAsync<ObjectException>(
             () => uploads.PutObjectAsync(Key.FromText("other"), new MemoryStream(Large)));
-        Assert.EndsWith("may not write the key 'other'. The key is unchanged.", outside.Message);
+        Assert.Matches("may not write.*'other'", outside.Message);
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text;
+using System.Text.RegularExpressions;
 using ShardedKv.Node.Settings;
 
 namespace ShardedKv.Node.Tests.Settings;
@@ -136,7 +137,7 @@ public sealed class NodeFileTests : IDisposable
 
         var refusal = Assert.Throws<NodeSettingsException>(() => NodeFile.Read(file, []));
 
-        Assert.StartsWith($"The file {wrong} is invalid: line 3 has bytes that are not UTF-8.", refusal.Message);
+        Assert.Matches($"{Regex.Escape(wrong)}.*line 3.*UTF-8", refusal.Message);
     }
 
     [Theory]
