@@ -98,7 +98,8 @@ public sealed class ShardedKvClientNode : IExtension
             Level = () => known.State?.FeatureLevel,
         };
         _stopped = new Lazy<Task>(StopClientAsync);
-        OrderlyEnd.Register(system, region, ("sharded-kv-client-downed", () => Task.CompletedTask), ("sharded-kv-client-stop", StopAsync));
+        ShutdownSteps.Register(system, region, ("sharded-kv-client-downed", () => Task.CompletedTask),
+            ("sharded-kv-client-stop", StopAsync));
     }
 
     /// <summary>

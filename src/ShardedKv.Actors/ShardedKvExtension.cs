@@ -75,7 +75,7 @@ public sealed class ShardedKvExtension : IExtension
             system.Log.Warning("{0}", warning);
         }
 
-        OrderlyEnd.CheckTimeFor(system, Settings);
+        ShutdownSteps.CheckTimeFor(system, Settings);
         search ??= DnsContacts.ForNode(system, Settings.Dns);
         Preloading.Run(Settings.Journal);
         var directory = DataDirectory.Open(Settings.DataDirectory, Settings.Node);
@@ -160,7 +160,7 @@ public sealed class ShardedKvExtension : IExtension
         _stopped = new Lazy<Task>(StopNodeAsync);
 
         // Entities that are handed off in between write their last state through a node that serves.
-        OrderlyEnd.Register(system, Region, ("sharded-kv-hand-over", HandOverAsync), ("sharded-kv-stop", StopAsync));
+        ShutdownSteps.Register(system, Region, ("sharded-kv-hand-over", HandOverAsync), ("sharded-kv-stop", StopAsync));
     }
 
     /// <summary>
@@ -213,7 +213,7 @@ public sealed class ShardedKvExtension : IExtension
 
     /// <summary>Why only a restart of the process can help this node; null: nothing calls for one.</summary>
     internal string? RestartReason =>
-        Ended.IsCompletedSuccessfully ? Ended.Result : _gate.Death ?? _condition.RestartReason;
+        Ended.IsCompletedSuccessfully ? Ended.Result : _gate.DeathReason ?? _condition.RestartReason;
 
     /// <summary>Completes when a process that runs only this node should end, so that it is started again.</summary>
     internal Task<string> EndedOrGaveUp => Task.WhenAny(Ended, _condition.GaveUp).Unwrap();

@@ -70,7 +70,7 @@ internal sealed class Outbox(ReplicaId self)
     /// <summary>
     /// Moves everything that was collected into a <see cref="Ready"/>, together with the next write if one is due.
     /// </summary>
-    public Ready Take(ReplicaState state, ImmutableArray<Entry> committed, SnapshotReference? snapshot)
+    public Ready TakeReady(ReplicaState state, ImmutableArray<Entry> committed, SnapshotReference? snapshot)
     {
         var disk = state.Disk;
         var hardState = disk.HardStateChanged ? state.HardState : null;

@@ -36,7 +36,7 @@ public sealed class Replica
 {
     private readonly ReplicaState _state;
     private readonly Election _election;
-    private readonly Installing _installing;
+    private readonly SnapshotInstaller _installing;
     private readonly Dispatcher _dispatcher;
     private ReplicaStatus? _status;
 
@@ -51,7 +51,7 @@ public sealed class Replica
         options.Check();
         _state = new ReplicaState(options, state, seed);
         _election = new Election(_state);
-        _installing = new Installing(_state);
+        _installing = new SnapshotInstaller(_state);
         _dispatcher = new Dispatcher(_state, _election, new Follower(_state, _installing));
         if (options.Lease is not null && state.HardState.Term > Term.Zero)
         {
@@ -73,7 +73,7 @@ public sealed class Replica
         || _state.Disk.HardStateChanged || _state.Disk.LogStartChanged
         || _state.Disk.FirstUnissued <= _state.Log.LastIndex
         || NextHandOut > _state.Cursor.HandedOut
-        || MayAskLeader || MayQuestionLeader
+        || IsReadIndexRequestDue || IsLeaderProbeDue
         || (_state.Leadership?.Sender.HasWork() ?? false);
 
     /// <summary>
@@ -102,9 +102,9 @@ public sealed class Replica
         _installing.Pending is null ? _state.Cursor.NextHandOut(_state.Disk.Persisted) : _state.Cursor.HandedOut;
 
     // Both kinds of request carry the term, so they wait until the term is durable.
-    private bool MayAskLeader => _state.Forwarded.IsDue && _state.Disk.HardStateDurable;
+    private bool IsReadIndexRequestDue => _state.Forwarded.IsDue && _state.Disk.HardStateDurable;
 
-    private bool MayQuestionLeader => _state.Question.IsDue && _state.Disk.HardStateDurable;
+    private bool IsLeaderProbeDue => _state.LeaderProbe.IsDue && _state.Disk.HardStateDurable;
 
     /// <summary>
     /// Advances the replica's timers by one tick. Call it at a fixed interval, with a time that never decreases.
@@ -139,14 +139,14 @@ public sealed class Replica
 
     private void TickWithoutLeading()
     {
-        _state.Question.Tick();
-        _election.AskSilentLeader();
+        _state.LeaderProbe.Tick();
+        _election.ProbeSilentLeader();
         if (!_state.Forwarded.Tick())
         {
             _state.Forwarded.FailAll(_state.Outbox.FailedReads);
         }
 
-        if (_state.Clock.Tick())
+        if (_state.ElectionClock.Tick())
         {
             _election.TimedOut();
         }
@@ -161,7 +161,7 @@ public sealed class Replica
     /// when this replica would be a poor leader. It takes effect with the next election timeout, and does not change
     /// how the replica votes.
     /// </summary>
-    public void StandLast(bool last) => _state.Clock.StandsLast = last;
+    public void StandLast(bool last) => _state.ElectionClock.DelaysCampaign = last;
 
     /// <summary>
     /// Sets whether this replica may put its group to sleep when it leads, which it may by default. Passing false also
@@ -310,7 +310,7 @@ public sealed class Replica
             return false;
         }
 
-        TakingOver.Apply(_state, payload);
+        ForcedTakeover.Apply(_state, payload);
         _election.Campaign(transfer: false);
         return true;
     }
@@ -484,25 +484,25 @@ public sealed class Replica
         if (_state.Leadership is { } leadership)
         {
             Invariant.Holds(_state.Disk.HardStateDurable, "a leader's term and vote are durable");
-            leadership.Sender.Pump();
+            leadership.Sender.SendDueMessages();
             leadership.ConfirmRounds();
         }
 
-        AskLeaderForReads();
-        AskLeaderForASign();
+        SendReadIndexRequest();
+        SendLeaderProbe();
         var first = _state.Cursor.HandedOut.Next();
         _state.Cursor.HandOutTo(NextHandOut);
-        return _state.Outbox.Take(
+        return _state.Outbox.TakeReady(
             _state, _state.Log.Slice(first, _state.Cursor.HandedOut), _installing.TakeToInstall());
     }
 
-    private void AskLeaderForReads()
+    private void SendReadIndexRequest()
     {
-        if (MayAskLeader)
+        if (IsReadIndexRequestDue)
         {
             Invariant.Holds(
                 _state.Leader is not null && _state.Leader != _state.Self, "reads are forwarded to a leader");
-            _state.Forwarded.Ask();
+            _state.Forwarded.MarkSent();
             _state.Outbox.SendNow.Add(
                 new RequestReadIndex(_state.Forwarded.Request) { From = _state.Self, To = _state.Leader.Value, Term = _state.Term });
         }
@@ -512,14 +512,14 @@ public sealed class Replica
     /// Asks whether the leader is alive, by sending it a pre-vote request whose reply is not counted. The request wakes
     /// a sleeping leader, which refuses it and sends a heartbeat.
     /// </summary>
-    private void AskLeaderForASign()
+    private void SendLeaderProbe()
     {
-        if (MayQuestionLeader)
+        if (IsLeaderProbeDue)
         {
             Invariant.Holds(
                 _state.Leader is not null && _state.Leader != _state.Self,
                 "only a replica that follows another leader sends read requests");
-            _state.Question.Asked();
+            _state.LeaderProbe.MarkSent();
             _state.Outbox.SendNow.Add(
                 new RequestPreVote(_state.Log.Last) { From = _state.Self, To = _state.Leader.Value, Term = _state.Term });
         }

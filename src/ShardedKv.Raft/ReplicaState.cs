@@ -38,12 +38,12 @@ internal sealed class ReplicaState
             "what is applied lies within the recovered log");
 
         Disk = new PersistTracker(Log.LastIndex);
-        Clock = new ElectionClock(options, new SeededRandom(seed));
+        ElectionClock = new ElectionClock(options, new SeededRandom(seed));
         Cursor = new CommitCursor(recovered.Applied, handOutMax: 16 * options.AppendEntriesMax);
         Outbox = new Outbox(options.Self);
         Contact = new LeaderContact(options.ElectionTicksMin, options.Lease);
         Sleep = new Sleep(options.QuiescentTicksMax);
-        Question = new LeaderProbe(options.HeartbeatTicks);
+        LeaderProbe = new LeaderProbe(options.HeartbeatTicks);
 
         // The shift keeps the first number below half of the positive range, so counting up cannot overflow.
         var firstRequest = (long)(new SeededRandom(~seed).NextUInt64() >> 2);
@@ -65,7 +65,7 @@ internal sealed class ReplicaState
 
     public Outbox Outbox { get; }
 
-    public ElectionClock Clock { get; }
+    public ElectionClock ElectionClock { get; }
 
     public LeaderContact Contact { get; }
 
@@ -83,7 +83,7 @@ internal sealed class ReplicaState
     /// The probe that asks whether the leader is alive. It is active only while a follower waits to hear from a leader
     /// that may be asleep.
     /// </summary>
-    public LeaderProbe Question { get; }
+    public LeaderProbe LeaderProbe { get; }
 
     /// <summary>
     /// The reads that wait for the leader's read index. There are none while this replica leads or knows no leader.
@@ -153,12 +153,12 @@ internal sealed class ReplicaState
     /// Records the leader of the current term, or null if it is unknown. If the leader changes, reads that were
     /// forwarded to the previous one fail.
     /// </summary>
-    public void Follow(ReplicaId? leader)
+    public void SetLeader(ReplicaId? leader)
     {
         if (leader != Leader)
         {
             Forwarded.FailAll(Outbox.FailedReads);
-            Question.End();
+            LeaderProbe.End();
             Leader = leader;
         }
     }
@@ -171,17 +171,17 @@ internal sealed class ReplicaState
     {
         if (Role != ReplicaRole.Follower)
         {
-            Clock.Restart();
+            ElectionClock.Restart();
         }
 
         if (Role == ReplicaRole.Leader)
         {
-            Silence.End();
+            Silence.Reset();
         }
 
         Leadership?.Reads.FailAll(Outbox.FailedReads);
         Role = ReplicaRole.Follower;
-        Follow(leader);
+        SetLeader(leader);
         Candidacy = null;
         Leadership = null;
     }
@@ -205,8 +205,8 @@ internal sealed class ReplicaState
             return;
         }
 
-        Clock.Restart();
-        Question.Begin();
+        ElectionClock.Restart();
+        LeaderProbe.Begin();
         if (suspects)
         {
             Contact.Suspect();

@@ -66,7 +66,7 @@ public sealed record ReplicaStatus(
             MembershipIndex = state.Members.CurrentIndex,
             TransferTo = transferTo,
             OfferedSnapshot = offered,
-            LeaderGapMilliseconds = state.Leadership?.Gap ?? 0,
+            LeaderGapMilliseconds = state.Leadership?.LeaderGapMilliseconds ?? 0,
         };
     }
 }

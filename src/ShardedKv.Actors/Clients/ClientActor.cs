@@ -51,7 +51,7 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
     private readonly PlacementFeed _placements;
     private readonly NodeClock _clock;
     private readonly NetworkHealth _network = new();
-    private readonly MetaTurns _turns = new();
+    private readonly MetaNodeRotation _turns = new();
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private SparseLog? _refusals;
     private PeerIdentity _self;
@@ -112,10 +112,10 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
             case PeerRefused:
                 break;
             case NodesFound found:
-                _connections.Take(found, _self, _none);
+                _connections.Handle(found, _self, _none);
                 break;
             case SearchMessage search:
-                _connections.Take(search, _self);
+                _connections.Handle(search, _self);
                 break;
             case PeerLost lost:
                 _peers.Lost(lost.Node);
@@ -124,10 +124,10 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
                 Read(peerMessage);
                 break;
             case PeerMessage { Kind: PeerMessageKind.CallAnswer } answer:
-                _calls.Read(answer);
+                _calls.Receive(answer);
                 break;
             case PeerWire.Hello node:
-                _connections.Introduce(node.Identity, _self, _none);
+                _connections.ConnectIfAllowed(node.Identity, _self, _none);
                 break;
             case PeerMessage or NameTaken:
                 // Nodes write to everybody whom they hear; the rest is for nodes.
@@ -147,7 +147,7 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
 
                 break;
             case HealthQuery:
-                Sender.Tell(Health().Behind(_fence.Now).WarningOf(_certificates));
+                Sender.Tell(Health().WithFence(_fence.Current).WarningOf(_certificates));
                 break;
             case Terminated terminated:
                 _connections.Ended(terminated.ActorRef);
@@ -160,7 +160,7 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
 
     private void Greet()
     {
-        if (_peers.There.Count == 0)
+        if (_peers.Reachable.Count == 0)
         {
             foreach (var node in _unnamed)
             {
@@ -171,7 +171,7 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
 
     private void See(PeerSeen seen)
     {
-        _peers.Seen(seen.Peer, seen.Detour);
+        _peers.Seen(seen.Peer, seen.FallbackReason);
         _placements.Hear(seen.Leads);
         if (_meta is null)
         {
@@ -181,7 +181,7 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
 
     private void Ask()
     {
-        if (_turns.Next(_meta, _peers.There) is { } node)
+        if (_turns.Next(_meta, _peers.Reachable) is { } node)
         {
             _peers.Tell(node, new PeerMessage(node, PeerMessageKind.MetaQuery, MetaFollower.Question(_meta)));
         }
@@ -224,8 +224,8 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
     {
         if (_meta is not null)
         {
-            _connections.Follow(_meta, _self, _none, isDrained: false);
-            _network.Look(_meta, _peers.Network.Now, _clock.Now);
+            _connections.Reconcile(_meta, _self, _none, isDrained: false);
+            _network.Update(_meta, _peers.Network.Now, _clock.Now);
         }
     }
 
@@ -233,7 +233,7 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
     private void ReportLoad()
     {
         if (_meta?.FeatureLevel >= FeatureLevels.Operators && _requests.Load() is { Requests: > 0 } load
-            && _peers.There.Where(_meta.VotingNodes.ContainsKey).Order().ToList() is [var node, ..])
+            && _peers.Reachable.Where(_meta.VotingNodes.ContainsKey).Order().ToList() is [var node, ..])
         {
             var report = new ClientLoad(load, _requests.BusiestKeys(KeyRange.All, ClientLoad.KeysMax));
             _peers.Tell(node, new PeerMessage(node, PeerMessageKind.ClientLoad, report.Encode()));
@@ -248,7 +248,7 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
                 "looking for the store's nodes: no node that belongs to a cluster has answered yet");
         }
 
-        if (_peers.There.Count == 0)
+        if (_peers.Reachable.Count == 0)
         {
             var nodes = _peers.All.Select(node => node.Value)
                 .Concat(_unnamed.Select(node => $"{node.Host}:{node.Port}"))
@@ -265,7 +265,7 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
 
         return _meta is null || _meta.Configurations.IsEmpty
             ? new NodeHealth.NotServing("waiting for the store's nodes to form their cluster")
-            : _network.AddTo(new NodeHealth.Serving(), _peers.There);
+            : _network.AddTo(new NodeHealth.Serving(), _peers.Reachable);
     }
 
     /// <summary>The client to itself, by a timer: look for nodes that cannot be heard.</summary>

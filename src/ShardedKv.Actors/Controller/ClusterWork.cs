@@ -123,7 +123,7 @@ internal sealed class ClusterWork
     /// <summary>Turns a request to the node, or a read that its replica of g0 has confirmed, into an input.</summary>
     public static Action<ClusterNode<IActorRef>> InputOf(object message, IActorRef sender) => message switch
     {
-        OperationQuery query => node => node.Ask(sender, query.Id, query.Body, query.Wait),
+        OperationQuery query => node => node.RequestOperation(sender, query.Id, query.Body, query.Wait),
         ConfirmedMetaQuery query => node => node.AskState(sender, query.Wait),
         MetaConfirmed read => node => node.Confirmed(read.Asked.Asker, read.Asked.Question, read.State),
         MetaCommand change => node => node.Propose(change),
@@ -151,7 +151,7 @@ internal sealed class ClusterWork
                 SaveLevelWait(save.Waited);
                 break;
             case ClusterEffect.AskReports:
-                foreach (var node in _peers.There)
+                foreach (var node in _peers.Reachable)
                 {
                     _peers.Tell(node, new PeerMessage(node, PeerMessageKind.StatusQuery, ReadOnlyMemory<byte>.Empty));
                 }

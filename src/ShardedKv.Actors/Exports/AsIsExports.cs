@@ -73,7 +73,7 @@ internal sealed class AsIsExports(ReplicaSpec spec, GroupStore store) : IDisposa
         {
             return CopyWith(unapplied) is { } copy
                 && copy.Machine.Export(export.Shard, export.Cluster, copy.Rows) is { } rows
-                ? OpenExport.Within(spec.Room, rows, copy.Held.Share(), store.Files.Export())
+                ? OpenExport.Within(spec.DiskSpace, rows, copy.Held.Share(), store.Files.Export())
                 : null;
         }
     }

@@ -59,7 +59,8 @@ internal static class ExportDirections
     /// </summary>
     private static void AnswerAsIs(ConfirmExport export, LocalReplicas<IActorRef> replicas, IActorRef asker)
     {
-        var groups = replicas.All.Where(replica => replica.IsWhole && replica.Group != MetaState.MetaGroup).ToList();
+        var groups = replicas.All.Where(replica => replica.IsRunningOnOwnStore && replica.Group != MetaState.MetaGroup)
+            .ToList();
         if (groups.Exists(replica => replica.Report is null))
         {
             asker.Tell(new ExportAnswer.Later("This node's replicas are still starting."));

@@ -87,7 +87,7 @@ internal sealed class ReplicaCuts(ReplicaSpec spec, GroupStore store, ILoggingAd
     }
 
     private OpenExport? Open(CutExport export) => Share(export) is var (held, decisions)
-        ? store.OpenExport(held, export.Shard, export.Cluster, decisions, spec.Room)
+        ? store.OpenExport(held, export.Shard, export.Cluster, decisions, spec.DiskSpace)
         : null;
 
     private HeldExport? Hold(CutExport export)

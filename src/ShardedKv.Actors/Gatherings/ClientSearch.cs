@@ -29,7 +29,7 @@ internal sealed class ClientSearch : UntypedActor, IWithTimers
     protected override void PreStart()
     {
         Context.Watch(_client);
-        Timers.StartPeriodicTimer(Due.Ask, Due.Ask, TimeSpan.Zero, SearchPace.Tick);
+        Timers.StartPeriodicTimer(Due.Ask, Due.Ask, TimeSpan.Zero, PeerSearchBackoff.Tick);
     }
 
     protected override void PostStop() => _post.Dispose();
@@ -48,7 +48,8 @@ internal sealed class ClientSearch : UntypedActor, IWithTimers
                 _post.Take(found);
                 _lookout.AskAround();
                 break;
-            case string text when _post.Open(text) is (var from, GatheringMessage.Greeting { Cluster.IsEmpty: false } greeting):
+            case string text when _post.Open(text) is (var from,
+                DiscoveryBootstrapMessage.Greeting { Cluster.IsEmpty: false } greeting):
                 // Whoever answers is there. Those that it names may have moved or left, so they are only tried once.
                 var founders = _hasFound ? [] : greeting.Cluster.Where(node => node.Name != from.Name);
                 _hasFound = true;

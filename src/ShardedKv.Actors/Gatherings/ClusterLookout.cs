@@ -15,7 +15,7 @@ namespace ShardedKv.Actors.Gatherings;
 internal sealed class ClusterLookout(
     GatheringPost post, GatheringOptions options, IActorRef node, Action<IEnumerable<string>> probe)
 {
-    private readonly WatchPace _pace = new();
+    private readonly ClusterSearchSchedule _pace = new();
 
     // The addresses that were asked and have not named their cluster.
     private readonly HashSet<string> _untold = [];
@@ -32,7 +32,7 @@ internal sealed class ClusterLookout(
     }
 
     /// <summary>Adds this node's history. An earlier release reads only the cluster's ID and the time.</summary>
-    public GatheringMessage.Greeting Complete(GatheringMessage.Greeting greeting) => greeting with
+    public DiscoveryBootstrapMessage.Greeting Complete(DiscoveryBootstrapMessage.Greeting greeting) => greeting with
     {
         Store = _own.History is { IsStopped: false } own ? own.History.Cluster : null,
         TimeOfDay = _own.History is { HasMajority: true } ? _own.History.TimeOfDay : null,
@@ -56,7 +56,7 @@ internal sealed class ClusterLookout(
         }
     }
 
-    public void Greeted(FirstNode from, GatheringMessage.Greeting greeting)
+    public void Greeted(FirstNode from, DiscoveryBootstrapMessage.Greeting greeting)
     {
         if (!post.Lists(from.Address))
         {
@@ -82,7 +82,7 @@ internal sealed class ClusterLookout(
         Report(call.History ?? call.Report with { HasMajority = isSecond || call.Leads });
     }
 
-    private static HistoryReport? ReportOf(FirstNode from, GatheringMessage.Greeting greeting)
+    private static HistoryReport? ReportOf(FirstNode from, DiscoveryBootstrapMessage.Greeting greeting)
     {
         try
         {
@@ -103,9 +103,10 @@ internal sealed class ClusterLookout(
     /// <summary>What this node's own history says counts only on a link, which checks who speaks.</summary>
     private void Report(HistoryReport other)
     {
-        if (_own.History is { } own && HistoryRules.KinshipOf(own, other) != Kinship.Same)
+        if (_own.History is { } own && HistoryRules.RelationOf(own, other) != HistoryRelation.Same)
         {
-            var meeting = new Meeting(other) { IsInOwnPlace = true, MayBeIntended = options.MayListOtherStores };
+            var meeting =
+                new Meeting(other) { IsWhereOwnClusterIsExpected = true, MayBeIntended = options.MayListOtherStores };
             node.Tell(new HistoryFound(meeting));
         }
     }

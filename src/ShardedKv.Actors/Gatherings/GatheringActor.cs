@@ -14,8 +14,9 @@ using ShardedKv.Storage;
 
 namespace ShardedKv.Actors.Gatherings;
 
-/// <summary>Stands for the node until its first nodes are found (<see cref="Gathering"/>), then starts it and passes on what it is told. It answers those that look for the cluster
-/// later, and searches for the node's missing peers.</summary>
+/// <summary>Stands for the node until its first nodes are found (<see cref="DiscoveryBootstrap"/>), then starts it and
+/// passes on what it is told. It answers those that look for the cluster later, and searches for the node's missing
+/// peers.</summary>
 /// <param name="probe">Null if the node has no links.</param>
 /// <param name="start">The node with these first nodes.</param>
 #pragma warning disable CA1001 // What an actor holds is disposed of in PostStop.
@@ -36,7 +37,7 @@ internal sealed class GatheringActor(
     private readonly FirstNode _self =
         new(settings.Node, directory.Incarnation, GatheringPost.AddressOf(Context.System));
     private readonly HeldQueries _queries = new(clock);
-    private Gathering _gathering = null!;
+    private DiscoveryBootstrap _gathering = null!;
     private GatheringPost _post = null!;
     private IActorRef? _node;
     private PeerLookout? _lookout;
@@ -58,7 +59,7 @@ internal sealed class GatheringActor(
     protected override void PreStart()
     {
         _post = new GatheringPost(Context, options, _self, _log);
-        _gathering = new Gathering(_self, options.Total, Kept(), directory.Bootstrap is not null, clock.Now)
+        _gathering = new DiscoveryBootstrap(_self, options.Total, Kept(), directory.Bootstrap is not null, clock.Now)
         {
             IsReadOnly = settings.IsReadOnly,
         };
@@ -100,18 +101,18 @@ internal sealed class GatheringActor(
         {
             case Due.Look:
                 _post.LookUp();
-                _gathering.Look(_post.Contacts, clock.Now);
+                _gathering.Tick(_post.Contacts, clock.Now);
                 CarryOut();
                 _queries.AnswerOverdue(NotReady);
                 break;
             case Due.Probe:
                 Probe(_gathering.Unanswered);
                 break;
-            case ConnectionSpeaks answer:
+            case HelloReceived answer:
                 answer.Connection.Dispose();
                 Probed(answer.Hello);
                 break;
-            case ConnectionOver:
+            case PeerConnectionClosed:
                 break;
             case Due.Search:
                 _lookout!.Tick();
@@ -119,7 +120,7 @@ internal sealed class GatheringActor(
             case Presence presence:
                 _lookout!.Take(presence);
                 _others!.Take(presence);
-                _gathering.Follow(presence.Peers, presence.HasCluster);
+                _gathering.UpdatePeers(presence.Peers, presence.HasCluster);
                 break;
             case ContactsFound found:
                 _post.Take(found);
@@ -130,13 +131,13 @@ internal sealed class GatheringActor(
                 if (_post.Open(text) is var (from, read))
                 {
                     _lookout?.Heard(from);
-                    if (read is GatheringMessage.Greeting { Cluster.IsEmpty: false } greeting)
+                    if (read is DiscoveryBootstrapMessage.Greeting { Cluster.IsEmpty: false } greeting)
                     {
                         _lookout?.Greeted(from, greeting);
                         _others?.Greeted(from, greeting);
                     }
 
-                    _gathering.Read(from, read, clock.Now);
+                    _gathering.Handle(from, read, clock.Now);
                     CarryOut();
                 }
 
@@ -194,15 +195,17 @@ internal sealed class GatheringActor(
         }
 
         var from = new FirstNode(member.From, answer.Identity.Incarnation, answer.Identity.Address);
-        var greeting = new GatheringMessage.Greeting(options.Total, [from], IsAnswer: true) { IsFormed = true };
-        _gathering.Read(from, greeting, clock.Now);
+        var greeting = new DiscoveryBootstrapMessage.Greeting(
+            options.Total, [from], IsAnswer: true) { IsFormed = true };
+        _gathering.Handle(from, greeting, clock.Now);
         CarryOut();
     }
 
-    private GatheringRecord Kept() =>
-        directory.Bootstrap is { } cluster ? GatheringRecord.None with { Decided = [.. cluster.Members.Select(member => new FirstNode(member.Name, member.Incarnation, member.Address))] }
+    private DiscoveryBootstrapRecord Kept() =>
+        directory.Bootstrap is { } cluster ? DiscoveryBootstrapRecord.None with { Decided = [.. cluster.Members.Select(
+            member => new FirstNode(member.Name, member.Incarnation, member.Address))] }
         : directory.LoadGathering() is { } text ? GatheringWire.DecodeRecord(text)
-        : GatheringRecord.None;
+        : DiscoveryBootstrapRecord.None;
 
     private void CarryOut()
     {
@@ -210,16 +213,16 @@ internal sealed class GatheringActor(
         {
             switch (effect)
             {
-                case GatheringEffect.Keep keep:
+                case DiscoveryBootstrapEffect.Keep keep:
                     directory.SaveGathering(GatheringWire.Encode(keep.Record));
                     break;
-                case GatheringEffect.Send { Message: GatheringMessage.Greeting greeting } send:
+                case DiscoveryBootstrapEffect.Send { Message: DiscoveryBootstrapMessage.Greeting greeting } send:
                     _post.Send(send.Address, _others?.Complete(greeting) ?? greeting);
                     break;
-                case GatheringEffect.Send send:
+                case DiscoveryBootstrapEffect.Send send:
                     _post.Send(send.Address, send.Message);
                     break;
-                case GatheringEffect.Found found:
+                case DiscoveryBootstrapEffect.Found found:
                     Begin(found.Nodes);
                     break;
                 default:
@@ -238,7 +241,7 @@ internal sealed class GatheringActor(
         _lookout = new PeerLookout(_post, _node);
         _others = new ClusterLookout(_post, options, _node, Probe);
         _queries.PassTo(_node);
-        Timers.StartPeriodicTimer(Due.Search, Due.Search, SearchPace.Tick);
+        Timers.StartPeriodicTimer(Due.Search, Due.Search, PeerSearchBackoff.Tick);
     }
 
     private void Close()

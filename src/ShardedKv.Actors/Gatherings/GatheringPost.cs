@@ -59,7 +59,7 @@ internal sealed class GatheringPost(IActorContext context, GatheringOptions opti
         }
     }
 
-    public void Send(string address, GatheringMessage message)
+    public void Send(string address, DiscoveryBootstrapMessage message)
     {
         var protocol = ((ExtendedActorSystem)context.System).Provider.DefaultAddress.Protocol;
         if (ActorPath.TryParse($"{protocol}://{context.System.Name}@{address}/system/{GatheringActor.ActorName}", out var path))
@@ -73,7 +73,7 @@ internal sealed class GatheringPost(IActorContext context, GatheringOptions opti
     }
 
     /// <returns>Null: it is no such message.</returns>
-    public (FirstNode From, GatheringMessage Message)? Open(string text)
+    public (FirstNode From, DiscoveryBootstrapMessage Message)? Open(string text)
     {
         try
         {

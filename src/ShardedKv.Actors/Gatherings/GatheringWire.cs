@@ -9,19 +9,22 @@ internal static class GatheringWire
 {
     private static readonly JsonSerializerOptions Json = new() { RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true };
 
-    public static string Encode(FirstNode from, GatheringMessage message) => JsonSerializer.Serialize(new Envelope(from, message), Json);
+    public static string Encode(FirstNode from, DiscoveryBootstrapMessage message) =>
+        JsonSerializer.Serialize(new Envelope(from, message), Json);
 
     /// <exception cref="JsonException">The text is no such message.</exception>
-    public static (FirstNode From, GatheringMessage Message) Decode(string text) =>
+    public static (FirstNode From, DiscoveryBootstrapMessage Message) Decode(string text) =>
         JsonSerializer.Deserialize<Envelope>(text, Json) is { From.Name.Value.Length: > 0 } envelope
             ? (envelope.From, envelope.Message)
             : throw new JsonException("the message has no sender");
 
-    public static string Encode(GatheringRecord record) => JsonSerializer.Serialize(record, Json);
+    public static string Encode(DiscoveryBootstrapRecord record) => JsonSerializer.Serialize(record, Json);
 
     /// <exception cref="JsonException">The text is no record.</exception>
-    public static GatheringRecord DecodeRecord(string text) => JsonSerializer.Deserialize<GatheringRecord>(text, Json)
+    public static DiscoveryBootstrapRecord DecodeRecord(string text) =>
+        JsonSerializer.Deserialize<DiscoveryBootstrapRecord>(text, Json)
         ?? throw new JsonException("the record is null");
 
-    private sealed record Envelope(FirstNode From, [property: JsonPropertyName("Letter")] GatheringMessage Message);
+    private sealed record Envelope(
+        FirstNode From, [property: JsonPropertyName("Letter")] DiscoveryBootstrapMessage Message);
 }

@@ -16,7 +16,7 @@ internal sealed class LinkProbe(ILinkTransport links, ShardedKvSettings settings
 {
     private const long PauseMilliseconds = 2_000;
 
-    private readonly SingleCall _call = new(links, settings.Peer, () => clock.Now.Milliseconds);
+    private readonly OneShotHello _call = new(links, settings.Peer, () => clock.Now.Milliseconds);
     private readonly Dictionary<string, long> _askedAt = [];
 
     private readonly PeerWire.Hello _hello = new(
@@ -25,7 +25,7 @@ internal sealed class LinkProbe(ILinkTransport links, ShardedKvSettings settings
         KnownLink: 0);
 
     /// <param name="addresses">Of actor systems. Those that were asked a moment ago are left out.</param>
-    /// <param name="listener">Gets each answer as <see cref="ConnectionSpeaks"/>.</param>
+    /// <param name="listener">Gets each answer as <see cref="HelloReceived"/>.</param>
     public void Ask(IEnumerable<string> addresses, IActorRef listener)
     {
         var now = clock.Now.Milliseconds;

@@ -9,11 +9,12 @@ namespace ShardedKv.Actors.Gatherings;
 /// <param name="node">The actor that has the links.</param>
 internal sealed class PeerLookout(GatheringPost post, IActorRef node)
 {
-    private readonly SearchPace _pace = new();
+    private readonly PeerSearchBackoff _pace = new();
     private IReadOnlyList<string> _present = [];
     private ClusterId? _cluster;
 
-    /// <summary>Call once per <see cref="SearchPace.Tick"/>. The calling actor gets a <see cref="Presence"/>.</summary>
+    /// <summary>Call once per <see cref="PeerSearchBackoff.Tick"/>. The calling actor gets a
+    /// <see cref="Presence"/>.</summary>
     public void Tick() => node.Tell(new SearchMessage.WhoIsMissing());
 
     public void Take(Presence presence)
@@ -30,13 +31,13 @@ internal sealed class PeerLookout(GatheringPost post, IActorRef node)
     {
         foreach (var address in post.Contacts.Except(_present))
         {
-            post.Send(address, new GatheringMessage.Question());
+            post.Send(address, new DiscoveryBootstrapMessage.Question());
         }
     }
 
     /// <summary>A node of a cluster has answered. It may be this one's, whose known nodes have all been replaced.
     /// </summary>
-    public void Greeted(FirstNode from, GatheringMessage.Greeting greeting)
+    public void Greeted(FirstNode from, DiscoveryBootstrapMessage.Greeting greeting)
     {
         if (_cluster is not { } own || greeting.Store is not { } other || other == own.Value)
         {

@@ -42,7 +42,7 @@ internal sealed class HandOffPeers(ReplicaSpec spec, GroupStore store, IActorRef
             using var held = store.Hold();
             var shards = held.Generation.Shards!;
             answer = shards.Answer(read.Question, held.Snapshot, read.Log);
-            read.Origin.Actor!.Tell(Encode(read.Group, answer, shards.HandOffs.IsAhead(answer)), replica);
+            read.Origin.Actor!.Tell(Encode(read.Group, answer, shards.HandOffs.IsBackgroundCopy(answer)), replica);
         }
         finally
         {

@@ -15,13 +15,13 @@ internal sealed class ComparisonWork(PeerTable peers, ILoggingAdapter log, Actio
     private readonly StateComparisons _comparisons = new();
 
     /// <summary>As in <see cref="StateComparisons"/>.</summary>
-    public void Noted(StateNoted noted, Membership members, IEnumerable<NodeName> nodes, MonotonicTime now) =>
-        Judge(noted.Group, _comparisons.Noted(noted, members, nodes, now));
+    public void Noted(CheckpointReport noted, Membership members, IEnumerable<NodeName> nodes, MonotonicTime now) =>
+        Judge(noted.Group, _comparisons.HandleLocalCheckpoint(noted, members, nodes, now));
 
     /// <param name="membersOf">Null for a group without a running replica here.</param>
     public void Read(PeerMessage peerMessage, Func<GroupId, Membership?> membersOf)
     {
-        IReadOnlyList<StateNoted> reports;
+        IReadOnlyList<CheckpointReport> reports;
         try
         {
             reports = StateReportCodec.Decode(peerMessage.Body);
@@ -34,7 +34,7 @@ internal sealed class ComparisonWork(PeerTable peers, ILoggingAdapter log, Actio
 
         foreach (var noted in reports)
         {
-            Judge(noted.Group, _comparisons.Heard(noted, membersOf(noted.Group)));
+            Judge(noted.Group, _comparisons.HandlePeerCheckpoint(noted, membersOf(noted.Group)));
         }
     }
 

@@ -52,7 +52,8 @@ internal sealed class StateNotes
         }
     }
 
-    private void Note(IGroupMachine machine) => _node.Tell(new StateNoted(_group, _replica, machine.Checkpoint()));
+    private void Note(IGroupMachine machine) =>
+        _node.Tell(new CheckpointReport(_group, _replica, machine.Checkpoint()));
 
     /// <summary>To the applier, which tells <see cref="Due"/>.</summary>
     public sealed class SilenceDue

@@ -10,7 +10,7 @@ namespace ShardedKv.Actors.Integrity;
 
 internal static class StateReportCodec
 {
-    public static byte[] Encode(IEnumerable<StateNoted> reports)
+    public static byte[] Encode(IEnumerable<CheckpointReport> reports)
     {
         var message = new StateReports();
         message.Reports.AddRange(reports.Select(Encode));
@@ -18,10 +18,10 @@ internal static class StateReportCodec
     }
 
     /// <exception cref="InvalidProtocolBufferException">The bytes are no reports.</exception>
-    public static IReadOnlyList<StateNoted> Decode(ReadOnlyMemory<byte> bytes) =>
+    public static IReadOnlyList<CheckpointReport> Decode(ReadOnlyMemory<byte> bytes) =>
         [.. StateReports.Parser.ParseFrom(bytes.Span).Reports.Select(Decode)];
 
-    private static StateReport Encode(StateNoted noted)
+    private static StateReport Encode(CheckpointReport noted)
     {
         var report = new StateReport { Group = noted.Group.Value, Replica = noted.Replica.Value, Index = noted.Checkpoint.At.Value };
         report.Sections.AddRange(noted.Checkpoint.Sections.Select(s => new Wire.SectionHash
@@ -34,7 +34,7 @@ internal static class StateReportCodec
         return report;
     }
 
-    private static StateNoted Decode(StateReport report) => new(
+    private static CheckpointReport Decode(StateReport report) => new(
         new GroupId(report.Group),
         new ReplicaId(report.Replica),
         new StateCheckpoint(

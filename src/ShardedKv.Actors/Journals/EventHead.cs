@@ -26,9 +26,9 @@ internal sealed record EventHead(
         BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(1), SerializerId);
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(5), Timestamp);
         var rest = bytes.AsSpan(FixedBytes);
-        Put(SerializerManifest, ref rest);
-        Put(Manifest, ref rest);
-        Put(Writer, ref rest);
+        WriteString(SerializerManifest, ref rest);
+        WriteString(Manifest, ref rest);
+        WriteString(Writer, ref rest);
         return bytes;
     }
 
@@ -43,9 +43,9 @@ internal sealed record EventHead(
         }
 
         var rest = bytes[FixedBytes..];
-        var serializerManifest = Take(ref rest);
-        var manifest = Take(ref rest);
-        var writer = Take(ref rest);
+        var serializerManifest = ReadString(ref rest);
+        var manifest = ReadString(ref rest);
+        var writer = ReadString(ref rest);
         length = bytes.Length - rest.Length;
         return new EventHead(
             BinaryPrimitives.ReadInt32LittleEndian(bytes[1..]),
@@ -64,14 +64,14 @@ internal sealed record EventHead(
                 $"the manifest or writer id has {bytes} bytes, but the limit is {ushort.MaxValue}");
     }
 
-    private static void Put(string text, ref Span<byte> rest)
+    private static void WriteString(string text, ref Span<byte> rest)
     {
         var bytes = Utf8.GetBytes(text, rest[sizeof(ushort)..]);
         BinaryPrimitives.WriteUInt16LittleEndian(rest, (ushort)bytes);
         rest = rest[(sizeof(ushort) + bytes)..];
     }
 
-    private static string Take(ref ReadOnlySpan<byte> rest)
+    private static string ReadString(ref ReadOnlySpan<byte> rest)
     {
         if (rest.Length < sizeof(ushort)
             || rest.Length - sizeof(ushort) < BinaryPrimitives.ReadUInt16LittleEndian(rest))

@@ -30,14 +30,14 @@ internal static class JournalFailures
     /// <remarks>
     /// If the exception has several causes, a failed sync or damage takes precedence over a resource shortage.
     /// </remarks>
-    public static LifeEnd EndOf(Exception cause) =>
-        KnownEndOf(cause) ?? (IsShortage(cause) ? LifeEnd.ResourceShortage : LifeEnd.JournalRefused);
+    public static LifeEnd StopReasonOf(Exception cause) =>
+        KnownStopReasonOf(cause) ?? (IsShortage(cause) ? LifeEnd.ResourceShortage : LifeEnd.JournalRefused);
 
     /// <summary>
     /// Whether this is an expected failure of the disk or database, which its message explains. A stack trace from each
     /// of the node's replicas would only bury that message.
     /// </summary>
-    public static bool IsRefusal(Exception cause) =>
+    public static bool IsExpectedFailure(Exception cause) =>
         cause is DbException or LogException or TimeoutException or OpenCircuitException;
 
     private static bool IsShortage(Exception cause) =>
@@ -45,7 +45,7 @@ internal static class JournalFailures
 
     // The first recognized cause wins, because a failed sync may be reported together with the failed rollback that
     // followed it.
-    private static LifeEnd? KnownEndOf(Exception? cause) => cause switch
+    private static LifeEnd? KnownStopReasonOf(Exception? cause) => cause switch
     {
         null => null,
         SqliteException { SqliteExtendedErrorCode: FileNotSynced or DirectoryNotSynced } => LifeEnd.JournalNotSynced,
@@ -55,7 +55,8 @@ internal static class JournalFailures
         SqliteException { SqliteErrorCode: Corrupt or NotADatabase } => LifeEnd.JournalDamaged,
         RecoveryException or CoreFormatException or MessageFormatException => LifeEnd.JournalDamaged,
         InvariantException => LifeEnd.Broken,
-        AggregateException all => all.InnerExceptions.Select(KnownEndOf).FirstOrDefault(static end => end is not null),
-        _ => KnownEndOf(cause.InnerException),
+        AggregateException all =>
+            all.InnerExceptions.Select(KnownStopReasonOf).FirstOrDefault(static end => end is not null),
+        _ => KnownStopReasonOf(cause.InnerException),
     };
 }

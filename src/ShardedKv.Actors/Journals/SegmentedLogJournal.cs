@@ -141,7 +141,7 @@ public sealed class SegmentedLogJournal : AsyncWriteJournal
             var settings = SegmentedLogSettings.Read(_config, _name);
             _serializer = new EventSerializer(_system, settings.Serializer);
             var events = SegmentedLog.Open(settings.Directory, settings.Options);
-            LogTurns.ShareAnswersOf(events);
+            GroupCommit.BatchCompletionsOf(events);
             (_events, _directory, _failure) = (events, settings.Directory, null);
             OpenLogs.Add(_directory, events);
             if (events.CutBytes > 0)
@@ -186,7 +186,7 @@ public sealed class SegmentedLogJournal : AsyncWriteJournal
         lock (_opening)
         {
             var failure = _events is { } events ? events.Status.Failure : _failure;
-            if (failure is not null && JournalFailures.EndOf(failure) == LifeEnd.ResourceShortage)
+            if (failure is not null && JournalFailures.StopReasonOf(failure) == LifeEnd.ResourceShortage)
             {
                 _log.Warning("Reopening the journal after this failure: {0}", ResourceShortage.Describe(failure));
                 _failure = failure;

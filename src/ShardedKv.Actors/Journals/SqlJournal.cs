@@ -13,7 +13,7 @@ namespace ShardedKv.Actors.Journals;
 /// failed sync, and it times out quickly if a PostgreSQL server does not respond.
 /// </summary>
 /// <param name="config">The plugin's section: <c>sharded-kv.journal.sqlite</c> or <c>.postgresql</c>.</param>
-internal sealed class SqlJournal(Config config) : SqlWriteJournal(Bounded(config))
+internal sealed class SqlJournal(Config config) : SqlWriteJournal(WithTimeouts(config))
 {
     // This is below the circuit breaker's call-timeout, so that a dead connection is released before the calls queued
     // behind it time out.
@@ -51,7 +51,7 @@ internal sealed class SqlJournal(Config config) : SqlWriteJournal(Bounded(config
         }
         catch (Exception failure)
         {
-            if (JournalFailures.EndOf(failure) == LifeEnd.JournalNotSynced)
+            if (JournalFailures.StopReasonOf(failure) == LifeEnd.JournalNotSynced)
             {
                 _unsynced ??= failure;
             }
@@ -77,7 +77,7 @@ internal sealed class SqlJournal(Config config) : SqlWriteJournal(Bounded(config
     /// Adds connection and command timeouts for PostgreSQL to the configuration, unless its connection string sets
     /// them.
     /// </summary>
-    internal static Config Bounded(Config config)
+    internal static Config WithTimeouts(Config config)
     {
         if (!config.GetString("provider-name", "").StartsWith("PostgreSQL", StringComparison.Ordinal))
         {

@@ -32,9 +32,9 @@ internal static class SqliteJournalFile
             using var connection = new SqliteConnection(connectionString);
             path = connection.DataSource;
             connection.Open();
-            CloseIfNew(connection.DataSource);
-            KeepWal(connection);
-            if (First(connection, "PRAGMA synchronous") is not >= Full)
+            RestrictAccessIfNew(connection.DataSource);
+            EnableWal(connection);
+            if (ExecuteScalar(connection, "PRAGMA synchronous") is not >= Full)
             {
                 throw new DataDirectoryException(
                     DataDirectoryRefusal.Unwritable,
@@ -71,20 +71,20 @@ internal static class SqliteJournalFile
                 Pooling = false,
             }.ToString());
             connection.Open();
-            if (First(connection, "PRAGMA quick_check(1)") is string and not "ok" and var damage)
+            if (ExecuteScalar(connection, "PRAGMA quick_check(1)") is string and not "ok" and var damage)
             {
                 throw new DataDirectoryException(
                     DataDirectoryRefusal.Damaged, path, damage, "Rejoin the node with an empty data directory");
             }
 
-            First(connection, "PRAGMA synchronous = FULL");
-            if (First(connection, "PRAGMA journal_mode") is not "wal")
+            ExecuteScalar(connection, "PRAGMA synchronous = FULL");
+            if (ExecuteScalar(connection, "PRAGMA journal_mode") is not "wal")
             {
-                First(connection, "VACUUM");
-                KeepWal(connection);
+                ExecuteScalar(connection, "VACUUM");
+                EnableWal(connection);
             }
 
-            if (First(connection, "PRAGMA wal_checkpoint(TRUNCATE)") is not 0L)
+            if (ExecuteScalar(connection, "PRAGMA wal_checkpoint(TRUNCATE)") is not 0L)
             {
                 throw new DataDirectoryException(
                     DataDirectoryRefusal.Unwritable, path, "another program is reading it",
@@ -103,7 +103,7 @@ internal static class SqliteJournalFile
     /// Restricts a new database file to its owner. SQLite gives the WAL the same permissions. An existing database is
     /// left alone, because it may be the application's.
     /// </summary>
-    private static void CloseIfNew(string path)
+    private static void RestrictAccessIfNew(string path)
     {
         if (path.Length > 0 && new FileInfo(path) is { Exists: true, Length: 0 })
         {
@@ -111,9 +111,9 @@ internal static class SqliteJournalFile
         }
     }
 
-    private static void KeepWal(SqliteConnection connection)
+    private static void EnableWal(SqliteConnection connection)
     {
-        if (First(connection, "PRAGMA journal_mode = WAL") is not "wal" and var mode)
+        if (ExecuteScalar(connection, "PRAGMA journal_mode = WAL") is not "wal" and var mode)
         {
             throw new DataDirectoryException(
                 DataDirectoryRefusal.Unwritable,
@@ -124,7 +124,7 @@ internal static class SqliteJournalFile
     }
 
     /// <returns>The first column of the first row, or null if there is no row.</returns>
-    private static object? First(SqliteConnection connection, string sql)
+    private static object? ExecuteScalar(SqliteConnection connection, string sql)
     {
         using var command = connection.CreateCommand();
 #pragma warning disable CA2100 // The texts are those above.

@@ -67,17 +67,17 @@ internal sealed class ClusterLog
             .Select(peer => new Measurement<int>(peer.Value ? 0 : 1, new("peer", peer.Key.Value), node));
     }
 
-    public void Hear(PeerSeen seen) => _changes.Hear(seen.Peer.Node, seen.Disk.IsStopping);
+    public void RecordHello(PeerSeen seen) => _changes.RecordStopping(seen.Peer.Node, seen.Disk.IsStopping);
 
     /// <summary>Call when a link comes up or goes down, and on each tick.</summary>
     /// <param name="meta">Null before the cluster is formed. The node then expects the bootstrap nodes in its
     /// settings.</param>
-    public void LookAtNodes(MetaState? meta)
+    public void CheckNodes(MetaState? meta)
     {
         var members = meta?.Nodes.Keys ?? _spec.Settings.BootstrapNodes.Select(first => first.Name);
         _meta = meta;
         _isUp = members.Where(node => node != _spec.Settings.Node).ToDictionary(node => node, IsUp);
-        Write(_changes.LookAtNodes(_isUp, _spec.Clock.Now));
+        Write(_changes.CheckNodes(_isUp, _spec.Clock.Now));
         var links = _peers.Network.Now;
         if (_leaseDistance?.IsDue(links, _spec.Clock.Now) == true)
         {
@@ -90,13 +90,13 @@ internal sealed class ClusterLog
     }
 
     /// <summary>Call on each tick.</summary>
-    public void LookAtLeaders(LocalReplicas<IActorRef> replicas)
+    public void CheckLeaders(LocalReplicas<IActorRef> replicas)
     {
         // A replica that is down, joins or leaves knows no leader even if its group has one.
         var leaders = replicas.All
-            .Where(replica => replica is { IsWhole: true, Counts: true, Report: not null })
+            .Where(replica => replica is { IsRunningOnOwnStore: true, IsStayingVoter: true, Report: not null })
             .ToDictionary(replica => replica.Group, replica => IsReached(replica.Leader) ? replica.Leader : null);
-        Write(_changes.LookAtLeaders(leaders, _spec.Clock.Now));
+        Write(_changes.CheckLeaders(leaders, _spec.Clock.Now));
     }
 
     /// <summary>Stops reporting missing peers, because this node is stopping or has left the cluster.</summary>

@@ -24,9 +24,9 @@ internal sealed class CollectionCare(IKvStore store, NodeCondition condition, IL
     /// </summary>
     private const int PauseFactor = 20;
 
-    private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(10);
 
-    private readonly Stopwatch _sinceMending = Stopwatch.StartNew();
+    private readonly Stopwatch _sinceRepair = Stopwatch.StartNew();
     private TimeSpan _pause;
 
     /// <summary>The findings hold neither IDs nor errors, because users without rights on keys can see them.</summary>
@@ -56,11 +56,11 @@ internal sealed class CollectionCare(IKvStore store, NodeCondition condition, IL
     /// <param name="ended">Completes when the node has stopped, which ends the loop.</param>
     public async Task RunAsync(Task ended)
     {
-        while (await Task.WhenAny(ended, Task.Delay(LookInterval)).ConfigureAwait(false) != ended)
+        while (await Task.WhenAny(ended, Task.Delay(CheckInterval)).ConfigureAwait(false) != ended)
         {
             try
             {
-                await LookAsync().ConfigureAwait(false);
+                await CheckAsync().ConfigureAwait(false);
             }
             catch (Exception failure)
             {
@@ -70,27 +70,27 @@ internal sealed class CollectionCare(IKvStore store, NodeCondition condition, IL
         }
     }
 
-    internal async Task LookAsync()
+    internal async Task CheckAsync()
     {
         var notes = await CollectionNotes.FirstAsync(store, NotesMax).ConfigureAwait(false);
         condition.CollectionFindings = FindingsOf(notes);
-        var duplicates = notes.Where(one => one.Note.Kind == NoteKind.Duplicate && _sinceMending.Elapsed > _pause)
+        var duplicates = notes.Where(one => one.Note.Kind == NoteKind.Duplicate && _sinceRepair.Elapsed > _pause)
             .Select(one => one.Collection).ToHashSet();
-        if ((duplicates.Count > 0 || await WorkAsync(ReadTier.Eventual).ConfigureAwait(false) is not null)
+        if ((duplicates.Count > 0 || await PendingRepairAsync(ReadTier.Eventual).ConfigureAwait(false) is not null)
             && await store.TryLockAsync(CollectionMending.Wanted).ConfigureAwait(false) is { } held)
         {
             await using (held.ConfigureAwait(false))
             {
-                _sinceMending.Restart();
-                await MendAsync(duplicates, held.Lost).ConfigureAwait(false);
-                _pause = PauseFactor * _sinceMending.Elapsed;
+                _sinceRepair.Restart();
+                await RepairAsync(duplicates, held.Lost).ConfigureAwait(false);
+                _pause = PauseFactor * _sinceRepair.Elapsed;
             }
         }
     }
 
-    private async Task MendAsync(HashSet<string> duplicates, CancellationToken cancellation)
+    private async Task RepairAsync(HashSet<string> duplicates, CancellationToken cancellation)
     {
-        var done = await WorkAsync(ReadTier.Linearizable).ConfigureAwait(false);
+        var done = await PendingRepairAsync(ReadTier.Linearizable).ConfigureAwait(false);
         await foreach (var (collection, _) in CollectionChanges.AllAsync(store, cancellation).ConfigureAwait(false))
         {
             if ((done is not null || duplicates.Contains(collection.Name))
@@ -109,7 +109,7 @@ internal sealed class CollectionCare(IKvStore store, NodeCondition condition, IL
     }
 
     /// <returns>The transaction that marks the pending repair as done, or null if no repair is pending.</returns>
-    private async Task<Transaction?> WorkAsync(ReadTier tier)
+    private async Task<Transaction?> PendingRepairAsync(ReadTier tier)
     {
         if (await store.AskAsync(new Get(CollectionMending.Wanted) { Tier = tier }).ConfigureAwait(false)
             is Found wanted)

@@ -54,14 +54,14 @@ internal sealed class DiskMonitor(
     public (long Free, long Total)? Space { get; private set; }
 
     /// <summary>Announces in this node's disk report that the node is about to stop.</summary>
-    public void StandDown()
+    public void AnnounceStopping()
     {
         _isStopping = true;
-        Look();
+        Measure();
     }
 
     /// <summary>Measures the disk and distributes the result. The node actor calls it on the disk timer.</summary>
-    public void Look()
+    public void Measure()
     {
         Space = MeasureSpace();
         var free = Space?.Free;
@@ -89,10 +89,10 @@ internal sealed class DiskMonitor(
         }
 
         var own = DiskReport.Of(_watch.Shortage is null, WriteTime());
-        Hear(settings.Node, own with { IsStopping = _isStopping, Reserve = _watch.Reserve });
+        SetReport(settings.Node, own with { IsStopping = _isStopping, Reserve = _watch.Reserve });
         peers.TellAll(new DiskIs(Own));
         condition.RefusesWrites = Known.Reports.Values.Any(disk => !disk.HasRoom)
-            && replicas.All.Any(replica => replica.LacksRoom(Known.Reports));
+            && replicas.All.Any(replica => replica.LacksDiskSpace(Known.Reports));
     }
 
     /// <summary>Tells the replicas which nodes to hand over to first.</summary>
@@ -101,13 +101,13 @@ internal sealed class DiskMonitor(
         _ranks = successorRanks;
         foreach (var (node, disk) in Known.Reports)
         {
-            Hear(node, disk);
+            SetReport(node, disk);
         }
     }
 
     /// <summary>Stores a node's disk report, and tells the replicas if anything has changed.</summary>
     /// <param name="disk">The report, or null if the node is unreachable.</param>
-    public void Hear(NodeName node, DiskReport? disk)
+    public void SetReport(NodeName node, DiskReport? disk)
     {
         var before = Known.Reports;
         var reports = disk is { } report

@@ -15,7 +15,7 @@ internal sealed class LivenessWatch(LivenessSettings settings, NodeCondition con
     public Liveness Rules { get; } = new(settings.ShortageMax);
 
     /// <summary>Called on each tick of the node.</summary>
-    public void Look(MonotonicTime now)
+    public void Check(MonotonicTime now)
     {
         var reason = condition.RestartReason = Rules.RestartReason(now);
         if (reason is null)

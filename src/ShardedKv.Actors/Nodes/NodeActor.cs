@@ -33,10 +33,10 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
 
     public const string Dispatcher = "sharded-kv.node-dispatcher";
 
-    private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan TickInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>How often a stopping node checks whether its replicas have been replaced.</summary>
-    private static readonly TimeSpan DepartureInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan ShutdownCheckInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private NodeParts _node = null!;
@@ -56,11 +56,11 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
         _node = new NodeParts(Context, Timers, spec);
         Context.System.EventStream.Subscribe(Self, typeof(RegionRestarted));
         LocalRecovery.AnswerCalls(spec.Calls, Self);
-        _node.Begin(Self);
+        _node.Start(Self);
         StoreComparison.Get(Context.System).Listener = Self;
-        Timers.StartPeriodicTimer(NodeDue.LookAround, NodeDue.LookAround, LookInterval);
-        _node.Replicas.Disks.Look();
-        Timers.StartPeriodicTimer(NodeDue.Disk, NodeDue.Disk, spec.Settings.DiskInterval);
+        Timers.StartPeriodicTimer(NodeTimer.Tick, NodeTimer.Tick, TickInterval);
+        _node.Replicas.Disks.Measure();
+        Timers.StartPeriodicTimer(NodeTimer.Disk, NodeTimer.Disk, spec.Settings.DiskInterval);
     }
 
     protected override void PostStop() => _node.Dispose();
@@ -94,7 +94,7 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
         switch (message)
         {
             case ReplicaReported { Report: var report }:
-                _node.Take(report);
+                _node.Handle(report);
                 break;
             case LeaderIs:
                 break;
@@ -102,49 +102,49 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
                 _node.Run(Core.Applied(meta));
                 break;
             case PeerSeen { Peer.IsClient: true } client:
-                _node.SeeClient(client.Peer);
+                _node.HandleClientSeen(client.Peer);
                 break;
             case PeerSeen seen:
-                _node.See(seen);
+                _node.HandlePeerSeen(seen);
                 break;
             case NameTaken taken:
                 _node.Run(Core.TellEntry(entry => entry.NameTaken(taken.Peer, taken.First)));
                 break;
             case PeerLost lost:
-                _node.Lose(lost.Node);
+                _node.HandlePeerLost(lost.Node);
                 break;
             case PeerMessage peerMessage:
-                PeerMail.Read(peerMessage, _node, spec, _log);
+                PeerMessageDispatcher.Dispatch(peerMessage, _node, spec, _log);
                 break;
-            case NodeDue.Disk:
-                _node.Replicas.Disks.Look();
+            case NodeTimer.Disk:
+                _node.Replicas.Disks.Measure();
                 break;
-            case NodeDue.LookAround:
-                _node.LookAround();
+            case NodeTimer.Tick:
+                _node.Tick();
                 break;
-            case NodeDue.Founding:
-                _node.Founding.Look();
+            case NodeTimer.Founding:
+                _node.Founding.Check();
                 break;
-            case NodeDue.Direct:
-                _node.Run(Core.Direct());
+            case NodeTimer.Reconcile:
+                _node.Run(Core.Reconcile());
                 break;
             case OperationQuery or ConfirmedMetaQuery or MetaConfirmed or MoveLeader or MetaCommand:
                 _node.Run(Core.TellCluster(ClusterWork.InputOf(message, Sender)));
                 break;
             case JournalRemoved removed:
-                _node.Replicas.Take(removed);
+                _node.Replicas.Handle(removed);
                 break;
             case PeerRefused refused:
-                _node.Founding.Hear(refused.Hello);
+                _node.Founding.HandleHello(refused.Hello);
                 break;
             case PeerWire.Hello stranger:
-                _node.Answer(stranger, Sender);
+                _node.HandleHello(stranger, Sender);
                 break;
-            case ConnectionSpeaks speaks:
-                _node.Answer(speaks);
+            case HelloReceived speaks:
+                _node.HandleHello(speaks);
                 break;
             case SearchMessage search:
-                _node.Connections.Take(search, _node.Self);
+                _node.Connections.Handle(search, _node.Self);
                 break;
             case HistoryFound found when !Core.IsClosed:
                 _node.Run(Core.TellEntry(entry => entry.Histories.Meet(found.Meeting)));
@@ -153,19 +153,19 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
                 _node.Histories.Keep(keep, Sender);
                 break;
             case NodesFound found when _node.IsOpen:
-                _node.Connections.Take(found, _node.Self, _node.Replicas.Hosted());
+                _node.Connections.Handle(found, _node.Self, _node.Replicas.Hosted());
                 break;
-            case ConnectionOver over:
-                _node.Connections.Take(over);
+            case PeerConnectionClosed over:
+                _node.Connections.Handle(over);
                 break;
             case SendHandOffTo handOff:
                 HandOffSender.Pass(handOff, spec.Settings.Node, _node.Replicas.Replicas, _node.Peers, Sender);
                 break;
             case StatusQuery query:
-                _node.Status.Ask(Sender.Tell, query.Wait, _node.OwnReport, _node.Picture);
+                _node.Status.Ask(Sender.Tell, query.Wait, _node.OwnReport, _node.LocalView);
                 break;
             case StatusCollector.Due:
-                _node.Status.Answer(_node.Picture());
+                _node.Status.Answer(_node.LocalView());
                 break;
             case ExportQuery export:
                 ExportDirections.Answer(export, _node.Meta, spec.Settings.Node, _node.Replicas.Replicas, Sender);
@@ -183,29 +183,29 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
                 _node.AnswerHealth(health, Sender);
                 break;
             case ReplicaStopped stopped:
-                _node.Replicas.Take(stopped);
+                _node.Replicas.Handle(stopped);
                 break;
             case ChildFailed failed:
-                _node.Take(failed);
+                _node.Handle(failed);
                 break;
             case RegionRestarted:
                 _node.TellRegionAll();
                 break;
             case RestartDue due:
-                _node.Replicas.Take(due);
+                _node.Replicas.Handle(due);
                 break;
-            case StateNoted noted:
-                _node.Replicas.Take(noted);
+            case CheckpointReport noted:
+                _node.Replicas.Handle(noted);
                 break;
             case ScrubEnded ended:
-                _node.Replicas.Take(ended);
+                _node.Replicas.Handle(ended);
                 break;
             case HandOverLeaderships:
-                Core.Leave();
+                Core.BeginShutdown();
                 _node.Stop.HandOver(Sender);
                 if (_node.IsOpen)
                 {
-                    _node.Run(Core.Direct());
+                    _node.Run(Core.Reconcile());
                 }
 
                 break;
@@ -216,7 +216,7 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
                 EndWhenEmpty();
                 break;
             case StopNode:
-                Timers.StartSingleTimer(message, message, DepartureInterval);
+                Timers.StartSingleTimer(message, message, ShutdownCheckInterval);
                 break;
             case Terminated terminated:
                 _node.Replicas.Ended(terminated.ActorRef);

@@ -27,8 +27,8 @@ namespace ShardedKv.Actors.Nodes;
 /// right order. <see cref="Core"/> makes the decisions, and the other components do the I/O.
 /// </summary>
 /// <remarks>
-/// <para>The class is not thread-safe. <see cref="NodeActor"/> creates it, and calls <see cref="Begin"/> once. It then
-/// calls <see cref="LookAround"/> once a second, and the other methods as messages arrive. To stop, it calls
+/// <para>The class is not thread-safe. <see cref="NodeActor"/> creates it, and calls <see cref="Start"/> once. It then
+/// calls <see cref="Tick"/> once a second, and the other methods as messages arrive. To stop, it calls
 /// <see cref="TryClose"/> until that returns true, waits for the replicas to terminate, and calls
 /// <see cref="Dispose"/>, which releases the data directory last.</para>
 /// <para>The inputs of <see cref="Core"/> that return effects are lazy, so each result must be passed to
@@ -45,9 +45,9 @@ internal sealed class NodeParts : IDisposable
     private readonly PlacementFeed _placements;
     private readonly OwnLeaders _leaders;
     private readonly ClusterLog _clusterLog;
-    private readonly IdlePace _pace = new();
+    private readonly IdleThrottle _idleThrottle = new();
     private readonly NodeReporter _reporter;
-    private readonly NodeWork _work;
+    private readonly NodeEffectRunner _effectRunner;
     private Task<bool>? _lastPoint;
 
     public NodeParts(IActorContext context, ITimerScheduler timers, NodeSpec spec)
@@ -64,9 +64,9 @@ internal sealed class NodeParts : IDisposable
             listens: spec.Door?.Links is TcpLinks,
             new HistoryStart(HistoryFile.Read(directory.Path), directory.ReplicaRecords.Count > 0),
             Self.RestoresOnStart);
-        Histories = new HistoryWork(spec, this, context.System, _log);
+        Histories = new HistoryTracker(spec, this, context.System, _log);
         var isListed = DecidedSettings.GatheringOf(context.System) is null && settings.Dns is null;
-        Founding = new FoundingWork(spec, this, timers, isListed);
+        Founding = new SecondClusterGuard(spec, this, timers, isListed);
         Connections = new PeerConnections(context, settings, clock, region, Peers, spec.Door?.Links, _log)
         {
             Reads = spec.Regions.Shared,
@@ -84,9 +84,9 @@ internal sealed class NodeParts : IDisposable
             Standby.Record);
         Core = new(record, entry, Cluster.Node, Replicas.Hosting, Status.Network, new NodeSurroundings(spec, this));
         _reporter = new NodeReporter(spec);
-        _work = new NodeWork(spec, this, timers, _placements, _leaders, _pace, _log);
+        _effectRunner = new NodeEffectRunner(spec, this, timers, _placements, _leaders, _idleThrottle, _log);
         _clusterLog = new ClusterLog(spec, Peers, Status.Lags, _log);
-        Stop = new NodeStop(Replicas, timers, Peers.Network);
+        Stop = new LeadershipHandOver(Replicas, timers, Peers.Network);
     }
 
     /// <summary>The identity that this node sends in its hellos.</summary>
@@ -96,9 +96,9 @@ internal sealed class NodeParts : IDisposable
 
     public NodeCore<IActorRef, IActorRef> Core { get; }
 
-    public FoundingWork Founding { get; }
+    public SecondClusterGuard Founding { get; }
 
-    public HistoryWork Histories { get; }
+    public HistoryTracker Histories { get; }
 
     public PeerConnections Connections { get; }
 
@@ -108,12 +108,12 @@ internal sealed class NodeParts : IDisposable
 
     public StatusCollector Status { get; }
 
-    public NodeStop Stop { get; }
+    public LeadershipHandOver Stop { get; }
 
     public Standby Standby { get; }
 
     /// <summary>True while the node takes part in the cluster and accepts new peers.</summary>
-    public bool IsOpen => !Core.IsClosed && Core.Entry.IsOver is null;
+    public bool IsOpen => !Core.IsClosed && Core.Entry.ExitReason is null;
 
     private bool IsStaying => IsOpen && !Replicas.Disks.Own.IsStopping;
 
@@ -125,12 +125,12 @@ internal sealed class NodeParts : IDisposable
     /// connections.
     /// </summary>
     /// <param name="node">The node actor.</param>
-    public void Begin(IActorRef node)
+    public void Start(IActorRef node)
     {
         var saved = Self.Cluster is null ? null : Cluster.Kept();
         if (saved is not null)
         {
-            Core.Entry.Recall(saved);
+            Core.Entry.RestoreHistory(saved);
         }
 
         Histories.Tick();
@@ -139,9 +139,9 @@ internal sealed class NodeParts : IDisposable
             Connections.Connect(Self, first.Name, first.Address, Replicas.Hosted());
         }
 
-        _spec.Door?.OpenTo(node);
+        _spec.Door?.AcceptFor(node);
         Run(Core.Begin(saved));
-        Founding.Look();
+        Founding.Check();
     }
 
     /// <summary>
@@ -151,37 +151,37 @@ internal sealed class NodeParts : IDisposable
     {
         foreach (var effect in effects)
         {
-            _work.CarryOut(effect);
+            _effectRunner.CarryOut(effect);
         }
     }
 
     /// <summary>Handles a hello that a link has received from another node.</summary>
-    public void See(PeerSeen seen)
+    public void HandlePeerSeen(PeerSeen seen)
     {
-        Greet(seen.Peer, seen.Detour);
-        _clusterLog.Hear(seen);
+        MarkReachable(seen.Peer, seen.FallbackReason);
+        _clusterLog.RecordHello(seen);
         Standby.Hear(seen.Peer, Meta, Replicas.Replicas);
-        LookAtNodes();
+        CheckNodes();
         _placements.Hear(seen.Leads);
         var hello = new NodeHello(seen.Peer.Record(), seen.Peer.Cluster)
         {
             RestoresOnStart = seen.Peer.RestoresOnStart,
         };
         Run(Core.PeerSeen(hello, seen.Call));
-        Replicas.Disks.Hear(seen.Peer.Node, seen.Disk);
+        Replicas.Disks.SetReport(seen.Peer.Node, seen.Disk);
         _spec.Placement.Stopping = Replicas.Disks.Stopping;
-        Stop.Look();
+        Stop.Check();
     }
 
     /// <summary>Handles a hello that arrived through Akka.Remote from a peer to which this node has no link.</summary>
-    public void Answer(PeerWire.Hello stranger, IActorRef sender)
+    public void HandleHello(PeerWire.Hello stranger, IActorRef sender)
     {
-        Founding.Hear(stranger);
+        Founding.HandleHello(stranger);
         if (!Histories.Refuses(stranger))
         {
             if (IsOpen && stranger.History is not { IsAnswer: true })
             {
-                Connections.Answer(stranger, Self, Replicas.Hosted());
+                Connections.HandleHello(stranger, Self, Replicas.Hosted());
             }
         }
         else if (Histories.AnswerTo(stranger) is { } answer)
@@ -191,19 +191,19 @@ internal sealed class NodeParts : IDisposable
     }
 
     /// <summary>Handles the hello on an incoming connection to the port of the links.</summary>
-    public void Answer(ConnectionSpeaks speaks)
+    public void HandleHello(HelloReceived speaks)
     {
-        Founding.Hear(speaks.Hello);
+        Founding.HandleHello(speaks.Hello);
         if (!Histories.Refuses(speaks.Hello))
         {
             // The other nodes of a history that has stopped learn of it through their links.
             var isOpen = IsOpen || (Core.Entry.Histories.IsStopped && !Core.IsClosed);
-            Connections.Greet(speaks, Self, Replicas.Hosted(), isOpen);
+            Connections.AcceptConnection(speaks, Self, Replicas.Hosted(), isOpen);
         }
         else if (Histories.AnswerTo(speaks.Hello) is { } answer)
         {
             // The connection closes by itself, because no link takes it over.
-            speaks.Connection.Say(answer);
+            speaks.Connection.SendHello(answer);
         }
         else
         {
@@ -211,22 +211,22 @@ internal sealed class NodeParts : IDisposable
         }
     }
 
-    public void SeeClient(PeerIdentity client) => Greet(client, detour: null);
+    public void HandleClientSeen(PeerIdentity client) => MarkReachable(client, detour: null);
 
     /// <summary>Tells all components that a peer is no longer reachable.</summary>
-    public void Lose(NodeName node)
+    public void HandlePeerLost(NodeName node)
     {
-        _pace.Changed(_spec.Clock.Now);
+        _idleThrottle.Changed(_spec.Clock.Now);
         Peers.Lost(node);
-        LookAtNodes();
-        Replicas.Lose(node);
+        CheckNodes();
+        Replicas.HandlePeerLost(node);
         Run(Core.PeerLost(node));
-        Status.Lost(node, Picture);
-        Stop.Look();
+        Status.Lost(node, LocalView);
+        Stop.Check();
     }
 
     /// <summary>Runs the node's periodic work. The node actor calls it once a second.</summary>
-    public void LookAround()
+    public void Tick()
     {
         // A stopping node leaves the leader's work to its successor. A single temporary node has none, and takes a last
         // restore point while it stops.
@@ -244,25 +244,25 @@ internal sealed class NodeParts : IDisposable
         }
 
         Standby.Tick(Meta, Replicas.Replicas);
-        Founding.Look();
+        Founding.Check();
         Run(Core.Tick());
         Cluster.LogZoneWarning();
         Replicas.Disks.Rank(Core.Cluster.SuccessorRanks);
-        Replicas.LookAround();
-        LookAtNodes();
-        Status.Look(Meta, Replicas.Replicas, _spec.Clock.Now);
-        if (_pace.TakeTurn(_spec.Clock.Now, Replicas.Replicas.All.Count))
+        Replicas.Tick();
+        CheckNodes();
+        Status.Update(Meta, Replicas.Replicas, _spec.Clock.Now);
+        if (_idleThrottle.TryRun(_spec.Clock.Now, Replicas.Replicas.All.Count))
         {
-            LookAtGroups();
+            CheckGroups();
         }
     }
 
-    public void Take(ReplicaReport report)
+    public void Handle(ReplicaReport report)
     {
         var before = Replicas.Replicas.Find(report.Group)?.Report;
-        if (before?.MissesUrgentChange(report.Status, report.IsLevel) != false)
+        if (before?.MissesUrgentChange(report.Status, report.IsCaughtUp) != false)
         {
-            _pace.Changed(_spec.Clock.Now);
+            _idleThrottle.Changed(_spec.Clock.Now);
         }
 
         Run(Core.Reported(report));
@@ -271,18 +271,18 @@ internal sealed class NodeParts : IDisposable
             _placements.Hear([leader]);
         }
 
-        Stop.Look();
+        Stop.Check();
     }
 
     /// <summary>
     /// Handles an exception in a child actor. A failed link is closed, and a later tick creates a new one. For a
     /// replica, the cause is recorded here and handled when its <c>Terminated</c> message arrives.
     /// </summary>
-    public void Take(ChildFailed failed)
+    public void Handle(ChildFailed failed)
     {
         if (Connections.Failed(failed.Child) is not { } peer)
         {
-            Replicas.Take(failed);
+            Replicas.Handle(failed);
             return;
         }
 
@@ -294,7 +294,7 @@ internal sealed class NodeParts : IDisposable
         }
 
         _spec.Region.Tell(new PeerLost(peer));
-        Lose(peer);
+        HandlePeerLost(peer);
     }
 
     /// <summary>Sends the links, the replicas and the routing state again to a region that has restarted.</summary>
@@ -314,17 +314,17 @@ internal sealed class NodeParts : IDisposable
         if (health is NodeHealth.Serving serving && HealthRules.NeedsReports(serving, Meta!, Self.Node, own))
         {
             Status.Ask(
-                seen => Tell(HealthRules.WithReports(serving, seen, own.KnowsLeader).Behind(_spec.Fence.Now)),
+                seen => Tell(HealthRules.WithReports(serving, seen, own.KnowsLeader).WithFence(_spec.Fence.Current)),
                 StatusWait,
                 OwnReport,
-                Picture);
+                LocalView);
         }
         else
         {
             Tell(health);
         }
 
-        void Tell(NodeHealth answer) => asker.Tell(Status.Network.AddTo(answer, Peers.There));
+        void Tell(NodeHealth answer) => asker.Tell(Status.Network.AddTo(answer, Peers.Reachable));
     }
 
     /// <summary>Whether this temporary node has backups, and can take a restore point without any other node.</summary>
@@ -338,7 +338,7 @@ internal sealed class NodeParts : IDisposable
     /// restore point. The caller tries again later.</returns>
     public bool TryClose()
     {
-        var verdict = IsOpen ? Core.Departure() : null;
+        var verdict = IsOpen ? Core.CheckShutdown() : null;
         if (verdict is { MustWait: true } && _lastPoint is null)
         {
             return false;
@@ -372,7 +372,7 @@ internal sealed class NodeParts : IDisposable
 
     public NodeReport OwnReport() => _reporter.Report(this);
 
-    public StatusCollector.Picture Picture() => new(Self.Cluster, Meta, Self.Address, Self.HttpAddress);
+    public StatusCollector.Picture LocalView() => new(Self.Cluster, Meta, Self.Address, Self.HttpAddress);
 
     public void Dispose()
     {
@@ -382,36 +382,36 @@ internal sealed class NodeParts : IDisposable
         _spec.Directory.Dispose();
     }
 
-    private void Greet(PeerIdentity peer, string? detour)
+    private void MarkReachable(PeerIdentity peer, string? detour)
     {
         if (Peers.LinkThatIsUp(peer.Node) is null)
         {
-            _pace.Changed(_spec.Clock.Now);
+            _idleThrottle.Changed(_spec.Clock.Now);
         }
 
         Peers.Seen(peer, detour);
     }
 
-    private void LookAtGroups()
+    private void CheckGroups()
     {
         Replicas.Scrub();
         _leaders.Tell(Replicas.Replicas.Leaders);
         if (IsStaying)
         {
-            _clusterLog.LookAtLeaders(Replicas.Replicas);
+            _clusterLog.CheckLeaders(Replicas.Replicas);
         }
 
         if (Meta is { } meta)
         {
-            Connections.Follow(meta, Self, Replicas.Hosted(), Core.Entry.Drained is not null);
+            Connections.Reconcile(meta, Self, Replicas.Hosted(), Core.Entry.DrainedReason is not null);
         }
     }
 
-    private void LookAtNodes()
+    private void CheckNodes()
     {
         if (IsStaying)
         {
-            _clusterLog.LookAtNodes(Meta);
+            _clusterLog.CheckNodes(Meta);
         }
         else
         {

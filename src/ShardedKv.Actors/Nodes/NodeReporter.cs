@@ -15,11 +15,11 @@ internal sealed class NodeReporter(NodeSpec spec)
     public NodeReport Report(NodeParts node)
     {
         var (self, disks) = (node.Self, node.Replicas.Disks);
-        var obstacle = node.Core.Obstacle;
+        var obstacle = node.Core.NotServingReason;
         return new(spec.Settings.Node.Value, self.HttpAddress, self.Address, ReplicaRows.Of(node.Replicas.Replicas))
         {
             RefusesWrites = !disks.Own.HasRoom,
-            RefusesCopies = node.Replicas.Room.RefusesCopies,
+            RefusesCopies = node.Replicas.DiskCapacity.RefusesCopies,
             IsStopping = disks.Own.IsStopping,
             JournalWriteMilliseconds = (long)disks.Own.WriteTime.TotalMilliseconds,
             IsReady = obstacle is null,
@@ -29,11 +29,11 @@ internal sealed class NodeReporter(NodeSpec spec)
             LevelWait = node.Core.Cluster.LevelWait,
             ReplicasWanted = spec.Settings.GroupsAuto ? spec.Settings.ReplicationFactor : 0,
             PreferredLeaderZone = spec.Settings.PreferredLeaderZone,
-            Heard = node.Peers.Heard,
-            Fault = node.Core.Entry.Histories.StopReason ?? spec.Fence.Now.Fault,
+            Heard = node.Peers.ReachableAddresses,
+            Fault = node.Core.Entry.Histories.StopReason ?? spec.Fence.Current.FaultReason,
             History = node.Core.Entry.Histories.Own?.History.Name(),
             OtherHistory = node.Core.Entry.Histories.Finding,
-            Detour = node.Peers.Detour,
+            Detour = node.Peers.FallbackWarning,
             CertificateWarning = spec.Condition.Certificates.Warning,
             BackupWarning = spec.Condition.BackupWarning,
             BackupNote = spec.Condition.BackupNote,

@@ -10,16 +10,17 @@ namespace ShardedKv.Actors.Nodes;
 internal sealed class NodeSurroundings(NodeSpec spec, NodeParts node) : INodeSurroundings
 {
     public ClusterView View => new(
-        spec.Clock.Now, node.Peers.There, [.. node.Peers.AllNodes], node.Peers.Clients, null, spec.Directory.Bootstrap)
+        spec.Clock.Now, node.Peers.Reachable, [.. node.Peers.AllNodes], node.Peers.Clients, null,
+        spec.Directory.Bootstrap)
     {
         Stopping = node.Replicas.Disks.Stopping,
     };
 
     public LinkMap Links => node.Peers.Network.Now;
 
-    public ApplicationFence Fence => spec.Fence.Now;
+    public ApplicationFence Fence => spec.Fence.Current;
 
-    public string? Isolation => node.Peers.Isolation;
+    public string? Isolation => node.Peers.IsolationWarning;
 
     public NodeFacts Facts() => ReportedFacts.Of(node.OwnReport());
 }

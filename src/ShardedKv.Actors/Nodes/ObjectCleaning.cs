@@ -10,13 +10,13 @@ namespace ShardedKv.Actors.Nodes;
 /// <summary>Periodically deletes the unused parts of large values. A lock lets only one node clean at a time.</summary>
 internal sealed class ObjectCleaning(IKvStore store, NodeCondition condition, NodeClock clock, ILoggingAdapter log)
 {
-    private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
     /// <param name="ended">Completes when the node has stopped, which ends the loop.</param>
     public async Task RunAsync(Task ended)
     {
         var schedule = new CleaningSchedule(clock.Now);
-        while (await Task.WhenAny(ended, Task.Delay(LookInterval)).ConfigureAwait(false) != ended)
+        while (await Task.WhenAny(ended, Task.Delay(CheckInterval)).ConfigureAwait(false) != ended)
         {
             try
             {

@@ -42,7 +42,7 @@ internal sealed class PeerConnections(
     private readonly PeerAddresses _addresses =
         new(settings.BootstrapNodes.Select(node => KeyValuePair.Create(node.Name, node.Address)));
 
-    private bool _isOver;
+    private bool _isClosed;
 
     /// <summary>Null on a client node.</summary>
     public SharedReads? Reads { get; init; }
@@ -60,7 +60,7 @@ internal sealed class PeerConnections(
         PeerIdentity self, NodeName node, string address, HostedReplicas hosted, string linkAddress = "",
         bool isClient = false)
     {
-        if (_isOver || _ending.ContainsValue(node) || Remote(node, address) is not { } remote)
+        if (_isClosed || _ending.ContainsValue(node) || RemoteAddressOf(node, address) is not { } remote)
         {
             return;
         }
@@ -89,10 +89,10 @@ internal sealed class PeerConnections(
 
     /// <summary>
     /// Reconciles the links with a state of the meta group. It links to every member, tells each link which incarnation
-    /// to expect, and closes the links that <see cref="PeerRules.Over"/> selects. Call it with each new state, and
-    /// periodically.
+    /// to expect, and closes the links that <see cref="PeerRules.LinksToClose"/> selects. Call it with each new state,
+    /// and periodically.
     /// </summary>
-    public void Follow(MetaState meta, PeerIdentity self, HostedReplicas hosted, bool isDrained)
+    public void Reconcile(MetaState meta, PeerIdentity self, HostedReplicas hosted, bool isDrained)
     {
         var voting = meta.VotingNodes.Count;
         peers.Network.Change(map => map.WithReadOnly(meta.Nodes.Keys.Where(meta.IsReadOnly)));
@@ -112,7 +112,7 @@ internal sealed class PeerConnections(
             });
         }
 
-        foreach (var node in PeerRules.Over(meta, peers.All, peers.Silent(settings.Peer.SilenceMax), isDrained))
+        foreach (var node in PeerRules.LinksToClose(meta, peers.All, peers.Silent(settings.Peer.SilenceMax), isDrained))
         {
             log.Info("Closing the link to {0}, which is not a member of the cluster and has stopped responding", node);
             _addresses.Forget(node);
@@ -123,20 +123,20 @@ internal sealed class PeerConnections(
     /// <summary>
     /// Tells the search whether peers are missing, or redirects a link to the address at which its peer was found.
     /// </summary>
-    public void Take(SearchMessage message, PeerIdentity self)
+    public void Handle(SearchMessage message, PeerIdentity self)
     {
-        var present = peers.Heard
+        var present = peers.ReachableAddresses
             .Select(row => (Node: new NodeName(row.Node), row.Address))
             .Where(peer => _addresses.Accepts(peer.Node, peer.Address))
             .ToList();
-        present.ForEach(peer => _addresses.Hear(peer.Node, peer.Address));
+        present.ForEach(peer => _addresses.RecordConnected(peer.Node, peer.Address));
         var missing = peers.Addresses().Select(peer => peer.Node).Except(present.Select(peer => peer.Node)).ToList();
         switch (message)
         {
             case SearchMessage.WhoIsMissing:
                 var isMissing = missing.Count > 0 || self.Cluster is null || (self.IsClient && present.Count == 0);
                 string[] addresses = [self.Address, .. present.Select(peer => peer.Address)];
-                context.Sender.Tell(new Presence(isMissing && !_isOver, addresses)
+                context.Sender.Tell(new Presence(isMissing && !_isClosed, addresses)
                 {
                     Peers = [.. present.Select(peer => new FirstNode(peer.Node, default, peer.Address))],
                     HasCluster = self.Cluster is not null,
@@ -145,10 +145,10 @@ internal sealed class PeerConnections(
                 });
                 break;
             case SearchMessage.Found found when missing.Contains(found.Node):
-                if (Remote(found.Node, found.Address) is { } remote)
+                if (RemoteAddressOf(found.Node, found.Address) is { } remote)
                 {
                     _addresses.Discover(found.Node, found.Address, found.Listed);
-                    var place = new PeerIsAt(PathAt(remote), Reconnecting(remote)) { Address = found.Address };
+                    var place = new PeerLocated(PathAt(remote), Reconnecting(remote)) { Address = found.Address };
                     peers.Tell(found.Node, place);
                 }
 
@@ -157,15 +157,15 @@ internal sealed class PeerConnections(
     }
 
     /// <summary>Links to those of the nodes that are not known yet.</summary>
-    public void Take(NodesFound found, PeerIdentity self, HostedReplicas hosted)
+    public void Handle(NodesFound found, PeerIdentity self, HostedReplicas hosted)
     {
         foreach (var node in found.Nodes)
         {
-            Meet(new PeerIdentity(node.Name, node.Incarnation, null, node.Address, ""), self, hosted);
+            ConnectIfNew(new PeerIdentity(node.Name, node.Incarnation, null, node.Address, ""), self, hosted);
         }
     }
 
-    /// <summary>Ends a link whose actor has failed, so that <see cref="Follow"/> makes a new one.</summary>
+    /// <summary>Ends a link whose actor has failed, so that <see cref="Reconcile"/> makes a new one.</summary>
     /// <returns>The link's peer; null if the actor is no link.</returns>
     public NodeName? Failed(IActorRef link)
     {
@@ -188,21 +188,21 @@ internal sealed class PeerConnections(
     /// Handles a hello from a node that asks to join, or from a client that knows only this node's address. A client
     /// gets a hello in reply once this node has a cluster.
     /// </summary>
-    public void Answer(PeerWire.Hello stranger, PeerIdentity self, HostedReplicas hosted)
+    public void HandleHello(PeerWire.Hello stranger, PeerIdentity self, HostedReplicas hosted)
     {
-        Introduce(stranger.Identity, self, hosted);
+        ConnectIfAllowed(stranger.Identity, self, hosted);
         if (stranger.Identity.IsClient && self.Cluster is not null)
         {
             context.Sender.Tell(new PeerWire.Hello(self, 0, 0) { History = History?.Invoke().Own });
         }
     }
 
-    /// <summary>Links to a peer that has sent a hello, unless <see cref="PeerRules.Concerns"/> rules it out.</summary>
-    public void Introduce(PeerIdentity stranger, PeerIdentity self, HostedReplicas hosted)
+    /// <summary>Links to a peer that has sent a hello, unless <see cref="PeerRules.MayLinkTo"/> rules it out.</summary>
+    public void ConnectIfAllowed(PeerIdentity stranger, PeerIdentity self, HostedReplicas hosted)
     {
-        if (PeerRules.Concerns(self.Cluster, self.IsClient, stranger.Cluster))
+        if (PeerRules.MayLinkTo(self.Cluster, self.IsClient, stranger.Cluster))
         {
-            Meet(stranger, self, hosted);
+            ConnectIfNew(stranger, self, hosted);
         }
     }
 
@@ -210,7 +210,7 @@ internal sealed class PeerConnections(
     /// Links to a node or client, unless it has a link already, its name or address is invalid, or the limit of peers
     /// is reached.
     /// </summary>
-    public void Meet(PeerIdentity stranger, PeerIdentity self, HostedReplicas hosted)
+    public void ConnectIfNew(PeerIdentity stranger, PeerIdentity self, HostedReplicas hosted)
     {
         if (peers.Contains(stranger.Node))
         {
@@ -239,15 +239,15 @@ internal sealed class PeerConnections(
 
     /// <summary>Passes an incoming connection to its peer's link, or closes it if there is no such link.</summary>
     /// <param name="isOpen">False if this node creates no links for new peers.</param>
-    public void Greet(ConnectionSpeaks speaks, PeerIdentity self, HostedReplicas hosted, bool isOpen)
+    public void AcceptConnection(HelloReceived speaks, PeerIdentity self, HostedReplicas hosted, bool isOpen)
     {
         if (isOpen)
         {
-            Introduce(speaks.Hello.Identity, self, hosted);
+            ConnectIfAllowed(speaks.Hello.Identity, self, hosted);
         }
 
-        // A hello with link ID 0 is a one-off call from FoundingWork, and nothing follows it on the connection.
-        if (!_isOver && speaks.Hello.Link != 0 && peers.LinkTo(speaks.Hello.Identity.Node) is { } link)
+        // A hello with link ID 0 is a one-off call from SecondClusterGuard, and nothing follows it on the connection.
+        if (!_isClosed && speaks.Hello.Link != 0 && peers.LinkTo(speaks.Hello.Identity.Node) is { } link)
         {
             link.Tell(speaks);
         }
@@ -258,7 +258,7 @@ internal sealed class PeerConnections(
     }
 
     /// <summary>Logs why a connection was closed before any link took it over.</summary>
-    public void Take(ConnectionOver over)
+    public void Handle(PeerConnectionClosed over)
     {
         if (over.Reason is { } reason)
         {
@@ -269,7 +269,7 @@ internal sealed class PeerConnections(
     /// <summary>Closes all links after they have handled their queued messages, and prevents new links.</summary>
     public void Leave()
     {
-        _isOver = true;
+        _isClosed = true;
         peers.TellAll(PoisonPill.Instance);
     }
 
@@ -299,7 +299,7 @@ internal sealed class PeerConnections(
     /// </summary>
     /// <returns>Null if Akka.Remote cannot use the address. The address comes from another node, so it must not crash
     /// this one.</returns>
-    private Address? Remote(NodeName node, string address)
+    private Address? RemoteAddressOf(NodeName node, string address)
     {
         try
         {

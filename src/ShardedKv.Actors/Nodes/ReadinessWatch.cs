@@ -19,7 +19,7 @@ internal sealed class ReadinessWatch(IActorRef node, Task<string> ended, NodeGat
 {
     private const string Starting = "it is still starting";
 
-    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan AnswerWait = TimeSpan.FromSeconds(5);
 
     public bool IsStarting => gate.Start.Reason is not null && FinalReason is null;
@@ -27,7 +27,7 @@ internal sealed class ReadinessWatch(IActorRef node, Task<string> ended, NodeGat
     public bool IsRestoring => gate.Start.IsRestoring && IsStarting;
 
     /// <summary>Why the node will never serve requests, or null if it still may.</summary>
-    private string? FinalReason => ended.IsCompletedSuccessfully ? ended.Result : gate.Death ?? gate.Closed;
+    private string? FinalReason => ended.IsCompletedSuccessfully ? ended.Result : gate.DeathReason ?? gate.ClosedReason;
 
     /// <exception cref="AskTimeoutException">The node's actor did not answer.</exception>
     public async Task<NodeHealth> HealthAsync(HealthQuery query)
@@ -83,7 +83,7 @@ internal sealed class ReadinessWatch(IActorRef node, Task<string> ended, NodeGat
             if (obstacle is not null)
             {
                 Write(lines.Waits(obstacle.Reason, serves, Stopwatch.GetElapsedTime(began)));
-                await Task.Delay(LookInterval).ConfigureAwait(false);
+                await Task.Delay(PollInterval).ConfigureAwait(false);
             }
         }
 

@@ -58,7 +58,8 @@ internal sealed class ReplicaHost : IDisposable
         _node = new NodeReplicas<IActorRef>(
             settings.Node, directory.Incarnation, _records, UnsyncedJournal.IsMarked(directory.Path),
             hasServer: settings.Journal == JournalKind.PostgreSql);
-        var room = Room = new DiskRoom(settings.Node.Value, settings.DiskFreeBytesMin, settings.DiskFreePercentMin);
+        var room = DiskCapacity = new DiskRoom(
+            settings.Node.Value, settings.DiskFreeBytesMin, settings.DiskFreePercentMin);
         var engines = new StoreEngines(settings.Engine, directory, room, log);
         _starter = new ReplicaStarter(context, settings, _records, clock, region, peers, meter, room, engines, saved);
         _liveness = new LivenessWatch(
@@ -74,7 +75,7 @@ internal sealed class ReplicaHost : IDisposable
 
     public DiskMonitor Disks { get; }
 
-    public DiskRoom Room { get; }
+    public DiskRoom DiskCapacity { get; }
 
     public Liveness Liveness => _liveness.Rules;
 
@@ -102,7 +103,7 @@ internal sealed class ReplicaHost : IDisposable
     /// <summary>
     /// Call before <see cref="Hosting"/> applies this state, so that the replicas that it starts begin with this state.
     /// </summary>
-    public void Prepare(MetaState meta) => _starter.Follow(meta);
+    public void Prepare(MetaState meta) => _starter.Apply(meta);
 
     public void TellAll(MetaState meta)
     {
@@ -116,19 +117,19 @@ internal sealed class ReplicaHost : IDisposable
     /// <summary>
     /// Tells the replicas that a peer is unreachable. Idle groups would not notice that by themselves.
     /// </summary>
-    public void Lose(NodeName node)
+    public void HandlePeerLost(NodeName node)
     {
-        Disks.Hear(node, null);
+        Disks.SetReport(node, null);
         foreach (var replica in Replicas.Actors)
         {
             replica.Tell(new PeerLost(node));
         }
     }
 
-    public void Take(ReplicaStopped stopped) => _node.Stopped(stopped);
+    public void Handle(ReplicaStopped stopped) => _node.Stopped(stopped);
 
     /// <summary>Records why a replica's actor has failed. An actor that is not a replica is ignored.</summary>
-    public void Take(ChildFailed failed)
+    public void Handle(ChildFailed failed)
     {
         if (Replicas.All.FirstOrDefault(replica => failed.Child.Equals(replica.Actor)) is { } replica)
         {
@@ -137,13 +138,13 @@ internal sealed class ReplicaHost : IDisposable
     }
 
     /// <summary>Restarts a replica whose restart delay has passed.</summary>
-    public void Take(RestartDue due)
+    public void Handle(RestartDue due)
     {
         _node.RestartDue(due.Group);
         CarryOut();
     }
 
-    public void Take(JournalRemoved removed)
+    public void Handle(JournalRemoved removed)
     {
         if (removed.Failure is { } failure)
         {
@@ -156,7 +157,7 @@ internal sealed class ReplicaHost : IDisposable
         CarryOut();
     }
 
-    public void Take(StateNoted noted)
+    public void Handle(CheckpointReport noted)
     {
         if (Replicas.Find(noted.Group) is { Members: { } members } replica)
         {
@@ -164,7 +165,7 @@ internal sealed class ReplicaHost : IDisposable
         }
     }
 
-    public void Take(ScrubEnded ended)
+    public void Handle(ScrubEnded ended)
     {
         _scrubs.Ended(ended.Group, ended.IsComplete);
         if (ended.Altered is { } reason)
@@ -177,14 +178,14 @@ internal sealed class ReplicaHost : IDisposable
     }
 
     /// <summary>Called on each tick of the node.</summary>
-    public void LookAround()
+    public void Tick()
     {
         _states.Send(_clock.Now);
-        _liveness.Look(_clock.Now);
+        _liveness.Check(_clock.Now);
     }
 
     /// <returns>False if the message is not for the replicas.</returns>
-    public bool Read(PeerMessage peerMessage)
+    public bool TryHandle(PeerMessage peerMessage)
     {
         switch (peerMessage.Kind)
         {
@@ -206,7 +207,7 @@ internal sealed class ReplicaHost : IDisposable
         {
             if (Replicas.Find(group) is { Stopped: { } stopped } replica)
             {
-                _liveness.Rules.Ended(stopped, hadCaughtUp: replica.Report is { IsLevel: true }, _clock.Now);
+                _liveness.Rules.Ended(stopped, hadCaughtUp: replica.Report is { IsCaughtUp: true }, _clock.Now);
             }
 
             _states.Forget(group);
@@ -219,7 +220,7 @@ internal sealed class ReplicaHost : IDisposable
 
     /// <summary>Starts the next store's scrub if one is due.</summary>
     public void Scrub() =>
-        _scrubs.Begin(_node.Whole.ToDictionary(replica => replica.Group, replica => replica.Actor!));
+        _scrubs.Begin(_node.RunningOnOwnStores.ToDictionary(replica => replica.Group, replica => replica.Actor!));
 
     public void CarryOut(HostingEffect effect)
     {
@@ -233,7 +234,7 @@ internal sealed class ReplicaHost : IDisposable
 
                 break;
             case HostingEffect.Begin begin:
-                _node.Begun(
+                _node.Started(
                     begin.Group, _starter.Start(Replicas.Find(begin.Group)!, begin.CampaignsFirst, Disks.Known));
                 break;
             case HostingEffect.BeginLater later:

@@ -36,10 +36,10 @@ internal sealed class ReplicaStarter(
     private MetaState? _meta;
 
     /// <summary>Call before this state starts any replica.</summary>
-    public void Follow(MetaState meta)
+    public void Apply(MetaState meta)
     {
         _meta = meta;
-        engines.Follow(meta);
+        engines.ApplyClusterState(meta);
     }
 
     /// <summary>Updates where the replicas find their peers. Call before they are told of the state.</summary>
@@ -50,7 +50,7 @@ internal sealed class ReplicaStarter(
             if (replicas.Find(group) is { } replica)
             {
                 locations.Nodes = replica.Nodes;
-                locations.Follow(meta.Placements.GetValueOrDefault(group));
+                locations.ApplyPlacement(meta.Placements.GetValueOrDefault(group));
             }
         }
     }
@@ -59,7 +59,7 @@ internal sealed class ReplicaStarter(
     {
         var (group, id) = (replica.Group, replica.Replica);
         var locations = _locations[group] = new ReplicaLocations(replica.Nodes, peers.LinkTo);
-        locations.Follow(_meta?.Placements.GetValueOrDefault(group));
+        locations.ApplyPlacement(_meta?.Placements.GetValueOrDefault(group));
         var store = settings.Store with
         {
             MayUpgrade = MayUpgradeStores,
@@ -74,12 +74,14 @@ internal sealed class ReplicaStarter(
             Counters = meter.Group(group),
             OnDisk = _onDisk,
             OnScan = _onScan,
-            Room = room,
+            DiskSpace = room,
             Network = peers.Network,
             Engines = engines,
             Awake = _awake,
-            JournalPace = meter.Journal,
-            Committed = settings.IsReadOnly ? replica.Report?.Standing?.Committed ?? saved?.CommitOf(group, id) : null,
+            JournalLatency = meter.Journal,
+            Committed = settings.IsReadOnly
+                ? replica.Report?.ReadOnlyProgress?.Committed ?? saved?.CommitOf(group, id)
+                : null,
         };
         if (replica.Restarts > 0)
         {
@@ -87,10 +89,10 @@ internal sealed class ReplicaStarter(
         }
 
         var leader = replica.LastLeader;
-        var props = replica.Withdrawn is null
+        var props = replica.WithdrawalReason is null
             ? Props.Create(() => new ReplicaActor(spec)).OnRequestThreads()
             : Props.Create(() => new StoreRefetcher(spec, leader)).OnDiskThreads();
-        var actor = context.ActorOf(props, $"{group}-{id}-{replica.Lives}");
+        var actor = context.ActorOf(props, $"{group}-{id}-{replica.StartCount}");
         context.Watch(actor);
         if (_meta is not null)
         {

@@ -28,13 +28,13 @@ internal sealed class StatusCollector(NodeName self, PeerTable peers, ITimerSche
     public ReadOnlyLags Lags { get; } = new();
 
     /// <summary>Call on each tick, so that a status can tell lasting faults from transient ones.</summary>
-    public void Look(MetaState? meta, LocalReplicas<IActorRef> replicas, MonotonicTime now)
+    public void Update(MetaState? meta, LocalReplicas<IActorRef> replicas, MonotonicTime now)
     {
         if (meta is { Configurations: [.., var newest] })
         {
-            _frozen.Look(newest, now);
-            Network.Look(meta, peers.Network.Now, now);
-            Lags.Look(meta, replicas.All.Where(replica => replica.Leads).Select(replica => replica.Report!), now);
+            _frozen.Update(newest, now);
+            Network.Update(meta, peers.Network.Now, now);
+            Lags.Update(meta, replicas.All.Where(replica => replica.Leads).Select(replica => replica.Report!), now);
         }
     }
 
@@ -42,9 +42,9 @@ internal sealed class StatusCollector(NodeName self, PeerTable peers, ITimerSche
     {
         if (_round is null)
         {
-            _round = new StatusRound(peers.There, wait);
+            _round = new StatusRound(peers.Reachable, wait);
             _round.Reports[self] = own();
-            foreach (var node in peers.There)
+            foreach (var node in peers.Reachable)
             {
                 peers.Tell(node, new PeerMessage(node, PeerMessageKind.StatusQuery, ReadOnlyMemory<byte>.Empty));
             }
@@ -58,7 +58,7 @@ internal sealed class StatusCollector(NodeName self, PeerTable peers, ITimerSche
 
     /// <summary>Adds a node's report to the current round, if one is running.</summary>
     /// <returns>The report, even if no round is running, or null if it cannot be decoded.</returns>
-    public NodeReport? Take(PeerMessage peerMessage, Func<Picture> picture)
+    public NodeReport? HandleReport(PeerMessage peerMessage, Func<Picture> picture)
     {
         NodeReport? report = null;
         try

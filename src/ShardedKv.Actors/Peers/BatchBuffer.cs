@@ -38,24 +38,24 @@ internal sealed class BatchBuffer : IBufferWriter<byte>
     }
 
     /// <summary>Reserves contiguous space, so that this many bytes can be written without growing the buffer.</summary>
-    public void Reserve(int bytes) => MakeRoom(bytes);
+    public void Reserve(int bytes) => EnsureCapacity(bytes);
 
     public void Advance(int count) => _end += count;
 
     public Memory<byte> GetMemory(int sizeHint = 0)
     {
-        MakeRoom(sizeHint);
+        EnsureCapacity(sizeHint);
         return _chunk.AsMemory(_end);
     }
 
     public Span<byte> GetSpan(int sizeHint = 0)
     {
-        MakeRoom(sizeHint);
+        EnsureCapacity(sizeHint);
         return _chunk.AsSpan(_end);
     }
 
     // A partly written item is copied to the new chunk, so that it stays contiguous.
-    private void MakeRoom(int bytes)
+    private void EnsureCapacity(int bytes)
     {
         if (_chunk.Length - _end >= Math.Max(1, bytes))
         {

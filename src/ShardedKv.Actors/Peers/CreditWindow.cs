@@ -16,13 +16,13 @@ internal sealed class CreditWindow(PeerSettings settings)
     public bool AwaitsCredit => _sent.Count > 0;
 
     /// <summary>Bytes that may be sent now.</summary>
-    public long Room => settings.WindowBytesMax - _bytes;
+    public long FreeCapacity => settings.WindowBytesMax - _bytes;
 
     /// <summary>
-    /// The part of <see cref="Room"/> that bulk traffic may use. It is limited because the next heartbeat queues behind
-    /// all bytes in flight.
+    /// The part of <see cref="FreeCapacity"/> that bulk traffic may use. It is limited because the next heartbeat
+    /// queues behind all bytes in flight.
     /// </summary>
-    public long BulkRoom => settings.BulkWindowBytesMax - _bytes;
+    public long FreeBulkCapacity => settings.BulkWindowBytesMax - _bytes;
 
     /// <summary>Records a batch as sent.</summary>
     /// <returns>The batch's sequence number, starting at 1.</returns>

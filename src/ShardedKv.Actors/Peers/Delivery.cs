@@ -38,7 +38,7 @@ internal sealed class Delivery(PeerLinkOptions options, IActorRef link, IActorRe
     /// <remarks>
     /// The batch's lists are iterated by index, because their enumerators allocate even for empty lists.
     /// </remarks>
-    public void HandOn(Batch batch)
+    public void Dispatch(Batch batch)
     {
         var (hosted, trust) = (_hosted, _trust);
         if (trust == PeerTrust.None)
@@ -61,7 +61,7 @@ internal sealed class Delivery(PeerLinkOptions options, IActorRef link, IActorRe
             }
             else if (trust == PeerTrust.All)
             {
-                LinkItems.Pass(options, batch.Links[i], node);
+                LinkItems.ForwardOrDeliver(options, batch.Links[i], node);
             }
         }
 
@@ -80,17 +80,17 @@ internal sealed class Delivery(PeerLinkOptions options, IActorRef link, IActorRe
             options.Reads?.Receive(TermChecks.Read(batch.TermChecks[i]), link);
         }
 
-        HandOn(batch.Raft, hosted);
+        Dispatch(batch.Raft, hosted);
         if (batch.Snapshots.Count + batch.HandOffs.Count > 0)
         {
-            HandOnBulk(batch, hosted);
+            DispatchBulk(batch, hosted);
         }
 
-        HandOn(batch.Requests, hosted);
-        HandOn(batch.Replies);
+        Dispatch(batch.Requests, hosted);
+        Dispatch(batch.Replies);
     }
 
-    private static void HandOn(RepeatedField<RaftItem> items, HostedReplicas hosted)
+    private static void Dispatch(RepeatedField<RaftItem> items, HostedReplicas hosted)
     {
         var groups = default(Bundles<uint, RaftItem>);
         for (var i = 0; i < items.Count; i++)
@@ -121,7 +121,7 @@ internal sealed class Delivery(PeerLinkOptions options, IActorRef link, IActorRe
         });
     }
 
-    private void HandOnBulk(Batch batch, HostedReplicas hosted)
+    private void DispatchBulk(Batch batch, HostedReplicas hosted)
     {
         foreach (var item in batch.Snapshots)
         {
@@ -143,7 +143,7 @@ internal sealed class Delivery(PeerLinkOptions options, IActorRef link, IActorRe
         }
     }
 
-    private void HandOn(RepeatedField<RequestItem> items, HostedReplicas hosted)
+    private void Dispatch(RepeatedField<RequestItem> items, HostedReplicas hosted)
     {
         var groups = default(Bundles<uint, ReplicaRequest>);
         var hasSharedReads = false;
@@ -184,7 +184,7 @@ internal sealed class Delivery(PeerLinkOptions options, IActorRef link, IActorRe
         });
     }
 
-    private void HandOn(RepeatedField<ReplyItem> items)
+    private void Dispatch(RepeatedField<ReplyItem> items)
     {
         if (items.Count == 0)
         {

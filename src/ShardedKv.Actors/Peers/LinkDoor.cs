@@ -49,7 +49,7 @@ internal sealed class LinkDoor(ILinkTransport links, PeerSettings settings, Func
             settings.Peer, clock);
         try
         {
-            door.Links.Listen(door.Take);
+            door.Links.Listen(door.Accept);
             return door;
         }
         catch (LinkException refused)
@@ -64,9 +64,9 @@ internal sealed class LinkDoor(ILinkTransport links, PeerSettings settings, Func
 
     /// <summary>Stops turning connections away.</summary>
     /// <param name="node">The node actor, which gets each connection's first hello and finds the link for it.</param>
-    public void OpenTo(IActorRef node) => _node = node;
+    public void AcceptFor(IActorRef node) => _node = node;
 
-    private void Take(LinkPipe pipe)
+    private void Accept(LinkPipe pipe)
     {
         _hadCallers = true;
         if (_node is not { } node)

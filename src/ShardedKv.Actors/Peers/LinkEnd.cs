@@ -23,55 +23,55 @@ internal sealed class LinkEnd
     private readonly IActorContext _context;
     private readonly ILoggingAdapter _log;
     private readonly Delivery _delivery;
-    private readonly RemotingWay _remoting;
+    private readonly AkkaRemoteTransport _remoting;
     private long _heardAt;
 
-    /// <param name="lookAfter">Schedules a call of <see cref="PeerRouting.Look"/> after the given delay.</param>
+    /// <param name="lookAfter">Schedules a call of <see cref="PeerRouting.CheckRoute"/> after the given delay.</param>
     public LinkEnd(PeerLinkOptions options, IActorContext context, Action<TimeSpan> lookAfter)
     {
         (_options, _context, _log) = (options, context, context.GetLogger());
         _delivery = new Delivery(options, context.Self, context.Parent);
-        _remoting = new RemotingWay(options.Link, options.Settings, context.Self, options.Clock);
-        Ways = new PeerWays(options, context.Self, _remoting);
-        Post = new PeerPost(options, Ways, context.Self, _log);
-        Routing = new PeerRouting(options, Ways, this, lookAfter, _log);
-        Hellos = new OwnHellos(options, context, Ways);
-        Admission = new PeerAdmission(options, context, this, Ways, Hellos, _delivery, _log);
+        _remoting = new AkkaRemoteTransport(options.Link, options.Settings, context.Self, options.Clock);
+        Transports = new PeerTransports(options, context.Self, _remoting);
+        Sender = new PeerSender(options, Transports, context.Self, _log);
+        Routing = new PeerRouting(options, Transports, this, lookAfter, _log);
+        Hellos = new HelloSender(options, context, Transports);
+        Admission = new PeerAdmission(options, context, this, Transports, Hellos, _delivery, _log);
     }
 
-    public PeerWays Ways { get; }
+    public PeerTransports Transports { get; }
 
-    public PeerPost Post { get; }
+    public PeerSender Sender { get; }
 
     public PeerRouting Routing { get; }
 
-    public OwnHellos Hellos { get; }
+    public HelloSender Hellos { get; }
 
     public PeerAdmission Admission { get; }
 
-    public bool IsUp => Ways.Current is not null;
+    public bool IsUp => Transports.Current is not null;
 
     /// <summary>When data last arrived without relays, in monotonic milliseconds.</summary>
-    public long DirectHeardAt => Math.Max(_heardAt, Ways.HeardAt);
+    public long DirectHeardAt => Math.Max(_heardAt, Transports.HeardAt);
 
     /// <summary>When data last arrived on any transport, in monotonic milliseconds.</summary>
     public long HeardAt => Math.Max(DirectHeardAt, Routing.HeardAt);
 
     public void HeardByRemoting(long now) => _heardAt = now;
 
-    public void Take(HostedReplicas hosted) =>
+    public void Handle(HostedReplicas hosted) =>
         _delivery.Hosted = hosted.AreClosedToPeers ? new(hosted.Groups.Clear()) : hosted;
 
-    public void Take(PeerWire.Credit credit) => _remoting.Take(credit);
+    public void Handle(PeerWire.Credit credit) => _remoting.Handle(credit);
 
-    public void Take(ExpectPeer expect)
+    public void Handle(ExpectPeer expect)
     {
-        Ways.Learn(expect.LinkAddress);
+        Transports.SetRegisteredAddress(expect.LinkAddress);
         Hellos.RegisteredAt = expect.Address;
         Admission.Expect(expect.Known);
     }
 
-    public void Take(DisassociatedEvent gone)
+    public void Handle(DisassociatedEvent gone)
     {
         if (_remoting.LeadsTo(gone.RemoteAddress))
         {
@@ -84,38 +84,38 @@ internal sealed class LinkEnd
         if (peerLink == Hellos.KnownLink && IsUp)
         {
             Routing.HeardAt = _options.Clock();
-            _delivery.HandOn(Batch.Parser.ParseFrom(batch));
+            _delivery.Dispatch(Batch.Parser.ParseFrom(batch));
         }
     }
 
-    public void Take(ConnectionOver over)
+    public void Handle(PeerConnectionClosed over)
     {
         if (over.Reason is { } reason)
         {
             _log.Error("Closing the connection to node {0} at {1}: {2}", _options.Peer, over.Connection.Peer, reason);
         }
 
-        if (Ways.Has(over.Connection))
+        if (Transports.Has(over.Connection))
         {
             LoseDirect();
         }
 
-        Ways.Ended(over.Connection);
+        Transports.Ended(over.Connection);
     }
 
     public void Receive(PeerWire.Fragment fragment)
     {
         _heardAt = _options.Clock();
-        Receive(fragment, static (end, piece) => end.Take(piece));
+        Receive(fragment, static (end, piece) => end.Handle(piece));
     }
 
-    public void Receive(LinkItem item) => Receive(item, static (end, arrived) => end.Routing.Take(arrived));
+    public void Receive(LinkItem item) => Receive(item, static (end, arrived) => end.Routing.Handle(arrived));
 
-    private void Take(PeerWire.Fragment fragment)
+    private void Handle(PeerWire.Fragment fragment)
     {
-        if (_remoting.Take(fragment) is { } whole)
+        if (_remoting.Handle(fragment) is { } whole)
         {
-            _delivery.HandOn(Batch.Parser.ParseFrom(new ReadOnlySequence<byte>(whole)));
+            _delivery.Dispatch(Batch.Parser.ParseFrom(new ReadOnlySequence<byte>(whole)));
         }
     }
 
@@ -137,11 +137,11 @@ internal sealed class LinkEnd
     /// Runs once per hello interval. It detects a silent peer or a stuck transport, sends what is queued, dials if
     /// there is no direct transport, and sends a hello.
     /// </summary>
-    public void LookAround()
+    public void Tick()
     {
         var silence = _options.Settings.SilenceMax.TotalMilliseconds;
         var isMoving = _options.Clock() - Routing.ReceiptAt <= silence;
-        var isStuck = !_remoting.LookAround() || (Ways.BusyFor > silence && !isMoving);
+        var isStuck = !_remoting.CheckCredit() || (Transports.BusyFor > silence && !isMoving);
         if (_options.Clock() - HeardAt > silence)
         {
             Lose();
@@ -151,28 +151,28 @@ internal sealed class LinkEnd
             LoseDirect();
         }
 
-        Routing.Look();
-        Post.Send();
-        if (Ways.Direct is null)
+        Routing.CheckRoute();
+        Sender.Send();
+        if (Transports.Direct is null)
         {
-            Ways.Dial(Hellos.Own());
+            Transports.Dial(Hellos.Build());
         }
 
-        Hellos.Say();
+        Hellos.Send();
     }
 
     /// <summary>Closes the direct transports. The peer stays reachable if relays carry its traffic.</summary>
     public void LoseDirect()
     {
-        if (Ways.Relayed is null)
+        if (Transports.Relayed is null)
         {
             Lose();
             return;
         }
 
-        Ways.Close();
+        Transports.Close();
         Hellos.Search.Lost(_options.Clock());
-        Routing.Look();
+        Routing.CheckRoute();
     }
 
     public void Lose()
@@ -182,11 +182,11 @@ internal sealed class LinkEnd
             return;
         }
 
-        Ways.Close();
+        Transports.Close();
         Routing.Reset();
         Hellos.Search.Lost(_options.Clock());
         Admission.Forget();
-        Post.Reset();
+        Sender.Reset();
         _options.Region.Tell(new PeerLost(_options.Peer));
         _context.Parent.Tell(new PeerLost(_options.Peer));
     }

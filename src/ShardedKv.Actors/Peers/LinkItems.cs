@@ -28,7 +28,7 @@ internal static class LinkItems
     /// next hop, or delivers it if this node is its destination.
     /// </summary>
     /// <param name="node">The node actor, which creates a link if the sender has none yet.</param>
-    public static void Pass(PeerLinkOptions options, LinkItem item, IActorRef node)
+    public static void ForwardOrDeliver(PeerLinkOptions options, LinkItem item, IActorRef node)
     {
         var (path, hop) = (item.Path, (int)item.Hop);
         var isValid = path.Count is >= 3 and <= Route.RelaysMax + 2 && hop >= 1 && hop < path.Count

@@ -107,7 +107,7 @@ internal sealed class NodeCalls(NodeName self)
     }
 
     /// <summary>Handles a call or an answer from another node. It never blocks.</summary>
-    public void Read(PeerMessage message)
+    public void Receive(PeerMessage message)
     {
         if (message.Body.Length < HeadBytes)
         {
@@ -158,7 +158,7 @@ internal sealed class NodeCalls(NodeName self)
     {
         if (message.Peer == self)
         {
-            Read(message);
+            Receive(message);
         }
         else
         {

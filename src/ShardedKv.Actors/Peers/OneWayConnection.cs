@@ -17,7 +17,7 @@ internal sealed class OneWayConnection(TimeSpan patience)
     /// <param name="isHeard">Whether the hello shows that the peer has heard from this end of the link.</param>
     /// <param name="now">The time in monotonic milliseconds.</param>
     /// <returns>True if the connection has been one-way for too long. The timeout then starts again.</returns>
-    public bool IsFoundBy(bool isHeard, long now)
+    public bool Detect(bool isHeard, long now)
     {
         if (isHeard || now - (_since ??= now) < patience.TotalMilliseconds)
         {

@@ -16,8 +16,8 @@ namespace ShardedKv.Actors.Peers;
 /// <remarks>
 /// A batch begins with the urgent Raft messages, such as heartbeats and votes, which ignore flow control. Ordinary and
 /// relayed items follow, each kind in order of arrival. Bulk items use the capacity that is left. Every queue is
-/// bounded, and <c>TryAdd</c> returns false when one is full. <see cref="PeerPost"/> makes all calls, inside the link's
-/// actor.
+/// bounded, and <c>TryAdd</c> returns false when one is full. <see cref="PeerSender"/> makes all calls, inside the
+/// link's actor.
 /// <para>Raft messages are encoded into one pooled buffer when their batch leaves. Otherwise each value of 1 MiB would
 /// need new memory, and allocating and clearing that costs several times as much as the copy.</para>
 /// </remarks>

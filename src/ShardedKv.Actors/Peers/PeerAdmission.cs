@@ -21,25 +21,25 @@ internal sealed class PeerAdmission(
     PeerLinkOptions options,
     IActorContext context,
     LinkEnd end,
-    PeerWays ways,
-    OwnHellos hellos,
+    PeerTransports ways,
+    HelloSender hellos,
     Delivery delivery,
     ILoggingAdapter log)
 {
-    private readonly PeerAtLink _who = new(options.Settings.HelloInterval, log);
+    private readonly PeerClaim _claim = new(options.Settings.HelloInterval, log);
     private readonly OneWayConnection _oneWay = new(2 * options.Settings.SilenceMax);
     private Contact _contact = Contact.Full;
 
     public PeerTrust Trust => _contact switch
     {
         Contact.None => PeerTrust.None,
-        Contact.StatusOnly when _who.Trust == PeerTrust.All => PeerTrust.NodeMessages,
-        _ => _who.Trust,
+        Contact.StatusOnly when _claim.Trust == PeerTrust.All => PeerTrust.NodeMessages,
+        _ => _claim.Trust,
     };
 
     public void Expect(KnownPeer known)
     {
-        _who.Expect(known);
+        _claim.Expect(known);
         delivery.Trust = Trust;
     }
 
@@ -47,17 +47,17 @@ internal sealed class PeerAdmission(
     public void Forget()
     {
         hellos.KnownLink = 0;
-        _who.Lost();
+        _claim.Lost();
         delivery.Trust = Trust;
     }
 
     /// <summary>Answers a hello that came through Akka.Remote.</summary>
-    public void Greet(PeerWire.Hello hello)
+    public void HandleHello(PeerWire.Hello hello)
     {
-        var verdict = Judge(hello);
+        var verdict = CheckHello(hello);
         if (verdict == ClaimVerdict.IsSecond)
         {
-            context.Sender.Tell(hellos.Self.HelloOfTheFirst(_who.Holder), context.Self);
+            context.Sender.Tell(hellos.Self.NameTakenHello(_claim.Holder), context.Self);
         }
 
         if (verdict != ClaimVerdict.IsNode)
@@ -65,7 +65,7 @@ internal sealed class PeerAdmission(
             return;
         }
 
-        ways.Hear(hello.Identity.LinkAddress);
+        ways.SetAnnouncedAddress(hello.Identity.LinkAddress);
         if (ways.IsConnected)
         {
             return;
@@ -73,11 +73,11 @@ internal sealed class PeerAdmission(
 
         var (now, isHeard) = (options.Clock(), hello.KnownLink == options.Link);
         end.HeardByRemoting(now);
-        Meet(hello);
-        ways.Dial(hellos.Own());
+        AdoptLinkId(hello);
+        ways.Dial(hellos.Build());
         if (!isHeard)
         {
-            context.Sender.Tell(hellos.Own(), context.Self);
+            context.Sender.Tell(hellos.Build(), context.Self);
         }
 
         if (!ways.OpenRemoting(hello, context.Sender, now))
@@ -85,7 +85,7 @@ internal sealed class PeerAdmission(
             return;
         }
 
-        if (_oneWay.IsFoundBy(isHeard, now))
+        if (_oneWay.Detect(isHeard, now))
         {
             log.Warning(
                 "This node receives messages from node {0}, but that node receives none from this one; reconnecting",
@@ -93,66 +93,66 @@ internal sealed class PeerAdmission(
             hellos.Reconnect();
         }
 
-        See(hello);
+        ReportSeen(hello);
     }
 
-    public void Greet(PeerConnection connection, PeerWire.Hello hello)
+    public void HandleHello(PeerConnection connection, PeerWire.Hello hello)
     {
         if (connection.IsOwn && hello.Identity.Node != options.Peer)
         {
-            ways.Mistake();
+            ways.ForgetAddress();
         }
 
-        switch (Judge(hello))
+        switch (CheckHello(hello))
         {
             case ClaimVerdict.IsNode:
                 break;
             case ClaimVerdict.IsSecond:
                 // The connection times out by itself, because no link admits it. Closing it now could lose this hello.
-                connection.Say(hellos.Self.HelloOfTheFirst(_who.Holder));
+                connection.SendHello(hellos.Self.NameTakenHello(_claim.Holder));
                 return;
             default:
                 connection.Dispose();
                 return;
         }
 
-        ways.Hear(hello.Identity.LinkAddress);
+        ways.SetAnnouncedAddress(hello.Identity.LinkAddress);
         if (!ways.Has(connection))
         {
             if (ways.Relayed is not null && hello.Link != hellos.KnownLink)
             {
                 // The peer has restarted before its relays could report that it was gone.
                 end.Lose();
-                Judge(hello);
+                CheckHello(hello);
             }
             else if (ways.HasOlder(connection))
             {
                 end.LoseDirect();
-                Judge(hello);
+                CheckHello(hello);
             }
 
-            Meet(hello);
+            AdoptLinkId(hello);
             ways.Add(connection);
             connection.MayBeSlow = (options.Self.IsReadOnly || hello.Identity.IsReadOnly)
                 && !options.Self.IsClient && !options.IsClient;
             connection.Admit(context.Self, delivery);
             if (!connection.IsOwn)
             {
-                connection.Say(hellos.Own());
-                ways.Dial(hellos.Own());
+                connection.SendHello(hellos.Build());
+                ways.Dial(hellos.Build());
             }
         }
 
-        See(hello);
+        ReportSeen(hello);
     }
 
     /// <summary>Handles a hello that came through relays, and returns whether it was accepted.</summary>
-    public bool Admit(PeerWire.Hello hello)
+    public bool HandleRelayedHello(PeerWire.Hello hello)
     {
         // Hellos from before the peer's restart may still arrive through a slow relay after it has reconnected.
         var isOther = hello.Link != hellos.KnownLink && end.IsUp;
-        if ((isOther && options.Clock() - end.DirectHeardAt < WayChoice.Grace.TotalMilliseconds)
-            || Judge(hello) != ClaimVerdict.IsNode)
+        if ((isOther && options.Clock() - end.DirectHeardAt < RouteSelector.Grace.TotalMilliseconds)
+            || CheckHello(hello) != ClaimVerdict.IsNode)
         {
             return false;
         }
@@ -160,12 +160,12 @@ internal sealed class PeerAdmission(
         if (isOther)
         {
             end.Lose();
-            Judge(hello);
+            CheckHello(hello);
         }
 
-        ways.Hear(hello.Identity.LinkAddress);
-        Meet(hello);
-        See(hello);
+        ways.SetAnnouncedAddress(hello.Identity.LinkAddress);
+        AdoptLinkId(hello);
+        ReportSeen(hello);
         return true;
     }
 
@@ -177,7 +177,7 @@ internal sealed class PeerAdmission(
 
     /// <summary>Decides whether the sender of a hello is this link's peer, and updates the trust in it.</summary>
     /// <returns>Null if the hello is rejected before its claim to the name is considered.</returns>
-    private ClaimVerdict? Judge(PeerWire.Hello hello)
+    private ClaimVerdict? CheckHello(PeerWire.Hello hello)
     {
         if (hello.Identity.Node != options.Peer)
         {
@@ -196,18 +196,19 @@ internal sealed class PeerAdmission(
         var contact = hello.ContactWith(options.History?.Invoke() ?? ViewOf(hellos.Self.Identity));
         if (contact == Contact.None || hello.History is { IsAnswer: true })
         {
-            _contact = _who.Holder?.Incarnation == hello.Identity.Incarnation ? contact : _contact;
+            _contact = _claim.Holder?.Incarnation == hello.Identity.Incarnation ? contact : _contact;
             delivery.Trust = Trust;
             context.Parent.Tell(new PeerRefused(hello));
             return null;
         }
 
-        var verdict = _who.Meet(hello.Identity, new MonotonicTime(end.HeardAt), new MonotonicTime(options.Clock()));
+        var verdict = _claim.CheckClaim(
+            hello.Identity, new MonotonicTime(end.HeardAt), new MonotonicTime(options.Clock()));
         _contact = verdict == ClaimVerdict.IsNode ? contact : _contact;
         delivery.Trust = Trust;
         if (verdict == ClaimVerdict.IsNode)
         {
-            hellos.Quarantine.Heard(hello.QuarantinedUid);
+            hellos.Quarantine.HandlePeerQuarantine(hello.QuarantinedUid);
         }
 
         return verdict;
@@ -217,26 +218,26 @@ internal sealed class PeerAdmission(
     /// If the hello has a new link ID, resets the outbox and the routing. The peer's new instance would not answer what
     /// was queued for the old one.
     /// </summary>
-    private void Meet(PeerWire.Hello hello)
+    private void AdoptLinkId(PeerWire.Hello hello)
     {
         if (hello.Link != hellos.KnownLink)
         {
             hellos.KnownLink = hello.Link;
-            end.Post.Reset();
+            end.Sender.Reset();
             end.Routing.Reset();
         }
     }
 
-    private void See(PeerWire.Hello hello)
+    private void ReportSeen(PeerWire.Hello hello)
     {
-        end.Routing.Heard(hello, Trust);
+        end.Routing.RecordHello(hello, Trust);
         hellos.Search.Heard(hello.Disk.IsStopping);
         context.Parent.Tell(new PeerSeen(hello.Identity)
         {
             Call = hello.AsCall(),
             Disk = hello.Disk,
             Leads = Trust == PeerTrust.All ? hello.Leads : [],
-            Detour = ways.Current is RemotingWay ? ways.Failure : null,
+            FallbackReason = ways.Current is AkkaRemoteTransport ? ways.Failure : null,
         });
     }
 }

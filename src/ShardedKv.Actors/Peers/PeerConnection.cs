@@ -12,14 +12,14 @@ namespace ShardedKv.Actors.Peers;
 /// The link's actor does the writing. Reading runs on a dedicated thread or on the thread pool, and passes batches
 /// straight to <see cref="Delivery"/>, bypassing the actor's mailbox.
 /// <para>The creator calls <see cref="Begin"/> once. The reader reports the peer's first hello as
-/// <see cref="ConnectionSpeaks"/>, and then waits until a link calls <see cref="Admit"/>. A connection that is not
-/// admitted within <see cref="GreetingMax"/> closes itself. However it ends, the reader sends one
-/// <see cref="ConnectionOver"/>.</para>
+/// <see cref="HelloReceived"/>, and then waits until a link calls <see cref="Admit"/>. A connection that is not
+/// admitted within <see cref="HandshakeTimeout"/> closes itself. However it ends, the reader sends one
+/// <see cref="PeerConnectionClosed"/>.</para>
 /// </remarks>
 /// <param name="isOwn">True if this node dialed, and false if the peer did.</param>
 /// <param name="clock">Returns monotonic milliseconds. It must be thread-safe.</param>
 internal sealed class PeerConnection(LinkPipe pipe, bool isOwn, PeerSettings settings, Func<long> clock)
-    : IPeerWay, IDisposable
+    : IPeerTransport, IDisposable
 {
     // The frame limit until the connection is admitted. A hello is small: mostly names and addresses.
     private const int HelloBytesMax = 16 * 1024;
@@ -36,12 +36,12 @@ internal sealed class PeerConnection(LinkPipe pipe, bool isOwn, PeerSettings set
     private const int SlowBulkBytes = 32 * 1024;
 
     // The handshake timeout: a link must admit the connection within this time.
-    private static readonly TimeSpan GreetingMax = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(5);
 
     private readonly TaskCompletionSource<(IActorRef Link, Delivery Delivery)> _admission =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
     private IActorRef _greeter = ActorRefs.Nobody;
-    private PeerWire.Hello? _unsaid;
+    private PeerWire.Hello? _pendingHello;
     private Batch? _unsent;
     private long _heardAt;
     private long _busySince;
@@ -70,12 +70,13 @@ internal sealed class PeerConnection(LinkPipe pipe, bool isOwn, PeerSettings set
     public long BusyFor => _isBusy ? clock() - _busySince : 0;
 
     // A connection needs no credit window. The socket buffers little unsent data, and IsBusy provides backpressure.
-    public long Room => long.MaxValue;
+    public long FreeCapacity => long.MaxValue;
 
-    public long BulkRoom => MayBeSlow ? SlowBulkBytes : long.MaxValue;
+    public long FreeBulkCapacity => MayBeSlow ? SlowBulkBytes : long.MaxValue;
 
     /// <summary>Writes the protocol's opening and starts reading. Call it once.</summary>
-    /// <param name="greeter">Gets the first <see cref="ConnectionSpeaks"/>. It also gets <see cref="ConnectionOver"/>
+    /// <param name="greeter">Gets the first <see cref="HelloReceived"/>. It also gets
+    /// <see cref="PeerConnectionClosed"/>
     /// if no link admits the connection.</param>
     /// <param name="hello">The hello to send if this node dialed, or null for an inbound connection.</param>
     public void Begin(IActorRef greeter, PeerWire.Hello? hello)
@@ -88,7 +89,7 @@ internal sealed class PeerConnection(LinkPipe pipe, bool isOwn, PeerSettings set
         }
         else
         {
-            Say(hello);
+            SendHello(hello);
         }
 
         // Only a connection that receives traffic gets a thread. Nodes send on the connections that they dialed, so
@@ -114,11 +115,11 @@ internal sealed class PeerConnection(LinkPipe pipe, bool isOwn, PeerSettings set
         _admission.TrySetResult((link, delivery));
     }
 
-    public void Say(PeerWire.Hello hello)
+    public void SendHello(PeerWire.Hello hello)
     {
         if (_isBusy)
         {
-            _unsaid = hello;
+            _pendingHello = hello;
             return;
         }
 
@@ -141,14 +142,14 @@ internal sealed class PeerConnection(LinkPipe pipe, bool isOwn, PeerSettings set
 
     /// <summary>
     /// Sends the hello and the link items that were held while the connection was busy. Call it on
-    /// <see cref="WayIsFree"/>, before anything else is sent.
+    /// <see cref="TransportWritable"/>, before anything else is sent.
     /// </summary>
     public void Resume()
     {
-        if (!_isBusy && _unsaid is { } hello)
+        if (!_isBusy && _pendingHello is { } hello)
         {
-            _unsaid = null;
-            Say(hello);
+            _pendingHello = null;
+            SendHello(hello);
         }
 
         if (!_isBusy && _unsent is { } batch)
@@ -201,7 +202,7 @@ internal sealed class PeerConnection(LinkPipe pipe, bool isOwn, PeerSettings set
             await flush.ConfigureAwait(false);
             _isBusy = false;
             var (link, _) = await _admission.Task.ConfigureAwait(false);
-            link.Tell(WayIsFree.Instance);
+            link.Tell(TransportWritable.Instance);
         }
         catch (Exception broken) when (broken
             is IOException or ObjectDisposedException or OperationCanceledException or InvalidOperationException)
@@ -223,7 +224,7 @@ internal sealed class PeerConnection(LinkPipe pipe, bool isOwn, PeerSettings set
                 }
             },
             null,
-            GreetingMax,
+            HandshakeTimeout,
             Timeout.InfiniteTimeSpan);
         try
         {
@@ -244,7 +245,7 @@ internal sealed class PeerConnection(LinkPipe pipe, bool isOwn, PeerSettings set
         {
             var link = _admission.Task.IsCompletedSuccessfully ? _admission.Task.Result.Link : _greeter;
             Dispose();
-            link.Tell(new ConnectionOver(this, reason));
+            link.Tell(new PeerConnectionClosed(this, reason));
         }
     }
 
@@ -266,7 +267,7 @@ internal sealed class PeerConnection(LinkPipe pipe, bool isOwn, PeerSettings set
         var bytesMax = delivery is null ? HelloBytesMax : settings.BatchBytesMax;
         if (delivery is not null)
         {
-            ReceivedBatch.HandOnAll(delivery, ref buffer, bytesMax);
+            ReceivedBatch.DispatchAll(delivery, ref buffer, bytesMax);
         }
 
         if (!LinkFrames.TryRead(ref buffer, bytesMax, out var kind, out var body))
@@ -301,7 +302,7 @@ internal sealed class PeerConnection(LinkPipe pipe, bool isOwn, PeerSettings set
             isOpen = isOpen || LinkFrames.TryReadOpening(ref buffer);
             while (isOpen && TryReadHello(ref buffer, delivery) is { } hello)
             {
-                (link ?? _greeter).Tell(new ConnectionSpeaks(this, hello));
+                (link ?? _greeter).Tell(new HelloReceived(this, hello));
                 if (_hasThread)
                 {
                     Task.WaitAny(_admission.Task);

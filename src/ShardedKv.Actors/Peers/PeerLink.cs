@@ -12,9 +12,10 @@ namespace ShardedKv.Actors.Peers;
 /// </summary>
 /// <remarks>
 /// The actor only dispatches messages to the components in <see cref="LinkEnd"/>. <see cref="PeerAdmission"/> checks
-/// the peer's hellos, <see cref="PeerWays"/> holds the transports, <see cref="PeerRouting"/> chooses between the direct
-/// path and relays, and <see cref="PeerPost"/> batches outgoing messages. These components are not thread-safe, and run
-/// only inside this actor. Batches that arrive on a connection bypass the actor (<see cref="Delivery"/>).
+/// the peer's hellos, <see cref="PeerTransports"/> holds the transports, <see cref="PeerRouting"/> chooses between the
+/// direct path and relays, and <see cref="PeerSender"/> batches outgoing messages. These components are not
+/// thread-safe, and
+/// run only inside this actor. Batches that arrive on a connection bypass the actor (<see cref="Delivery"/>).
 /// <para>Delivery is not guaranteed. Messages are dropped when a queue is full or the link goes down, and their senders
 /// must retry.</para>
 /// </remarks>
@@ -23,14 +24,14 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
     private readonly LinkEnd _end;
     private readonly TimeSpan _helloInterval;
     private readonly SharedLinkMap _network;
-    private readonly Action _lookAtRoutes;
+    private readonly Action _onRoutesChanged;
     private BackupTicks? _backupHellos;
 
     public PeerLink(PeerLinkOptions options)
     {
         var link = Self;
         (_helloInterval, _network) = (options.Settings.HelloInterval, options.Network);
-        _lookAtRoutes = () => link.Tell(RoutesChanged.Instance, ActorRefs.NoSender);
+        _onRoutesChanged = () => link.Tell(RoutesChanged.Instance, ActorRefs.NoSender);
         _end = new LinkEnd(options, Context, time => Timers.StartSingleTimer(Due.Route, Due.Route, time));
     }
 
@@ -44,7 +45,7 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
         Context.System.EventStream.Subscribe(Self, typeof(DisassociatedEvent));
         Context.System.EventStream.Subscribe(Self, typeof(QuarantinedEvent));
         Timers.StartPeriodicTimer(Due.Hello, Due.Hello, TimeSpan.Zero, _helloInterval);
-        _network.RoutesChanged += _lookAtRoutes;
+        _network.RoutesChanged += _onRoutesChanged;
 
         // Backup ticks keep the hellos going if the thread pool is starved. The peer closes a silent link, and a new
         // connection would need the thread pool.
@@ -55,15 +56,15 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
     protected override void PostStop()
     {
         _backupHellos?.Stop();
-        _network.RoutesChanged -= _lookAtRoutes;
+        _network.RoutesChanged -= _onRoutesChanged;
         Context.System.EventStream.Unsubscribe(Self);
         try
         {
-            _end.Post.Send();
+            _end.Sender.Send();
         }
         finally
         {
-            _end.Ways.Close();
+            _end.Transports.Close();
             _end.Routing.Reset();
         }
     }
@@ -72,10 +73,10 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
     {
         if (message is PeerMessage { Kind: PeerMessageKind.Renewal or PeerMessageKind.RenewalAnswer } ofLease)
         {
-            _end.Routing.Carries(ofLease);
+            _end.Routing.TrackLeaseMessage(ofLease);
         }
 
-        if (_end.Post.TryTake(message, _end.Admission.Trust))
+        if (_end.Sender.TryHandle(message, _end.Admission.Trust))
         {
             return;
         }
@@ -86,67 +87,67 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
                 _end.Receive(fragment);
                 break;
             case PeerWire.Credit credit:
-                _end.Take(credit);
-                _end.Post.Send();
+                _end.Handle(credit);
+                _end.Sender.Send();
                 break;
             case PeerWire.Hello hello:
-                _end.Admission.Greet(hello);
-                _end.Routing.Look();
+                _end.Admission.HandleHello(hello);
+                _end.Routing.CheckRoute();
                 break;
-            case ConnectionSpeaks speaks:
-                _end.Admission.Greet(speaks.Connection, speaks.Hello);
-                _end.Routing.Look();
+            case HelloReceived speaks:
+                _end.Admission.HandleHello(speaks.Connection, speaks.Hello);
+                _end.Routing.CheckRoute();
                 break;
             case RelayHop hop:
                 if (_end.Routing.OpenForRelay())
                 {
-                    _end.Post.Relay(hop);
+                    _end.Sender.Relay(hop);
                 }
 
                 break;
             case LinkItemArrived arrived:
                 _end.Receive(arrived.Item);
-                _end.Post.Send();
+                _end.Sender.Send();
                 break;
             case BytesArrived:
                 _end.Routing.ConfirmArrival();
                 break;
             case Due.Route or RoutesChanged:
-                _end.Routing.Look();
-                _end.Post.Send();
+                _end.Routing.CheckRoute();
+                _end.Sender.Send();
                 break;
-            case ConnectionOver over:
-                _end.Take(over);
-                Timers.StartSingleTimer(Due.Dial, Due.Dial, _end.Ways.RetryIn);
+            case PeerConnectionClosed over:
+                _end.Handle(over);
+                Timers.StartSingleTimer(Due.Dial, Due.Dial, _end.Transports.RetryIn);
                 break;
             case DialFailed failed:
-                _end.Ways.Take(failed);
-                Timers.StartSingleTimer(Due.Dial, Due.Dial, _end.Ways.RetryIn);
+                _end.Transports.HandleDialFailure(failed);
+                Timers.StartSingleTimer(Due.Dial, Due.Dial, _end.Transports.RetryIn);
                 break;
             case Due.Dial:
-                _end.Ways.Dial(_end.Hellos.Own());
+                _end.Transports.Dial(_end.Hellos.Build());
                 break;
             case Due.Hello:
                 _backupHellos?.TimerHasTicked();
-                _end.LookAround();
+                _end.Tick();
                 break;
             case HostedReplicas hosted:
-                _end.Take(hosted);
+                _end.Handle(hosted);
                 break;
             case IdentityIs or DiskIs or LeadsAre:
-                _end.Hellos.Describe(message);
+                _end.Hellos.UpdateSelf(message);
                 break;
             case ExpectPeer expect:
-                _end.Take(expect);
+                _end.Handle(expect);
                 break;
-            case PeerIsAt found:
-                _end.Hellos.Take(found);
+            case PeerLocated found:
+                _end.Hellos.Handle(found);
                 break;
             case DisassociatedEvent gone:
-                _end.Take(gone);
+                _end.Handle(gone);
                 break;
             case QuarantinedEvent quarantined:
-                _end.Hellos.Take(quarantined);
+                _end.Hellos.Handle(quarantined);
                 break;
             default:
                 Unhandled(message);

@@ -8,15 +8,15 @@ using ShardedKv.Raft;
 namespace ShardedKv.Actors.Peers;
 
 /// <summary>
-/// Carries out the decisions of a link's <see cref="WayChoice"/>. It sends and answers probes, switches between the
+/// Carries out the decisions of a link's <see cref="RouteSelector"/>. It sends and answers probes, switches between the
 /// direct path and relays, and updates the link's entry in the node's <see cref="LinkMap"/>. Only the link's actor may
 /// use it.
 /// </summary>
 internal sealed class PeerRouting(
-    PeerLinkOptions options, PeerWays ways, LinkEnd end, Action<TimeSpan> lookAfter, ILoggingAdapter log)
+    PeerLinkOptions options, PeerTransports ways, LinkEnd end, Action<TimeSpan> lookAfter, ILoggingAdapter log)
 {
     /// <summary>
-    /// Delays are stretched by this factor, because a timer may fire early by the clock of <see cref="WayChoice"/>.
+    /// Delays are stretched by this factor, because a timer may fire early by the clock of <see cref="RouteSelector"/>.
     /// </summary>
     private const double TimerSlack = 1.1;
 
@@ -26,13 +26,13 @@ internal sealed class PeerRouting(
     /// </summary>
     private static readonly ByteString Padding = ByteString.CopyFrom(new byte[10 * 1024]);
 
-    private readonly WayChoice _choice = new(
+    private readonly RouteSelector _choice = new(
         options.Peer, options.Settings.HelloInterval, options.Settings.SilenceMax, new MonotonicTime(options.Clock()));
 
     private readonly LeaseMessages<PeerMessage> _leaseMessages = new();
 
     private PeerWire.Hello? _foundHello;
-    private bool _isUnderstood;
+    private bool _supportsRelays;
     private bool _isTrusted;
 
     // _reportHeld is the version of the peer's link report that this end has. _reportTold is the version of this end's
@@ -48,8 +48,8 @@ internal sealed class PeerRouting(
 
     private MonotonicTime Now => new(options.Clock());
 
-    public void Heard(PeerWire.Hello hello, PeerTrust trust) =>
-        (_isUnderstood, _isTrusted) = (hello.Relays && options.Links is not null, trust == PeerTrust.All);
+    public void RecordHello(PeerWire.Hello hello, PeerTrust trust) =>
+        (_supportsRelays, _isTrusted) = (hello.Relays && options.Links is not null, trust == PeerTrust.All);
 
     /// <summary>Call before relaying another link's item to the peer.</summary>
     /// <returns>True if the peer is trusted, understands relayed items, and is reached directly.</returns>
@@ -60,7 +60,7 @@ internal sealed class PeerRouting(
             Use(Route.Direct);
         }
 
-        return _isUnderstood && _isTrusted && ways.Relayed is null && ways.Direct is not null;
+        return _supportsRelays && _isTrusted && ways.Relayed is null && ways.Direct is not null;
     }
 
     /// <summary>Forgets the route. Call it when the link goes down or the peer's end has restarted.</summary>
@@ -73,7 +73,7 @@ internal sealed class PeerRouting(
 
         ways.Relayed = null;
         _choice.Reset(Now);
-        (_isUnderstood, _reportHeld, _reportTold) = (false, 0, 0);
+        (_supportsRelays, _reportHeld, _reportTold) = (false, 0, 0);
         Publish(null);
     }
 
@@ -81,19 +81,19 @@ internal sealed class PeerRouting(
     /// Call before a lease renewal or its answer is sent. It checks the route at once, and remembers the message so
     /// that it can be resent if the route changes.
     /// </summary>
-    public void Carries(PeerMessage message)
+    public void TrackLeaseMessage(PeerMessage message)
     {
-        Look(isUrgent: true);
+        CheckRoute(isUrgent: true);
         _leaseMessages.Sent(message, isAnswer: message.Kind == PeerMessageKind.RenewalAnswer, Now);
     }
 
     /// <summary>
-    /// Asks <see cref="WayChoice"/> what to do now, and sends the probes or switches the route accordingly.
+    /// Asks <see cref="RouteSelector"/> what to do now, and sends the probes or switches the route accordingly.
     /// </summary>
     /// <param name="isUrgent">Whether a lease depends on this link, so that it is probed more often.</param>
-    public void Look(bool isUrgent = false)
+    public void CheckRoute(bool isUrgent = false)
     {
-        if (options.Links is null || (ways.Current is not null && !_isUnderstood))
+        if (options.Links is null || (ways.Current is not null && !_supportsRelays))
         {
             Publish(ways.Current is null ? null : new LinkState(null, null, CanRelay: false));
             return;
@@ -101,7 +101,7 @@ internal sealed class PeerRouting(
 
         var now = Now;
         MonotonicTime? heardAt = ways.Direct is null ? null : new MonotonicTime(end.DirectHeardAt);
-        var step = _choice.Look(options.Network.Now, now, heardAt, new MonotonicTime(HeardAt), isUrgent);
+        var step = _choice.Evaluate(options.Network.Now, now, heardAt, new MonotonicTime(HeardAt), isUrgent);
         foreach (var route in step.Probes)
         {
             Probe(route, now);
@@ -109,11 +109,11 @@ internal sealed class PeerRouting(
 
         if (step.HasSearched && !options.IsClient)
         {
-            lookAfter(WayChoice.SearchPause * TimerSlack);
+            lookAfter(RouteSelector.SearchPause * TimerSlack);
         }
-        else if (step.HoldsNews)
+        else if (step.HasPendingRouteUpdate)
         {
-            lookAfter(WayChoice.NewsPause * TimerSlack);
+            lookAfter(RouteSelector.RouteUpdatePause * TimerSlack);
         }
 
         if (step.SwitchTo is { } next)
@@ -143,20 +143,20 @@ internal sealed class PeerRouting(
         ways.SendDirectly(new LinkItem { Kind = LinkItemKind.Receipt });
     }
 
-    public void Take(LinkItem item)
+    public void Handle(LinkItem item)
     {
         var route = LinkItems.RouteBack(item);
         switch (item.Kind)
         {
             case LinkItemKind.Probe:
-                TakeReport(item.Report);
+                HandleReport(item.Report);
                 Send(route, new LinkItem { Kind = LinkItemKind.Echo, Stamp = item.Stamp, ReportHeld = _reportHeld });
                 break;
             case LinkItemKind.Echo:
-                TakeEcho(item, route);
+                HandleEcho(item, route);
                 break;
             case LinkItemKind.Traffic or LinkItemKind.Chosen when !route.IsDirect:
-                TakeTraffic(item, route);
+                HandleTraffic(item, route);
                 break;
             case LinkItemKind.Receipt when route.IsDirect:
                 ReceiptAt = options.Clock();
@@ -179,9 +179,9 @@ internal sealed class PeerRouting(
         Send(route, probe);
     }
 
-    private void TakeReport(LinkReport? report)
+    private void HandleReport(LinkReport? report)
     {
-        if (report is not null && _isUnderstood && _isTrusted && !options.IsClient)
+        if (report is not null && _supportsRelays && _isTrusted && !options.IsClient)
         {
             var (links, detours) = (LinkItems.Read(report), LinkItems.ReadDetours(report));
             options.Network.Change(map => map.WithReport(options.Peer, links, detours));
@@ -189,26 +189,26 @@ internal sealed class PeerRouting(
         }
     }
 
-    private void TakeEcho(LinkItem echo, Route route)
+    private void HandleEcho(LinkItem echo, Route route)
     {
         _reportTold = echo.ReportHeld;
         if (_choice.Echoed(route, new MonotonicTime(echo.Stamp), Now) && echo.Hello is not null)
         {
             _foundHello = HelloCodec.Read(echo.Hello);
-            lookAfter(WayChoice.Grace * TimerSlack);
+            lookAfter(RouteSelector.Grace * TimerSlack);
         }
 
-        if (_isUnderstood)
+        if (_supportsRelays)
         {
             Publish(_choice.State);
         }
     }
 
-    private void TakeTraffic(LinkItem item, Route route)
+    private void HandleTraffic(LinkItem item, Route route)
     {
         if (item.Hello is not null)
         {
-            if (!end.Admission.Admit(HelloCodec.Read(item.Hello)))
+            if (!end.Admission.HandleRelayedHello(HelloCodec.Read(item.Hello)))
             {
                 return;
             }
@@ -217,7 +217,7 @@ internal sealed class PeerRouting(
             if (item.Kind == LinkItemKind.Chosen || ways.Current is null || _choice.FollowsPeer)
             {
                 Use(route);
-                Look();
+                CheckRoute();
             }
         }
         else
@@ -237,14 +237,14 @@ internal sealed class PeerRouting(
         {
             Use(route);
         }
-        else if (_foundHello is { } hello && end.Admission.Admit(hello))
+        else if (_foundHello is { } hello && end.Admission.HandleRelayedHello(hello))
         {
             HeardAt = options.Clock();
             Use(route);
             Send(route, new LinkItem { Kind = LinkItemKind.Chosen });
 
             // The first probe brings the peer this node's link report, which it may need to reach other nodes.
-            Look();
+            CheckRoute();
         }
         else
         {
@@ -261,8 +261,8 @@ internal sealed class PeerRouting(
             return;
         }
 
-        ways.Relayed = route.IsDirect ? null : new RelayedWay(options, route);
-        _leaseMessages.TakeRecent(Now).ForEach(message => end.Post.TryTake(message, end.Admission.Trust));
+        ways.Relayed = route.IsDirect ? null : new RelayedTransport(options, route);
+        _leaseMessages.TakeRecent(Now).ForEach(message => end.Sender.TryHandle(message, end.Admission.Trust));
         if (route.IsDirect)
         {
             log.Info("The direct link to {0} works again, so its messages are no longer relayed", options.Peer);
@@ -286,7 +286,7 @@ internal sealed class PeerRouting(
         }
 
         // The item carries a hello, because the peer may not know this node yet.
-        item.Hello = HelloCodec.Write(end.Hellos.Own());
+        item.Hello = HelloCodec.Write(end.Hellos.Build());
         LinkItems.Send(options, route, item);
     }
 

@@ -21,7 +21,7 @@ internal sealed record PeerSeen(PeerIdentity Peer)
     /// <summary>
     /// Why the peer's traffic falls back to Akka.Remote. Null if it does not, or if the peer has no link listener.
     /// </summary>
-    public string? Detour { get; init; }
+    public string? FallbackReason { get; init; }
 }
 
 /// <summary>Tells the node actor that a link has rejected a hello from a node of another history.</summary>

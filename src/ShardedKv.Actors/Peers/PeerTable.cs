@@ -33,32 +33,32 @@ internal sealed class PeerTable(NodeClock clock, NodeName self = default)
     public SharedLinkMap Network { get; } = new(self);
 
     /// <summary>Nodes whose link is up.</summary>
-    public IReadOnlyList<NodeName> There => [.. Nodes.Where(p => p.Value.IsThere).Select(p => p.Key)];
+    public IReadOnlyList<NodeName> Reachable => [.. Nodes.Where(p => p.Value.IsReachable).Select(p => p.Key)];
 
     /// <summary>Clients whose link is up.</summary>
     public IReadOnlyList<NodeName> Clients =>
-        [.. _peers.Where(p => p.Value is { IsThere: true, IsClient: true }).Select(p => p.Key)];
+        [.. _peers.Where(p => p.Value is { IsReachable: true, IsClient: true }).Select(p => p.Key)];
 
     /// <summary>The nodes whose link is up, each with the address from its last hello.</summary>
-    public ImmutableArray<HeardRow> Heard =>
-        [.. Nodes.Where(p => p.Value.IsThere).Select(p => new HeardRow(p.Key.Value, p.Value.SpeaksFrom!))];
+    public ImmutableArray<HeardRow> ReachableAddresses =>
+        [.. Nodes.Where(p => p.Value.IsReachable).Select(p => new HeardRow(p.Key.Value, p.Value.AnnouncedAddress!))];
 
     /// <summary>
     /// A text that names the peers whose traffic falls back to Akka.Remote, with the reasons. Null if there are none.
     /// </summary>
-    public string? Detour => string.Join("; ", _peers
-        .Where(p => p.Value is { IsThere: true, Detour: not null })
-        .Select(p => $"communicates with {p.Key} through Akka.Remote, which is slower: {p.Value.Detour}"))
+    public string? FallbackWarning => string.Join("; ", _peers
+        .Where(p => p.Value is { IsReachable: true, FallbackReason: not null })
+        .Select(p => $"communicates with {p.Key} through Akka.Remote, which is slower: {p.Value.FallbackReason}"))
         is { Length: > 0 } detour ? detour : null;
 
     /// <summary>
     /// A text that names the nodes that this node cannot reach. Null if any node is connected, or if none has had time
     /// to answer.
     /// </summary>
-    public string? Isolation => There.Count == 0 && Silent(ConnectingMax).Intersect(AllNodes).Any()
+    public string? IsolationWarning => Reachable.Count == 0 && Silent(ConnectingMax).Intersect(AllNodes).Any()
         ? "this node cannot reach "
             + string.Join(", ", Nodes.Take(NamedMax).Select(p => $"{p.Key} at {p.Value.Address}"))
-            + (Nodes.Any(p => p.Value.SpeaksFrom is not null) ? "" : BootstrapHint)
+            + (Nodes.Any(p => p.Value.AnnouncedAddress is not null) ? "" : BootstrapHint)
         : null;
 
     /// <summary>The link actor of each peer. Any thread may read it.</summary>
@@ -69,7 +69,7 @@ internal sealed class PeerTable(NodeClock clock, NodeName self = default)
 
     /// <summary>Returns the link to a peer, or null if the peer is unknown or unreachable.</summary>
     public IActorRef? LinkThatIsUp(NodeName node) =>
-        _peers.TryGetValue(node, out var peer) && peer.IsThere ? peer.Link : null;
+        _peers.TryGetValue(node, out var peer) && peer.IsReachable ? peer.Link : null;
 
     private IEnumerable<KeyValuePair<NodeName, Peer>> Nodes => _peers.Where(p => !p.Value.IsClient);
 
@@ -101,7 +101,7 @@ internal sealed class PeerTable(NodeClock clock, NodeName self = default)
     /// <paramref name="longer"/>.
     /// </summary>
     public IReadOnlyList<NodeName> Silent(TimeSpan longer) => [.. _peers
-        .Where(p => !p.Value.IsThere && clock.Now.Milliseconds - p.Value.HeardAt > longer.TotalMilliseconds)
+        .Where(p => !p.Value.IsReachable && clock.Now.Milliseconds - p.Value.HeardAt > longer.TotalMilliseconds)
         .Select(p => p.Key)];
 
     /// <summary>
@@ -124,15 +124,15 @@ internal sealed class PeerTable(NodeClock clock, NodeName self = default)
     }
 
     /// <summary>Records a hello from the peer, and marks the peer as reachable.</summary>
-    /// <param name="detour">The value of <see cref="PeerSeen.Detour"/>.</param>
+    /// <param name="detour">The value of <see cref="PeerSeen.FallbackReason"/>.</param>
     public void Seen(PeerIdentity peer, string? detour = null)
     {
         if (_peers.TryGetValue(peer.Node, out var known))
         {
             known.HttpAddress = peer.HttpAddress;
-            known.SpeaksFrom = peer.Address;
-            known.IsThere = true;
-            known.Detour = detour;
+            known.AnnouncedAddress = peer.Address;
+            known.IsReachable = true;
+            known.FallbackReason = detour;
             known.HeardAt = clock.Now.Milliseconds;
         }
     }
@@ -141,7 +141,7 @@ internal sealed class PeerTable(NodeClock clock, NodeName self = default)
     {
         if (_peers.TryGetValue(node, out var known))
         {
-            known.IsThere = false;
+            known.IsReachable = false;
         }
     }
 
@@ -162,11 +162,11 @@ internal sealed class PeerTable(NodeClock clock, NodeName self = default)
         public string? HttpAddress { get; set; }
 
         /// <summary>The address from the peer's last hello, or null until the first one.</summary>
-        public string? SpeaksFrom { get; set; }
+        public string? AnnouncedAddress { get; set; }
 
-        public bool IsThere { get; set; }
+        public bool IsReachable { get; set; }
 
-        public string? Detour { get; set; }
+        public string? FallbackReason { get; set; }
 
         public long HeardAt { get; set; } = madeAt;
     }

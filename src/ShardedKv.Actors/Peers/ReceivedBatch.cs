@@ -16,13 +16,13 @@ internal static class ReceivedBatch
     /// and one frame.
     /// </summary>
     /// <param name="bytesMax">The limit for one batch.</param>
-    public static void HandOnAll(Delivery delivery, ref ReadOnlySequence<byte> buffer, int bytesMax)
+    public static void DispatchAll(Delivery delivery, ref ReadOnlySequence<byte> buffer, int bytesMax)
     {
         using var stretch = buffer.Length <= HandledHereBytesMax ? RequestThreads.Begin() : default;
         var rest = buffer;
         while (LinkFrames.TryRead(ref rest, bytesMax, out var kind, out var body) && kind == LinkFrameKind.Batch)
         {
-            HandOn(delivery, body);
+            Dispatch(delivery, body);
             buffer = rest;
         }
     }
@@ -31,10 +31,10 @@ internal static class ReceivedBatch
     /// Delivers one batch. The receivers of a small batch run on this thread. Those of a large batch do not, because
     /// they would delay the frames behind it.
     /// </summary>
-    private static void HandOn(Delivery delivery, ReadOnlySequence<byte> batch)
+    private static void Dispatch(Delivery delivery, ReadOnlySequence<byte> batch)
     {
         using var stretch = batch.Length <= HandledHereBytesMax ? RequestThreads.Begin() : default;
-        delivery.HandOn(Parse(batch));
+        delivery.Dispatch(Parse(batch));
     }
 
     /// <summary>

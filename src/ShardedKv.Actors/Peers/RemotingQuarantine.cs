@@ -25,7 +25,7 @@ internal sealed class RemotingQuarantine(ActorSystem system, string peerRoot, IA
     public long? Uid { get; private set; }
 
     /// <returns>False if the event is about another address.</returns>
-    public bool Take(QuarantinedEvent quarantined)
+    public bool Handle(QuarantinedEvent quarantined)
     {
         if (quarantined.Address != _peer)
         {
@@ -38,7 +38,7 @@ internal sealed class RemotingQuarantine(ActorSystem system, string peerRoot, IA
 
     /// <summary>Tells the region if the peer's hello says that it has quarantined this actor system.</summary>
     /// <param name="uid">The UID that the peer has quarantined, or null.</param>
-    public void Heard(long? uid)
+    public void HandlePeerQuarantine(long? uid)
     {
         if (uid is not null && uid == RemoteSystems.UidOf(system))
         {

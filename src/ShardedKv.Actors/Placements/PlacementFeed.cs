@@ -21,7 +21,7 @@ internal sealed class PlacementFeed(ExtendedActorSystem system, SharedPlacement 
     {
         _meta = meta;
         shared.Replicas = group => ReplicasOf(meta, group);
-        _leaders.Follow(meta);
+        _leaders.ForgetDissolved(meta);
         Tell();
     }
 
@@ -31,7 +31,7 @@ internal sealed class PlacementFeed(ExtendedActorSystem system, SharedPlacement 
         var before = _leaders.Known;
         foreach (var leader in leaders)
         {
-            if (_leaders.Hear(leader, clock.Now))
+            if (_leaders.Observe(leader, clock.Now))
             {
                 region.Tell(new LeaderIs(leader.Group, leader.Node));
                 if (_meta?.Nodes.GetValueOrDefault(leader.Node) is { } node && Find(node) is { } newest)

@@ -39,7 +39,7 @@ internal sealed class DirectLookups(DirectReads direct, RequestInstruments instr
     private static readonly TimeSpan RoundIsLostAfter = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
-    private List<Waiting> _gathered = [];
+    private List<PendingLookup> _queued = [];
     private Round? _running;
     private int _waiting;
     private volatile bool _isFast;
@@ -58,13 +58,13 @@ internal sealed class DirectLookups(DirectReads direct, RequestInstruments instr
             return null;
         }
 
-        var waiting = _isFast && _waiting < WaitingMax ? new Waiting(lookup) : null;
+        var waiting = _isFast && _waiting < WaitingMax ? new PendingLookup(lookup) : null;
         Join(waiting);
         return waiting is null ? null : AwaitAsync(waiting, deadline, door, viaRegion, cancellation);
     }
 
     private async Task<KvReply> AwaitAsync(
-        Waiting waiting, TimeSpan deadline, RequestDoor door, Func<TimeSpan, Task<KvReply>> viaRegion,
+        PendingLookup waiting, TimeSpan deadline, RequestDoor door, Func<TimeSpan, Task<KvReply>> viaRegion,
         CancellationToken cancellation)
     {
         var (arrivedAt, parent) = (Stopwatch.GetTimestamp(), Spans.Current);
@@ -89,20 +89,20 @@ internal sealed class DirectLookups(DirectReads direct, RequestInstruments instr
     /// <summary>Queues a lookup for the next round, and starts that round if none is running. A running round began
     /// before the lookup arrived, so it cannot confirm it.</summary>
     /// <param name="waiting">Null to run a round only to measure how fast it is.</param>
-    private void Join(Waiting? waiting)
+    private void Join(PendingLookup? waiting)
     {
         Round? begun;
         lock (_gate)
         {
             if (waiting is not null)
             {
-                _gathered.Add(waiting);
+                _queued.Add(waiting);
                 Interlocked.Increment(ref _waiting);
             }
 
             if (_running is { } lost && lost.Age > RoundIsLostAfter)
             {
-                GiveUp(lost.HasEnded ? [] : lost.Lookups);
+                FallBackToRegion(lost.HasEnded ? [] : lost.Lookups);
                 _running = null;
             }
 
@@ -116,14 +116,14 @@ internal sealed class DirectLookups(DirectReads direct, RequestInstruments instr
     /// <returns>Null if this node lacks an open replica of some group. The lookups then go to the region.</returns>
     private Round? Begin()
     {
-        var (lookups, routes) = (_gathered, direct.Routes);
-        _gathered = [];
+        var (lookups, routes) = (_queued, direct.Routes);
+        _queued = [];
         var ports =
             routes?.Configuration.Shards.Select(shard => shard.Group).Distinct().Select(direct.PortOf).ToArray();
         if (ports is null || Array.Exists(ports, port => port is not { IsOpen: true }))
         {
             _isFast = false;
-            GiveUp(lookups);
+            FallBackToRegion(lookups);
             return null;
         }
 
@@ -147,8 +147,8 @@ internal sealed class DirectLookups(DirectReads direct, RequestInstruments instr
 
         if (!isConfirmed || round.Lookups.Count == 0)
         {
-            GiveUp(round.Lookups);
-            Follow(round);
+            FallBackToRegion(round.Lookups);
+            StartNextRound(round);
             return;
         }
 
@@ -165,14 +165,14 @@ internal sealed class DirectLookups(DirectReads direct, RequestInstruments instr
                 {
                     // The ordinary reads that follow meet the same failure, and report it.
                     Array.ForEach(some, one => one.TrySetResult(null));
-                    Follow(round);
+                    StartNextRound(round);
                 }
             });
         }
     }
 
     /// <summary>Retires a round that has ended, and starts the next one if lookups are queued.</summary>
-    private void Follow(Round ended)
+    private void StartNextRound(Round ended)
     {
         Round? next = null;
         lock (_gate)
@@ -180,7 +180,7 @@ internal sealed class DirectLookups(DirectReads direct, RequestInstruments instr
             if (ReferenceEquals(_running, ended))
             {
                 _running = null;
-                next = _gathered.Count > 0 ? Begin() : null;
+                next = _queued.Count > 0 ? Begin() : null;
             }
         }
 
@@ -188,14 +188,14 @@ internal sealed class DirectLookups(DirectReads direct, RequestInstruments instr
     }
 
     /// <summary>Completes the lookups with null, which sends them to the region.</summary>
-    private void GiveUp(List<Waiting> lookups)
+    private void FallBackToRegion(List<PendingLookup> lookups)
     {
         Interlocked.Add(ref _waiting, -lookups.Count);
         lookups.ForEach(one => one.SetResult(null));
     }
 
     /// <summary>Reads a batch of lookups from one snapshot of each group.</summary>
-    private void Read(Waiting[] lookups, Round round)
+    private void Read(PendingLookup[] lookups, Round round)
     {
         List<HeldStore> stores = new(round.Ports.Length);
         try
@@ -209,7 +209,7 @@ internal sealed class DirectLookups(DirectReads direct, RequestInstruments instr
             {
                 if (one == round.Lookups[^1])
                 {
-                    Follow(round);
+                    StartNextRound(round);
                 }
 
                 one.SetResult(local?.Read(one.Lookup));
@@ -222,7 +222,7 @@ internal sealed class DirectLookups(DirectReads direct, RequestInstruments instr
     }
 
     /// <summary>Holds a lookup that waits for a round. Its result is null if it has to go to the region.</summary>
-    private sealed class Waiting(Scan lookup)
+    private sealed class PendingLookup(Scan lookup)
         : TaskCompletionSource<KvReply?>(TaskCreationOptions.RunContinuationsAsynchronously)
     {
         public Scan Lookup => lookup;
@@ -230,7 +230,7 @@ internal sealed class DirectLookups(DirectReads direct, RequestInstruments instr
 
     /// <summary>Asks every replica to confirm that it is current, and counts the confirmations. All replicas get this
     /// same instance.</summary>
-    private sealed record Round(DirectLookups Owner, RoutingView Routes, ReadPort[] Ports, List<Waiting> Lookups)
+    private sealed record Round(DirectLookups Owner, RoutingView Routes, ReadPort[] Ports, List<PendingLookup> Lookups)
         : StateQuestion(ReadMode.Forwarded), INoSerializationVerificationNeeded, IDeadLetterSuppression
     {
         private readonly long _beganAt = Stopwatch.GetTimestamp();

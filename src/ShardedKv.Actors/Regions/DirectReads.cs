@@ -23,18 +23,18 @@ namespace ShardedKv.Actors.Regions;
 internal sealed class DirectReads(NodeGate gate, RequestInstruments instruments)
 {
     /// <summary>A thread checks its time slice once in this many completed reads, to save reading the clock.</summary>
-    private const int TasksPerLook = 128;
+    private const int ReadsPerClockCheck = 128;
 
     /// <summary>The time slice of a thread that reads in a loop. After it, the thread gets an incomplete task and has
     /// to yield. Without a limit, a loop that polls a key would never give its thread back to the pool. A shorter slice
     /// would delay a noticeable share of fast reads.</summary>
-    private static readonly TimeSpan Stretch = TimeSpan.FromMicroseconds(250);
+    private static readonly TimeSpan TimeSlice = TimeSpan.FromMicroseconds(250);
 
     [ThreadStatic]
     private static int _completedTasks;
 
     [ThreadStatic]
-    private static long _stretchBeganAt;
+    private static long _sliceBeganAt;
 
     private readonly ConcurrentDictionary<GroupId, ReadPort> _ports = [];
     private volatile RoutingView? _routes;
@@ -53,7 +53,7 @@ internal sealed class DirectReads(NodeGate gate, RequestInstruments instruments)
 
     /// <summary>Publishes a new view of the cluster to the readers.</summary>
     /// <param name="routes">A copy that is never changed afterwards.</param>
-    public void Follow(RoutingView routes) => _routes = routes.IsOpen ? routes : null;
+    public void UpdateRoutes(RoutingView routes) => _routes = routes.IsOpen ? routes : null;
 
     /// <summary>Registers a replica's port, replacing that of the group's previous replica.</summary>
     public void Add(ReadPort port) => _ports[port.Group] = port;
@@ -63,7 +63,7 @@ internal sealed class DirectReads(NodeGate gate, RequestInstruments instruments)
     /// <returns>Null if the request has to go to the region.</returns>
     public Task<KvReply>? TryAsk(KvRequest request, RequestDoor door) =>
         TryRead(request, door, isOnCallersThread: true) is not { } reply ? null
-        : EndsStretch() ? LaterAsync(reply)
+        : ShouldYield() ? LaterAsync(reply)
         : Task.FromResult(reply);
 
     /// <summary>Whether the region may end the writes in progress, and serve again before their deadlines. That happens
@@ -74,7 +74,7 @@ internal sealed class DirectReads(NodeGate gate, RequestInstruments instruments)
     /// <returns>Null if the caller has to use <see cref="TryAsk"/>, which alone can make it yield its thread.</returns>
     public KvReply? TryReadAtOnce(Get request)
     {
-        var isTimeToLook = (_completedTasks + 1) % TasksPerLook == 0;
+        var isTimeToLook = (_completedTasks + 1) % ReadsPerClockCheck == 0;
         var reply = isTimeToLook ? null : TryRead(request, RequestDoor.Actor, isOnCallersThread: true);
         _completedTasks += reply is null ? 0 : 1;
         return reply;
@@ -88,7 +88,7 @@ internal sealed class DirectReads(NodeGate gate, RequestInstruments instruments)
         var (request, door) = message is RegionRequest timed
             ? (timed.Request, timed.Door)
             : (message as KvRequest, RequestDoor.Actor);
-        if (request is not Get { IsPlain: true } || sender is null || !LocalActors.IsAsk(sender) || EndsStretch()
+        if (request is not Get { IsPlain: true } || sender is null || !LocalActors.IsAsk(sender) || ShouldYield()
             || TryRead(request, door) is not { } reply)
         {
             return false;
@@ -120,14 +120,14 @@ internal sealed class DirectReads(NodeGate gate, RequestInstruments instruments)
         return routes.WithCluster(reply);
     }
 
-    private static bool EndsStretch()
+    private static bool ShouldYield()
     {
-        if (++_completedTasks % TasksPerLook != 0 || Stopwatch.GetElapsedTime(_stretchBeganAt) < Stretch)
+        if (++_completedTasks % ReadsPerClockCheck != 0 || Stopwatch.GetElapsedTime(_sliceBeganAt) < TimeSlice)
         {
             return false;
         }
 
-        _stretchBeganAt = Stopwatch.GetTimestamp();
+        _sliceBeganAt = Stopwatch.GetTimestamp();
         return true;
     }
 

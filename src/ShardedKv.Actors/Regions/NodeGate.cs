@@ -12,8 +12,8 @@ internal sealed class NodeGate(SharedFence fence)
     /// <summary>Exports and operator calls that may wait for the node's actor at once.</summary>
     public const int CallsMax = 4_096;
 
-    private volatile string? _closed;
-    private volatile string? _death;
+    private volatile string? _closedReason;
+    private volatile string? _deathReason;
     private volatile bool _isDrained;
     private int _calls;
 
@@ -22,13 +22,13 @@ internal sealed class NodeGate(SharedFence fence)
     public StartWait Start { get; } = new();
 
     /// <summary>Why the node takes no requests for now; null if it takes them.</summary>
-    public string? Closed
+    public string? ClosedReason
     {
-        get => _closed;
-        set => _closed = value;
+        get => _closedReason;
+        set => _closedReason = value;
     }
 
-    /// <summary>A drained node is <see cref="Closed"/> whenever it reaches no other node.</summary>
+    /// <summary>A drained node is <see cref="ClosedReason"/> whenever it reaches no other node.</summary>
     public bool IsDrained
     {
         get => _isDrained;
@@ -36,14 +36,14 @@ internal sealed class NodeGate(SharedFence fence)
     }
 
     /// <summary>Why the store has declared this member dead; null if it has not.</summary>
-    public string? Death
+    public string? DeathReason
     {
-        get => _death;
-        set => _death = value;
+        get => _deathReason;
+        set => _deathReason = value;
     }
 
     /// <summary>Why requests for keys and locks are refused; null if the node takes them.</summary>
-    public string? Refusal => RequestAdmission.Refusal(fence.Now, Closed);
+    public string? Refusal => RequestAdmission.Refusal(fence.Current, ClosedReason);
 
     /// <summary>Sends an export or operator call to the node's actor.</summary>
     /// <exception cref="CallRefusedException">Too many calls are waiting.</exception>

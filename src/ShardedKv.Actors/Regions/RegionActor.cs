@@ -45,7 +45,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
     private readonly RequestInstruments _instruments;
     private readonly NodeGate _gate;
     private readonly RegionPartitions _partitions;
-    private readonly int _place;
+    private readonly int _partitionIndex;
     private readonly RegionFencing _fencing;
     private readonly Router<RegionClient> _router;
     private readonly RequestAdmission<RegionClient> _admission;
@@ -69,11 +69,11 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
         _gate = gate;
         _fencing = new RegionFencing(gate, Context.GetLogger());
         _partitions = partitions;
-        _place = place;
+        _partitionIndex = place;
         var options = settings.Router with
         {
             Memory = settings.Memory.Clients,
-            Lanes = new() { GatheredBytesMax = settings.Memory.Plan.Gathered },
+            Lanes = new() { CollectedBytesMax = settings.Memory.Plan.Gathered },
         };
         _router = new Router<RegionClient>(
             options, static () => new SessionId(Guid.NewGuid()), self, RegionPartitions.FirstNumberOf(place));
@@ -88,7 +88,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
         var region = Self;
         _backupTicks = new BackupTicks(_settings.TickInterval, () => region.Tell(Tick.Instance, ActorRefs.NoSender));
 
-        if (_place == 0)
+        if (_partitionIndex == 0)
         {
             // Akka.Remote publishes this at each refused attempt to connect, so a quarantine that began before this
             // subscription is noticed soon.
@@ -112,13 +112,13 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
     {
         // Handling a message can take long, because one request can go to thousands of shards.
         using var turn = RequestThreads.BeginLongTurn();
-        if (_place == 0 && _partitions.Count > 1
+        if (_partitionIndex == 0 && _partitions.Count > 1
             && message is LeaderIs or MetaState or HostedReplicas or PeerLinks or PeerLost)
         {
             _partitions.TellOthers(message);
         }
 
-        if (_place == 0 && message is LeaderIs or MetaState or HostedReplicas or PeerLinks)
+        if (_partitionIndex == 0 && message is LeaderIs or MetaState or HostedReplicas or PeerLinks)
         {
             _partitions.Failover?.Tell(message);
         }
@@ -128,11 +128,11 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
             case KvRequest request:
                 AcceptMessage(request, deadline: null, tag: null);
                 break;
-            case Replies replies when _place == 0 && _partitions.Count > 1:
-                Sort(replies);
+            case Replies replies when _partitionIndex == 0 && _partitions.Count > 1:
+                DistributeReplies(replies);
                 break;
             case Replies replies:
-                Take(replies);
+                HandleReplies(replies);
                 break;
             case RegionRequest request:
                 AcceptOfActor(
@@ -173,9 +173,9 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
                 break;
             case MetaState meta:
                 _router.Configure(meta, _clock.Now);
-                if (_place == 0)
+                if (_partitionIndex == 0)
                 {
-                    _partitions.Direct.Follow(_router.Routes.Copy());
+                    _partitions.Direct.UpdateRoutes(_router.Routes.Copy());
                     _gate.Start.IsRestoring = meta.Origin.IsRestoring;
                 }
 
@@ -194,7 +194,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
                 _router.NodeLost(lost.Node, _clock.Now);
                 break;
             case StopAccepting close:
-                (_gate.Closed, _gate.IsDrained) = (close.Reason, close.IsDrained);
+                (_gate.ClosedReason, _gate.IsDrained) = (close.Reason, close.IsDrained);
                 if (close.Reason is { } reason)
                 {
                     Close(reason);
@@ -202,16 +202,16 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
 
                 break;
             case ThisActorSystemQuarantinedEvent { RemoteAddress: var by }:
-                Fence(_gate.Fence.Now.QuarantinedAt(by.System, $"{by.Host}:{by.Port}"));
+                Fence(_gate.Fence.Current.QuarantinedAt(by.System, $"{by.Host}:{by.Port}"));
                 break;
             case LeaseIs lease:
                 Fence(_fencing.After(lease));
                 break;
             case StoreIsForeign foreign:
-                Fence(_gate.Fence.Now with { Foreign = foreign.Reason });
+                Fence(_gate.Fence.Current with { ForeignStoreReason = foreign.Reason });
                 break;
             case NodeDowned:
-                Fence(_gate.Fence.Now.Downed());
+                Fence(_gate.Fence.Current.Downed());
                 break;
             default:
                 Unhandled(message);
@@ -225,7 +225,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
     private void AcceptAll(RegionInbox inbox)
     {
         _asks.Clear();
-        inbox.Take(_asks);
+        inbox.DequeueBatch(_asks);
         var arrivedAt = Stopwatch.GetTimestamp();
         foreach (var ask in _asks)
         {
@@ -236,7 +236,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
     }
 
     private void Accept(RegionAsk ask, long arrivedAt) =>
-        Accept(ask.Request, ask.Deadline, new RegionClient(ActorRefs.Nobody, ask.Door, arrivedAt) { Ask = ask });
+        Accept(ask.Request, ask.Deadline, new RegionClient(ActorRefs.Nobody, ask.Source, arrivedAt) { Ask = ask });
 
     private void AcceptMessage(KvRequest request, TimeSpan? deadline, object? tag) => AcceptOfActor(
         request,
@@ -246,11 +246,11 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
     private void AcceptOfActor(KvRequest request, TimeSpan deadline, in RegionClient client)
     {
         if (request is Get { IsPlain: true } && !_admission.HasRequestsOf(client.Actor)
-            && _partitions.Direct.TryRead(request, client.Door) is { } read)
+            && _partitions.Direct.TryRead(request, client.Source) is { } read)
         {
             client.Answer(read);
         }
-        else if (_partitions.PlaceOf(request) is > 0 and var place && client.SendsOnce)
+        else if (_partitions.PartitionOf(request) is > 0 and var place && client.SendsOnce)
         {
             _partitions[place].Tell(new PassedRequest(request, deadline, client));
         }
@@ -263,7 +263,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
     private void CountWaiting()
     {
         var own = _router.Waiting + _admission.Waiting;
-        var all = _partitions.NoteWaiting(_place, own);
+        var all = _partitions.NoteWaiting(_partitionIndex, own);
         (_instruments.Waiting, _admission.InOtherPartitions) = (all, all - own);
     }
 
@@ -278,7 +278,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
 
     private void Close(string reason)
     {
-        if (_place == 0)
+        if (_partitionIndex == 0)
         {
             _partitions.TellOthers(new ClosePartition(reason));
         }
@@ -301,19 +301,19 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
 
     /// <summary>Distributes replies to the partitions that sent their requests. Links deliver all replies to the first
     /// partition.</summary>
-    private void Sort(Replies replies)
+    private void DistributeReplies(Replies replies)
     {
         var sorted = default(Bundles<int, RequestReply>);
         foreach (var reply in replies.Items)
         {
-            sorted.Add(_partitions.PlaceOf(reply.Correlation), reply);
+            sorted.Add(_partitions.PartitionOf(reply.Correlation), reply);
         }
 
         sorted.ForEach(this, static (first, place, items) =>
         {
             if (place == 0)
             {
-                first.Take(new Replies(items));
+                first.HandleReplies(new Replies(items));
             }
             else
             {
@@ -322,7 +322,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
         });
     }
 
-    private void Take(Replies replies)
+    private void HandleReplies(Replies replies)
     {
         var now = _clock.Now;
         foreach (var reply in replies.Items)
@@ -341,7 +341,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
     private void CarryOut()
     {
         CarryOutEffects();
-        while (_admission.TakeTurn(_clock.Now, out var answer))
+        while (_admission.ContinueNext(_clock.Now, out var answer))
         {
             if (answer is { } unsent)
             {
@@ -374,9 +374,9 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
         KvRequest request, in RegionClient client, KvReply reply, PendingRequest<RegionClient>? way = null)
     {
         _instruments.Answered(
-            request, client.Door, client.ArrivedAt, reply, way is { Attempts: > 0 } ? way.Shard : null);
+            request, client.Source, client.ArrivedAt, reply, way is { Attempts: > 0 } ? way.Shard : null);
         RequestSpan.End(client, reply, way);
-        _hasAnsweredHttp |= client.Door == RequestDoor.Http;
+        _hasAnsweredHttp |= client.Source == RequestDoor.Http;
 
         // While the node starts, failures say what it is waiting for. A refusal by the gate already has its own reason.
         var isStarting = _gate.Start.Reason is not null && _gate.Refusal is null;

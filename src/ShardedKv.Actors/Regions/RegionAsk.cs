@@ -25,7 +25,7 @@ internal sealed class RegionAsk(
 
     public TimeSpan Deadline => deadline;
 
-    public RequestDoor Door => door;
+    public RequestDoor Source => door;
 
     /// <summary>The ask's index in the inbox's <see cref="UnansweredAsks"/>.</summary>
     public int Slot { get; set; }

@@ -8,7 +8,7 @@ namespace ShardedKv.Actors.Regions;
 
 /// <summary>Identifies the actor or task that waits for a request's reply.</summary>
 /// <param name="ArrivedAt">The request's arrival, as a timestamp of <see cref="System.Diagnostics.Stopwatch"/>.</param>
-internal readonly record struct RegionClient(IActorRef Actor, RequestDoor Door, long ArrivedAt)
+internal readonly record struct RegionClient(IActorRef Actor, RequestDoor Source, long ArrivedAt)
 {
     /// <summary>The request's trace span; null if the request is not traced.</summary>
     public Activity? Span { get; init; }
@@ -25,7 +25,7 @@ internal readonly record struct RegionClient(IActorRef Actor, RequestDoor Door, 
 
     /// <param name="refusal">The <see cref="NodeGate.Refusal"/> at this moment.</param>
     public ArrivalFacts Facts(string? refusal) =>
-        new(refusal, SendsOnce ? null : Actor, IsCharged: Ask?.Door == RequestDoor.Http);
+        new(refusal, SendsOnce ? null : Actor, IsCharged: Ask?.Source == RequestDoor.Http);
 
     public void Answer(KvReply reply)
     {

@@ -13,12 +13,12 @@ internal sealed class RegionFencing(NodeGate gate, ILoggingAdapter log)
     /// <returns>The resulting fence, to be passed to <see cref="ChangeTo"/>.</returns>
     public ApplicationFence After(LeaseIs lease)
     {
-        gate.Death = lease.IsDead ? lease.Lapse : null;
-        var fence = gate.Fence.Now with { AwaitsLease = false, Lapse = lease.Refusal };
+        gate.DeathReason = lease.IsDead ? lease.Lapse : null;
+        var fence = gate.Fence.Current with { AwaitsLease = false, LeaseLapseReason = lease.Refusal };
         if (lease.Lapse is null)
         {
-            var level = gate.Fence.Now.Lapse is null ? LogLevel.InfoLevel : LogLevel.WarningLevel;
-            var serves = fence.Refusal is null ? ", and serves requests" : "";
+            var level = gate.Fence.Current.LeaseLapseReason is null ? LogLevel.InfoLevel : LogLevel.WarningLevel;
+            var serves = fence.RefusalReason is null ? ", and serves requests" : "";
             log.Log(level, null, "This member has its membership lease{0}", serves);
         }
 
@@ -30,22 +30,22 @@ internal sealed class RegionFencing(NodeGate gate, ILoggingAdapter log)
     /// changed.</returns>
     public string? ChangeTo(ApplicationFence fence)
     {
-        var before = gate.Fence.Now;
+        var before = gate.Fence.Current;
         if (fence == before)
         {
             return null;
         }
 
-        gate.Fence.Now = fence;
-        if (fence.Refusal is null && fence.Fault is not null)
+        gate.Fence.Current = fence;
+        if (fence.RefusalReason is null && fence.FaultReason is not null)
         {
-            log.Warning("Requests are served, but {0}", fence.Fault);
+            log.Warning("Requests are served, but {0}", fence.FaultReason);
         }
-        else if (fence.Refusal is not null && fence.Refusal != before.Refusal)
+        else if (fence.RefusalReason is not null && fence.RefusalReason != before.RefusalReason)
         {
-            log.Error("Requests from this process are refused: {0}", fence.Refusal);
+            log.Error("Requests from this process are refused: {0}", fence.RefusalReason);
         }
 
-        return fence.Refusal;
+        return fence.RefusalReason;
     }
 }

@@ -8,8 +8,8 @@ namespace ShardedKv.Actors.Regions;
 /// <summary>Batches the requests of callers that wait for a task, and delivers them to one partition of the region. The
 /// class is thread-safe.</summary>
 /// <remarks>The inbox is itself the message. The caller that finds the queue empty sends the inbox to the region, which
-/// then calls <see cref="Take"/> for a batch of requests. One timer checks all unanswered requests, so that their tasks
-/// complete even if the region stops or restarts without answering.</remarks>
+/// then calls <see cref="DequeueBatch"/> for a batch of requests. One timer checks all unanswered requests, so that
+/// their tasks complete even if the region stops or restarts without answering.</remarks>
 internal sealed class RegionInbox(IActorRef region, TimeProvider time)
     : IDeadLetterSuppression, INoSerializationVerificationNeeded
 {
@@ -73,7 +73,7 @@ internal sealed class RegionInbox(IActorRef region, TimeProvider time)
 
     /// <summary>Moves the next requests into the region's batch. If some are left, the inbox sends itself to the region
     /// again.</summary>
-    public void Take(List<RegionAsk> batch)
+    public void DequeueBatch(List<RegionAsk> batch)
     {
         lock (_gate)
         {

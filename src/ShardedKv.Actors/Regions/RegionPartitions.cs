@@ -68,10 +68,10 @@ internal sealed class RegionPartitions
         NodeGate gate)
     {
         var member = settings.Failover is null ? null : SystemMember.Get(system);
-        Func<MemberStanding>? standing = member is null ? null : () => member.Standing;
-        var router = settings.Region.Router with { Standing = standing, RefusesWrites = settings.RefusesWrites };
+        Func<MemberLeaseState>? standing = member is null ? null : () => member.Standing;
+        var router = settings.Region.Router with { LeaseStatus = standing, RefusesWrites = settings.RefusesWrites };
         var (self, region) = (settings.Node, settings.Region with { Router = router });
-        gate.Fence.Now = gate.Fence.Now with { AwaitsLease = member is not null };
+        gate.Fence.Current = gate.Fence.Current with { AwaitsLease = member is not null };
         var direct = new DirectReads(gate, instruments)
         {
             MayUse = member is null ? null : shard => member.Standing.MayUse(shard, clock.Now),
@@ -101,12 +101,12 @@ internal sealed class RegionPartitions
         ((long)place << NumberBits) + Random.Shared.NextInt64(1L << (NumberBits - 1));
 
     /// <summary>Returns the index of the partition that sent the request with this number.</summary>
-    public int PlaceOf(Correlation number) =>
+    public int PartitionOf(Correlation number) =>
         (int)((ulong)number.Value >> NumberBits) is var place && place < Count ? place : 0;
 
     /// <summary>Returns the index of the partition that should route a request. Any partition can route any request, so
     /// it does no harm if the result changes when a shard moves.</summary>
-    public int PlaceOf(KvRequest request) =>
+    public int PartitionOf(KvRequest request) =>
         Count > 1 && request.Type.Subject is Subject.Key or Subject.Operations && Direct.Routes is { } routes
             ? routes.ShardOf(request).Group.Value % Count
             : 0;
@@ -116,7 +116,7 @@ internal sealed class RegionPartitions
         KvRequest request, TimeSpan deadline, RequestDoor door, TaskCreationOptions continuations,
         CancellationToken cancellation) => Direct.TryAsk(request, door)
         ?? (request is Scan { IsShortLookup: true } lookup ? TryLookUp(lookup, deadline, door, cancellation) : null)
-        ?? _inboxes[PlaceOf(request)].AskAsync(request, deadline, door, continuations, cancellation);
+        ?? _inboxes[PartitionOf(request)].AskAsync(request, deadline, door, continuations, cancellation);
 
     /// <summary>Notes how many requests are in progress at one partition.</summary>
     /// <returns>How many there are at all of them.</returns>

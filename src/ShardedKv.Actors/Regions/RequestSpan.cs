@@ -12,7 +12,7 @@ namespace ShardedKv.Actors.Regions;
 internal static class RequestSpan
 {
     public static RegionClient Traced(this in RegionClient client, KvRequest request, string? parent) =>
-        Spans.AreWanted ? client with { Span = Spans.Begin(request.Type.Name, parent, KindOf(client.Door)) } : client;
+        Spans.AreWanted ? client with { Span = Spans.Begin(request.Type.Name, parent, KindOf(client.Source)) } : client;
 
     /// <summary>Records the span of a read that bypassed the router. Such a read takes microseconds, so its span is
     /// created only after it has succeeded.</summary>

@@ -6,11 +6,11 @@ namespace ShardedKv.Actors.Regions;
 /// checks. Once the node has started, only the region writes it, because the region never waits for a disk.</summary>
 internal sealed class SharedFence(ApplicationFence fence)
 {
-    private volatile ApplicationFence _now = fence;
+    private volatile ApplicationFence _current = fence;
 
-    public ApplicationFence Now
+    public ApplicationFence Current
     {
-        get => _now;
-        set => _now = value;
+        get => _current;
+        set => _current = value;
     }
 }

@@ -55,7 +55,7 @@ internal sealed class SharedReads(DirectReads direct, NodeClock clock) : IShared
 
         if (ready is not null)
         {
-            Show(ready);
+            SendReplies(ready);
         }
 
         if (begun is not var (round, questions))
@@ -91,7 +91,7 @@ internal sealed class SharedReads(DirectReads direct, NodeClock clock) : IShared
         }
 
         Flush();
-        Show(confirmed);
+        SendReplies(confirmed);
     }
 
     public void Tick(LinkMap links)
@@ -100,7 +100,7 @@ internal sealed class SharedReads(DirectReads direct, NodeClock clock) : IShared
         lock (_gate)
         {
             _rounds.Links = links;
-            _rounds.GiveUpLate(clock.Now, unconfirmed);
+            _rounds.AbandonTimedOut(clock.Now, unconfirmed);
         }
 
         foreach (var reads in unconfirmed.GroupBy(read => (read.Origin, read.Replica), read => read.Request))
@@ -112,7 +112,7 @@ internal sealed class SharedReads(DirectReads direct, NodeClock clock) : IShared
     }
 
     /// <summary>Sends the replies of confirmed reads to their callers.</summary>
-    private static void Show(List<WaitingRead> confirmed)
+    private static void SendReplies(List<WaitingRead> confirmed)
     {
         var callers = default(CallerReplies);
         foreach (var read in confirmed)

@@ -30,11 +30,11 @@ internal sealed class ApplierActor(ReplicaSpec spec, GroupStore store, IActorRef
     : UntypedActor, IWithTimers
 {
     private readonly RecountReader _recounts = new(store);
-    private readonly HeldReads<Caller> _watches = new();
+    private readonly HeldReads<Caller> _heldReads = new();
     private MetaState? _meta = store.Meta;
     private StateNotes _notes = null!;
     private KeyReader _reads = null!;
-    private bool _isOver;
+    private bool _hasFailed;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -48,14 +48,14 @@ internal sealed class ApplierActor(ReplicaSpec spec, GroupStore store, IActorRef
     {
         switch (message)
         {
-            case ApplyEntry<Caller> or ApplyEntries or SwapStoreTo or RecountStep when _isOver:
+            case ApplyEntry<Caller> or ApplyEntries or SwapStoreTo or RecountStep when _hasFailed:
                 // Entries that follow a failed one must not be applied, because that would leave a gap.
                 break;
             case ApplyEntry<Caller> work:
                 Apply(work, isLast: true);
                 break;
             case ApplyEntries { Entries: var entries }:
-                for (var i = 0; i < entries.Count && !_isOver; i++)
+                for (var i = 0; i < entries.Count && !_hasFailed; i++)
                 {
                     Apply(entries[i], isLast: i == entries.Count - 1);
                 }
@@ -64,10 +64,10 @@ internal sealed class ApplierActor(ReplicaSpec spec, GroupStore store, IActorRef
             case HoldWatches hold:
                 foreach (var read in hold.Reads)
                 {
-                    _watches.Hold(read.Origin, read.Request, spec.Clock.Now);
+                    _heldReads.Hold(read.Origin, read.Request, spec.Clock.Now);
                 }
 
-                TellWatches();
+                AnswerHeldReads();
                 break;
             case StateNotes.SilenceDue:
                 _notes.Due(store.Machine);
@@ -97,7 +97,7 @@ internal sealed class ApplierActor(ReplicaSpec spec, GroupStore store, IActorRef
         {
             // If the exception escaped, it would stop the replica before the store reports its failure. It would then
             // count as a bug, and the replica would stay down.
-            _isOver = true;
+            _hasFailed = true;
             replica.Tell(new StoreEvent.Failed(StoreFailures.EndOf(refused), ResourceShortage.Describe(refused)));
             return;
         }
@@ -111,7 +111,7 @@ internal sealed class ApplierActor(ReplicaSpec spec, GroupStore store, IActorRef
             Answer(work, results);
         }
 
-        TellWatches();
+        AnswerHeldReads();
         if (isLast)
         {
             replica.Tell(new AppliedUpTo(work.Entry.Index));
@@ -127,15 +127,15 @@ internal sealed class ApplierActor(ReplicaSpec spec, GroupStore store, IActorRef
         {
             _notes.Swapped(store.Machine);
             TellMeta();
-            TellWatches();
+            AnswerHeldReads();
         }
 
         replica.Tell(news);
     }
 
-    private void TellWatches()
+    private void AnswerHeldReads()
     {
-        if (store.Shards is { } shards && _watches.Ready(shards, spec.Clock.Now) is { IsEmpty: false } ready)
+        if (store.Shards is { } shards && _heldReads.TakeReady(shards, spec.Clock.Now) is { IsEmpty: false } ready)
         {
             _reads.Read(new ReadKeys<Caller>(ready, Lease: null));
         }

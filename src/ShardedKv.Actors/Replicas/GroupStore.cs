@@ -33,10 +33,10 @@ internal sealed class GroupStore : IDisposable
 {
     private readonly GroupId _group;
     private readonly OrderedStoreOptions _options;
-    private readonly Action<StoreEvent> _told;
-    private volatile StoreGeneration _now;
+    private readonly Action<StoreEvent> _onEvent;
+    private volatile StoreGeneration _current;
     private volatile bool _savesSpace;
-    private Task _ending = Task.CompletedTask;
+    private Task _retiring = Task.CompletedTask;
 
     /// <param name="path">The store's original file. After a swap, the store is in another file.</param>
     /// <param name="told">Receives new durable positions and failures. It is called on the store's thread, and must not
@@ -46,22 +46,22 @@ internal sealed class GroupStore : IDisposable
         GroupId group, string path, OrderedStoreOptions options, Action<StoreEvent> told, StoreEngines? engines = null)
     {
         _group = group;
-        _told = told;
+        _onEvent = told;
         Files = ReplicaFiles.Open(path);
         _options = engines is null
             ? options
             : options with { BeginConversion = (from, bytes) => engines.TryBeginConversion(group, Files, from, bytes) };
-        _now = Open(Files.Store);
+        _current = Open(Files.Store);
     }
 
     public ReplicaFiles Files { get; }
 
-    public IGroupMachine Machine => _now.Machine;
+    public IGroupMachine Machine => _current.Machine;
 
-    public LogIndex Durable => _now.Store.Durable.Index;
+    public LogIndex Durable => _current.Store.Durable.Index;
 
     /// <summary>The store's status. It may be read from any thread.</summary>
-    public StoreStatus Status => _now.Store.Status;
+    public StoreStatus Status => _current.Store.Status;
 
     public StoreState State
     {
@@ -74,13 +74,13 @@ internal sealed class GroupStore : IDisposable
 
     /// <summary>The cluster's metadata. Null for a data group, and for a meta group that nothing has been written
     /// to.</summary>
-    public MetaState? Meta => _now.Meta?.State;
+    public MetaState? Meta => _current.Meta?.State;
 
     /// <summary>The state machine of a data group. Null for the meta group.</summary>
-    public ShardGroupMachine? Shards => _now.Shards;
+    public ShardGroupMachine? Shards => _current.Shards;
 
     /// <summary>The number of the group's current configuration. It is 0 for the meta group.</summary>
-    public ConfigNumber ConfigurationAt => _now.Shards?.ConfigurationAt ?? new ConfigNumber(0);
+    public ConfigNumber ConfigurationAt => _current.Shards?.ConfigurationAt ?? new ConfigNumber(0);
 
     /// <summary>Calls <see cref="ReplicaStore.SaveSpace"/> on the current store, and on any store that later replaces
     /// it.</summary>
@@ -89,7 +89,7 @@ internal sealed class GroupStore : IDisposable
         if (isOn != _savesSpace)
         {
             _savesSpace = isOn;
-            _now.Store.SaveSpace(isOn);
+            _current.Store.SaveSpace(isOn);
         }
     }
 
@@ -123,7 +123,7 @@ internal sealed class GroupStore : IDisposable
     /// <returns>Null if the get cannot be answered from memory.</returns>
     public KvReply? ReadFromMemory(Get request, LogIndex reached, LogTime now, ClusterId? cluster)
     {
-        var generation = _now;
+        var generation = _current;
         using var snapshot = generation.Store.SnapshotInMemory(
             Memory.RepliesInTransit.UncountedBytesMax, request.BorrowsValue);
         return snapshot is null ? null : generation.Shards?.ServeFromMemory(request, snapshot, reached, now, cluster);
@@ -198,25 +198,25 @@ internal sealed class GroupStore : IDisposable
             return new StoreEvent.NotInstalled(snapshot.Id, failure.Message);
         }
 
-        var before = _now;
-        _now = next;
+        var before = _current;
+        _current = next;
         next.Store.SaveSpace(_savesSpace);
-        _ending = EndAsync(before);
+        _retiring = RetireAsync(before);
         return new StoreEvent.Swapped(snapshot.Id);
     }
 
     /// <summary>Closes the store, even if snapshots of it are still held.</summary>
     public void Dispose()
     {
-        _now.Dispose();
-        _ending.Wait(TimeSpan.FromSeconds(5));
+        _current.Dispose();
+        _retiring.Wait(TimeSpan.FromSeconds(5));
     }
 
     private HeldStore Hold(bool isLong)
     {
         while (true)
         {
-            if (_now.TryHold(isLong) is { } held)
+            if (_current.TryHold(isLong) is { } held)
             {
                 return held;
             }
@@ -238,9 +238,9 @@ internal sealed class GroupStore : IDisposable
     // Events of a store that is not the current one are dropped.
     private void Tell(StoreGeneration of, StoreEvent news)
     {
-        if (of == _now)
+        if (of == _current)
         {
-            _told(news);
+            _onEvent(news);
         }
     }
 
@@ -265,9 +265,9 @@ internal sealed class GroupStore : IDisposable
         }
     }
 
-    private async Task EndAsync(StoreGeneration before)
+    private async Task RetireAsync(StoreGeneration before)
     {
-        before.Leave();
+        before.Release();
         await before.Unused.ConfigureAwait(false);
 
         // Deleting a store is rare and may take long, so it gets its own thread.

@@ -36,7 +36,7 @@ internal sealed class HeldStore(StoreGeneration generation, IStoreSnapshot snaps
             && (_holders is null || Interlocked.Decrement(ref _holders.Value) == 0))
         {
             snapshot.Dispose();
-            generation.Leave();
+            generation.Release();
         }
     }
 }

@@ -118,7 +118,7 @@ internal sealed class KeyReader(
         for (var i = 0; i < replies.Count; i++)
         {
             var read = reads.Reads[i];
-            if (HeldReads<Caller>.IsNothing(read.Request, replies[i]))
+            if (HeldReads<Caller>.ShouldHold(read.Request, replies[i]))
             {
                 (held ??= []).Add(read);
             }

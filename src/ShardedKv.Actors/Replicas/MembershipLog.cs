@@ -10,7 +10,7 @@ internal sealed class MembershipLog(ReplicaSpec spec, ILoggingAdapter log)
     private Membership? _seen;
 
     /// <summary>Logs any change since the last call. It is called on each tick.</summary>
-    public void Look(ReplicaStatus status)
+    public void LogChanges(ReplicaStatus status)
     {
         if (_seen == status.Membership)
         {

@@ -43,7 +43,7 @@ internal sealed class ReadBatches<TOrigin>(Action<Action> begin, Action<ReadKeys
         bool isDue;
         lock (_gate)
         {
-            batch = Take();
+            batch = TakeBatch();
             (_isTaskQueued, _running, _begunAt) = (false, _running + 1, time.GetTimestamp());
             isDue = ClaimTask(isWanted: true);
         }
@@ -68,7 +68,7 @@ internal sealed class ReadBatches<TOrigin>(Action<Action> begin, Action<ReadKeys
 
     /// <summary>Merges waiting reads into one batch. Each read may see the store as it is now or later, so the latest
     /// log time is valid for all of them.</summary>
-    private ReadKeys<TOrigin> Take()
+    private ReadKeys<TOrigin> TakeBatch()
     {
         var last = _waiting.Dequeue();
         List<KeyRead<TOrigin>>? merged = null;

@@ -27,7 +27,7 @@ internal sealed class ReadPort(ReplicaSpec spec, GroupStore store, IActorRef rep
     /// <summary>The replica's current term, beyond which it has not voted. Null if it has stopped or has published no
     /// permit.</summary>
     public TermCheck? CurrentTerm =>
-        _permit is { } permit && IsOpen ? new(Group, spec.Replica, permit.Standing.Term) : null;
+        _permit is { } permit && IsOpen ? new(Group, spec.Replica, permit.Authority.Term) : null;
 
     public Action<Action> OnDisk => spec.OnDisk;
 
@@ -71,7 +71,7 @@ internal sealed class ReadPort(ReplicaSpec spec, GroupStore store, IActorRef rep
     public (LeadClaim Claim, KvReply Reply)? TryReadUnconfirmed(KvRequest read) =>
         _permit is { } permit && spec.Clock.Now is var now && permit.PlainGetOf(read) is { } request
         && permit.ClaimFor(Group, spec.Replica, request.Tier, now) is { } claim
-        && Read(request, permit.Standing.Commit, permit.LogTimeAt(now), cluster: null) is { } reply
+        && Read(request, permit.Authority.Commit, permit.LogTimeAt(now), cluster: null) is { } reply
             ? (claim, reply)
             : null;
 

@@ -24,8 +24,8 @@ namespace ShardedKv.Actors.Replicas;
 /// <remarks>
 /// At startup the actor replays its journal, while its child <see cref="StoreActor"/> opens the store. It stashes other
 /// messages until both are done. For each later message it sets the time, passes the input on, and drains the effects.
-/// It performs journal effects itself, and leaves the others to <see cref="ReplicaWork"/>. It publishes the read permit
-/// before each effect and after the last.
+/// It performs journal effects itself, and leaves the others to <see cref="ReplicaEffectRunner"/>. It publishes the
+/// read permit before each effect and after the last.
 /// <para>The actor runs on the request threads, and must never block. Nothing that depends on a journal write is sent
 /// before the journal has confirmed that write.</para>
 /// <para>A failed write stops the actor, which tells its parent why. It is never restarted in place, because its state
@@ -39,10 +39,10 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
 
     // These fields are set once the store is open.
     private StoreOpened _opened = null!;
-    private ReplicaWork _work = null!;
+    private ReplicaEffectRunner _effects = null!;
     private GroupReplica<Caller>? _replica;
     private ReadPort? _port;
-    private ReplicaLog? _events;
+    private ReplicaLogWriter? _events;
     private ReplicaTicks? _ticks;
     private bool _stopping;
 
@@ -73,8 +73,8 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
     {
         _port?.Close();
         _ticks?.Stop();
-        _work?.Cuts.Dispose();
-        _work?.AsIs.Dispose();
+        _effects?.Cuts.Dispose();
+        _effects?.AsIs.Dispose();
         _spec.Counters.Follow(null);
         _spec.Counters.IsSleeping = false;
         _spec.Settings.Memory.Logs.Forget(_spec.Group);
@@ -99,14 +99,14 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
         // Set the time before every input. Bounded reads depend on it, and the process may have been paused since its
         // last tick.
         _replica.Links = _spec.Network?.Now ?? _replica.Links;
-        _replica.TimeIs(_spec.Clock.Now);
+        _replica.SetTime(_spec.Clock.Now);
         switch (message)
         {
             case Requests requests:
                 Handle(requests);
                 break;
             case RaftMessages messages:
-                _work.Traces.Received(messages.Traced);
+                _effects.Traces.Received(messages.Traced);
                 foreach (var item in messages.Items)
                 {
                     _replica.Receive(item);
@@ -117,7 +117,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 OnPersistFailure(failure, refused.Event, refused.Sequence.Value);
                 break;
             case EventWritten written:
-                _work.Traces.Written(written.Write);
+                _effects.Traces.Written(written.Write);
                 _replica.JournalWritten(written.Write.Token);
                 break;
             case PeerLost lost:
@@ -128,8 +128,8 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
 
                 break;
             case ReplicaTicks.Tick tick:
-                _ticks!.Heard(tick);
-                _replica.LocatedAt(_spec.ReplicaLocations.Nodes);
+                _ticks!.HandleTick(tick);
+                _replica.SetLocations(_spec.ReplicaLocations.Nodes);
                 _replica.Tick(_opened.Store.Machine.LogTime, _opened.Store.Shards?.FirstExpiry);
                 _replica.FinishTransactions(_opened.Store.Shards?.FirstUnfinished);
                 if (_port!.TakeUse())
@@ -137,19 +137,19 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                     _replica.PermitUsed();
                 }
 
-                _work.Observe(_replica);
+                _effects.Observe(_replica);
                 break;
             case MetaIs meta:
-                _work.Meta = meta.State;
-                _replica.LocatedAt(_spec.ReplicaLocations.Nodes);
+                _effects.Meta = meta.State;
+                _replica.SetLocations(_spec.ReplicaLocations.Nodes);
                 _replica.Follow(meta.State);
                 break;
             case NodeDisks disks:
-                _replica.DisksAre(disks.Reports);
+                _replica.SetDiskReports(disks.Reports);
                 _opened.Store.SaveSpace(disks.SavesSpace);
                 break;
             case ConfirmExport { IsAsIs: true } export:
-                _work.AsIs.Answer(export, _replica.Unapplied, Sender);
+                _effects.AsIs.Answer(export, _replica.Unapplied, Sender);
                 break;
             case ConfirmExport export:
                 _replica.Read(new ExportRead(export, _spec, _opened.Store, Sender));
@@ -199,7 +199,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                     failed.Cause.Message);
                 break;
             default:
-                if (!_work.Handle(message, Sender, _replica))
+                if (!_effects.Handle(message, Sender, _replica))
                 {
                     Unhandled(message);
                     return;
@@ -213,23 +213,23 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
 
     protected override void OnPersistFailure(Exception cause, object @event, long sequenceNr)
     {
-        EndLife(
-            JournalFailures.EndOf(cause),
+        FailReplica(
+            JournalFailures.StopReasonOf(cause),
             $"the journal failed to write event {sequenceNr}: {ResourceShortage.Describe(cause)}");
-        if (!JournalFailures.IsRefusal(cause))
+        if (!JournalFailures.IsExpectedFailure(cause))
         {
             base.OnPersistFailure(cause, @event, sequenceNr);
         }
     }
 
-    protected override void OnPersistRejected(Exception cause, object @event, long sequenceNr) => EndLife(
+    protected override void OnPersistRejected(Exception cause, object @event, long sequenceNr) => FailReplica(
         ResourceShortage.IsCauseOf(cause) ? LifeEnd.ResourceShortage : LifeEnd.Broken,
         $"the journal rejected event {sequenceNr}: {ResourceShortage.Describe(cause)}");
 
     protected override void OnRecoveryFailure(Exception reason, object? message = null)
     {
-        Stop(JournalFailures.EndOf(reason), $"its journal cannot be read: {ResourceShortage.Describe(reason)}");
-        if (!JournalFailures.IsRefusal(reason))
+        Stop(JournalFailures.StopReasonOf(reason), $"its journal cannot be read: {ResourceShortage.Describe(reason)}");
+        if (!JournalFailures.IsExpectedFailure(reason))
         {
             base.OnRecoveryFailure(reason, message);
         }
@@ -267,14 +267,14 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
         {
             // All events were read, so Akka.Persistence does not see this as a failed recovery. If the exception
             // escaped, it would count as a bug.
-            Stop(JournalFailures.EndOf(failure), failure.Message);
+            Stop(JournalFailures.StopReasonOf(failure), failure.Message);
             return;
         }
 
         _replica = new GroupReplica<Caller>(_spec.Group, life, store.Shards?.HandOffs, _spec.Options);
-        _events = ReplicaLog.Of((ExtendedActorSystem)Context.System, _spec.Settings.Journal, PersistenceId, Self);
+        _events = ReplicaLogWriter.Of((ExtendedActorSystem)Context.System, _spec.Settings.Journal, PersistenceId, Self);
         _replica.StoreDurable(store.Durable);
-        _work = new ReplicaWork(_spec, _opened, Context, Timers, _log);
+        _effects = new ReplicaEffectRunner(_spec, _opened, Context, Timers, _log);
         _port = new ReadPort(_spec, store, Self);
         _spec.Region.Tell(_port);
         if (store.Meta is { } meta)
@@ -283,8 +283,8 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
         }
 
         // A first tick starts the log clock, without which no entry can be proposed.
-        _replica.TimeIs(_spec.Clock.Now);
-        _replica.LocatedAt(_spec.ReplicaLocations.Nodes);
+        _replica.SetTime(_spec.Clock.Now);
+        _replica.SetLocations(_spec.ReplicaLocations.Nodes);
         _replica.Tick(store.Machine.LogTime);
         if (_spec.Committed is { } committed)
         {
@@ -302,7 +302,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
 
     private void Handle(Requests requests)
     {
-        _work.Traces.Asked(requests.Items);
+        _effects.Traces.RequestsArrived(requests.Items);
         _replica!.BeginBatch();
         for (var i = 0; i < requests.Items.Count; i++)
         {
@@ -341,7 +341,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                     Stop(stop.End, stop.Reason);
                     break;
                 default:
-                    _work.Do(effect, _replica);
+                    _effects.Perform(effect, _replica);
                     break;
             }
         }
@@ -349,9 +349,9 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
         if (!_stopping)
         {
             _port!.Publish(_replica!.RenewPermit());
-            _work.Report(_replica);
+            _effects.Report(_replica);
             _spec.Counters.IsSleeping = _replica.IsResting;
-            _ticks!.Follow(_replica.IsResting);
+            _ticks!.SetResting(_replica.IsResting);
         }
     }
 
@@ -359,7 +359,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
     /// durable.</summary>
     private void Persist(WriteJournal write)
     {
-        _work.Traces.Writing(write, _replica!);
+        _effects.Traces.Writing(write, _replica!);
         if (_events is not null)
         {
             _events.Write(write);
@@ -368,8 +368,8 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
 
         PersistAsync(write.Event, _ =>
         {
-            _work.Traces.Written(write);
-            _replica!.TimeIs(_spec.Clock.Now);
+            _effects.Traces.Written(write);
+            _replica!.SetTime(_spec.Clock.Now);
             Invariant.Holds(
                 LastSequenceNr == write.Sequence.Value, "the journal and the replica agree on the sequence number");
             _replica.JournalWritten(write.Token);
@@ -378,7 +378,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
     }
 
     /// <summary>Stops the replica after a failure. Pending requests are refused first.</summary>
-    private void EndLife(LifeEnd end, string reason)
+    private void FailReplica(LifeEnd end, string reason)
     {
         _replica!.Failed(end, reason);
         CarryOut();

@@ -32,7 +32,7 @@ internal sealed class ReplicaLocations(
 
     /// <summary>Updates <see cref="ReadOnly"/>.</summary>
     /// <param name="placement">The group's placement, or null if it is unknown.</param>
-    public void Follow(Placement? placement) =>
+    public void ApplyPlacement(Placement? placement) =>
         _readOnly = placement is null ? [] : [.. placement.ReadOnly.Select(placed => placed.Replica)];
 
     /// <summary>Returns the replica's node, or null if it is unknown.</summary>

@@ -23,7 +23,7 @@ internal sealed class ReplicaReporter(ReplicaSpec spec, GroupStore store, IActor
     /// <param name="standing">The replication progress on a read-only node, and otherwise null.</param>
     public void Report(
         ReplicaStatus status, ImmutableArray<CopyProgress> copies, long placementVersion, bool isLevel,
-        CopyStanding? standing)
+        ReadOnlyReplicaProgress? standing)
     {
         var changed = _reported is null || _reported.MissesUrgentChange(status, isLevel);
         if (changed)
@@ -44,14 +44,14 @@ internal sealed class ReplicaReporter(ReplicaSpec spec, GroupStore store, IActor
 
         var sizes = _sizes.Sizes;
         var hasMoved = _reported is null || _reported.MissesProgress(status, copies, sizes, placementVersion)
-            || _reported.Standing != standing;
+            || _reported.ReadOnlyProgress != standing;
         if (changed || (hasMoved && !timers.IsTimerActive(nameof(ReportDue))))
         {
             _reported = new ReplicaReport(spec.Group, status, store.Shards?.HandOffs, copies, sizes)
             {
                 PlacementVersion = placementVersion,
-                IsLevel = isLevel,
-                Standing = standing,
+                IsCaughtUp = isLevel,
+                ReadOnlyProgress = standing,
             };
             timers.StartSingleTimer(nameof(ReportDue), ReportDue.Instance, ReplicaReport.Interval);
             context.Parent.Tell(new ReplicaReported(_reported));

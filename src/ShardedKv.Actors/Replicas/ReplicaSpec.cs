@@ -35,7 +35,7 @@ internal sealed record ReplicaSpec(
     public Action<Action> OnScan { get; init; } = work => _ = Task.Run(work);
 
     /// <summary>The disk space for snapshots and exports, which all replicas of a node share.</summary>
-    public DiskRoom Room { get; init; } = DiskRoom.Unlimited;
+    public DiskRoom DiskSpace { get; init; } = DiskRoom.Unlimited;
 
     /// <summary>Schedules the conversion of SQLite stores to RocksDB. If null, no store is converted.</summary>
     public StoreEngines? Engines { get; init; }
@@ -44,7 +44,7 @@ internal sealed record ReplicaSpec(
     public AwakeReplicas Awake { get; init; } = new();
 
     /// <summary>Collects the write latency of the Raft log. All replicas of a node share it.</summary>
-    public JournalPace JournalPace { get; init; } = new();
+    public JournalPace JournalLatency { get; init; } = new();
 
     /// <summary>The node's links; null if nothing is measured.</summary>
     public SharedLinkMap? Network { get; init; }

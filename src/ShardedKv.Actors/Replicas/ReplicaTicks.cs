@@ -27,13 +27,13 @@ internal sealed class ReplicaTicks
     public ReplicaTicks(ITimerScheduler timers, ReplicaSpec spec, IActorRef replica)
     {
         (_timers, _spec, _replica) = (timers, spec, replica);
-        Follow(isResting: false);
+        SetResting(isResting: false);
     }
 
     private int Stretch => TickStretch.Of(_spec.Awake.Count, Environment.ProcessorCount, _spec.Settings.Raft);
 
     /// <summary>Switches between normal and slow ticks. Call after each input.</summary>
-    public void Follow(bool isResting)
+    public void SetResting(bool isResting)
     {
         if (!isResting && _backup is null)
         {
@@ -48,7 +48,7 @@ internal sealed class ReplicaTicks
         }
     }
 
-    public void Heard(Tick tick)
+    public void HandleTick(Tick tick)
     {
         if (tick == Tick.Instance)
         {

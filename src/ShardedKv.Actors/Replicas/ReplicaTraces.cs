@@ -17,7 +17,7 @@ internal sealed class ReplicaTraces(ReplicaSpec spec)
     /// <summary>The maximum number of entries that are traced at once. Further entries are not traced.</summary>
     private const int EntriesMax = 256;
 
-    private readonly Dictionary<LogIndex, Followed> _entries = [];
+    private readonly Dictionary<LogIndex, EntryTrace> _entries = [];
     private readonly Dictionary<WriteJournal, Activity> _writes = new(ReferenceEqualityComparer.Instance);
     private int _waiting;
 
@@ -25,7 +25,7 @@ internal sealed class ReplicaTraces(ReplicaSpec spec)
     private bool IsIdle => _waiting == 0 && _entries.Count == 0;
 
     /// <summary>Counts the traced writes among requests that have arrived from a region.</summary>
-    public void Asked(IReadOnlyList<ReplicaRequest> requests) =>
+    public void RequestsArrived(IReadOnlyList<ReplicaRequest> requests) =>
         _waiting += Spans.AreWanted ? requests.Count(request => !request.IsRead && request.Parent is not null) : 0;
 
     /// <summary>Remembers the trace contexts of entries that have arrived from the leader.</summary>
@@ -35,7 +35,7 @@ internal sealed class ReplicaTraces(ReplicaSpec spec)
         {
             if (Spans.AreWanted && _entries.Count < EntriesMax)
             {
-                _entries[entry.Index] = new Followed(entry.Parent, null);
+                _entries[entry.Index] = new EntryTrace(entry.Parent, null);
             }
         }
     }
@@ -109,7 +109,7 @@ internal sealed class ReplicaTraces(ReplicaSpec spec)
         }
 
         commit.SetTag("shardedkv.log.index", entry.Index.Value);
-        _entries[entry.Index] = new Followed(commit.Parent() ?? asked, commit);
+        _entries[entry.Index] = new EntryTrace(commit.Parent() ?? asked, commit);
         return _entries[entry.Index].Parent;
     }
 
@@ -125,5 +125,5 @@ internal sealed class ReplicaTraces(ReplicaSpec spec)
     }
 
     /// <param name="Commit">The <c>commit</c> span, which only the leader has.</param>
-    private readonly record struct Followed(string Parent, Activity? Commit);
+    private readonly record struct EntryTrace(string Parent, Activity? Commit);
 }

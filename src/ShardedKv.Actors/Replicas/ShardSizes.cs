@@ -12,18 +12,18 @@ namespace ShardedKv.Actors.Replicas;
 internal sealed class ShardSizes(GroupStore store, Action<Action> onDisk)
 {
     /// <summary>After each time slice, the counting pauses for this many times the slice's duration.</summary>
-    private const int RestFactor = 50;
+    private const int PauseFactor = 50;
 
-    private static readonly TimeSpan TurnMax = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan SliceMax = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan PassPauseMin = TimeSpan.FromSeconds(2);
 
     /// <summary>The longest pause. A slice that would earn a longer one was delayed by something else.</summary>
-    private static readonly TimeSpan RestMax = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(10);
 
     private readonly ShardCounter _counter = new(store);
     private IEnumerator<ShardId>? _pass;
-    private long _restingSince;
-    private TimeSpan _rest;
+    private long _pausedSince;
+    private TimeSpan _pause;
     private volatile bool _isCounting;
 
     /// <inheritdoc cref="ShardCounter.Sizes"/>
@@ -32,14 +32,14 @@ internal sealed class ShardSizes(GroupStore store, Action<Action> onDisk)
     /// <summary>Starts the next time slice if the pause is over. Call it regularly while the replica leads.</summary>
     public void CountWhenDue()
     {
-        if (!_isCounting && Stopwatch.GetElapsedTime(_restingSince) >= _rest)
+        if (!_isCounting && Stopwatch.GetElapsedTime(_pausedSince) >= _pause)
         {
             _isCounting = true;
-            onDisk(TakeTurn);
+            onDisk(RunSlice);
         }
     }
 
-    private void TakeTurn()
+    private void RunSlice()
     {
         var began = Stopwatch.GetTimestamp();
         var hasMore = false;
@@ -50,7 +50,7 @@ internal sealed class ShardSizes(GroupStore store, Action<Action> onDisk)
             {
                 hasMore = _pass.MoveNext();
             }
-            while (hasMore && Stopwatch.GetElapsedTime(began) < TurnMax);
+            while (hasMore && Stopwatch.GetElapsedTime(began) < SliceMax);
         }
         catch (Exception failure) when (failure is StoreException or ObjectDisposedException)
         {
@@ -60,9 +60,9 @@ internal sealed class ShardSizes(GroupStore store, Action<Action> onDisk)
         finally
         {
             _pass = hasMore ? _pass : null;
-            var earned = RestFactor * Stopwatch.GetElapsedTime(began);
-            _rest = TimeSpan.FromTicks(Math.Clamp(earned.Ticks, hasMore ? 0 : PassPauseMin.Ticks, RestMax.Ticks));
-            _restingSince = Stopwatch.GetTimestamp();
+            var earned = PauseFactor * Stopwatch.GetElapsedTime(began);
+            _pause = TimeSpan.FromTicks(Math.Clamp(earned.Ticks, hasMore ? 0 : PassPauseMin.Ticks, PauseMax.Ticks));
+            _pausedSince = Stopwatch.GetTimestamp();
             _isCounting = false;
         }
     }

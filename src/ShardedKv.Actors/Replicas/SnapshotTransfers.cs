@@ -41,7 +41,7 @@ internal sealed class SnapshotTransfers
         Func<SnapshotId, string> pathOf = store.Files.Snapshot;
         _source = context.ActorOf(
             Props.Create(() => new SnapshotSource(
-                spec.Group, spec.Replica, hold, pathOf, spec.Settings.Snapshot, spec.Room)).OnDiskThreads(),
+                spec.Group, spec.Replica, hold, pathOf, spec.Settings.Snapshot, spec.DiskSpace)).OnDiskThreads(),
             "snapshots");
     }
 
@@ -97,7 +97,7 @@ internal sealed class SnapshotTransfers
                 replica.SnapshotMade(made.Id, made.Position);
                 break;
             case StoreEvent.SnapshotNotMade { LacksRoom: true } notMade:
-                LogNoRoom(notMade.Reason);
+                LogNoDiskSpace(notMade.Reason);
                 replica.SnapshotNotMade(notMade.Id);
                 break;
             case StoreEvent.SnapshotNotMade notMade:
@@ -111,7 +111,7 @@ internal sealed class SnapshotTransfers
                 replica.SnapshotStaged(staged.Id);
                 break;
             case StoreEvent.NotInstalled { LacksRoom: true } failed:
-                LogNoRoom(failed.Reason);
+                LogNoDiskSpace(failed.Reason);
                 EndFetch(null);
                 replica.SnapshotFailed(failed.Id);
                 break;
@@ -148,7 +148,7 @@ internal sealed class SnapshotTransfers
             var isReadOnly = spec.ReplicaLocations.ReadOnly.Contains(spec.Replica);
             var settings = spec.Settings.Snapshot with { SharesSlowLink = isReadOnly };
             var fetcher = Props.Create(() => new SnapshotFetcher(
-                spec.Group, spec.Replica, wanted, link, path, settings, spec.Settings.Store, spec.Room));
+                spec.Group, spec.Replica, wanted, link, path, settings, spec.Settings.Store, spec.DiskSpace));
             _fetcher = _context.ActorOf(fetcher.OnDiskThreads(), $"fetch-{++_fetches}");
         }
         else
@@ -158,7 +158,7 @@ internal sealed class SnapshotTransfers
         }
     }
 
-    private void LogNoRoom(string reason)
+    private void LogNoDiskSpace(string reason)
     {
         if (_noRoomLoggedAt is not { } last || Stopwatch.GetElapsedTime(last) >= NoRoomLogInterval)
         {

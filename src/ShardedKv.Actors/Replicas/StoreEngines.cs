@@ -20,14 +20,14 @@ internal sealed class StoreEngines
     private readonly Dictionary<GroupId, long> _failedAt = [];
     private readonly EngineSettings _settings;
     private readonly DataDirectory _directory;
-    private readonly DiskRoom _room;
+    private readonly DiskRoom _diskSpace;
     private readonly ILoggingAdapter _log;
     private readonly bool _wantsRocksDb;
     private bool _isConverting;
 
     public StoreEngines(EngineSettings settings, DataDirectory directory, DiskRoom room, ILoggingAdapter log)
     {
-        (_settings, _directory, _room, _log) = (settings, directory, room, log);
+        (_settings, _directory, _diskSpace, _log) = (settings, directory, room, log);
         _wantsRocksDb = settings.PrefersRocksDb && RocksLibrary.Problem is null;
         if (settings.PrefersRocksDb && RocksLibrary.Problem is { } problem)
         {
@@ -44,7 +44,7 @@ internal sealed class StoreEngines
 
     /// <summary>Allows RocksDB in the data directory once the cluster permits it. Call with each new state of the
     /// cluster, before starting the replicas that it places on this node.</summary>
-    public void Follow(MetaState meta)
+    public void ApplyClusterState(MetaState meta)
     {
         if (_wantsRocksDb && meta.MayUseRocksDb && !_directory.AllowsRocksDb)
         {
@@ -64,7 +64,7 @@ internal sealed class StoreEngines
     /// <returns>Null if the conversion cannot begin now, for example because another is running.</returns>
     public IConversionTurn? TryBeginConversion(GroupId group, ReplicaFiles files, string from, long bytes)
     {
-        if (ForNewStores() != StoreEngine.RocksDb || files.Store != from || !TryTakeTurn(group))
+        if (ForNewStores() != StoreEngine.RocksDb || files.Store != from || !TryAcquireSlot(group))
         {
             return null;
         }
@@ -72,19 +72,19 @@ internal sealed class StoreEngines
         try
         {
             var to = files.StageConversion();
-            var claim = _room.Claim(to, bytes, $"convert the store of group {group} to RocksDB");
-            return new ConversionTurn(
+            var claim = _diskSpace.Claim(to, bytes, $"convert the store of group {group} to RocksDB");
+            return new StoreConversionSlot(
                 group, files, from, to, _settings.ConversionBytesPerSecond, claim, _log,
-                failure => EndTurn(group, failure));
+                failure => ReleaseSlot(group, failure));
         }
         catch (Exception failure) when (failure is StoreException or IOException or UnauthorizedAccessException)
         {
-            EndTurn(group, failure);
+            ReleaseSlot(group, failure);
             return null;
         }
     }
 
-    private bool TryTakeTurn(GroupId group)
+    private bool TryAcquireSlot(GroupId group)
     {
         lock (_gate)
         {
@@ -99,7 +99,7 @@ internal sealed class StoreEngines
         }
     }
 
-    private void EndTurn(GroupId group, Exception? failure)
+    private void ReleaseSlot(GroupId group, Exception? failure)
     {
         lock (_gate)
         {

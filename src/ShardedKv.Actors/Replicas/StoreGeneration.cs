@@ -12,7 +12,7 @@ namespace ShardedKv.Actors.Replicas;
 internal sealed class StoreGeneration : IDisposable
 {
     private readonly TaskCompletionSource _unused = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private int _users = 1;
+    private int _references = 1;
 
     /// <param name="path">The store's file, which is created if it does not exist.</param>
     /// <exception cref="StoreException">The file cannot be used.</exception>
@@ -58,10 +58,10 @@ internal sealed class StoreGeneration : IDisposable
     /// <returns>Null if this generation has been replaced and has no references left.</returns>
     public HeldStore? TryHold(bool isLong = false)
     {
-        var seen = Volatile.Read(ref _users);
+        var seen = Volatile.Read(ref _references);
         while (seen > 0)
         {
-            var before = Interlocked.CompareExchange(ref _users, seen + 1, seen);
+            var before = Interlocked.CompareExchange(ref _references, seen + 1, seen);
             if (before == seen)
             {
                 try
@@ -70,7 +70,7 @@ internal sealed class StoreGeneration : IDisposable
                 }
                 catch
                 {
-                    Leave();
+                    Release();
                     throw;
                 }
             }
@@ -81,9 +81,9 @@ internal sealed class StoreGeneration : IDisposable
         return null;
     }
 
-    public void Leave()
+    public void Release()
     {
-        if (Interlocked.Decrement(ref _users) == 0)
+        if (Interlocked.Decrement(ref _references) == 0)
         {
             _unused.SetResult();
         }

@@ -10,7 +10,7 @@ namespace ShardedKv.Actors.Scrubs;
 /// <param name="settings">Null: there is none.</param>
 internal sealed class ScrubRounds(ScrubSettings? settings, NodeClock clock)
 {
-    private readonly ScrubTurns? _turns = settings is null ? null : new ScrubTurns(settings.Interval);
+    private readonly ScrubScheduler? _turns = settings is null ? null : new ScrubScheduler(settings.Interval);
 
     /// <summary>Now and then, and when a pass has ended.</summary>
     /// <param name="running">The replicas that have a store to scrub.</param>

@@ -61,7 +61,7 @@ internal sealed class SnapshotFetcher(
                     break;
                 case RetryDue:
                     var chunks = _running.Chunks;
-                    CarryOut(_fetch.Due(mayBeQueued: settings.SharesSlowLink && chunks != _chunksWhenDue));
+                    CarryOut(_fetch.CheckTimeout(mayBeQueued: settings.SharesSlowLink && chunks != _chunksWhenDue));
                     _chunksWhenDue = chunks;
                     break;
                 default:

@@ -27,7 +27,7 @@ internal sealed class SnapshotSource(
     private readonly CancellationTokenSource _stop = new();
     private readonly Dictionary<SnapshotId, ISnapshotChunks> _made = [];
     private readonly SnapshotServer<IActorRef> _questions = new();
-    private readonly AskedSnapshot _asked = new();
+    private readonly OnDemandSnapshot _asked = new();
     private readonly Queue<SnapshotId> _toMake = new();
     private Task? _making;
     private bool _serves;
@@ -70,7 +70,7 @@ internal sealed class SnapshotSource(
                 Forget(drop.Id);
                 break;
             case AskedIsOver:
-                Forget(_asked.Over());
+                Forget(_asked.Expire());
                 break;
             case SnapshotArrived asked:
                 Queue(asked, isReadOnly: false);
@@ -153,7 +153,7 @@ internal sealed class SnapshotSource(
             Timers.StartSingleTimer(nameof(PauseIsOver), PauseIsOver.Instance, settings.NoRoomPause);
         }
 
-        var isAsked = AskedSnapshot.Is(written.Id);
+        var isAsked = OnDemandSnapshot.IsOnDemandId(written.Id);
         if (written.File is { } file)
         {
             _log.Info("Replica {0} of {1} has created {2}", self, group, file.Manifest);
@@ -182,7 +182,7 @@ internal sealed class SnapshotSource(
 
     private SnapshotStep Miss(SnapshotQuestion<IActorRef> question)
     {
-        var missed = _asked.Missed(question.Id, isManifest: question.Next is null, question.IsOfReadOnly);
+        var missed = _asked.HandleMissing(question.Id, isManifest: question.Next is null, question.IsOfReadOnly);
         Forget(missed.Drop);
         if (missed.Make is { } id)
         {
@@ -209,13 +209,13 @@ internal sealed class SnapshotSource(
 
     private void Queue(SnapshotArrived asked, bool isReadOnly)
     {
-        if (AskedSnapshot.Is(asked.Sent.Id) && !_asked.Refuses(asked.Sent.Id, isReadOnly))
+        if (OnDemandSnapshot.IsOnDemandId(asked.Sent.Id) && !_asked.Refuses(asked.Sent.Id, isReadOnly))
         {
-            Timers.StartSingleTimer(nameof(AskedIsOver), AskedIsOver.Instance, AskedSnapshot.SilenceMax);
+            Timers.StartSingleTimer(nameof(AskedIsOver), AskedIsOver.Instance, OnDemandSnapshot.IdleTimeout);
         }
 
         _sendsRows |= asked.Sent.Step is SnapshotStep.AskManifest { CheckpointFormat: not RocksState.Format };
-        _questions.Ask(asked.Link, asked.Sent.From, asked.Sent.Id, asked.Sent.Step, isReadOnly);
+        _questions.Enqueue(asked.Link, asked.Sent.From, asked.Sent.Id, asked.Sent.Step, isReadOnly);
         ServeSoon();
     }
 

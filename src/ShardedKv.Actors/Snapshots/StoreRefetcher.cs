@@ -83,7 +83,8 @@ internal sealed class StoreRefetcher(ReplicaSpec spec, NodeName? first) : Untype
 
         var path = _files.Stage(wanted.Id);
         _fetcher = Context.ActorOf(
-            Props.Create(() => new SnapshotFetcher(spec.Group, spec.Replica, wanted, link, path, spec.Settings.Snapshot, spec.Settings.Store, spec.Room)).OnDiskThreads(), $"fetch-{++_fetches}");
+            Props.Create(() => new SnapshotFetcher(spec.Group, spec.Replica, wanted, link, path, spec.Settings.Snapshot,
+                spec.Settings.Store, spec.DiskSpace)).OnDiskThreads(), $"fetch-{++_fetches}");
         Context.Watch(_fetcher);
     }
 

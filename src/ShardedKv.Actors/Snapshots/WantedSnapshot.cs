@@ -11,7 +11,7 @@ internal sealed record WantedSnapshot(ReplicaId Source, SnapshotId Id, LogPositi
     /// <summary>One that the leader points this replica to.</summary>
     public static WantedSnapshot Of(SnapshotReference snapshot) => new(snapshot.Source, snapshot.Id, snapshot.Position);
 
-    /// <summary>One that the source makes because it is asked (<see cref="AskedSnapshot"/>).</summary>
+    /// <summary>One that the source makes because it is asked (<see cref="OnDemandSnapshot"/>).</summary>
     public static WantedSnapshot Asked(ReplicaId source) => new(source, new SnapshotId(-Random.Shared.NextInt64(1, long.MaxValue)), null);
 
     public override string ToString() => Position is { } at ? $"{Id} of {Source} at {at}" : $"the store of {Source}";

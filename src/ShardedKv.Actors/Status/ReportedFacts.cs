@@ -22,7 +22,7 @@ internal static class ReportedFacts
         LevelWait = report.LevelWait,
         ReplicasWanted = report.ReplicasWanted,
         PreferredLeaderZone = report.PreferredLeaderZone ?? "",
-        Heard = [.. report.Heard.Select(heard => KeyValuePair.Create(new NodeName(heard.Node), heard.Address))],
+        PeerAddresses = [.. report.Heard.Select(heard => KeyValuePair.Create(new NodeName(heard.Node), heard.Address))],
         Replicas = [.. report.Replicas.Select(ReplicaRows.FactsOf)],
         ShardRates = [.. report.Loads().SelectMany(load => load.Shards)
             .Select(row => KeyValuePair.Create(new ShardId(row.Shard), RateOf(row.Requests)))],

@@ -180,7 +180,7 @@ internal sealed class StoreComparison : IExtension
         var (refusal, warning) = StoreRules.Judge(_own, _older);
         var own = _own.Report();
         foreach (var other in _older.Where(member => member.Store is not null).Select(member => member.Report())
-            .Where(other => HistoryRules.KinshipOf(own, other) != Kinship.Same))
+            .Where(other => HistoryRules.RelationOf(own, other) != HistoryRelation.Same))
         {
             var meeting = new Meeting(other) { MayBeIntended = refusal is null };
             Listener?.Tell(new HistoryFound(meeting), ActorRefs.NoSender);

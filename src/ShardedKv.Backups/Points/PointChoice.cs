@@ -100,7 +100,7 @@ internal sealed partial class PointChoice(
 
     private bool IsCopy(Guid cluster, Guid of) =>
         new History(cluster) { Sources = [.. AncestorsOf(cluster).Select(ancestor => ancestor.Cluster)] }
-            .To(new History(of)) == Kinship.Copy;
+            .To(new History(of)) == HistoryRelation.Copy;
 
     private List<Ancestor> AncestorsOf(Guid cluster) => _ancestors.TryGetValue(cluster, out var known)
         ? known

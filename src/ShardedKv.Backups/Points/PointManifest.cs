@@ -44,7 +44,7 @@ internal sealed record PointManifest(int Format, ConfigurationDocument Configura
     public long Keys => Shards.Sum(shard => shard.Keys ?? shard.Rows);
 
     /// <summary>What a history of the same cluster is to that of this point.</summary>
-    public Kinship KinshipOf(History own) => own.To(HistoryBeside(own));
+    public HistoryRelation KinshipOf(History own) => own.To(HistoryBeside(own));
 
     /// <summary>Earlier versions recorded only the newest recovery, and took one with a higher number for a later one.
     /// So their points are placed in the line of another history of the same cluster.</summary>

@@ -72,8 +72,8 @@ internal sealed class CopyGuard(
             return false;
         }
 
-        var (point, manifest, _) = read.FindLast(one => one.Kinship == Kinship.Sibling
-            || (one.Kinship == Kinship.Same && one.Manifest.IsAnnounced && isInformed));
+        var (point, manifest, _) = read.FindLast(one => one.Kinship == HistoryRelation.Sibling
+            || (one.Kinship == HistoryRelation.Same && one.Manifest.IsAnnounced && isInformed));
         if (point is not null)
         {
             var files = new LifeSigns(repository.Target, facts.Cluster, cancellation);

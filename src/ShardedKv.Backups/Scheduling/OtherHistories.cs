@@ -20,7 +20,7 @@ internal sealed class OtherHistories(BackupRepository repository, ClusterFacts f
         {
             if (repository.TryRead(points[place], cancellation).Manifest?.HistoryBeside(later) is { } history)
             {
-                if (place < expired && later.To(history) != Kinship.Same)
+                if (place < expired && later.To(history) != HistoryRelation.Same)
                 {
                     kept.Add(points[place]);
                 }

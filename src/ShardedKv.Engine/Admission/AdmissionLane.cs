@@ -62,7 +62,7 @@ internal sealed class AdmissionLane(int requestsMin, int requestsMax, long bytes
     /// <summary>Releases an answered request's share, and adapts the limits to how long it took.</summary>
     /// <param name="replyBytes">The size of the reply; null if the request failed, which says nothing about the size of
     /// values.</param>
-    public void Leave(in AdmissionPlace place, MonotonicTime now, long? replyBytes, LinkMap links)
+    public void Leave(in AdmissionTicket place, MonotonicTime now, long? replyBytes, LinkMap links)
     {
         var moved = place.Bytes;
         if (CountsReplies && replyBytes is { } read)
@@ -83,4 +83,4 @@ internal sealed class AdmissionLane(int requestsMin, int requestsMax, long bytes
 /// <summary>Records the share of a lane that an admitted request holds.</summary>
 /// <param name="Lane">Null if the request is exempt from the lanes.</param>
 /// <param name="Since">When the request was admitted.</param>
-internal readonly record struct AdmissionPlace(AdmissionLane? Lane, long Bytes, MonotonicTime Since = default);
+internal readonly record struct AdmissionTicket(AdmissionLane? Lane, long Bytes, MonotonicTime Since = default);

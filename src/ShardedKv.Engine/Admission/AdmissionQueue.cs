@@ -14,7 +14,7 @@ namespace ShardedKv.Engine.Admission;
 /// has its own lanes, so that a group without a leader blocks no other. Each lane admits in the order of
 /// arrival.</para>
 /// <para><c>RequestAdmission</c> makes all calls, on the router's thread, and passes in the time. Every admitted
-/// request must be passed to <see cref="Leave"/> once. Every queued request comes out of <see cref="TryNextTurn"/>
+/// request must be passed to <see cref="Leave"/> once. Every queued request comes out of <see cref="TryNextResult"/>
 /// once, either admitted or refused.</para>
 /// </remarks>
 /// <param name="groupOf">Returns the group of a request's first key, or null while that is not known.</param>
@@ -27,23 +27,23 @@ internal sealed class AdmissionQueue<TClient>(
     /// time.</summary>
     private const long OperationBytes = 512;
 
-    private const long RewriteOperationBytes = LaneLimits.UsualBytesMax / Batch.OperationsMax;
+    private const long RewriteOperationBytes = LaneLimits.DefaultBytesMax / Batch.OperationsMax;
 
     /// <summary>The lane of all requests that collect replies from many shards, such as scans.</summary>
-    private readonly AdmissionLane _gathered =
-        new(limits.RequestsMax, limits.RequestsMax, limits.GatheredBytesMax, limits.GatheredBytesMax);
+    private readonly AdmissionLane _collectingLane =
+        new(limits.RequestsMax, limits.RequestsMax, limits.CollectedBytesMax, limits.CollectedBytesMax);
 
     /// <summary>The lane of requests that arrive before the shard map is known. Later requests join it while it has
     /// waiters.</summary>
-    private readonly AdmissionLane _unplaced =
+    private readonly AdmissionLane _unroutedLane =
         new(limits.RequestsMax, limits.RequestsMax, limits.BytesMax, limits.BytesMax);
 
     private readonly Dictionary<(GroupId Group, bool Reads, bool Rewrites, bool IsLocal), AdmissionLane> _groups = [];
     private readonly Dictionary<AdmissionLane, LinkedList<Waiter>> _waiting = [];
-    private readonly Queue<AdmissionTurn<TClient>> _turns = new();
+    private readonly Queue<AdmissionResult<TClient>> _results = new();
     private long _nextRefusalAt = long.MaxValue;
 
-    public LinkMap Links { get; set; } = FittedWaits.Unmeasured;
+    public LinkMap Links { get; set; } = AdaptiveTimeouts.Unmeasured;
 
     /// <summary>The number of queued requests.</summary>
     public int Waiting { get; private set; }
@@ -51,13 +51,13 @@ internal sealed class AdmissionQueue<TClient>(
     /// <summary>The number of requests that hold a share of a lane.</summary>
     public int Admitted { get; private set; }
 
-    /// <summary>Admits a request, or queues it. A queued one comes out of <see cref="TryNextTurn"/> later.</summary>
+    /// <summary>Admits a request, or queues it. A queued one comes out of <see cref="TryNextResult"/> later.</summary>
     /// <param name="bytes">The request's <see cref="PayloadSize"/>.</param>
     /// <param name="place">To be given to <see cref="Leave"/> when the admitted request is answered.</param>
     public bool TryAdmit(
-        TClient client, KvRequest request, long bytes, TimeSpan deadline, MonotonicTime now, out AdmissionPlace place)
+        TClient client, KvRequest request, long bytes, TimeSpan deadline, MonotonicTime now, out AdmissionTicket place)
     {
-        place = PlaceOf(request, bytes) with { Since = now };
+        place = TicketFor(request, bytes) with { Since = now };
         if (place.Lane is not { } lane)
         {
             return true;
@@ -85,7 +85,7 @@ internal sealed class AdmissionQueue<TClient>(
 
     /// <summary>Releases the share of an answered request, and admits the waiters that now fit.</summary>
     /// <param name="replyBytes">The reply's <see cref="PayloadSize"/>; null for a failure.</param>
-    public void Leave(AdmissionPlace place, MonotonicTime now, long? replyBytes = null)
+    public void Leave(AdmissionTicket place, MonotonicTime now, long? replyBytes = null)
     {
         if (place.Lane is { } lane)
         {
@@ -107,7 +107,7 @@ internal sealed class AdmissionQueue<TClient>(
     /// <summary>Refuses all requests that wait.</summary>
     public void Close(MonotonicTime now) => RefuseUpTo(long.MaxValue, now);
 
-    public bool TryNextTurn(out AdmissionTurn<TClient> turn) => _turns.TryDequeue(out turn);
+    public bool TryNextResult(out AdmissionResult<TClient> turn) => _results.TryDequeue(out turn);
 
     /// <summary>Whether the request has a write that must load the key's present value, such as an append.</summary>
     /// <param name="request">Need not be valid.</param>
@@ -115,7 +115,7 @@ internal sealed class AdmissionQueue<TClient>(
         ? request.IsWrite && request.Type.LoadsValue
         : request.Parts.Any(Rewrites));
 
-    private AdmissionPlace PlaceOf(KvRequest request, long bytes)
+    private AdmissionTicket TicketFor(KvRequest request, long bytes)
     {
         // These requests bypass the lanes, because they wait by design or release what other requests wait for.
         if (request.Type.Has(RequestTraits.Waits | RequestTraits.Urgent) || request is Restore { IsOfStart: true })
@@ -125,12 +125,12 @@ internal sealed class AdmissionQueue<TClient>(
 
         if (request.Type.Has(RequestTraits.Collects))
         {
-            return new(_gathered, request.CollectedBytesMax);
+            return new(_collectingLane, request.CollectedBytesMax);
         }
 
-        if (groupOf(request) is not { } group || _waiting.ContainsKey(_unplaced))
+        if (groupOf(request) is not { } group || _waiting.ContainsKey(_unroutedLane))
         {
-            return new(_unplaced, bytes);
+            return new(_unroutedLane, bytes);
         }
 
         var rewrites = Rewrites(request);
@@ -149,7 +149,7 @@ internal sealed class AdmissionQueue<TClient>(
         return new(lane, bytes + (request.Parts.Count() * operationBytes));
     }
 
-    private bool TryEnter(AdmissionPlace place, MonotonicTime now)
+    private bool TryEnter(AdmissionTicket place, MonotonicTime now)
     {
         var isAdmitted = place.Lane!.TryEnter(place.Bytes, now);
         Admitted += isAdmitted ? 1 : 0;
@@ -166,7 +166,7 @@ internal sealed class AdmissionQueue<TClient>(
         while (waiters.First is { Value: var next })
         {
             var isLate = now.Milliseconds >= next.RefusedAt;
-            if (!isLate && !TryEnter(next.Place, now))
+            if (!isLate && !TryEnter(next.Ticket, now))
             {
                 return;
             }
@@ -213,15 +213,16 @@ internal sealed class AdmissionQueue<TClient>(
     {
         Waiting--;
         var left = TimeSpan.FromMilliseconds(waiter.End - now.Milliseconds);
-        _turns.Enqueue(new(waiter.Client, waiter.Request, isAdmitted ? waiter.Place with { Since = now } : null, left));
+        _results.Enqueue(
+            new(waiter.Client, waiter.Request, isAdmitted ? waiter.Ticket with { Since = now } : null, left));
     }
 
     private readonly record struct Waiter(
-        TClient Client, KvRequest Request, AdmissionPlace Place, long RefusedAt, long End);
+        TClient Client, KvRequest Request, AdmissionTicket Ticket, long RefusedAt, long End);
 }
 
 /// <summary>Reports that a queued request has been admitted or refused.</summary>
-/// <param name="Place">Null if the request is refused.</param>
-/// <param name="Deadline">The time that the request has left.</param>
-internal readonly record struct AdmissionTurn<TClient>(
-    TClient Client, KvRequest Request, AdmissionPlace? Place, TimeSpan Deadline);
+/// <param name="Ticket">Null if the request is refused.</param>
+/// <param name="TimeLeft">The time that the request has left.</param>
+internal readonly record struct AdmissionResult<TClient>(
+    TClient Client, KvRequest Request, AdmissionTicket? Ticket, TimeSpan TimeLeft);

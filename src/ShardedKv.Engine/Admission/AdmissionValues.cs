@@ -11,10 +11,10 @@ namespace ShardedKv.Engine.Admission;
 internal readonly record struct ArrivalFacts(string? Refusal, object? Sender, bool IsCharged);
 
 /// <summary>Records the resources that a request holds until it is answered.</summary>
-/// <param name="Charged">The bytes that it holds of the clients' memory budget.</param>
+/// <param name="ChargedBytes">The bytes that it holds of the clients' memory budget.</param>
 /// <param name="Order">Null unless the request is kept in order with the others of its sender.</param>
 internal readonly record struct AdmissionHold<TClient>(
-    long Charged, OrderedRequest<TClient>? Order = null, AdmissionPlace Place = default);
+    long ChargedBytes, OrderedRequest<TClient>? Order = null, AdmissionTicket Ticket = default);
 
 /// <summary>Holds the reply to a request that ended while it was queued, and so never reached the router.</summary>
 internal readonly record struct UnsentAnswer<TClient>(TClient Client, KvRequest Request, KvReply Reply);

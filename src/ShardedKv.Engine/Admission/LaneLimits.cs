@@ -3,7 +3,7 @@ namespace ShardedKv.Engine.Admission;
 /// <summary>Holds the bounds of each <see cref="AdmissionLane"/>. The simulator makes them small.</summary>
 internal sealed record LaneLimits
 {
-    public const long UsualBytesMax = 6L << 20;
+    public const long DefaultBytesMax = 6L << 20;
 
     /// <summary>The most requests in a lane. It is enough to fill the log entries of a group whose disk takes tens of
     /// milliseconds for each.</summary>
@@ -17,8 +17,8 @@ internal sealed record LaneLimits
     /// while the other is written.</summary>
     public long BytesMin { get; init; } = (2L << 20) + (16 << 10);
 
-    public long BytesMax { get; init; } = UsualBytesMax;
+    public long BytesMax { get; init; } = DefaultBytesMax;
 
     /// <summary>The byte limit for the replies that scans and reads of many keys collect from the shards.</summary>
-    public long GatheredBytesMax { get; init; } = UsualBytesMax;
+    public long CollectedBytesMax { get; init; } = DefaultBytesMax;
 }

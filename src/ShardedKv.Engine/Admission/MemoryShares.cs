@@ -79,7 +79,7 @@ internal sealed class MemoryShares(long bytesMax)
     /// <summary>A single large request or reply always fits, however small the budget is.</summary>
     private bool Fits(MemoryUse use, long bytes)
     {
-        if (Held(use) + bytes <= Owned(use) || (Held(use) == 0 && use is MemoryUse.Large or MemoryUse.Replies))
+        if (Held(use) + bytes <= Reserved(use) || (Held(use) == 0 && use is MemoryUse.Large or MemoryUse.Replies))
         {
             return true;
         }
@@ -87,13 +87,13 @@ internal sealed class MemoryShares(long bytesMax)
         var shared = 0L;
         for (var other = MemoryUse.Connections; other <= MemoryUse.Arriving; other++)
         {
-            shared += Math.Max(0, Held(other) + (other == use ? bytes : 0) - Owned(other));
+            shared += Math.Max(0, Held(other) + (other == use ? bytes : 0) - Reserved(other));
         }
 
         return shared <= bytesMax / 10 * 6;
     }
 
-    private long Owned(MemoryUse use) => use == MemoryUse.Arriving ? 0 : bytesMax / 10;
+    private long Reserved(MemoryUse use) => use == MemoryUse.Arriving ? 0 : bytesMax / 10;
 }
 
 /// <summary>Describes a caller that waits for memory.</summary>

@@ -26,7 +26,7 @@ internal static class RequestAdmission
 
     /// <summary>Step 2. A request waits until <see cref="MemoryShares"/> has memory for its body and its reply. It is
     /// refused after the returned timeout, which is zero on a connection beyond the node's limit.</summary>
-    public static TimeSpan PatienceForMemory(TimeSpan deadline, bool isOnSpareConnection) =>
+    public static TimeSpan MemoryTimeout(TimeSpan deadline, bool isOnSpareConnection) =>
         isOnSpareConnection ? TimeSpan.Zero : deadline / 2 < MemoryWaitMax ? deadline / 2 : MemoryWaitMax;
 
     /// <summary>The time that a request has left after step 2, which takes at most half of it.</summary>
@@ -35,13 +35,13 @@ internal static class RequestAdmission
     /// <summary>Step 3. A request is answered <see cref="Unavailable"/> if this process may have been replaced, or if
     /// the node has stopped serving.</summary>
     /// <returns>The reason; null if the node takes requests.</returns>
-    public static string? Refusal(ApplicationFence fence, string? closed) => fence.Refusal ?? closed;
+    public static string? Refusal(ApplicationFence fence, string? closed) => fence.RefusalReason ?? closed;
 }
 
 /// <summary>Runs the steps of admission that a request takes in its region, from step 3 on.</summary>
 /// <remarks>
 /// <para>The router's host offers each request to <see cref="Accept"/>, and reports each of the router's replies to
-/// <see cref="Answered"/>. Whenever the router has no more effects, the host calls <see cref="TakeTurn"/> until it
+/// <see cref="Answered"/>. Whenever the router has no more effects, the host calls <see cref="ContinueNext"/> until it
 /// returns false. It also calls <see cref="Tick"/> periodically. The class does no I/O and is not thread-safe.</para>
 /// <para>A request that <see cref="Accept"/> takes gets one reply: as an effect of the router, or as an
 /// <see cref="UnsentAnswer{TClient}"/> if it ends in a queue. Until then it holds its memory, its position in its
@@ -144,7 +144,7 @@ internal sealed class RequestAdmission<TClient>(
     {
         if (_queue.TryAdmit((client, hold), request, bytes, deadline, now, out var place))
         {
-            Route(client, request, deadline, now, hold.Order?.After, hold with { Place = place });
+            Route(client, request, deadline, now, hold.Order?.After, hold with { Ticket = place });
         }
     }
 
@@ -162,7 +162,7 @@ internal sealed class RequestAdmission<TClient>(
             Hold = hold,
         };
         if ((table.Count >= options.RequestsMax && request is not Restore { IsOfStart: true })
-            || !table.TryBegin(request))
+            || !table.TryBeginJob(request))
         {
             // Step 8. It is refused if the router is full, counting the parts of requests, or runs the same job.
             outbox.Answer(pending, _busy);
@@ -199,7 +199,7 @@ internal sealed class RequestAdmission<TClient>(
         if (!routes.Admits(request))
         {
             // Step 10. It waits while the cluster is not known, or is restoring.
-            Pause(pending, now);
+            BackOff(pending, now);
         }
         else if (RequestRules.Refusal(request, routes) is { } refusal)
         {
@@ -211,7 +211,7 @@ internal sealed class RequestAdmission<TClient>(
         {
             // Step 12. It waits for an earlier write of its sender, if it cannot ask the shard to keep the two in
             // order.
-            Pause(pending, now);
+            BackOff(pending, now);
         }
         else if (request is Watch { From: not null })
         {
@@ -222,38 +222,38 @@ internal sealed class RequestAdmission<TClient>(
         {
             caller.Start(pending, now);
         }
-        else if (coordinators.HasRoomFor(coordinator))
+        else if (coordinators.HasCapacityFor(coordinator))
         {
             coordinators.Start(pending, coordinator, now);
         }
         else
         {
             // Step 13. A scan waits while too many scans are running.
-            Pause(pending, now);
+            BackOff(pending, now);
         }
     }
 
     /// <summary>Continues one request whose wait at step 6 or 7 has ended.</summary>
     /// <param name="answer">Set if the request ends without being sent. The host must deliver it.</param>
     /// <returns>False if no request is ready to continue.</returns>
-    public bool TakeTurn(MonotonicTime now, out UnsentAnswer<TClient>? answer)
+    public bool ContinueNext(MonotonicTime now, out UnsentAnswer<TClient>? answer)
     {
         answer = null;
-        if (_queue.TryNextTurn(out var turn))
+        if (_queue.TryNextResult(out var turn))
         {
             var (client, hold) = turn.Client;
-            if (turn.Place is { } place)
+            if (turn.Ticket is { } place)
             {
-                Route(client, turn.Request, turn.Deadline, now, hold.Order?.After, hold with { Place = place });
+                Route(client, turn.Request, turn.TimeLeft, now, hold.Order?.After, hold with { Ticket = place });
             }
             else
             {
                 answer = End(client, turn.Request, hold, Overloaded(turn.Request), now);
             }
         }
-        else if (_order.TryNextTurn(out var next))
+        else if (_order.TryNextReady(out var next))
         {
-            var hold = new AdmissionHold<TClient>(next.Charged, next);
+            var hold = new AdmissionHold<TClient>(next.ChargedBytes, next);
             if ((next.Reply ?? _closed) is { } reply)
             {
                 answer = End(next.Client, next.Request, hold, reply, now);
@@ -274,16 +274,16 @@ internal sealed class RequestAdmission<TClient>(
     /// <summary>Releases what an answered request holds, which may let queued requests continue.</summary>
     public void Answered(in AdmissionHold<TClient> hold, KvReply reply, MonotonicTime now)
     {
-        var wasRead = hold.Place.Lane is { CountsReplies: true } && reply is Found or NotFound;
-        _queue.Leave(hold.Place, now, wasRead ? PayloadSize.Of(reply) : null);
+        var wasRead = hold.Ticket.Lane is { CountsReplies: true } && reply is Found or NotFound;
+        _queue.Leave(hold.Ticket, now, wasRead ? PayloadSize.Of(reply) : null);
         if (hold.Order is { } ordered)
         {
             _order.Answered(ordered, reply, now);
         }
 
-        if (hold.Charged > 0)
+        if (hold.ChargedBytes > 0)
         {
-            Release(MemoryShares.UseOf(hold.Charged), hold.Charged);
+            Release(MemoryShares.UseOf(hold.ChargedBytes), hold.ChargedBytes);
         }
     }
 
@@ -300,7 +300,7 @@ internal sealed class RequestAdmission<TClient>(
         _order.Close(_closed);
         _queue.Close(now);
         List<UnsentAnswer<TClient>> answers = [];
-        while (TakeTurn(now, out var answer))
+        while (ContinueNext(now, out var answer))
         {
             if (answer is { } unsent)
             {
@@ -325,8 +325,8 @@ internal sealed class RequestAdmission<TClient>(
     /// <see cref="Busy"/>, which its client would retry in vain.</summary>
     private KvReply Overloaded(KvRequest request) => FaultOf(request) ?? _closed ?? _busy;
 
-    private void Pause(PendingRequest<TClient> request, MonotonicTime now) =>
-        request.Pause(now, options.RetryPause, options.RetryPauseMax);
+    private void BackOff(PendingRequest<TClient> request, MonotonicTime now) =>
+        request.BackOff(now, options.RetryPause, options.RetryPauseMax);
 
     private UnsentAnswer<TClient> End(
         in TClient client, KvRequest request, in AdmissionHold<TClient> hold, KvReply reply, MonotonicTime now)

@@ -26,7 +26,7 @@ public sealed class Bootstrapper
     private readonly Queue<BootstrapEffect> effects = [];
     private BootstrapRecord? persisting;
     private readonly Dictionary<NodeName, string> refused = [];
-    private bool isLate;
+    private bool hasReportedExistingCluster;
 
     /// <param name="self">This node, with the incarnation of its data directory.</param>
     /// <param name="named">The bootstrap nodes, in the same order on every node. The first one creates the
@@ -89,7 +89,7 @@ public sealed class Bootstrapper
         }
         else
         {
-            Greet(Record, hello);
+            HandleMemberHello(Record, hello);
         }
     }
 
@@ -159,7 +159,7 @@ public sealed class Bootstrapper
         // would create a second cluster.
         foreach (var hello in reachable.Values)
         {
-            Greet(Record, hello);
+            HandleMemberHello(Record, hello);
         }
     }
 
@@ -207,9 +207,9 @@ public sealed class Bootstrapper
 
                 if (hello.Cluster is { } cluster)
                 {
-                    if (!isLate)
+                    if (!hasReportedExistingCluster)
                     {
-                        isLate = true;
+                        hasReportedExistingCluster = true;
                         effects.Enqueue(new ClusterIsThere(name, cluster));
                     }
 
@@ -247,7 +247,7 @@ public sealed class Bootstrapper
     /// A peer with a different incarnation has lost the data directory that the record names, and is ignored here. The
     /// meta group admits it as a new node, and the record does not change.
     /// </remarks>
-    private void Greet(BootstrapRecord record, NodeHello hello)
+    private void HandleMemberHello(BootstrapRecord record, NodeHello hello)
     {
         if (record.Find(hello.Node.Name) is not { } member || member.Incarnation != hello.Node.Incarnation)
         {

@@ -17,11 +17,12 @@ namespace ShardedKv.Engine.Bootstrap;
 /// through a <see cref="Joiner"/>. At most one of the two is active. A bootstrap node without a record switches to
 /// joining when it finds that the cluster exists without its data directory, and never switches back. A sole bootstrap
 /// node may first have neither, while it listens for an existing cluster (see <see cref="IsListening"/>).</para>
-/// <para>The version of <see cref="Meta"/> only increases. <see cref="Copied"/>, <see cref="Outdated"/> and
-/// <see cref="Drained"/> are each set at most once, and stay set until the process exits.</para>
-/// <para>The owner first calls <see cref="Recall"/> if the disk has a saved state. It then passes in hellos, bootstrap
-/// records and states as they arrive. A state from another node goes through <see cref="MetaSeen"/>, is saved, and then
-/// goes to <see cref="Follow"/>. After the constructor and after each input, the owner performs the effects from
+/// <para>The version of <see cref="Meta"/> only increases. <see cref="CopiedReason"/>, <see cref="OutdatedReason"/> and
+/// <see cref="DrainedReason"/> are each set at most once, and stay set until the process exits.</para>
+/// <para>The owner first calls <see cref="RestoreHistory"/> if the disk has a saved state. It then passes in hellos,
+/// bootstrap records and states as they arrive. A state from another node goes through <see cref="CheckState"/>, is
+/// saved, and
+/// then goes to <see cref="Apply"/>. After the constructor and after each input, the owner performs the effects from
 /// <see cref="TryNextEffect"/> in order, and answers a <see cref="PersistBootstrap"/> with
 /// <see cref="Persisted"/>.</para>
 /// <para>The class does no I/O and is not thread-safe. The node actor drives it through <c>NodeCore</c>.</para>
@@ -31,7 +32,7 @@ internal sealed class ClusterEntry
     private readonly NodeRecord self;
     private readonly string directory;
     private readonly Queue<BootstrapEffect> effects = [];
-    private readonly ImmutableArray<NodeName> first;
+    private readonly ImmutableArray<NodeName> bootstrapNodes;
     private readonly ClusterId candidate;
     private readonly bool restoresOnStart;
     private Bootstrapper? bootstrapper;
@@ -40,7 +41,7 @@ internal sealed class ClusterEntry
     // The existing cluster whose hello stopped this node from creating a new one.
     private ClusterId? calledBy;
 
-    /// <param name="first">The bootstrap nodes, in the order of the settings.</param>
+    /// <param name="bootstrapNodes">The bootstrap nodes, in the order of the settings.</param>
     /// <param name="kept">The record in this node's data directory, or null if it has none.</param>
     /// <param name="candidate">The ID to use if this node creates the cluster.</param>
     /// <param name="directory">The path of the data directory, for messages to the operator.</param>
@@ -51,18 +52,19 @@ internal sealed class ClusterEntry
     /// <param name="restoresOnStart">True if this node's settings ask for a new cluster to begin with a
     /// restore.</param>
     public ClusterEntry(
-        NodeRecord self, ImmutableArray<NodeName> first, BootstrapRecord? kept, ClusterId candidate, string directory,
+        NodeRecord self, ImmutableArray<NodeName> bootstrapNodes, BootstrapRecord? kept, ClusterId candidate,
+        string directory,
         bool listens = false, HistoryStart? history = null, bool restoresOnStart = false)
     {
-        (this.self, this.first, this.candidate) = (self, first, candidate);
+        (this.self, this.bootstrapNodes, this.candidate) = (self, bootstrapNodes, candidate);
         (this.directory, this.restoresOnStart) = (directory, restoresOnStart);
         Histories = new KnownHistories(self, directory, history ?? new(null, HasReplicas: false), effects.Enqueue);
-        var isNamed = first.Contains(self.Name) && !(self.IsReadOnly && kept is null);
+        var isNamed = bootstrapNodes.Contains(self.Name) && !(self.IsReadOnly && kept is null);
         WaitingFor = isNamed
             ? "the other bootstrap nodes"
-            : $"the cluster of {string.Join(", ", first)} to admit this node";
+            : $"the cluster of {string.Join(", ", bootstrapNodes)} to admit this node";
 
-        if (listens && kept is null && isNamed && first.Length == 1)
+        if (listens && kept is null && isNamed && bootstrapNodes.Length == 1)
         {
             IsListening = true;
             WaitingFor = "calls from an existing cluster, before it creates a new one";
@@ -71,8 +73,8 @@ internal sealed class ClusterEntry
         {
             // A wiped node that rejoined as a new node is still listed in the settings. Its record does not name its
             // incarnation, so it takes the other branch.
-            bootstrapper = new Bootstrapper(self, first, kept, candidate, restoresOnStart);
-            LookAtBootstrapper();
+            bootstrapper = new Bootstrapper(self, bootstrapNodes, kept, candidate, restoresOnStart);
+            DrainBootstrapperEffects();
         }
         else
         {
@@ -94,28 +96,28 @@ internal sealed class ClusterEntry
     public MetaState? Meta { get; private set; }
 
     /// <summary>The message that says that this node was drained from the cluster. Null if it was not.</summary>
-    public string? Drained { get; private set; }
+    public string? DrainedReason { get; private set; }
 
     /// <summary>
     /// The message that says that another process runs with a copy of this data directory. Null unless a peer has
     /// reported that. It stays set until this process exits, because this copy lacks the writes that were acknowledged
     /// in the meantime.
     /// </summary>
-    public string? Copied { get; private set; }
+    public string? CopiedReason { get; private set; }
 
     /// <summary>
     /// The message that says that this version does not support the cluster's feature level. Null unless the node has
     /// seen such a state. Only a start with a newer version clears it.
     /// </summary>
-    public string? Outdated { get; private set; }
+    public string? OutdatedReason { get; private set; }
 
     /// <summary>The reason why this node no longer takes part in the cluster, or null if there is none.</summary>
-    public string? IsOver => Copied ?? Histories.StopReason ?? Outdated ?? Drained;
+    public string? ExitReason => CopiedReason ?? Histories.StopReason ?? OutdatedReason ?? DrainedReason;
 
     /// <summary>
     /// True if the node is a copy or its history has stopped. It then neither runs the controller nor joins a cluster.
     /// </summary>
-    public bool IsHalted => Copied is not null || Histories.IsStopped;
+    public bool IsHalted => CopiedReason is not null || Histories.IsStopped;
 
     /// <summary>
     /// True while a sole bootstrap node delays creating a cluster, so that members of an existing cluster can contact
@@ -128,13 +130,13 @@ internal sealed class ClusterEntry
     /// <summary>Returns the reason to refuse requests at once, or null if they may be routed or queued.</summary>
     /// <param name="isAlone">True if no other node is reachable, so a drained node cannot forward requests.</param>
     public string? Refusal(bool isAlone) =>
-        Copied ?? Histories.StopReason ?? Outdated ?? (isAlone ? Drained : null);
+        CopiedReason ?? Histories.StopReason ?? OutdatedReason ?? (isAlone ? DrainedReason : null);
 
     /// <summary>Passes a peer's hello to the <see cref="Bootstrapper"/>, if this node has one.</summary>
     public void PeerSeen(NodeHello hello)
     {
         bootstrapper?.PeerSeen(hello);
-        LookAtBootstrapper();
+        DrainBootstrapperEffects();
     }
 
     /// <summary>
@@ -145,8 +147,8 @@ internal sealed class ClusterEntry
         if (IsListening)
         {
             IsListening = false;
-            bootstrapper = new Bootstrapper(self, first, kept: null, candidate, restoresOnStart);
-            LookAtBootstrapper();
+            bootstrapper = new Bootstrapper(self, bootstrapNodes, kept: null, candidate, restoresOnStart);
+            DrainBootstrapperEffects();
         }
     }
 
@@ -155,7 +157,7 @@ internal sealed class ClusterEntry
     /// compares histories. A node that was about to create a cluster joins the caller's instead.
     /// </summary>
     /// <returns>True if this node joins the caller's cluster, and so needs a link to the caller.</returns>
-    public bool Called(ClusterCall call)
+    public bool HandleCall(ClusterCall call)
     {
         if ((call.Callee ?? self.Name) != self.Name)
         {
@@ -173,11 +175,11 @@ internal sealed class ClusterEntry
         }
 
         // Hellos from the other bootstrap nodes reach the bootstrapper through PeerSeen.
-        var mayFound = IsListening || (bootstrapper is { IsPersisting: false } && first[0] == self.Name);
-        if (mayFound && !first.Contains(call.From))
+        var mayFound = IsListening || (bootstrapper is { IsPersisting: false } && bootstrapNodes[0] == self.Name);
+        if (mayFound && !bootstrapNodes.Contains(call.From))
         {
             (IsListening, bootstrapper, joiner, calledBy) = (false, null, new Joiner(self, null), call.Cluster);
-            Await(new ClusterIsThere(call.From, call.Cluster));
+            AwaitAdmission(new ClusterIsThere(call.From, call.Cluster));
         }
 
         return calledBy == call.Cluster;
@@ -187,8 +189,8 @@ internal sealed class ClusterEntry
     /// Returns whether to tell the caller that its cluster was created by accident, in place of this node's older one.
     /// A process that created its own cluster never objects, because it knows that its cluster is the newer one.
     /// </summary>
-    public bool Objects(ClusterCall call) => !IsHalted && Record is { } record && record.Cluster != candidate
-        && first.IndexOf(self.Name) == 0 && call.MistakesForItsOwn(self, record.Cluster);
+    public bool ShouldObjectTo(ClusterCall call) => !IsHalted && Record is { } record && record.Cluster != candidate
+        && bootstrapNodes.IndexOf(self.Name) == 0 && call.MistakesForItsOwn(self, record.Cluster);
 
     /// <summary>
     /// Restores the history from the state that the previous run saved. Call it before the node contacts any peer.
@@ -197,11 +199,11 @@ internal sealed class ClusterEntry
     /// An earlier release also saved the state of a recovery that excluded this node. Such a state belongs to another
     /// history, and is ignored.
     /// </remarks>
-    public void Recall(MetaState saved)
+    public void RestoreHistory(MetaState saved)
     {
         if (saved.Recovery?.Bars(self.Name, self.Incarnation) != true)
         {
-            Histories.Follow(saved);
+            Histories.ApplyState(saved);
         }
     }
 
@@ -212,7 +214,7 @@ internal sealed class ClusterEntry
     public void BootstrapReceived(NodeName from, BootstrapRecord record)
     {
         bootstrapper?.BootstrapReceived(from, record);
-        LookAtBootstrapper();
+        DrainBootstrapperEffects();
     }
 
     /// <summary>Call when the record of the last <see cref="PersistBootstrap"/> is durable.</summary>
@@ -221,7 +223,7 @@ internal sealed class ClusterEntry
         if (joiner is null)
         {
             bootstrapper!.Persisted();
-            LookAtBootstrapper();
+            DrainBootstrapperEffects();
         }
         else
         {
@@ -232,23 +234,23 @@ internal sealed class ClusterEntry
 
     /// <summary>Handles a peer's report that another process already runs under this node's name.</summary>
     /// <param name="peer">The node that is connected to the other process.</param>
-    /// <param name="first">The other process.</param>
-    public void NameTaken(NodeName peer, NameClaim first)
+    /// <param name="bootstrapNodes">The other process.</param>
+    public void NameTaken(NodeName peer, NameClaim bootstrapNodes)
     {
-        if (Copied is not null)
+        if (CopiedReason is not null)
         {
             return;
         }
 
-        var other = $"{peer} is connected to another process that runs as {self.Name}, at {first.Address}";
-        if (first.Incarnation == self.Incarnation)
+        var other = $"{peer} is connected to another process that runs as {self.Name}, at {bootstrapNodes.Address}";
+        if (bootstrapNodes.Incarnation == self.Incarnation)
         {
             // Both processes have the same incarnation, so it is impossible to tell which one is the original.
-            Copied =
+            CopiedReason =
                 $"{other} with a copy of the same data directory. Stop this process and move {directory} away. To "
                 + "keep this process instead, stop the other one and restart this one. "
                 + "An additional node needs its own name and an empty data directory";
-            effects.Enqueue(new NodeIsCopied(Copied));
+            effects.Enqueue(new NodeIsCopied(CopiedReason));
         }
         else
         {
@@ -262,10 +264,10 @@ internal sealed class ClusterEntry
     /// from a recovery, or from the replica of a read-only node. The check can also complete a join, or find that the
     /// node is drained or outdated.
     /// </summary>
-    /// <returns>True if the caller should save the state and then pass it to <see cref="Follow"/>. False if the state
+    /// <returns>True if the caller should save the state and then pass it to <see cref="Apply"/>. False if the state
     /// is not newer, belongs to another history of this cluster or needs a newer version, or if <see cref="Joiner"/>
     /// refuses it.</returns>
-    public bool MetaSeen(MetaState meta)
+    public bool CheckState(MetaState meta)
     {
         // Applying the state of another history would delete replicas that may have the only copies of some writes.
         if (!IsNewer(meta) || (meta.Cluster == Record?.Cluster && !Histories.Meet(meta)))
@@ -275,12 +277,12 @@ internal sealed class ClusterEntry
 
         if (meta.FeatureLevel > FeatureLevels.Known)
         {
-            if (Outdated is null)
+            if (OutdatedReason is null)
             {
-                Outdated =
+                OutdatedReason =
                     $"the cluster is at feature level {meta.FeatureLevel}, but this version supports only levels up to "
                     + $"{FeatureLevels.Known}: start {self.Name} with the version that the other nodes run";
-                effects.Enqueue(new ProgramIsOutdated(Outdated));
+                effects.Enqueue(new ProgramIsOutdated(OutdatedReason));
             }
 
             return false;
@@ -289,16 +291,16 @@ internal sealed class ClusterEntry
         if (Registration.IsDrained(meta, self))
         {
             // A drained node still applies the state, which tells it that its replicas are to be removed.
-            if (Drained is null)
+            if (DrainedReason is null)
             {
-                Drained = Registration.Refusal(meta, self)!;
-                effects.Enqueue(new NodeIsDrained(Drained));
+                DrainedReason = Registration.Refusal(meta, self)!;
+                effects.Enqueue(new NodeIsDrained(DrainedReason));
             }
 
             return true;
         }
 
-        if (joiner is null && Record is null && !Founds(meta))
+        if (joiner is null && Record is null && !IsFounderIn(meta))
         {
             // The cluster exists, but was not created with this data directory. The node joins as a new node.
             (IsListening, bootstrapper, joiner) = (false, null, new Joiner(self, null));
@@ -312,19 +314,19 @@ internal sealed class ClusterEntry
 
     /// <summary>
     /// Makes a state current. It either comes from this node's own replica of the meta group, or has passed
-    /// <see cref="MetaSeen"/>.
+    /// <see cref="CheckState"/>.
     /// </summary>
     /// <returns>False if the state was ignored, because it is not newer than <see cref="Meta"/> or because this node is
     /// a copy.</returns>
-    public bool Follow(MetaState meta)
+    public bool Apply(MetaState meta)
     {
-        if (Copied is not null || !IsNewer(meta))
+        if (CopiedReason is not null || !IsNewer(meta))
         {
             return false;
         }
 
         Meta = meta;
-        Histories.Follow(meta);
+        Histories.ApplyState(meta);
         return true;
     }
 
@@ -337,7 +339,7 @@ internal sealed class ClusterEntry
     /// Any other replica is not enough: the controller may place one on a new node before that node has heard from the
     /// cluster, and nobody sends such a node the founders' record.
     /// </remarks>
-    private bool Founds(MetaState meta) => meta.Placements[MetaState.MetaGroup] is var placement
+    private bool IsFounderIn(MetaState meta) => meta.Placements[MetaState.MetaGroup] is var placement
         && placement.Replicas.Any(replica => replica.Node == self.Name && replica.Incarnation == self.Incarnation
             && placement.Founders.Contains(replica.Replica));
 
@@ -356,7 +358,7 @@ internal sealed class ClusterEntry
         return newcomer.Refusal is null;
     }
 
-    private void LookAtBootstrapper()
+    private void DrainBootstrapperEffects()
     {
         while (bootstrapper is not null && bootstrapper.TryNextEffect(out var effect))
         {
@@ -366,7 +368,7 @@ internal sealed class ClusterEntry
                     Enter(bootstrapped.Record);
                     break;
                 case ClusterIsThere there:
-                    Await(there);
+                    AwaitAdmission(there);
                     break;
                 case RefuseBootstrap refuse when Record is null:
                     Refuse(refuse.Reason);
@@ -396,19 +398,19 @@ internal sealed class ClusterEntry
     {
         var isFounderInItsPlace = record.Members is [var founder, ..] && founder.Incarnation == self.Incarnation
             && founder.Address == self.Address && call.CalleeAddress == self.Address;
-        var isObjection = call.ObjectedAt is not null && first.IndexOf(call.From) == 0;
+        var isObjection = call.ObjectedAt is not null && bootstrapNodes.IndexOf(call.From) == 0;
         var isInPlaceOfVoter = self.IsReadOnly && Meta?.VotingNodes.ContainsKey(call.From) == true
             && call.Report.History.IsRestored;
         return new Meeting(call.Report)
         {
-            IsInOwnPlace = isFounderInItsPlace || isObjection || isInPlaceOfVoter,
+            IsWhereOwnClusterIsExpected = isFounderInItsPlace || isObjection || isInPlaceOfVoter,
             IsKnownOlder = isFounderInItsPlace && record.Cluster == candidate,
-            IsPersonal = true,
+            IsForThisNode = true,
             Peer = call.Incarnation,
         };
     }
 
-    private void Await(ClusterIsThere there)
+    private void AwaitAdmission(ClusterIsThere there)
     {
         WaitingFor = $"cluster {there.Cluster} to admit this node as a new node, because its data directory is empty";
         effects.Enqueue(there);

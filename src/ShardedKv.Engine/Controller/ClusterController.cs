@@ -15,8 +15,10 @@ namespace ShardedKv.Engine.Controller;
 /// <see cref="LeaderSpread"/> and the balancer, which choose the next step.</summary>
 /// <remarks>
 /// <para><see cref="ClusterNode{TAsker}"/> owns it, and calls it from one thread at a time. While the node leads g0,
-/// each round is a call to <see cref="Look"/>, then to <see cref="Heard"/> with the node's own report if reports are
-/// due, and then to <see cref="Next"/>. Other nodes' reports arrive through <see cref="Heard"/> at any time.</para>
+/// each round is a call to <see cref="Observe"/>, then to <see cref="RecordReport"/> with the node's own report if
+/// reports are due, and then to <see cref="Next"/>. Other nodes' reports arrive through <see cref="RecordReport"/> at
+/// any
+/// time.</para>
 /// <para>Reports and absences belong to one term of g0, and are discarded when the term changes. Everything that must
 /// outlast a controller is stored in g0, so the next controller continues where this one stopped.</para>
 /// <para>A singleton of Akka.Cluster.Tools was rejected. It would add a second election, which after a crash waits for
@@ -35,10 +37,10 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
     private static readonly TimeSpan HandOverPause = TimeSpan.FromSeconds(2);
 
     private readonly GroupReports reports = new();
-    private readonly IdlePace pace = new();
+    private readonly IdleThrottle throttle = new();
     private NodeAbsences absences = new();
     private DrainAdmission drains = new(null);
-    private HashSet<NodeName> there = [];
+    private HashSet<NodeName> reachable = [];
     private HashSet<NodeName> stopping = [];
     private MonotonicTime steadySince;
     private MonotonicTime? lastStopAt;
@@ -47,11 +49,11 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
     private BalanceDirector? balance;
     private long? version;
     private bool hadEpoch;
-    private bool hasNews;
+    private bool hasNewReports;
     private MonotonicTime now;
     private MonotonicTime? askedAt;
     private MonotonicTime? handedOverAt;
-    private (ConfigNumber Number, RequestId For, MonotonicTime Since, CopyWatch Copies)? plan;
+    private (ConfigNumber Number, RequestId For, MonotonicTime Since, CopyProgressTracker Copies)? plan;
 
     // The holder includes the term, so that g0 rejects what a deposed leader still proposes, even from the same node.
     private string Holder => $"{self}/{term}";
@@ -72,13 +74,13 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
                 || (placement.Standbys.Any() && placement.Replicas.Length + placement.Standbys.Count() > 2)));
 
     /// <inheritdoc cref="PreferredZone.Warning"/>
-    public string? ZoneWarning(MetaState meta) => PreferredZone.Warning(meta, [.. reports.Of(Voting(meta, there))]);
+    public string? ZoneWarning(MetaState meta) => PreferredZone.Warning(meta, [.. reports.Of(Voting(meta, reachable))]);
 
     /// <summary>Records a node's report, which replaces its previous one.</summary>
-    public void Heard(NodeFacts report)
+    public void RecordReport(NodeFacts report)
     {
         reports.Add(report);
-        hasNews = true;
+        hasNewReports = true;
     }
 
     /// <summary>Forgets the reports of nodes that have left. A node receives reports whenever it collects the status,
@@ -87,21 +89,22 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
         reports.Keep(node => node == self || meta.Nodes.ContainsKey(node) || others.Contains(node));
 
     /// <summary>Whether another process may be running under this node's name; see
-    /// <see cref="GroupReports.IsElsewhere"/>. Only the leader of g0 calls it.</summary>
-    public bool IsElsewhere(NodeRecord node, IEnumerable<NodeName> others) =>
-        reports.IsElsewhere(node, others.Append(self));
+    /// <see cref="GroupReports.IsNameInUseElsewhere"/>. Only the leader of g0 calls it.</summary>
+    public bool IsNameInUseElsewhere(NodeRecord node, IEnumerable<NodeName> others) =>
+        reports.IsNameInUseElsewhere(node, others.Append(self));
 
     /// <summary>Whether a read-only node asks to become a voter only because its program may not know the setting.
     /// </summary>
     public bool MayIgnoreReadOnly(MetaState meta, NodeRecord node) =>
         !node.IsReadOnly && meta.IsReadOnly(node.Name)
-        && reports.FeatureLevels(there).GetValueOrDefault(node.Name) < FeatureLevels.ReadOnlyNodes;
+        && reports.FeatureLevels(reachable).GetValueOrDefault(node.Name) < FeatureLevels.ReadOnlyNodes;
 
     /// <summary>Whether all nodes that count for the feature level have reported that they support this
     /// level.</summary>
     public bool IsSupported(MetaState meta, int level)
     {
-        var facts = new ControllerFacts { GoneFor = absences.GoneFor, FeatureLevels = reports.FeatureLevels(there) };
+        var facts =
+            new ControllerFacts { GoneFor = absences.GoneFor, FeatureLevels = reports.FeatureLevels(reachable) };
         return ControllerDirector.CommonLevel(meta, settings, facts) >= level;
     }
 
@@ -111,17 +114,17 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
     /// <param name="others">The other nodes that are reachable now.</param>
     /// <param name="aboutToStop">The nodes in <see cref="ClusterView.Stopping"/>.</param>
     /// <returns>True if the caller must ask all nodes for their reports, and must pass this node's own
-    /// <see cref="NodeFacts"/> to <see cref="Heard"/> before it calls <see cref="Next"/>.</returns>
-    public bool Look(
+    /// <see cref="NodeFacts"/> to <see cref="RecordReport"/> before it calls <see cref="Next"/>.</returns>
+    public bool Observe(
         MonotonicTime at, Term leadership, MetaState? meta, IEnumerable<NodeName> others,
         IEnumerable<NodeName>? aboutToStop = null)
     {
-        var before = there;
+        var before = reachable;
         now = at;
-        there = [.. others, self];
+        reachable = [.. others, self];
         lastStopAt = stopping.IsSupersetOf(aboutToStop ?? []) ? lastStopAt : now;
         stopping = [.. aboutToStop ?? []];
-        var isSteady = Voting(meta, there).SetEquals(Voting(meta, before)) && Voting(meta, stopping).Count == 0;
+        var isSteady = Voting(meta, reachable).SetEquals(Voting(meta, before)) && Voting(meta, stopping).Count == 0;
         steadySince = term == leadership && isSteady ? steadySince : now;
 
         // A recovery founds a new meta group, whose terms begin again.
@@ -132,7 +135,7 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
             drains = new DrainAdmission(meta);
             reports.Clear();
             balance = settings.Balance is { } rules ? new BalanceDirector(rules, spreadsLeaders) : null;
-            pace.Changed(now);
+            throttle.Changed(now);
         }
 
         if (meta is null)
@@ -141,15 +144,15 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
         }
 
         // Absences are counted from the start of this term, because this controller has not observed the time before.
-        absences.Look(now, meta.Nodes.Keys.Where(node => !there.Contains(node)));
-        drains.Look(meta, absences.GoneFor.Keys);
-        reports.Keep(node => there.Contains(node) || (meta.Nodes.ContainsKey(node) && !meta.IsReadOnly(node)));
+        absences.Look(now, meta.Nodes.Keys.Where(node => !reachable.Contains(node)));
+        drains.Check(meta, absences.GoneFor.Keys);
+        reports.Keep(node => reachable.Contains(node) || (meta.Nodes.ContainsKey(node) && !meta.IsReadOnly(node)));
         reports.ForgetLevels(absences.GoneFor.Keys);
         var isVoterGone = Voting(meta, absences.GoneFor.Keys).Count > 0;
         if (version != meta.Version || IsBusy(meta) || isVoterGone || balance?.IsWatching == true)
         {
             version = meta.Version;
-            pace.Changed(now);
+            throttle.Changed(now);
         }
         // Reports are not throttled just after a leadership transfer. A next transfer that was chosen from older
         // reports would be wasted.
@@ -159,7 +162,7 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
             return false;
         }
 
-        if (!pace.TakeTurn(now, meta.Placements.Count))
+        if (!throttle.TryRun(now, meta.Placements.Count))
         {
             return false;
         }
@@ -168,54 +171,54 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
         return true;
     }
 
-    /// <summary>Chooses the next step. Call it after <see cref="Look"/>.</summary>
+    /// <summary>Chooses the next step. Call it after <see cref="Observe"/>.</summary>
     /// <returns>Null if there is nothing to do now.</returns>
     public ControllerStep? Next(MetaState? meta, BootstrapRecord bootstrap)
     {
-        if (!hasNews && pace.IsIdle(now, meta?.Placements.Count ?? 0))
+        if (!hasNewReports && throttle.IsIdle(now, meta?.Placements.Count ?? 0))
         {
             return null;
         }
 
-        if (hasNews && meta is not null)
+        if (hasNewReports && meta is not null)
         {
-            balance?.Hear(now, meta, reports.Of(there));
+            balance?.RecordReports(now, meta, reports.Of(reachable));
         }
 
-        hasNews = false;
+        hasNewReports = false;
         var step = Decide(meta, bootstrap);
         if (step is not null)
         {
-            pace.Changed(now);
+            throttle.Changed(now);
         }
 
         return step;
     }
 
-    /// <summary>Collects what the controller knows besides g0's state, as of the last <see cref="Look"/>.</summary>
+    /// <summary>Collects what the controller knows besides g0's state, as of the last <see cref="Observe"/>.</summary>
     public ControllerFacts Facts(MetaState? meta) => new()
     {
-        Close = reports.Close(there),
+        Close = reports.NearlyCompleteCopies(reachable),
         CopiesFor = reports.CopiesFor(),
         EmptyAt = reports.EmptyAt(),
         ShardBytes = reports.ShardBytes(),
-        PlanAge = FollowPlan(meta),
-        HeadwayAt = plan?.Copies.HeadwayAt ?? default,
+        PlanAge = TrackPlan(meta),
+        ProgressAt = plan?.Copies.ProgressAt ?? default,
         ReceivedAt = plan?.Copies.ReceivedAt ?? ControllerFacts.None.ReceivedAt,
         HadEpoch = hadEpoch,
         Disks = reports.Disks(),
-        Members = reports.Members(there),
-        CaughtUp = reports.CaughtUp(there),
+        Members = reports.Members(reachable),
+        CaughtUp = reports.CaughtUp(reachable),
         GoneFor = absences.GoneFor,
         BackFor = absences.BackFor,
         Stopping = stopping,
         SteadyFor = Since(steadySince)!.Value,
         SinceLastStop = Since(lastStopAt) ?? TimeSpan.MaxValue,
         ImpossibleDrains = drains.Impossible,
-        FeatureLevels = reports.FeatureLevels(there),
+        FeatureLevels = reports.FeatureLevels(reachable),
         AgreedLevels = reports.AgreedLevels(),
         Preference = spreadsLeaders
-            ? new LeaderPreference(PreferredZone.Of(reports.Of(Voting(meta, there))), Distances)
+            ? new LeaderPreference(PreferredZone.Of(reports.Of(Voting(meta, reachable))), Distances)
             : null,
     };
 
@@ -238,7 +241,7 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
         }
 
         var weights = balance?.Weigh(meta, director, facts);
-        var step = Spread(meta, director, facts with { Overloads = balance?.Overloads(weights) })
+        var step = SpreadLeaders(meta, director, facts with { Overloads = balance?.Overloads(weights) })
             ?? balance?.Next(now, meta, director, facts, weights);
         handedOverAt = step is ControllerStep.HandOver ? now : handedOverAt;
         return step;
@@ -246,7 +249,7 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
 
     // No leader is moved while a configuration is planned. A transfer pauses the group's writes, and the new leader
     // would have to restart the group's shard copies.
-    private ControllerStep.HandOver? Spread(MetaState meta, DirectorSettings director, ControllerFacts facts) =>
+    private ControllerStep.HandOver? SpreadLeaders(MetaState meta, DirectorSettings director, ControllerFacts facts) =>
         spreadsLeaders && meta is { FeatureLevel: >= FeatureLevels.Members, Planned: null }
         && LeaderSpread.Next(meta, director, facts) is { } move
         && meta.Placements[move.Group].Find(facts.Members[move.Group].Leader) is { } leads
@@ -255,7 +258,7 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
 
     /// <summary>Tracks the progress of the copies for the planned configuration.</summary>
     /// <returns>How long this controller has seen the current plan, or zero if there is none.</returns>
-    private TimeSpan FollowPlan(MetaState? meta)
+    private TimeSpan TrackPlan(MetaState? meta)
     {
         if (meta?.Planned is not { } planned || meta.PlannedFor is not { } operation)
         {
@@ -265,12 +268,12 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
 
         if (plan is not { } seen || seen.Number != planned.Number || seen.For != operation)
         {
-            plan = seen = (planned.Number, operation, now, new CopyWatch());
+            plan = seen = (planned.Number, operation, now, new CopyProgressTracker());
         }
 
         var age = Since(seen.Since)!.Value;
-        var copies = reports.Copies(there).Where(report => report.Copy.Number == planned.Number);
-        seen.Copies.Look(age, copies, reports.ShardBytes());
+        var copies = reports.Copies(reachable).Where(report => report.Copy.Number == planned.Number);
+        seen.Copies.Update(age, copies, reports.ShardBytes());
         return age;
     }
 

@@ -16,12 +16,12 @@ namespace ShardedKv.Engine.Controller;
 /// current, forwards local requests to g0's leader, and runs the controller while this node is that leader.</summary>
 /// <remarks>
 /// <para>The class does no I/O, reads no clock and is not thread-safe. <c>NodeCore</c> drives it from the node's actor.
-/// For each input, it calls <see cref="See"/> with the current view, then the input method, and then
+/// For each input, it calls <see cref="SetView"/> with the current view, then the input method, and then
 /// <see cref="TryNextEffect"/> until no effect is left. Effects must be carried out in that order.</para>
-/// <para><see cref="Tick"/> is called once a second. <see cref="Direct"/> is called on a timer too, and sooner while
+/// <para><see cref="Tick"/> is called once a second. <see cref="Reconcile"/> is called on a timer too, and sooner while
 /// <see cref="IsBusy"/> is true. Messages and proposals may be lost, so these calls repeat them until g0's state shows
 /// their outcome.</para>
-/// <para><see cref="Meta"/> changes only in <see cref="Follow"/>. It may lag behind g0, so a caller that needs the
+/// <para><see cref="Meta"/> changes only in <see cref="ApplyState"/>. It may lag behind g0, so a caller that needs the
 /// latest state uses <see cref="AskState"/>.</para>
 /// </remarks>
 /// <typeparam name="TAsker">Identifies a caller. The value is returned with the answer to that caller's
@@ -33,12 +33,12 @@ internal sealed class ClusterNode<TAsker>
     private readonly MetaProposals proposals;
     private readonly MetaFollower follower;
     private readonly MetaConfirmations confirmations;
-    private readonly OperationAskers<TAsker> operations;
-    private readonly MetaTurns accessTurns = new();
+    private readonly OperationWaiters<TAsker> operations;
+    private readonly MetaNodeRotation proposalTargets = new();
     private readonly NodeName name;
     private readonly int replicasWanted;
-    private readonly Arrival arrival;
-    private readonly Departure departure;
+    private readonly ReadinessGate arrival;
+    private readonly ShutdownGate departure;
     private readonly LeaderPreference preference;
     private readonly LevelWait levelWait;
     private RequestId? warnedOf;
@@ -64,10 +64,10 @@ internal sealed class ClusterNode<TAsker>
         proposals = new MetaProposals(effects, MustWait);
         follower = new MetaFollower(self, effects, proposals, newRequest);
         confirmations = new MetaConfirmations(effects, firstQuestion);
-        operations = new OperationAskers<TAsker>(effects, proposals, confirmations);
+        operations = new OperationWaiters<TAsker>(effects, proposals, confirmations);
         var retirements = new Retirements(proposals, newRequest);
-        arrival = new Arrival(self, settings, host, effects, retirements, confirmations);
-        departure = new Departure(self, host, retirements);
+        arrival = new ReadinessGate(self, settings, host, effects, retirements, confirmations);
+        departure = new ShutdownGate(self, host, retirements);
         levelWait = new LevelWait(host.FeatureLevel, settings.LevelPolicy, host.SavedLevelWait, host.IsNew, effects);
     }
 
@@ -90,23 +90,23 @@ internal sealed class ClusterNode<TAsker>
     public string? ZoneWarning =>
         view.Local is { Leads: not null } && Meta is not null ? controller.ZoneWarning(Meta) : null;
 
-    /// <summary>Whether a caller is waiting or a change is in progress. If so, call <see cref="Direct"/> soon, without
-    /// waiting for the node's next tick.</summary>
-    public bool IsBusy => operations.IsWaitedFor || confirmations.IsWaitedFor
+    /// <summary>Whether a caller is waiting or a change is in progress. If so, call <see cref="Reconcile"/> soon,
+    /// without waiting for the node's next tick.</summary>
+    public bool IsBusy => operations.HasWaiters || confirmations.HasWaiters
         || (view.Local is { Leads: not null } && ClusterController.IsBusy(Meta))
         || (Meta is not null && (arrival.WaitingFor is not null || view.Stopping.Contains(name)));
 
-    /// <inheritdoc cref="Arrival.WaitingFor"/>
+    /// <inheritdoc cref="ReadinessGate.WaitingFor"/>
     public string? WaitingFor => arrival.WaitingFor;
 
-    /// <inheritdoc cref="Arrival.MayHaveBeenReplaced"/>
+    /// <inheritdoc cref="ReadinessGate.MayHaveBeenReplaced"/>
     public bool MayHaveBeenReplaced => arrival.MayHaveBeenReplaced;
 
     /// <summary>A warning that names the groups that one more failure would stop. Null if there are none.</summary>
-    public string? Fragility => Meta is null ? null : Redundancy.Warning(Meta, name, view, replicasWanted);
+    public string? RedundancyWarning => Meta is null ? null : Redundancy.Warning(Meta, name, view, replicasWanted);
 
     /// <summary>Whether this node, which is stopping, may close its replicas now.</summary>
-    public DepartureVerdict Departure => departure.Judge(Meta, view, arrival.MayHaveBeenReplaced);
+    public ShutdownDecision Departure => departure.Decide(Meta, view, arrival.MayHaveBeenReplaced);
 
     /// <inheritdoc cref="Controller.LevelWait.Report"/>
     public LevelWaitReport? LevelWait => levelWait.Report;
@@ -117,21 +117,21 @@ internal sealed class ClusterNode<TAsker>
     /// <summary>Sets the time and the node's view of the cluster. Call it before every other input.</summary>
     /// <remarks>A read-only node has the voters confirm the meta group's state, because its own copy may be far
     /// behind.</remarks>
-    public void See(ClusterView now) => view = now.Local is { } local && Meta?.IsReadOnly(name) == true
+    public void SetView(ClusterView now) => view = now.Local is { } local && Meta?.IsReadOnly(name) == true
         ? now with { Local = local with { MayConfirm = false } }
         : now;
 
     /// <summary>Does the node's periodic work. Call it once a second.</summary>
     public void Tick()
     {
-        Distances.Look(view.Now, Meta?.VotingNodes.Keys ?? [], Links);
+        Distances.Update(view.Now, Meta?.VotingNodes.Keys ?? [], Links);
         follower.Tick(Meta, view);
         levelWait.Tick(Meta, name, view);
     }
 
     /// <summary>Applies a newer state of g0. If this node leads g0, it also sends the state to the other
     /// nodes.</summary>
-    public void Follow(MetaState meta)
+    public void ApplyState(MetaState meta)
     {
         // A replica of g0 that restarts without a leader may not apply the end of its log. Without a saved copy, its
         // node would then accept credentials that were revoked, or wait for a restore that is over.
@@ -148,8 +148,8 @@ internal sealed class ClusterNode<TAsker>
             effects.Enqueue(new ClusterEffect.Save(MetaStateCodec.Encode(meta)));
         }
 
-        operations.Departed.Follow(Meta, meta);
-        controller.ForgetDeparted(meta, view.There);
+        operations.Departed.Update(Meta, meta);
+        controller.ForgetDeparted(meta, view.Reachable);
         Meta = meta;
         if (view.Local is { Leads: not null })
         {
@@ -161,10 +161,10 @@ internal sealed class ClusterNode<TAsker>
     /// <see cref="ClusterEffect.AnswerOperation{TAsker}"/>.</summary>
     /// <param name="id">Identifies the operation. A retry with the same ID is the same operation, on whichever node it
     /// is submitted.</param>
-    public void Ask(TAsker asker, RequestId id, OperationBody operation, TimeSpan wait)
+    public void RequestOperation(TAsker asker, RequestId id, OperationBody operation, TimeSpan wait)
     {
-        operations.Ask(asker, id, operation, After(wait));
-        LookAtAskers();
+        operations.Ask(asker, id, operation, DeadlineAfter(wait));
+        AdvanceWaiters();
     }
 
     /// <summary>Sends a change of users and roles, of the origin or of the feature level to g0's leader. It may get
@@ -176,7 +176,7 @@ internal sealed class ClusterNode<TAsker>
             : Meta?.FeatureLevel >= MetaCommandCodec.LevelOf(change);
         if (mayPropose)
         {
-            proposals.Propose(change, view.Local, accessTurns.Next(Meta, view.There));
+            proposals.Propose(change, view.Local, proposalTargets.Next(Meta, view.Reachable));
         }
     }
 
@@ -184,8 +184,9 @@ internal sealed class ClusterNode<TAsker>
     /// <see cref="ClusterEffect.AnswerState{TAsker}"/>.</summary>
     public void AskState(TAsker asker, TimeSpan wait)
     {
-        confirmations.Ask(After(wait), answer => effects.Enqueue(new ClusterEffect.AnswerState<TAsker>(asker, answer)));
-        LookAtAskers();
+        confirmations.Ask(
+            DeadlineAfter(wait), answer => effects.Enqueue(new ClusterEffect.AnswerState<TAsker>(asker, answer)));
+        AdvanceWaiters();
     }
 
     /// <summary>Moves a group's leader at an application's request. If the move is not allowed, nothing
@@ -194,13 +195,14 @@ internal sealed class ClusterNode<TAsker>
     /// <param name="to">The <c>host:port</c> of the new leader's actor system.</param>
     public void MoveLeader(GroupId group, NodeName from, string to)
     {
-        if (Meta is not null && LeaderWish.Next(Meta, group, to, FitOf) is { } move)
+        if (Meta is not null && RequestedLeaderMove.Next(Meta, group, to, FitOf) is { } move)
         {
             effects.Enqueue(new ClusterEffect.HandOver(move, from));
         }
 
         LeaderFit FitOf(Placement placement, NodeName node) =>
-            preference.FitOf(Meta!, placement, node, rival => rival.Node == name || view.There.Contains(rival.Node));
+            preference.FitOf(
+                Meta!, placement, node, rival => rival.Node == name || view.Reachable.Contains(rival.Node));
     }
 
     /// <summary>Receives the result of a <see cref="ClusterEffect.Confirm"/>.</summary>
@@ -217,7 +219,7 @@ internal sealed class ClusterNode<TAsker>
             confirmations.Confirmed(question.Number, state, Meta);
         }
 
-        LookAtAskers();
+        AdvanceWaiters();
     }
 
     /// <summary>Handles a message from another node.</summary>
@@ -247,7 +249,7 @@ internal sealed class ClusterNode<TAsker>
                 break;
             case ClusterMessageKind.Confirmation:
                 confirmations.Receive(body, Meta);
-                LookAtAskers();
+                AdvanceWaiters();
                 break;
             default:
                 throw new ArgumentOutOfRangeException(nameof(kind), kind, "unknown kind of meta group message");
@@ -257,7 +259,7 @@ internal sealed class ClusterNode<TAsker>
     /// <summary>Handles a hello from a node of an earlier release. After a recovery, such a node stops only if it
     /// receives a state that bars it by name, and otherwise deletes its replicas. So a node that is not a member is
     /// sent such a state, even if the survivors have never known it.</summary>
-    public void Greeted(NodeRecord node)
+    public void HandleOldReleaseHello(NodeRecord node)
     {
         if (Meta is { Recovery: { } recovery } && !Registration.IsDrained(Meta, node)
             && Meta.Nodes.GetValueOrDefault(node.Name)?.Incarnation != node.Incarnation)
@@ -269,24 +271,24 @@ internal sealed class ClusterNode<TAsker>
     }
 
     /// <summary>Records a node's report, which may be this node's own.</summary>
-    public void Heard(NodeFacts report)
+    public void RecordReport(NodeFacts report)
     {
-        controller.Heard(report);
-        arrival.Heard(report);
-        levelWait.Heard(Meta, report);
+        controller.RecordReport(report);
+        arrival.RecordReport(report);
+        levelWait.RecordReport(Meta, report);
     }
 
     /// <summary>Runs one round of the controller if this node leads g0, and advances the node's readiness, its shutdown
     /// and its waiting callers. Call it on a timer too, so that a proposal that was lost with its leader is made
     /// again.</summary>
     /// <param name="own">Builds this node's report. It is called only if the report is needed.</param>
-    public void Direct(Func<NodeFacts> own)
+    public void Reconcile(Func<NodeFacts> own)
     {
         if (view is { Local.Leads: { } term, Bootstrap: { } bootstrap })
         {
-            if (controller.Look(view.Now, term, Meta, view.There, view.Stopping))
+            if (controller.Observe(view.Now, term, Meta, view.Reachable, view.Stopping))
             {
-                controller.Heard(own());
+                controller.RecordReport(own());
                 effects.Enqueue(new ClusterEffect.AskReports());
             }
 
@@ -319,9 +321,9 @@ internal sealed class ClusterNode<TAsker>
             }
         }
 
-        arrival.Look(Meta, view, own);
-        departure.Look(Meta, view);
-        LookAtAskers();
+        arrival.Check(Meta, view, own);
+        departure.Check(Meta, view);
+        AdvanceWaiters();
     }
 
     /// <summary>Dequeues the oldest effect that the caller has yet to carry out.</summary>
@@ -336,15 +338,15 @@ internal sealed class ClusterNode<TAsker>
     };
 
     private bool MustWaitToRegister(NodeRecord node) =>
-        controller.IsElsewhere(node, view.There.Where(other => Meta?.IsReadOnly(other) != true))
+        controller.IsNameInUseElsewhere(node, view.Reachable.Where(other => Meta?.IsReadOnly(other) != true))
         || (Meta is not null && controller.MayIgnoreReadOnly(Meta, node));
 
-    private MonotonicTime After(TimeSpan wait) => new(view.Now.Milliseconds + (long)wait.TotalMilliseconds);
+    private MonotonicTime DeadlineAfter(TimeSpan wait) => new(view.Now.Milliseconds + (long)wait.TotalMilliseconds);
 
-    private void LookAtAskers()
+    private void AdvanceWaiters()
     {
         // Operations come first, because they may request a confirmation, which the second call then sends.
-        operations.Look(Meta, view);
-        confirmations.Look(Meta, view);
+        operations.Advance(Meta, view);
+        confirmations.Advance(Meta, view);
     }
 }

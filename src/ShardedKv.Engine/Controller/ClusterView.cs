@@ -6,7 +6,7 @@ using ShardedKv.Raft;
 namespace ShardedKv.Engine.Controller;
 
 /// <summary>A snapshot of the time and of what a node knows about its peers, taken before each input.</summary>
-/// <param name="There">The other nodes that are reachable now.</param>
+/// <param name="Reachable">The other nodes that are reachable now.</param>
 /// <param name="Known">The other nodes to which this node has a link, whether it is up or not. Client nodes are not
 /// included.</param>
 /// <param name="Clients">The client nodes that are reachable now.</param>
@@ -14,7 +14,7 @@ namespace ShardedKv.Engine.Controller;
 /// <param name="Bootstrap">This node's bootstrap record. Null until the node belongs to a cluster.</param>
 internal sealed record ClusterView(
     MonotonicTime Now,
-    IReadOnlyList<NodeName> There,
+    IReadOnlyList<NodeName> Reachable,
     IReadOnlyCollection<NodeName> Known,
     IReadOnlyList<NodeName> Clients,
     MetaReplica? Local,

@@ -28,7 +28,7 @@ public sealed record ControllerFacts
     public TimeSpan PlanAge { get; init; }
 
     /// <summary>The plan's age when one of its copies last made progress towards catching up.</summary>
-    internal TimeSpan HeadwayAt { get; init; }
+    internal TimeSpan ProgressAt { get; init; }
 
     /// <summary>The plan's age when each of its copies last received anything, if it ever has.</summary>
     internal IReadOnlyDictionary<PreCopy, TimeSpan> ReceivedAt { get; init; } =

@@ -29,7 +29,7 @@ internal sealed class GroupLoad(GroupId group)
     /// <summary>Removes and returns <paramref name="count"/> shards that are adjacent when sorted by size. It chooses
     /// the run that leaves the group's bytes nearest to <paramref name="average"/>, and the smallest such run if
     /// several tie.</summary>
-    public List<WeighedShard> Give(int count, long average)
+    public List<WeighedShard> RemoveShards(int count, long average)
     {
         shards.Sort((left, right) => (left.Bytes, left.Shard).CompareTo((right.Bytes, right.Shard)));
         var run = shards.Take(count).Sum(shard => shard.Bytes);

@@ -43,7 +43,7 @@ public static class GroupPlanner
     {
         var remaining = state.VotingNodes.Keys.Except(state.Draining()).ToList();
         var nodes = remaining.Count;
-        var missing = remaining.Count(facts.IsRunning) - (state.NextGroup - 1 - GivenUp(state));
+        var missing = remaining.Count(facts.IsRunning) - (state.NextGroup - 1 - CountFailedGroups(state));
         return missing > 0
             ? new JoinAuto(Math.Min(missing, OperationRules.GroupsMax), Math.Min(replicationFactor, nodes))
             : null;
@@ -51,7 +51,7 @@ public static class GroupPlanner
 
     /// <summary>Counts the groups of automatic joins that failed without an operator cancelling them. These groups are
     /// formed again. The ledger forgets old operations, which limits how often that happens.</summary>
-    private static int GivenUp(MetaState state) => state.Operations
+    private static int CountFailedGroups(MetaState state) => state.Operations
         .Where(join => join is { Outcome: OperationRefused, Formed: [var first, ..] }
             && join.Id == StepId.Of(state, "auto", first.Value)
             && !state.Operations.Any(other => other.Body is Cancel cancel && cancel.Operation == join.Id))

@@ -32,8 +32,8 @@ internal sealed class GroupReports
 
     /// <summary>Returns the shard copies that have nearly caught up, according to the current leaders.</summary>
     /// <param name="there">The reachable nodes, including this one.</param>
-    public ImmutableHashSet<PreCopy> Close(IReadOnlySet<NodeName> there) =>
-        [.. Leaders(there).SelectMany(replica => replica.Close)];
+    public ImmutableHashSet<PreCopy> NearlyCompleteCopies(IReadOnlySet<NodeName> there) =>
+        [.. Leaders(there).SelectMany(replica => replica.NearlyCompleteCopies)];
 
     /// <summary>Returns the progress of the shard copies, according to the current leaders.</summary>
     /// <param name="there">The reachable nodes, including this one.</param>
@@ -98,9 +98,10 @@ internal sealed class GroupReports
     /// others.</summary>
     /// <param name="there">The reachable nodes. One that has not reported yet is assumed to have such a
     /// connection.</param>
-    public bool IsElsewhere(NodeRecord node, IEnumerable<NodeName> there) => there.Any(name => name != node.Name
+    public bool IsNameInUseElsewhere(NodeRecord node, IEnumerable<NodeName> there) =>
+        there.Any(name => name != node.Name
         && (!reports.TryGetValue(name, out var report)
-            || report.Heard.Any(heard => heard.Key == node.Name && heard.Value != node.Address)));
+            || report.PeerAddresses.Any(heard => heard.Key == node.Name && heard.Value != node.Address)));
 
     /// <summary>Returns the current leader of each group. A leader does not count if its node is unreachable, or if any
     /// replica reports a higher term.</summary>

@@ -88,7 +88,7 @@ public static class LeaderSpread
     /// <summary>Lists the possible transfers from a group's leader to its other voters. There are none during a
     /// membership change, which a transfer would delay.</summary>
     private static IEnumerable<Link> LinksOf(
-        PlacedGroup group, ReplicaPlacement leader, NodeLoads loads) => group.IsUnderWay
+        PlacedGroup group, ReplicaPlacement leader, NodeLoads loads) => group.IsChanging
         ? []
         : group.Placement.Staying
             .Where(replica => replica != leader && loads.MayLead(group.Placement, replica))

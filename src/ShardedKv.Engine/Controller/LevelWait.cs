@@ -68,7 +68,7 @@ internal sealed class LevelWait(
         else if (meta is not null)
         {
             // An unreachable node may have another version, so the time without it does not count.
-            if (NodesThatMustRun(meta).All(node => node == self || view.There.Contains(node)))
+            if (NodesThatMustRun(meta).All(node => node == self || view.Reachable.Contains(node)))
             {
                 _waited += passed < TickMax ? passed : TickMax;
             }
@@ -84,7 +84,7 @@ internal sealed class LevelWait(
 
     /// <summary>Adopts another node's count if it is clearly lower, or if this node has no count of its own
     /// yet.</summary>
-    public void Heard(MetaState? meta, NodeFacts report)
+    public void RecordReport(MetaState? meta, NodeFacts report)
     {
         if (_isOver || meta?.Nodes.ContainsKey(report.Node) != true)
         {

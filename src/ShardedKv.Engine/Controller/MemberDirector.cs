@@ -34,13 +34,13 @@ public static class MemberDirector
         var changes = new PlacementChanges(state, settings, loads, groups);
         var isSingle = state.Placements.GetValueOrDefault(MetaState.MetaGroup) is { Replicas.Length: 1 };
         return (MetaCommand?)Removal(state, settings, groups)
-            ?? changes.Instead(loads.IsLost)
-            ?? (isSingle && facts.MayStopTogether ? null : changes.Instead(replica => loads.IsDraining(replica.Node)))
-            ?? changes.InsteadOfStuck()
+            ?? changes.Replace(loads.IsLost)
+            ?? (isSingle && facts.MayStopTogether ? null : changes.Replace(replica => loads.IsDraining(replica.Node)))
+            ?? changes.ReplaceStuck()
             ?? new ReplicaDrops(state, settings, facts, loads).Next(groups)
-            ?? (MetaCommand?)changes.Missing()
+            ?? (MetaCommand?)changes.AddMissing()
             ?? (settings.GroupsAuto && facts.SteadyFor >= settings.GrowsAfter
-                ? changes.AcrossZones() ?? changes.Evening()
+                ? changes.AcrossZones() ?? changes.EvenOut()
                 : null);
     }
 
@@ -50,7 +50,7 @@ public static class MemberDirector
     {
         foreach (var group in groups)
         {
-            if (group.Placement.Replicas.FirstOrDefault(replica => replica.IsLeaving && group.IsWithout(replica))
+            if (group.Placement.Replicas.FirstOrDefault(replica => replica.IsLeaving && group.HasRemoved(replica))
                 is { } leaving)
             {
                 var placement = group.Placement;

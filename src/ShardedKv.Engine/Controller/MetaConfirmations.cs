@@ -24,19 +24,19 @@ internal sealed class MetaConfirmations(Queue<ClusterEffect> effects, long first
     public const int WaitingMax = 1024;
 
     // The retry interval is longer than a quorum round of g0 on a busy node, and shorter than callers' timeouts.
-    private static readonly TimeSpan AskAgain = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(250);
 
-    private readonly MetaTurns turns = new();
+    private readonly MetaNodeRotation targets = new();
     private readonly List<Waiting> waiting = [];
     private long asked = firstQuestion;
     private MonotonicTime askedAt;
-    private bool isOut;
+    private bool isOutstanding;
 
-    /// <summary>Whether a caller is waiting. If so, <see cref="Look"/> is needed sooner than the node's next
+    /// <summary>Whether a caller is waiting. If so, <see cref="Advance"/> is needed sooner than the node's next
     /// tick.</summary>
-    public bool IsWaitedFor => waiting.Count > 0;
+    public bool HasWaiters => waiting.Count > 0;
 
-    /// <summary>Adds a caller. The next <see cref="Look"/> sends the question.</summary>
+    /// <summary>Adds a caller. The next <see cref="Advance"/> sends the question.</summary>
     /// <param name="until">The deadline, at which the caller is told that the state was not confirmed.</param>
     public void Ask(MonotonicTime until, Action<MetaConfirmation> answer)
     {
@@ -53,22 +53,23 @@ internal sealed class MetaConfirmations(Queue<ClusterEffect> effects, long first
 
     /// <summary>Fails the callers whose deadline has passed, and sends a question if one is due. Call it after
     /// <see cref="Ask"/> and when time has passed.</summary>
-    public void Look(MetaState? known, ClusterView view)
+    public void Advance(MetaState? known, ClusterView view)
     {
-        End(waiting => view.Now >= waiting.Until, new MetaConfirmation.NotConfirmed(
+        AnswerWaiters(waiting => view.Now >= waiting.Until, new MetaConfirmation.NotConfirmed(
             "no leader of the meta group (g0) confirmed the cluster's state in time"));
-        if (waiting.Count == 0 || (isOut && view.Now.Milliseconds - askedAt.Milliseconds < AskAgain.TotalMilliseconds))
+        if (waiting.Count == 0
+            || (isOutstanding && view.Now.Milliseconds - askedAt.Milliseconds < RetryInterval.TotalMilliseconds))
         {
             return;
         }
 
-        (isOut, askedAt) = (true, view.Now);
+        (isOutstanding, askedAt) = (true, view.Now);
         var question = new MetaQuestion(++asked, known?.Version ?? 0);
         if (view.Local is { Leader: not null, MayConfirm: true })
         {
             effects.Enqueue(new ClusterEffect.Confirm(null, question));
         }
-        else if (turns.Next(known, view.There) is { } node)
+        else if (targets.Next(known, view.Reachable) is { } node)
         {
             effects.Enqueue(new ClusterEffect.Tell(node, ClusterMessageKind.AskConfirmation, question.Encode()));
         }
@@ -110,12 +111,12 @@ internal sealed class MetaConfirmations(Queue<ClusterEffect> effects, long first
             return;
         }
 
-        isOut &= question < asked;
+        isOutstanding &= question < asked;
         var newest = known is not null && known.Version > confirmed.Version ? known : confirmed;
-        End(waiting => waiting.Question <= question, new MetaConfirmation.Confirmed(newest));
+        AnswerWaiters(waiting => waiting.Question <= question, new MetaConfirmation.Confirmed(newest));
     }
 
-    private void End(Predicate<Waiting> which, MetaConfirmation answer)
+    private void AnswerWaiters(Predicate<Waiting> which, MetaConfirmation answer)
     {
         var ended = waiting.FindAll(which);
         waiting.RemoveAll(which);

@@ -20,7 +20,7 @@ internal sealed class MetaFollower(
     /// outside of it may have the newest state, and a recovery may have replaced the whole group.</summary>
     private const int TicksBetweenChecks = 7;
 
-    private readonly MetaTurns turns = new();
+    private readonly MetaNodeRotation targets = new();
     private long ticks;
 
     /// <summary>Encodes a request for a state that is newer than <paramref name="known"/>.</summary>
@@ -35,7 +35,7 @@ internal sealed class MetaFollower(
     /// <param name="known">The newest state that this node has.</param>
     public void Tick(MetaState? known, ClusterView view)
     {
-        var next = turns.Next(known, view.There);
+        var next = targets.Next(known, view.Reachable);
 
         // A replica of g0 that knows no leader polls too. It may have been removed, which g0's log would not tell it.
         if (view.Local?.Leader is null && next is { } asked)
@@ -43,11 +43,11 @@ internal sealed class MetaFollower(
             effects.Enqueue(new ClusterEffect.Tell(asked, ClusterMessageKind.AskState, Question(known)));
         }
 
-        if (++ticks % TicksBetweenChecks == 0 && known is not null && view.There.Count > 0)
+        if (++ticks % TicksBetweenChecks == 0 && known is not null && view.Reachable.Count > 0)
         {
             // A replica with a leader needs only the state of a later recovery.
             var gap = view.Local?.Leader is null ? 0 : RecoveryRecord.VersionGap / 2;
-            var other = view.There[(int)(ticks / TicksBetweenChecks % view.There.Count)];
+            var other = view.Reachable[(int)(ticks / TicksBetweenChecks % view.Reachable.Count)];
             var question = Question(known with { Version = known.Version + gap });
             effects.Enqueue(new ClusterEffect.Tell(other, ClusterMessageKind.AskState, question));
         }
@@ -91,7 +91,7 @@ internal sealed class MetaFollower(
         foreach (var client in view.Clients)
         {
             effects.Enqueue(
-                new ClusterEffect.Tell(client, ClusterMessageKind.State, MetaStateCodec.Encode(OfClients(state))));
+                new ClusterEffect.Tell(client, ClusterMessageKind.State, MetaStateCodec.Encode(ForClients(state))));
         }
     }
 
@@ -102,7 +102,7 @@ internal sealed class MetaFollower(
         {
             // A client's question can arrive while its link does not count as up, so it is not always among the
             // clients.
-            var state = view.Known.Contains(asker) ? known : OfClients(known);
+            var state = view.Known.Contains(asker) ? known : ForClients(known);
             effects.Enqueue(new ClusterEffect.Tell(asker, ClusterMessageKind.State, MetaStateCodec.Encode(state)));
         }
     }
@@ -111,7 +111,7 @@ internal sealed class MetaFollower(
     /// so a client may run an older release, which could not decode newer kinds of operations.</summary>
     /// <remarks>Clients get no shard map while the cluster is restoring. So even a client whose release does not know
     /// such restores waits, as it does for a cluster that is forming.</remarks>
-    private static MetaState OfClients(MetaState state) =>
+    private static MetaState ForClients(MetaState state) =>
         (state.Origin.IsRestoring ? state with { Configurations = [], Planned = null, PlannedFor = null } : state) with
         {
             Operations = [],

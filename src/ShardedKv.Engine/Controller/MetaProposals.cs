@@ -12,8 +12,8 @@ namespace ShardedKv.Engine.Controller;
 internal sealed class MetaProposals(Queue<ClusterEffect> effects, Func<MetaCommand, bool> mustWait)
 {
     // A proposal is forwarded at most once. Two nodes that each believe that the other leads would otherwise loop.
-    private const byte FirstHand = 0;
-    private const byte PassedOn = 1;
+    private const byte NotForwarded = 0;
+    private const byte Forwarded = 1;
 
     /// <summary>Proposes the command locally if this node leads g0, and otherwise sends it towards the
     /// leader.</summary>
@@ -28,7 +28,8 @@ internal sealed class MetaProposals(Queue<ClusterEffect> effects, Func<MetaComma
         }
         else if ((local?.Leader ?? other) is { } asked)
         {
-            effects.Enqueue(new ClusterEffect.Tell(asked, ClusterMessageKind.Propose, (byte[])[FirstHand, .. bytes]));
+            effects.Enqueue(
+                new ClusterEffect.Tell(asked, ClusterMessageKind.Propose, (byte[])[NotForwarded, .. bytes]));
         }
     }
 
@@ -53,10 +54,10 @@ internal sealed class MetaProposals(Queue<ClusterEffect> effects, Func<MetaComma
                 effects.Enqueue(new ClusterEffect.Propose(bytes));
             }
         }
-        else if (message.Span[0] == FirstHand && local?.Leader is { } leader)
+        else if (message.Span[0] == NotForwarded && local?.Leader is { } leader)
         {
             effects.Enqueue(
-                new ClusterEffect.Tell(leader, ClusterMessageKind.Propose, (byte[])[PassedOn, .. bytes.Span]));
+                new ClusterEffect.Tell(leader, ClusterMessageKind.Propose, (byte[])[Forwarded, .. bytes.Span]));
         }
     }
 }

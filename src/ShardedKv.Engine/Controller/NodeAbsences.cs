@@ -16,7 +16,7 @@ public sealed class NodeAbsences
     /// <summary>A node that has been back for this long is removed from <see cref="BackFor"/>.</summary>
     public static readonly TimeSpan BackMax = TimeSpan.FromMinutes(1);
 
-    private MonotonicTime? lookedAt;
+    private MonotonicTime? updatedAt;
 
     /// <summary>How long each unreachable node has been unreachable.</summary>
     public ImmutableDictionary<NodeName, TimeSpan> GoneFor { get; private set; } =
@@ -32,9 +32,9 @@ public sealed class NodeAbsences
     /// unreachable.</param>
     public void Look(MonotonicTime now, IEnumerable<NodeName> away)
     {
-        var passed = TimeSpan.FromMilliseconds(now.Milliseconds - (lookedAt ?? now).Milliseconds);
+        var passed = TimeSpan.FromMilliseconds(now.Milliseconds - (updatedAt ?? now).Milliseconds);
         var seen = passed < StepMax ? passed : StepMax;
-        lookedAt = now;
+        updatedAt = now;
         var gone = away.ToHashSet();
         BackFor = BackFor.Select(back => KeyValuePair.Create(back.Key, back.Value + seen))
             .Concat(GoneFor.Keys.Select(node => KeyValuePair.Create(node, TimeSpan.Zero)))

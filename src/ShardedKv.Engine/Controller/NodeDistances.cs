@@ -12,10 +12,10 @@ namespace ShardedKv.Engine.Controller;
 internal sealed class NodeDistances
 {
     /// <summary>How long a first or longer round trip has to persist before it counts.</summary>
-    public static readonly TimeSpan ProofTime = TimeSpan.FromSeconds(15);
+    public static readonly TimeSpan StableTime = TimeSpan.FromSeconds(15);
 
     private Dictionary<(NodeName, NodeName), Distance> pairs = [];
-    private MonotonicTime? lookedAt;
+    private MonotonicTime? updatedAt;
 
     /// <summary>The longest distance that is known; zero if there is none.</summary>
     public TimeSpan Longest { get; private set; }
@@ -27,11 +27,11 @@ internal sealed class NodeDistances
     /// <summary>Updates the distances from the measured links. Call it about once a second. Time in which this node was
     /// paused does not count.</summary>
     /// <param name="nodes">The cluster's nodes. All others are forgotten.</param>
-    public void Look(MonotonicTime now, IEnumerable<NodeName> nodes, LinkMap links)
+    public void Update(MonotonicTime now, IEnumerable<NodeName> nodes, LinkMap links)
     {
         var passed = Shorter(
-            TimeSpan.FromMilliseconds(now.Milliseconds - (lookedAt ?? now).Milliseconds), NodeAbsences.StepMax);
-        lookedAt = now;
+            TimeSpan.FromMilliseconds(now.Milliseconds - (updatedAt ?? now).Milliseconds), NodeAbsences.StepMax);
+        updatedAt = now;
         NodeName[] sorted = [.. nodes.Order()];
         var next = new Dictionary<(NodeName, NodeName), Distance>(pairs.Count);
         foreach (var (place, one) in sorted.Index())
@@ -51,8 +51,9 @@ internal sealed class NodeDistances
     private static TimeSpan Shorter(TimeSpan time, TimeSpan? other) => other < time ? other.Value : time;
 
     /// <summary>Holds the accepted round trip between two nodes, and a candidate to replace it.</summary>
-    /// <param name="Claimed">The shortest of the round trips that have not persisted for long enough yet.</param>
-    private readonly record struct Distance(TimeSpan? Known, TimeSpan? Claimed = null, TimeSpan ClaimedFor = default)
+    /// <param name="Candidate">The shortest of the round trips that have not persisted for long enough yet.</param>
+    private readonly record struct Distance(
+        TimeSpan? Known, TimeSpan? Candidate = null, TimeSpan CandidateFor = default)
     {
         public Distance After(TimeSpan? measured, TimeSpan passed)
         {
@@ -61,8 +62,8 @@ internal sealed class NodeDistances
                 return new Distance(measured ?? Known);
             }
 
-            var (least, lasted) = (Shorter(time, Claimed), Claimed is null ? TimeSpan.Zero : ClaimedFor + passed);
-            return lasted >= ProofTime ? new Distance(least) : new Distance(Known, least, lasted);
+            var (least, lasted) = (Shorter(time, Candidate), Candidate is null ? TimeSpan.Zero : CandidateFor + passed);
+            return lasted >= StableTime ? new Distance(least) : new Distance(Known, least, lasted);
         }
     }
 }

@@ -25,7 +25,7 @@ internal sealed record NodeFacts(NodeName Node)
 
     /// <summary>The other nodes to which this node has a working link, each with the address that it
     /// announced.</summary>
-    public ImmutableArray<KeyValuePair<NodeName, string>> Heard { get; init; } = [];
+    public ImmutableArray<KeyValuePair<NodeName, string>> PeerAddresses { get; init; } = [];
 
     public ImmutableArray<ReplicaFacts> Replicas { get; init; } = [];
 

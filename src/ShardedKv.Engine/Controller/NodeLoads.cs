@@ -19,7 +19,7 @@ internal sealed class NodeLoads
     private readonly ImmutableSortedSet<NodeName> draining;
     private readonly Dictionary<NodeName, int> held;
     private readonly HashSet<(NodeName, IncarnationId)> usable;
-    private readonly bool areFine;
+    private readonly bool areDisksFine;
     private readonly int running;
 
     public NodeLoads(MetaState state, DirectorSettings settings, ControllerFacts facts)
@@ -31,11 +31,12 @@ internal sealed class NodeLoads
         Usable =
         [
             .. state.VotingNodes.Values.Where(node =>
-                !draining.Contains(node.Name) && !IsAway(node.Name) && node.Incarnation != RecoveryRecord.NoDirectory
+                !draining.Contains(node.Name) && !IsUnavailable(node.Name)
+                    && node.Incarnation != RecoveryRecord.NoDirectory
                 && !facts.Stopping.Contains(node.Name)),
         ];
         running = Usable.Count(node => facts.IsRunning(node.Name));
-        areFine = facts.Disks.Values.All(disk => !disk.IsWorseThan(DiskReport.Fine));
+        areDisksFine = facts.Disks.Values.All(disk => !disk.IsWorseThan(DiskReport.Fine));
         usable = [.. Usable.Select(node => (node.Name, node.Incarnation))];
     }
 
@@ -83,20 +84,21 @@ internal sealed class NodeLoads
         && (!facts.BackFor.TryGetValue(node, out var back) || back >= settings.SettledAfter);
 
     public bool MayLead(Placement placement, ReplicaPlacement replica) =>
-        IsUsable(replica) && IsSettled(replica.Node) && !HoldsUp(placement, replica)
+        IsUsable(replica) && IsSettled(replica.Node) && !HasWorseDisk(placement, replica)
         && FitOf(placement, replica) == LeaderFit.Good;
 
     /// <summary>Rates the replica as its group's leader. Nodes that have only just come back count as rivals too, so
     /// that no leader moves to a worse node for those few seconds.</summary>
     public LeaderFit FitOf(Placement placement, ReplicaPlacement replica) => facts.Preference?.FitOf(
-        state, placement, replica.Node, rival => IsUsable(rival) && IsRunning(rival.Node) && !HoldsUp(placement, rival))
+        state, placement, replica.Node,
+        rival => IsUsable(rival) && IsRunning(rival.Node) && !HasWorseDisk(placement, rival))
         ?? LeaderFit.Good;
 
     /// <summary>Whether the replica would hand over a leadership at once, because a majority of its group has much
     /// better disks.</summary>
-    public bool HoldsUp(Placement placement, ReplicaPlacement replica)
+    public bool HasWorseDisk(Placement placement, ReplicaPlacement replica)
     {
-        if (areFine)
+        if (areDisksFine)
         {
             return false;
         }
@@ -126,12 +128,12 @@ internal sealed class NodeLoads
 
     /// <summary>Whether to stop waiting for a new replica on this unreachable node. Always false if
     /// <c>replace-after</c> is off.</summary>
-    public bool MissesItsCopy(NodeName node) => settings.ReplaceAfter is not null && IsSilent(node);
+    public bool IsTooLongGoneForCopy(NodeName node) => settings.ReplaceAfter is not null && IsSilent(node);
 
     /// <summary>Whether the node has been unreachable for so long that it gets no new replica.</summary>
     private bool IsSilent(NodeName node) => facts.GoneFor.GetValueOrDefault(node) is var gone
         && (gone >= settings.AwayAfter || gone >= settings.ReplaceAfter);
 
-    private bool IsAway(NodeName node) =>
+    private bool IsUnavailable(NodeName node) =>
         IsSilent(node) || facts.Disks.GetValueOrDefault(node, DiskReport.Fine) is { HasRoom: false };
 }

@@ -12,20 +12,21 @@ namespace ShardedKv.Engine.Controller;
 internal sealed class PlacementChanges(
     MetaState state, DirectorSettings settings, NodeLoads loads, PlacedGroup[] groups)
 {
-    private readonly int led = groups.Count(group => group.IsUnderWay && group.Fact is not null);
-    private readonly int leaderless = groups.Count(group => group.IsUnderWay && group.Fact is null);
+    private readonly int led = groups.Count(group => group.IsChanging && group.Fact is not null);
+    private readonly int leaderless = groups.Count(group => group.IsChanging && group.Fact is null);
 
     /// <summary>Replaces the first replica that has to go. In a group with a change in progress, it replaces only the
     /// incoming replica, which would block that change, unless the change only removes voters.</summary>
-    public PlaceReplica? Instead(Func<ReplicaPlacement, bool> mustGo)
+    public PlaceReplica? Replace(Func<ReplicaPlacement, bool> mustGo)
     {
         foreach (var group in groups)
         {
             // The leader goes last. By then it can hand over to a replica that stays, which spares an election.
             var goes = group.Placement.Staying.OrderBy(replica => replica.Replica == group.Fact?.Leader)
                 .FirstOrDefault(replica => mustGo(replica)
-                    && (!group.IsUnderWay || group.IsComing(replica) || group.IsShrinking));
-            if (goes is not null && (group.IsUnderWay || HasRoom(group)) && Place(group.Placement, goes) is { } place)
+                    && (!group.IsChanging || group.IsJoining(replica) || group.IsShrinking));
+            if (goes is not null && (group.IsChanging || IsBelowChangeLimit(group))
+                && Place(group.Placement, goes) is { } place)
             {
                 return place;
             }
@@ -36,17 +37,17 @@ internal sealed class PlacementChanges(
 
     /// <summary>Replaces a new replica that cannot get its copy because its node is full or unreachable, if another
     /// node can take it. Otherwise a drain would wait until that node is replaced.</summary>
-    public PlaceReplica? InsteadOfStuck() => groups
+    public PlaceReplica? ReplaceStuck() => groups
         .Where(group => group.Fact is not null && loads.Usable.Any(node =>
             loads.TakesCopies(node.Name) && !Has(group.Placement, node)))
         .SelectMany(group => group.Placement.Staying
-            .Where(replica => group.IsComing(replica)
-                && (loads.RefusesCopies(replica.Node) || loads.MissesItsCopy(replica.Node)))
+            .Where(replica => group.IsJoining(replica)
+                && (loads.RefusesCopies(replica.Node) || loads.IsTooLongGoneForCopy(replica.Node)))
             .Select(replica => Place(group.Placement, replica)))
         .FirstOrDefault(place => place is not null);
 
     /// <summary>Adds a replica to the first group that has too few, if a running node can take it.</summary>
-    public PlaceReplica? Missing() => groups
+    public PlaceReplica? AddMissing() => groups
         .Where(group => MayChange(group) && group.Placement.Staying.Count() < loads.SizeOf(group.Placement)
             && !state.Left.ContainsKey(group.Placement.Group))
         .Select(group => group.Placement)
@@ -73,7 +74,7 @@ internal sealed class PlacementChanges(
     /// Each move lowers the sum of the squared counts, so the moves terminate.</summary>
     /// <remarks>No move puts a group into fewer zones, and g0 is never moved. Neither is a single voter, because its
     /// cluster must be able to lose the second node.</remarks>
-    public PlaceReplica? Evening()
+    public PlaceReplica? EvenOut()
     {
         var on = groups.Where(group => MayChange(group) && NodeLoads.IsBalanced(state, group.Placement.Group))
             .Where(group => !loads.AwaitsTwoVoters(group.Placement))
@@ -121,9 +122,11 @@ internal sealed class PlacementChanges(
             : null;
     }
 
-    private bool MayChange(PlacedGroup group) => !group.IsUnderWay && group.Fact is not null && HasRoom(group);
+    private bool MayChange(PlacedGroup group) =>
+        !group.IsChanging && group.Fact is not null && IsBelowChangeLimit(group);
 
-    private bool HasRoom(PlacedGroup group) => (group.Fact is null ? leaderless : led) < MemberDirector.ChangesMax;
+    private bool IsBelowChangeLimit(PlacedGroup group) =>
+        (group.Fact is null ? leaderless : led) < MemberDirector.ChangesMax;
 
     private bool MakesZonesWorse(Placement placement, NodeRecord from, NodeRecord to)
     {
@@ -133,7 +136,7 @@ internal sealed class PlacementChanges(
 
     private PlaceReplica? Place(Placement placement, ReplicaPlacement? instead)
     {
-        if (placement.Replicas.Length >= PlacementSteps.NamedMax)
+        if (placement.Replicas.Length >= PlacementSteps.PlacedReplicasMax)
         {
             return null;
         }

@@ -79,7 +79,7 @@ public static class Rebalancer
             loads.Where(load => load.Count > share).OrderBy(load => load.Bytes).ThenBy(load => load.Group).ToArray();
         for (var i = 0; i < over.Length; i++)
         {
-            pool.AddRange(over[i].Give(over[i].Count - share - (i < larger ? 1 : 0), average));
+            pool.AddRange(over[i].RemoveShards(over[i].Count - share - (i < larger ? 1 : 0), average));
         }
 
         return larger - Math.Min(larger, over.Length);

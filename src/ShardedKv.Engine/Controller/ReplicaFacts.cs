@@ -29,7 +29,7 @@ internal sealed record ReplicaFacts(GroupId Group, ReplicaId Replica, Term Term,
 
     /// <summary>The shard copies that have nearly caught up. Only a leader reports them, because only it fetches
     /// shards.</summary>
-    public ImmutableArray<PreCopy> Close { get; init; } = [];
+    public ImmutableArray<PreCopy> NearlyCompleteCopies { get; init; } = [];
 
     /// <summary>The progress of the group's shard copies. Only a leader reports it.</summary>
     public ImmutableArray<CopyFacts> Copies { get; init; } = [];

@@ -14,7 +14,7 @@ internal static class StalledCopies
         var limit = settings.PlanTimeLimit > settings.PlanTimeLimitMin
             ? settings.PlanTimeLimit
             : settings.PlanTimeLimitMin;
-        if (facts.PlanAge - facts.HeadwayAt < limit)
+        if (facts.PlanAge - facts.ProgressAt < limit)
         {
             return null;
         }

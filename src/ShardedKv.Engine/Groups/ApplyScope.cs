@@ -14,16 +14,17 @@ internal sealed class ApplyScope : IDisposable
 {
     private readonly IOrderedStore? store;
     private readonly ApplyScope? parent;
-    private ReadRows? before;
+    private CachingSnapshot? before;
     private long copiedBytes;
 
     public ApplyScope(IOrderedStore store, StoreBatch batch) => (this.store, Batch) = (store, batch);
 
     /// <summary>Creates a scope whose writes are never stored. The caller still owns the snapshot.</summary>
     public ApplyScope(IStoreSnapshot snapshot) =>
-        (before, Batch) = (new ReadRows(snapshot), new StoreBatch(snapshot.Applied));
+        (before, Batch) = (new CachingSnapshot(snapshot), new StoreBatch(snapshot.Applied));
 
-    /// <summary>Creates a nested scope, whose writes reach <paramref name="parent"/> only if <see cref="Keep"/> is
+    /// <summary>Creates a nested scope, whose writes reach <paramref name="parent"/> only if
+    /// <see cref="MergeIntoParent"/> is
     /// called.</summary>
     public ApplyScope(ApplyScope parent) => (this.parent, Batch) = (parent, new StoreBatch(parent.Batch.Applied));
 
@@ -53,10 +54,10 @@ internal sealed class ApplyScope : IDisposable
     public long CopiedBytes => parent?.CopiedBytes ?? copiedBytes;
 
     /// <summary>The named locks that this entry has granted to waiting clients, with their new holders.</summary>
-    public List<(Key Lock, LockHolder Holder)> Passed { get; } = [];
+    public List<(Key Lock, LockHolder Holder)> GrantedLocks { get; } = [];
 
     /// <summary>A snapshot of the store before this entry, without the writes in <see cref="Batch"/>.</summary>
-    public ReadRows Before => parent?.Before ?? (before ??= new ReadRows(store!.Snapshot()));
+    public CachingSnapshot Before => parent?.Before ?? (before ??= new CachingSnapshot(store!.Snapshot()));
 
     /// <summary>Reads a row, including the changes that the entry has made so far.</summary>
     public bool TryGet(byte[] key, out ReadOnlyMemory<byte> value)
@@ -76,11 +77,11 @@ internal sealed class ApplyScope : IDisposable
 
     /// <summary>Caches a row that the caller knows to be in the store, which saves a later lookup. It does nothing if
     /// the entry has written that row.</summary>
-    public void Know(byte[] key, ReadOnlyMemory<byte> value)
+    public void CacheExistingRow(byte[] key, ReadOnlyMemory<byte> value)
     {
         if (!IsWritten(key))
         {
-            Before.Know(key, value);
+            Before.Cache(key, value);
         }
     }
 
@@ -90,7 +91,7 @@ internal sealed class ApplyScope : IDisposable
     {
         if (!IsWritten(key))
         {
-            Before.Know(key, null);
+            Before.Cache(key, null);
         }
 
         Batch.Put(key, value);
@@ -107,7 +108,7 @@ internal sealed class ApplyScope : IDisposable
     }
 
     /// <summary>Copies the writes of this nested scope into its parent's batch.</summary>
-    public void Keep()
+    public void MergeIntoParent()
     {
         foreach (var write in Batch)
         {

@@ -42,12 +42,12 @@ internal static class ConfigurationStep
             Gain(gained, current, number, state);
         }
 
-        foreach (var dropped in Unfulfilled(number, moves, state))
+        foreach (var dropped in CancelledStagings(number, moves, state))
         {
             state.ShardGenerations.Remove(dropped, scope.Batch);
         }
 
-        state.Take(next, index, scope.Batch);
+        state.SetConfiguration(next, index, scope.Batch);
         return new ConfigurationApplied(number);
     }
 
@@ -106,23 +106,24 @@ internal static class ConfigurationStep
 
         // A hand-off waits for earlier hand-offs of the same shard, which continue meanwhile. This cannot deadlock,
         // because the hand-off with the lowest configuration number waits for none.
-        if (moves.Gained.FirstOrDefault(gained => IsFull(gained.Shard, next.Number, state)) is { } full)
+        if (moves.Gained.FirstOrDefault(gained => HasTooManyGenerations(gained.Shard, next.Number, state)) is { } full)
         {
             return $"{full.Shard} has {HandOffBounds.TenuresMax} generations here that are not collected";
         }
 
-        return Unfulfilled(next.Number, moves, state).FirstOrDefault(generation => generation.IsStagedTo) is { } busy
+        return CancelledStagings(next.Number, moves, state)
+            .FirstOrDefault(generation => generation.HasStagedChanges) is { } busy
             ? $"{busy.Shard} was staged to in the same entry, and would be dropped"
             : null;
     }
 
-    private static bool IsFull(ShardId shard, ConfigNumber number, GroupState state) =>
+    private static bool HasTooManyGenerations(ShardId shard, ConfigNumber number, GroupState state) =>
         state.ShardGenerations.Of(shard).Count(generation => generation.Generation != number)
         >= HandOffBounds.TenuresMax;
 
     /// <summary>Finds the staging generations whose moves were announced for this configuration, but are not in
     /// it.</summary>
-    private static ShardGeneration[] Unfulfilled(ConfigNumber number, ShardMoves moves, GroupState state) =>
+    private static ShardGeneration[] CancelledStagings(ConfigNumber number, ShardMoves moves, GroupState state) =>
     [
         .. state.ShardGenerations.All.Where(generation =>
             generation.Generation == number && generation.State == ShardState.Staging

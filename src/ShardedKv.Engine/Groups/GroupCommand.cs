@@ -31,34 +31,34 @@ internal enum GroupCommandKind
 /// <remarks>Only the property that belongs to <see cref="Kind"/> is valid.</remarks>
 internal readonly struct GroupCommand
 {
-    private readonly object? other;
+    private readonly object? payload;
 
-    private GroupCommand(GroupCommandKind kind, in CommandView write, object? other)
+    private GroupCommand(GroupCommandKind kind, in CommandView write, object? payload)
     {
         Kind = kind;
         Write = write;
-        this.other = other;
+        this.payload = payload;
     }
 
     public GroupCommandKind Kind { get; }
 
     public CommandView Write { get; }
 
-    public ApplyConfiguration? Configuration => other as ApplyConfiguration;
+    public ApplyConfiguration? Configuration => payload as ApplyConfiguration;
 
-    public Restore Restore => (Restore)other!;
+    public Restore Restore => (Restore)payload!;
 
-    public HandOffCommand? HandOff => other as HandOffCommand;
+    public HandOffCommand? HandOff => payload as HandOffCommand;
 
-    public RemoveExpired? Expired => other as RemoveExpired;
+    public RemoveExpired? Expired => payload as RemoveExpired;
 
-    public KeepChanges Keep => (KeepChanges)other!;
+    public KeepChanges Keep => (KeepChanges)payload!;
 
-    public HaltGroup Halt => (HaltGroup)other!;
+    public HaltGroup Halt => (HaltGroup)payload!;
 
-    public ResumeGroup Resume => (ResumeGroup)other!;
+    public ResumeGroup Resume => (ResumeGroup)payload!;
 
-    public long RowsToSweep => (long)other!;
+    public long RowsToSweep => (long)payload!;
 
     /// <summary>Encodes a request that is a command of its own, and needs no session.</summary>
     /// <returns>Null for all other requests.</returns>
@@ -76,7 +76,7 @@ internal readonly struct GroupCommand
     {
         CommandView write = default;
         GroupCommandKind? kind = null;
-        object? other = null;
+        object? payload = null;
         command = default;
         try
         {
@@ -93,23 +93,23 @@ internal readonly struct GroupCommand
                         kind ??= GroupCommandKind.Write;
                         break;
                     case GroupCommandCodec.ApplyConfigurationField:
-                        other = GroupCommandCodec.ReadApplyConfiguration(reader.ReadBytes(type));
+                        payload = GroupCommandCodec.ReadApplyConfiguration(reader.ReadBytes(type));
                         kind = GroupCommandKind.Configuration;
                         break;
                     case GroupCommandCodec.RestoreField when level >= FeatureLevels.Restores:
-                        other = RestoreCodec.Decode(reader.ReadBytes(type));
+                        payload = RestoreCodec.Decode(reader.ReadBytes(type));
                         kind = GroupCommandKind.Restore;
                         break;
                     case HandOffCommandCodec.Field when level >= FeatureLevels.HandOff:
-                        other = HandOffCommandCodec.Decode(reader.ReadBytes(type));
+                        payload = HandOffCommandCodec.Decode(reader.ReadBytes(type));
                         kind = GroupCommandKind.HandOff;
                         break;
                     case RemoveExpired.Field when level >= FeatureLevels.Expiry:
-                        other = RemoveExpired.Decode(reader.ReadBytes(type));
+                        payload = RemoveExpired.Decode(reader.ReadBytes(type));
                         kind = GroupCommandKind.RemoveExpired;
                         break;
                     case KeepChanges.Field when level >= FeatureLevels.Watches:
-                        other = KeepChanges.Decode(reader.ReadBytes(type));
+                        payload = KeepChanges.Decode(reader.ReadBytes(type));
                         kind = GroupCommandKind.KeepChanges;
                         break;
                     case TrimChanges.Field when level >= FeatureLevels.TrimmedChanges:
@@ -117,15 +117,15 @@ internal readonly struct GroupCommand
                         kind = GroupCommandKind.TrimChanges;
                         break;
                     case HaltGroup.Field when level >= FeatureLevels.Recoveries:
-                        other = HaltGroup.Decode(reader.ReadBytes(type));
+                        payload = HaltGroup.Decode(reader.ReadBytes(type));
                         kind = GroupCommandKind.Halt;
                         break;
                     case ResumeGroup.Field when level >= FeatureLevels.Recoveries:
-                        other = ResumeGroup.Decode(reader.ReadBytes(type));
+                        payload = ResumeGroup.Decode(reader.ReadBytes(type));
                         kind = GroupCommandKind.Resume;
                         break;
                     case IndexSweep.Field when level >= FeatureLevels.LocalIndexes:
-                        other = reader.ReadNumber(type);
+                        payload = reader.ReadNumber(type);
                         kind = GroupCommandKind.SweepIndexRows;
                         break;
                     default:
@@ -146,7 +146,7 @@ internal readonly struct GroupCommand
             return false;
         }
 
-        command = new GroupCommand(known, write, other);
+        command = new GroupCommand(known, write, payload);
         return true;
     }
 }

@@ -46,7 +46,7 @@ internal sealed class GroupState
         Serving = FindServing();
         ownership = ViewOfOwnership(snapshot.Applied.Index);
         handOffs = ViewOfHandOffs();
-        FindFirstTimes();
+        UpdateDueTimes();
     }
 
     public GroupId Group { get; }
@@ -99,9 +99,10 @@ internal sealed class GroupState
     /// <summary>Advances the log time to <paramref name="time"/>, unless it is later already.</summary>
     public void Advance(LogTime time) => LogTime = LogTime.Max(LogTime, time);
 
-    public void Take(ApplyConfiguration next, LogIndex at, StoreBatch batch) => Take(next, Recovery, at, batch);
+    public void SetConfiguration(ApplyConfiguration next, LogIndex at, StoreBatch batch) =>
+        SetConfiguration(next, Recovery, at, batch);
 
-    public void Take(ApplyConfiguration next, RecoveryMark recovery, LogIndex at, StoreBatch batch)
+    public void SetConfiguration(ApplyConfiguration next, RecoveryMark recovery, LogIndex at, StoreBatch batch)
     {
         (Applied, Recovery) = (next, recovery);
         batch.Put(StoreKeys.Group, GroupRecord.Encode(Group, next, recovery));
@@ -134,7 +135,7 @@ internal sealed class GroupState
             IndexSweep.Begin(scope);
         }
 
-        FindFirstTimes();
+        UpdateDueTimes();
     }
 
     /// <summary>Updates <see cref="HandOffs"/> if the entry has changed it. Call it after the entry's batch is
@@ -150,7 +151,7 @@ internal sealed class GroupState
 
     private ImmutableArray<ShardGeneration> FindServing() => Recovery.IsRolledBack ? [] : ShardGenerations.Serving();
 
-    private void FindFirstTimes()
+    private void UpdateDueTimes()
     {
         // Index rows that wait to be swept count as expired now, so that the leader keeps running its expiry sweep.
         var (first, unfinished) = (IndexSweep.IsUnderWay ? LogTime.UnixMilliseconds : long.MaxValue, long.MaxValue);

@@ -17,7 +17,7 @@ internal sealed class NewestRevision
     private volatile Known? known;
 
     /// <summary>The revision as of the newest entry that has been applied or is about to be written.</summary>
-    public Revision Now => known?.Revision ?? default;
+    public Revision Current => known?.Revision ?? default;
 
     public void Publish(Revision revision, bool hasLocks, LogIndex since)
     {

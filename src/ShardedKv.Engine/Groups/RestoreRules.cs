@@ -25,7 +25,7 @@ internal static class RestoreRules
     public static KvReply Apply(
         Restore restore, ShardGeneration shard, LogTime time, StoreLimits limits, ApplyScope scope)
     {
-        if (Fault(restore, limits) is { } fault)
+        if (Validate(restore, limits) is { } fault)
         {
             return Rejections.Of(fault);
         }
@@ -46,15 +46,15 @@ internal static class RestoreRules
 
             mark = new RestoreMark(
                 restore.Id, shard.Revision < restore.Floor ? restore.Floor : shard.Revision, Rows: 0, Parts: 0);
-            shard.Take(mark);
+            shard.RecordRestore(mark);
         }
 
         if (restore.After == mark.Rows && !restore.Rows.IsEmpty)
         {
             Put(restore, mark, shard, time, scope);
             mark = mark with { Rows = mark.Rows + restore.Rows.Length, Parts = mark.Parts + 1 };
-            shard.Take(mark);
-            shard.TakeRevision();
+            shard.RecordRestore(mark);
+            shard.AllocateRevision();
         }
 
         return new Restored(mark.Rows);
@@ -73,7 +73,7 @@ internal static class RestoreRules
         }
     }
 
-    private static RejectReason? Fault(Restore restore, StoreLimits limits)
+    private static RejectReason? Validate(Restore restore, StoreLimits limits)
     {
         foreach (var row in restore.Rows)
         {

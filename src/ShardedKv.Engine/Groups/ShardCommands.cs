@@ -14,7 +14,8 @@ internal static class ShardCommands
     public static KvReply Apply(in CommandView command, ShardGeneration shard, GroupState state, ApplyScope scope)
     {
         var time = shard.TimeAt(state.LogTime);
-        if (TransactionWrites.IsHeldUp(command.Request, shard) || ParallelCommitRules.IsIdReserved(command, shard))
+        if (TransactionWrites.IsBlockedByLock(command.Request, shard)
+            || ParallelCommitRules.IsIdReserved(command, shard))
         {
             // A retry of a write that was applied need not wait for its keys.
             return shard.KeptAnswer(command, time, state.Limits, scope)?.At(shard.Shard, shard.Revision, time)
@@ -22,8 +23,8 @@ internal static class ShardCommands
         }
 
         state.ShardGenerations.Touch(shard);
-        if ((shard.Sessions(scope).Judge(command, time, state.Limits, scope.Level)
-            ?? Undecided(command, shard, state, scope)) is { } judged)
+        if ((shard.Sessions(scope).Check(command, time, state.Limits, scope.Level)
+            ?? TransientReply(command, shard, state, scope)) is { } judged)
         {
             return judged.At(shard.Shard, shard.Revision, judged.ShardTime ?? time);
         }
@@ -47,7 +48,8 @@ internal static class ShardCommands
     /// <summary>Finds a reason why the write cannot be decided now. Such a reply is not stored, because the write may
     /// be sent again under the same ID.</summary>
     /// <returns>The reply, or null if the write can be decided now.</returns>
-    private static KvReply? Undecided(in CommandView command, ShardGeneration shard, GroupState state, ApplyScope scope)
+    private static KvReply? TransientReply(
+        in CommandView command, ShardGeneration shard, GroupState state, ApplyScope scope)
     {
         if (shard.Sessions(scope).IsRevoked(command))
         {

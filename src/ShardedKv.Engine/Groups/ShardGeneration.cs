@@ -29,7 +29,7 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
     private readonly byte[] sessionPrefix = StoreKeys.SessionPrefix(KeyspaceId.Default, shard, record.Generation);
     private readonly byte[] recordKey = StoreKeys.Shard(KeyspaceId.Default, shard, record.Generation);
     private SessionTable? sessions;
-    private bool sessionsJudged;
+    private bool sessionsUsed;
 
     public ShardId Shard => shard;
 
@@ -91,13 +91,13 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
 
     /// <summary>Whether the current entry has added or dropped copied rows. If so, the store's view of those rows and
     /// their hash is out of date.</summary>
-    public bool IsStagedTo { get; private set; }
+    public bool HasStagedChanges { get; private set; }
 
     /// <summary>Returns the session table, and makes <see cref="Flush"/> write it and drop its expired
     /// sessions.</summary>
     public SessionTable Sessions(ApplyScope scope)
     {
-        sessionsJudged = true;
+        sessionsUsed = true;
         return LoadSessions(scope);
     }
 
@@ -114,12 +114,12 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
     public LogTime TimeAt(LogTime logTime) => logTime.After(TimeOffset);
 
     /// <summary>Increments the shard's revision and returns the new value.</summary>
-    public Revision TakeRevision() => Revision = Revision.Next();
+    public Revision AllocateRevision() => Revision = Revision.Next();
 
     /// <summary>Allocates a revision as the fencing token of a lock's new holder.</summary>
-    public long TakeLockToken(ReadOnlyMemory<byte> name)
+    public long AllocateLockToken(ReadOnlyMemory<byte> name)
     {
-        var revision = TakeRevision();
+        var revision = AllocateRevision();
         Changes.Add(revision, new ShardChange(ChangesCodec.LockGiven, name, null));
         return revision.Value;
     }
@@ -142,7 +142,7 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
     public Revision Put(
         byte[] stored, ReadOnlySpan<byte> head, ReadOnlySpan<byte> tail, LogTime? expiry, ApplyScope scope)
     {
-        var revision = TakeRevision();
+        var revision = AllocateRevision();
         var row = ValueRow.Write(revision, head, tail, expiry);
         WriteRow(stored, row, scope);
         Changes.Add(revision, new ShardChange(ChangeKind.Put, StoreKeys.KeyOf(stored), ValueRow.ValueOf(row)));
@@ -152,7 +152,7 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
     /// <summary>Deletes a key under a new revision, and records the change for watches. The key must exist.</summary>
     public Revision Delete(byte[] stored, ChangeKind why, ApplyScope scope)
     {
-        var revision = TakeRevision();
+        var revision = AllocateRevision();
         WriteRow(stored, null, scope);
         Changes.Add(revision, new ShardChange(why, StoreKeys.KeyOf(stored), null));
         return revision;
@@ -179,7 +179,7 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
 
     /// <summary>Records the progress of a restore, and raises the shard's revision to at least the restore's
     /// base.</summary>
-    public void Take(RestoreMark mark)
+    public void RecordRestore(RestoreMark mark)
     {
         Restored = mark;
         Revision = Revision < mark.Base ? mark.Base : Revision;
@@ -187,10 +187,10 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
 
     /// <summary>Records that the current entry has added or dropped copied rows.</summary>
     /// <param name="copy">The progress of the copy, or null if it must start again.</param>
-    public void Staged(CopyCursor? copy)
+    public void RecordStaging(CopyCursor? copy)
     {
         Copy = copy;
-        IsStagedTo = true;
+        HasStagedChanges = true;
     }
 
     /// <summary>Records that a configuration gives the shard to another group. A serving generation freezes at once. A
@@ -251,13 +251,13 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
         Locks.Flush(scope);
         Changes.Flush(TimeAt(logTime), batch);
         IsTouched = false;
-        IsStagedTo = false;
+        HasStagedChanges = false;
 
         // Expired sessions are dropped only by an entry that has used the session table. It is not enough that the
         // table is in memory, because that depends on when the replica started, so replicas would diverge.
-        if (sessionsJudged)
+        if (sessionsUsed)
         {
-            sessionsJudged = false;
+            sessionsUsed = false;
             LoadSessions(scope).Flush(TimeAt(logTime), limits, batch);
         }
 

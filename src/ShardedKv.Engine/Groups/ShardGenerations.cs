@@ -67,7 +67,7 @@ internal sealed class ShardGenerations
     /// <summary>Deletes a generation with all its data, at a cost that does not depend on the amount of data.</summary>
     public void Remove(ShardGeneration generation, StoreBatch batch)
     {
-        Invariant.Holds(!generation.IsStagedTo, "an entry that writes to a shard does not delete it as well");
+        Invariant.Holds(!generation.HasStagedChanges, "an entry that writes to a shard does not delete it as well");
         generations.Remove((generation.Shard, generation.Generation));
         touched.Remove(generation);
         batch.Delete(StoreKeys.Shard(KeyspaceId.Default, generation.Shard, generation.Generation));

@@ -36,7 +36,7 @@ namespace ShardedKv.Core.Groups;
 /// only caches the store, so a new machine over the same store gives the same results.</para>
 /// <para>In a node, <c>StoreGeneration</c> creates the machine for its store, and <c>ApplierActor</c> passes it the
 /// committed entries one at a time. That caller is the applying thread, which alone may also call
-/// <see cref="Checkpoint"/>, <see cref="BeginRecount"/> and <see cref="TakePassedLocks"/>.</para>
+/// <see cref="Checkpoint"/>, <see cref="BeginRecount"/> and <see cref="TakeGrantedLocks"/>.</para>
 /// <para>The methods that take a snapshot may run on any thread while entries are applied, and the caller must hold the
 /// snapshot meanwhile. The machine knows nothing of leadership, so the caller must also make sure that the snapshot is
 /// recent enough for a read's tier.</para>
@@ -44,14 +44,14 @@ namespace ShardedKv.Core.Groups;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ShardGroupMachine : IGroupMachine
 {
-    /// <summary>The most lock grants of earlier entries that are kept for <see cref="TakePassedLocks"/>. A waiter whose
-    /// grant is dropped learns of it when it asks again some seconds later.</summary>
-    private const int PassedLocksMax = 1_000;
+    /// <summary>The most lock grants of earlier entries that are kept for <see cref="TakeGrantedLocks"/>. A waiter
+    /// whose grant is dropped learns of it when it asks again some seconds later.</summary>
+    private const int GrantedLocksMax = 1_000;
 
     private readonly IOrderedStore store;
     private readonly GroupState state;
     private readonly KnownCoverages coverages = new();
-    private IReadOnlyList<(Key Lock, LockHolder Holder)> passedLocks = [];
+    private IReadOnlyList<(Key Lock, LockHolder Holder)> grantedLocks = [];
 
     /// <summary>Loads the group's state except for the session tables, which each shard loads at its first
     /// command.</summary>
@@ -106,10 +106,10 @@ public sealed class ShardGroupMachine : IGroupMachine
         state.Hashes.Fold(batch, scope.Before);
         store.Write(batch);
         state.Publish();
-        if (scope.Passed.Count > 0)
+        if (scope.GrantedLocks.Count > 0)
         {
             // The list is bounded, because nobody may be collecting it if no client waits for a lock at this replica.
-            passedLocks = [.. passedLocks.TakeLast(PassedLocksMax), .. scope.Passed];
+            grantedLocks = [.. grantedLocks.TakeLast(GrantedLocksMax), .. scope.GrantedLocks];
         }
 
         return results;
@@ -167,14 +167,14 @@ public sealed class ShardGroupMachine : IGroupMachine
     /// called from any thread.</summary>
     internal bool HasNews(PollChanges request) =>
         state.Ownership.ShardOf(request.Shard) is not { } served
-        || served.Newest.Now > request.From.Of(served.Shard);
+        || served.Newest.Current > request.From.Of(served.Shard);
 
     /// <summary>Returns the named locks that were granted to waiting clients since the last call. Call it on the
     /// applying thread.</summary>
-    internal IReadOnlyList<(Key Lock, LockHolder Holder)> TakePassedLocks()
+    internal IReadOnlyList<(Key Lock, LockHolder Holder)> TakeGrantedLocks()
     {
-        var taken = passedLocks;
-        passedLocks = [];
+        var taken = grantedLocks;
+        grantedLocks = [];
         return taken;
     }
 
@@ -194,7 +194,9 @@ public sealed class ShardGroupMachine : IGroupMachine
     /// them. It may be called from any thread.</summary>
     /// <param name="now">The group's current log time.</param>
     internal IReadOnlyList<UnfinishedTransaction> FindUnfinished(IStoreSnapshot snapshot, LogTime now) =>
-        OwnershipAt(snapshot) is var view ? TransactionWrites.Find(view.Shards, view.Limits, now, snapshot) : [];
+        OwnershipAt(snapshot) is var view
+            ? TransactionWrites.FindUnfinished(view.Shards, view.Limits, now, snapshot)
+            : [];
 
     /// <summary>Returns the group's status as of the snapshot. It may be called from any thread.</summary>
     public GroupStatus Status(IStoreSnapshot snapshot) => new(

@@ -190,7 +190,7 @@ internal readonly struct ShardReads(Ownership view, IStoreSnapshot snapshot, Log
 
         // The revisions of all shards would cost as much as several values, and few callers at that tier need them.
         return reply is Scanned page && request.Scan.Tier is not ReadTier.LinearizableTier
-            ? ShardScan.Marked(request, shards, page)
+            ? ShardScan.WithMarks(request, shards, page)
             : reply;
     }
 

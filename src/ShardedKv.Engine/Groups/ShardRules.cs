@@ -44,7 +44,7 @@ internal static class ShardRules
             return StoredReply.Rejected(RejectReason.KeyBounds);
         }
 
-        if (request.Holding is { } holding && LockRules.IsLate(holding, shard, time, limits.Hashing, scope))
+        if (request.Holding is { } holding && LockRules.IsStale(holding, shard, time, limits.Hashing, scope))
         {
             return StoredReply.Rejected(RejectReason.LockLost);
         }

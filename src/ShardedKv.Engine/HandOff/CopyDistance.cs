@@ -13,7 +13,7 @@ internal sealed class CopyDistance
 {
     /// <summary>If the two round trips add up to fewer milliseconds than this, latency does not limit a copy, and both
     /// are reported as 0.</summary>
-    private const long FarFrom = 25;
+    private const long FarThresholdMilliseconds = 25;
 
     /// <summary>A single probe may have waited for a busy processor, so the fastest of this many counts.</summary>
     private const int FirstProbes = 3;
@@ -36,13 +36,13 @@ internal sealed class CopyDistance
     public long ThroughLog => IsFar ? log.Shortest : 0;
 
     /// <summary>True while more probes are needed. They must not queue behind pieces.</summary>
-    public bool IsUnsure => probes < FirstProbes && !IsKnownNear;
+    public bool NeedsMoreProbes => probes < FirstProbes && !IsKnownNear;
 
     /// <summary>The sum of both round trips once several probes have been sent, and 0 before that. A single probe may
     /// have waited for a lost message to be retransmitted.</summary>
-    public long Certain => IsUnsure ? 0 : ToSource + ThroughLog;
+    public long ConfirmedRoundTrips => NeedsMoreProbes ? 0 : ToSource + ThroughLog;
 
-    private bool IsFar => source.Shortest + log.Shortest >= FarFrom;
+    private bool IsFar => source.Shortest + log.Shortest >= FarThresholdMilliseconds;
 
     private bool IsKnownNear => source.IsCurrent && log.IsCurrent && !IsFar;
 
@@ -57,7 +57,8 @@ internal sealed class CopyDistance
     public (PullRows Question, Stage Command)? Probe(ShardId shard, ConfigNumber number, MonotonicTime now)
     {
         var isAnswered = source.Position == position && log.Position == position;
-        if (IsKnownNear || (now.Milliseconds - probedAt?.Milliseconds < ProbeInterval && !(IsUnsure && isAnswered)))
+        if (IsKnownNear
+            || (now.Milliseconds - probedAt?.Milliseconds < ProbeInterval && !(NeedsMoreProbes && isAnswered)))
         {
             return null;
         }
@@ -67,11 +68,11 @@ internal sealed class CopyDistance
         return (new(shard, number, nowhere.Since, default), new(shard, number, nowhere, nowhere, [], null));
     }
 
-    public void SourceAnswered(LogIndex probe, MonotonicTime now) => source = Timed(source, probe, now);
+    public void SourceAnswered(LogIndex probe, MonotonicTime now) => source = WithSample(source, probe, now);
 
-    public void LogAnswered(LogIndex probe, MonotonicTime now) => log = Timed(log, probe, now);
+    public void LogAnswered(LogIndex probe, MonotonicTime now) => log = WithSample(log, probe, now);
 
-    private RoundTrip Timed(RoundTrip before, LogIndex probe, MonotonicTime now)
+    private RoundTrip WithSample(RoundTrip before, LogIndex probe, MonotonicTime now)
     {
         if (probe.Value != position || probedAt is not { } sentAt)
         {

@@ -22,55 +22,55 @@ internal sealed class EarlyChanges(ShardId shard, ConfigNumber number, long lagM
     private static readonly Revision WithoutHistory = new(long.MaxValue - 1);
 
     // The request for the next piece of the round. Null between rounds.
-    private PullChanges? question;
+    private PullChanges? request;
 
     // True if a piece of rows has arrived since the last round. Rows and rounds alternate, so that the rows are
     // finished however much is written.
-    private bool hasTurn;
+    private bool mayBeginRound;
 
-    public bool IsUnderWay => question is not null;
+    public bool IsInRound => request is not null;
 
-    public void TookRows() => hasTurn = true;
+    public void RecordRows() => mayBeginRound = true;
 
-    public void End() => (question, hasTurn) = (null, false);
+    public void End() => (request, mayBeginRound) = (null, false);
 
     /// <summary>Rewinds the round after fetched pieces have been dropped.</summary>
     /// <param name="asked">The request for the first dropped piece, or null if that piece was not part of a
     /// round.</param>
-    public void ResumeAt(PullChanges? asked) => question = asked;
+    public void ResumeAt(PullChanges? asked) => request = asked;
 
     /// <summary>Whether a piece of rows can be accepted now. Rows that were sent ahead may be older than the end of the
     /// current round, so they are accepted only if the round has not yet skipped a change and more rows follow
     /// them.</summary>
-    public bool Admits(PulledRows pulled) => question is null || (question.Until == LogIndex.Zero && !pulled.IsEnd);
+    public bool Admits(PulledRows pulled) => request is null || (request.Until == LogIndex.Zero && !pulled.IsEnd);
 
     /// <param name="sourceAt">The source's position when it last sent rows.</param>
     /// <returns>The request for changes to send next, or null if rows are to be fetched next.</returns>
     public PullChanges? Next(CopyCursor cursor, LogIndex sourceAt)
     {
-        if (hasTurn && sourceAt.Value - cursor.Since.Value > lagMax)
+        if (mayBeginRound && sourceAt.Value - cursor.Since.Value > lagMax)
         {
-            question ??= new PullChanges(shard, number, cursor.Since, LogIndex.Zero, default)
+            request ??= new PullChanges(shard, number, cursor.Since, LogIndex.Zero, default)
             {
                 Changed = WithoutHistory,
             };
         }
 
-        return question;
+        return request;
     }
 
     /// <returns>The pending request that <paramref name="pulled"/> answers, or null if it answers none.</returns>
-    public PullChanges? Asked(PulledChanges pulled) =>
-        question is not null
-        && pulled.Since == question.Since
-        && pulled.After.Span.SequenceEqual(question.After.Span)
-        && (question.Until == LogIndex.Zero || pulled.Until == question.Until)
+    public PullChanges? RequestAnsweredBy(PulledChanges pulled) =>
+        request is not null
+        && pulled.Since == request.Since
+        && pulled.After.Span.SequenceEqual(request.After.Span)
+        && (request.Until == LogIndex.Zero || pulled.Until == request.Until)
         && (pulled.IsEnd || !pulled.Rows.IsEmpty)
-            ? question
+            ? request
             : null;
 
     /// <returns>The command to propose, or null if the source had nothing new, which ends the round.</returns>
-    public Stage? Take(PulledChanges pulled, CopyCursor cursor)
+    public Stage? HandleAnswer(PulledChanges pulled, CopyCursor cursor)
     {
         if (pulled.Until <= cursor.Since)
         {
@@ -86,7 +86,7 @@ internal sealed class EarlyChanges(ShardId shard, ConfigNumber number, long lagM
             return new Stage(shard, number, cursor, cursor with { Since = pulled.Until }, pulled.Rows[..copied], null);
         }
 
-        question = question! with { Until = pulled.Until, After = pulled.Rows[^1].Key.ToArray() };
+        request = request! with { Until = pulled.Until, After = pulled.Rows[^1].Key.ToArray() };
         return new Stage(shard, number, cursor, cursor, pulled.Rows, SessionsFrom: null);
     }
 }

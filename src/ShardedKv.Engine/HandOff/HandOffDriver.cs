@@ -21,19 +21,19 @@ namespace ShardedKv.Core.HandOff;
 public sealed class HandOffDriver
 {
     private readonly HandOffOptions options;
-    private readonly RateLimit limit;
-    private readonly RestLimit rest = new();
+    private readonly RateLimit rateLimit;
+    private readonly RestLimit pauses = new();
     private readonly SortedDictionary<(ConfigNumber Number, ShardId Shard), ShardCopy> copies = [];
-    private readonly SortedDictionary<(ConfigNumber Number, ShardId Shard), (CollectDuty Duty, Attempt Attempt)>
+    private readonly SortedDictionary<(ConfigNumber Number, ShardId Shard), (CollectDuty Duty, RetryState Attempt)>
         duties = [];
-    private readonly Dictionary<GroupId, AskedGroup> groups = [];
+    private readonly Dictionary<GroupId, RemoteGroup> groups = [];
     private readonly Queue<HandOffEffect> effects = new();
 
     public HandOffDriver(HandOffOptions options)
     {
         options.Check();
         this.options = options;
-        limit = new RateLimit(options.AnnouncedBytesPerSecond);
+        rateLimit = new RateLimit(options.AnnouncedBytesPerSecond);
     }
 
     /// <summary>True while clients use this group, which throttles the copies of announced shards. Whether clients use
@@ -41,14 +41,14 @@ public sealed class HandOffDriver
     public bool IsBesideClients { get; set; }
 
     /// <summary>True if every node of the cluster supports <see cref="Groups.FeatureLevels.BulkPieces"/>.</summary>
-    internal bool KnowsBulkPieces { get; set; }
+    internal bool SupportsBulkPieces { get; set; }
 
     /// <summary>Whether copies measure round-trip times with probes. Without probes they assume that every group is
     /// near.</summary>
     internal bool MeasuresDistance { get; init; }
 
     /// <summary>The number of bytes that the node's memory allows all copies together to have in flight.</summary>
-    internal long RoomBytes { get; set; } = long.MaxValue;
+    internal long MemoryBudgetBytes { get; set; } = long.MaxValue;
 
     /// <summary>True if copies should wait for a follower, as <see cref="SlowFollowers"/> decides. It has no effect
     /// while clients use the group: the copy is throttled anyway, and their writes alone could keep a follower behind
@@ -81,18 +81,19 @@ public sealed class HandOffDriver
             if (!copies.TryGetValue(key, out var copy))
             {
                 var staged = new StagingShard(key.Shard, key.Number, from, cursor);
-                copy = new ShardCopy(options, staged, Asked(from), effects, now) { MayProbe = MeasuresDistance };
+                copy = new ShardCopy(options, staged, RemoteGroupOf(from), effects,
+                    now) { MayProbe = MeasuresDistance };
                 copies.Add(key, copy);
             }
 
-            if (copy.Follow(key.Number > view.Configuration.Number, cursor, now) is { } piece
+            if (copy.Reconcile(key.Number > view.Configuration.Number, cursor, now) is { } piece
                 && (IsBesideClients || copy.IsSourceInUse))
             {
-                rest.Worked(piece, copy.Pace.RestAt(now), now);
+                pauses.PauseAfter(piece, copy.Throttle.PauseFactorAt(now), now);
             }
         }
 
-        FollowDuties(view);
+        ReconcileDuties(view);
         Pump(now);
     }
 
@@ -122,9 +123,9 @@ public sealed class HandOffDriver
         {
             Answered(copy, answer, now);
         }
-        else if (duties.TryGetValue(key, out var duty) && duty.Attempt.IsUnderWay)
+        else if (duties.TryGetValue(key, out var duty) && duty.Attempt.IsInFlight)
         {
-            duty.Attempt.Heard(answer);
+            duty.Attempt.HandleAnswer(answer);
             if (answer is CollectAnswer)
             {
                 Propose(new Collected(answer.Shard, answer.Number), duty.Attempt, now);
@@ -155,7 +156,7 @@ public sealed class HandOffDriver
         {
             copy.Replied(command, reply, now);
         }
-        else if (duties.TryGetValue(key, out var duty) && duty.Attempt.IsUnderWay && reply is not HandOffDone)
+        else if (duties.TryGetValue(key, out var duty) && duty.Attempt.IsInFlight && reply is not HandOffDone)
         {
             duty.Attempt.Fail(now);
         }
@@ -178,17 +179,17 @@ public sealed class HandOffDriver
         Pump(now);
     }
 
-    private AskedGroup Asked(GroupId group)
+    private RemoteGroup RemoteGroupOf(GroupId group)
     {
         if (!groups.TryGetValue(group, out var asked))
         {
-            groups.Add(group, asked = new AskedGroup());
+            groups.Add(group, asked = new RemoteGroup());
         }
 
         return asked;
     }
 
-    private void FollowDuties(HandOffView view)
+    private void ReconcileDuties(HandOffView view)
     {
         var owed = view.Duties.ToDictionary(duty => (duty.Number, duty.Shard));
         foreach (var done in duties.Keys.Where(key => !owed.ContainsKey(key)).ToList())
@@ -200,7 +201,7 @@ public sealed class HandOffDriver
         {
             if (!duties.ContainsKey(key))
             {
-                duties.Add(key, (duty, new Attempt(options, Asked(duty.From))));
+                duties.Add(key, (duty, new RetryState(options, RemoteGroupOf(duty.From))));
             }
         }
     }
@@ -208,10 +209,10 @@ public sealed class HandOffDriver
     /// <summary>Starts every attempt that is due, within the limits on concurrency and rate.</summary>
     private void Pump(MonotonicTime now)
     {
-        limit.Tick(now);
+        rateLimit.Tick(now);
         PumpCopies(now);
         PumpCaughtUp(now);
-        var collects = duties.Values.Count(duty => duty.Attempt.IsUnderWay);
+        var collects = duties.Values.Count(duty => duty.Attempt.IsInFlight);
         foreach (var (duty, attempt) in duties.Values.Where(duty => duty.Attempt.IsDue(now)))
         {
             if (collects++ >= options.CollectsMax)
@@ -230,10 +231,11 @@ public sealed class HandOffDriver
     /// lost with a leader would otherwise wait for all the others.</remarks>
     private void PumpCopies(MonotonicTime now)
     {
-        var final = copies.Values.Count(copy => copy.Attempt.IsUnderWay && !copy.IsAnnounced);
-        var all = copies.Values.Count(copy => copy.Attempt.IsUnderWay && !OnlyKeepsUp(copy));
-        var due = copies.Values.Where(copy => copy.Attempt.IsDue(now) && !OnlyKeepsUp(copy))
-            .OrderBy(copy => copy.IsAnnounced).ThenBy(copy => !copy.Attempt.Group.Answers).ThenBy(copy => copy.IsNew)
+        var final = copies.Values.Count(copy => copy.Attempt.IsInFlight && !copy.IsAnnounced);
+        var all = copies.Values.Count(copy => copy.Attempt.IsInFlight && !IsOnlyPolling(copy));
+        var due = copies.Values.Where(copy => copy.Attempt.IsDue(now) && !IsOnlyPolling(copy))
+            .OrderBy(copy => copy.IsAnnounced).ThenBy(copy => !copy.Attempt.Group.IsResponsive)
+            .ThenBy(copy => copy.IsNew)
             .ToList();
         foreach (var copy in due)
         {
@@ -242,9 +244,9 @@ public sealed class HandOffDriver
                 continue;
             }
 
-            Next(copy, now);
-            all += copy.Attempt.IsUnderWay ? 1 : 0;
-            final += copy.Attempt.IsUnderWay && !copy.IsAnnounced ? 1 : 0;
+            StartAttempt(copy, now);
+            all += copy.Attempt.IsInFlight ? 1 : 0;
+            final += copy.Attempt.IsInFlight && !copy.IsAnnounced ? 1 : 0;
         }
     }
 
@@ -255,8 +257,8 @@ public sealed class HandOffDriver
     /// close.</remarks>
     private void PumpCaughtUp(MonotonicTime now)
     {
-        var free = options.CopiesMax - copies.Values.Count(copy => copy.Attempt.IsUnderWay && OnlyKeepsUp(copy));
-        var due = copies.Values.Where(copy => copy.Attempt.IsDue(now) && OnlyKeepsUp(copy) && MayAsk(copy, now));
+        var free = options.CopiesMax - copies.Values.Count(copy => copy.Attempt.IsInFlight && IsOnlyPolling(copy));
+        var due = copies.Values.Where(copy => copy.Attempt.IsDue(now) && IsOnlyPolling(copy) && MayAsk(copy, now));
         foreach (var copy in due.OrderBy(copy => copy.Attempt.DueAt))
         {
             if (free <= 0)
@@ -264,40 +266,40 @@ public sealed class HandOffDriver
                 break;
             }
 
-            Next(copy, now);
-            free -= copy.Attempt.IsUnderWay ? 1 : 0;
+            StartAttempt(copy, now);
+            free -= copy.Attempt.IsInFlight ? 1 : 0;
         }
     }
 
-    private static bool OnlyKeepsUp(ShardCopy copy) => copy.IsAnnounced && copy.Standing.IsCaughtUp;
+    private static bool IsOnlyPolling(ShardCopy copy) => copy.IsAnnounced && copy.Tracker.IsCaughtUp;
 
-    private void Next(ShardCopy copy, MonotonicTime now)
+    private void StartAttempt(ShardCopy copy, MonotonicTime now)
     {
-        var sharing = Math.Clamp(copies.Values.Count(other => !other.Standing.IsCaughtUp), 1, options.CopiesMax);
-        copy.MayUseBulk = KnowsBulkPieces && !IsBesideClients;
-        copy.WindowBytes = Math.Min(HandOffBounds.WindowBytesMax, RoomBytes) / sharing;
-        copy.Next(now);
+        var sharing = Math.Clamp(copies.Values.Count(other => !other.Tracker.IsCaughtUp), 1, options.CopiesMax);
+        copy.MayUseBulk = SupportsBulkPieces && !IsBesideClients;
+        copy.WindowBytes = Math.Min(HandOffBounds.WindowBytesMax, MemoryBudgetBytes) / sharing;
+        copy.StartAttempt(now);
     }
 
     private bool MayAsk(ShardCopy copy, MonotonicTime now) =>
-        !copy.IsAnnounced || (limit.Allows && (!copy.IsOfRows || MayAskForRows(now)));
+        !copy.IsAnnounced || (rateLimit.Allows && (!copy.IsCopyingRows || MayAskForRows(now)));
 
-    private bool MayAskForRows(MonotonicTime now) => rest.Allows(now) && (IsBesideClients || !HasSlowFollower);
+    private bool MayAskForRows(MonotonicTime now) => pauses.Allows(now) && (IsBesideClients || !HasSlowFollower);
 
     private void Answered(ShardCopy copy, HandOffMessage answer, MonotonicTime now)
     {
-        if (copy.Attempt.IsUnderWay || answer is not PullRefused)
+        if (copy.Attempt.IsInFlight || answer is not PullRefused)
         {
-            copy.Attempt.Heard(answer);
+            copy.Attempt.HandleAnswer(answer);
         }
 
-        var before = copy.Standing.Bytes;
+        var before = copy.Tracker.Bytes;
         copy.Answered(answer, now);
-        limit.Take(copy.IsAnnounced ? copy.Standing.Bytes - before : 0);
+        rateLimit.Take(copy.IsAnnounced ? copy.Tracker.Bytes - before : 0);
         copy.Advance(MayAsk(copy, now), now);
     }
 
-    private void Propose(HandOffCommand command, Attempt attempt, MonotonicTime now)
+    private void Propose(HandOffCommand command, RetryState attempt, MonotonicTime now)
     {
         attempt.Begin(now);
         effects.Enqueue(new ProposeHandOff(command));

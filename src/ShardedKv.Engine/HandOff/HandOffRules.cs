@@ -45,7 +45,7 @@ internal static class HandOffRules
         }
 
         // This entry has changed the generation's rows, and the known hash is from before the entry.
-        if (generation.IsStagedTo)
+        if (generation.HasStagedChanges)
         {
             return HandOffRefusal.NotReady;
         }

@@ -34,7 +34,8 @@ public sealed record HandOffView(
 
     /// <summary>Whether the answer has rows of a shard that is not frozen yet, so that no client is waiting for
     /// them.</summary>
-    internal bool IsAhead(HandOffMessage answer) => answer is PulledRows && !IsFrozen(answer.Shard, answer.Number);
+    internal bool IsBackgroundCopy(HandOffMessage answer) =>
+        answer is PulledRows && !IsFrozen(answer.Shard, answer.Number);
 }
 
 /// <summary>A shard that is moving to this group, or whose move is announced.</summary>

@@ -45,7 +45,7 @@ internal sealed class PieceQueue(PieceWindow window)
     }
 
     /// <returns>The piece's index in the queue, or a negative number if it is not queued.</returns>
-    public int PlaceOf(Stage stage) => pieces.FindIndex(piece => ReferenceEquals(piece.Stage, stage));
+    public int IndexOf(Stage stage) => pieces.FindIndex(piece => ReferenceEquals(piece.Stage, stage));
 
     /// <summary>Removes a piece that has been applied. A piece that moves the cursor stays until <see cref="Reached"/>
     /// is called.</summary>

@@ -21,7 +21,7 @@ internal sealed class PieceStream(HandOffMessage first)
     /// <returns>False if the request needs an answer of its own, because it is new or is a retry.</returns>
     public bool TryMoveTo(HandOffMessage question)
     {
-        var place = served.FindIndex(each => PlaceOf(each).Equals(PlaceOf(question)));
+        var place = served.FindIndex(each => PositionOf(each).Equals(PositionOf(question)));
         if (question.Window == 0 || place <= 0)
         {
             return false;
@@ -61,7 +61,7 @@ internal sealed class PieceStream(HandOffMessage first)
         return served[^1];
     }
 
-    private static (LogIndex Since, LogIndex Until, string After) PlaceOf(HandOffMessage question) => question switch
+    private static (LogIndex Since, LogIndex Until, string After) PositionOf(HandOffMessage question) => question switch
     {
         PullRows rows => (rows.Since, LogIndex.Zero, Convert.ToBase64String(rows.After.Span)),
         PullChanges changes => (changes.Since, changes.Until, Convert.ToBase64String(changes.After.Span)),

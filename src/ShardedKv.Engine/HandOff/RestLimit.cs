@@ -7,15 +7,15 @@ namespace ShardedKv.Engine.HandOff;
 internal sealed class RestLimit
 {
     // The longest pause, in milliseconds. A piece that took very long was delayed by something other than load.
-    private const long RestMax = 1_000;
+    private const long PauseMillisecondsMax = 1_000;
 
     private MonotonicTime until;
 
     public bool Allows(MonotonicTime now) => now >= until;
 
-    public void Worked(TimeSpan piece, int times, MonotonicTime now)
+    public void PauseAfter(TimeSpan piece, int times, MonotonicTime now)
     {
         var from = now > until ? now : until;
-        until = new(from.Milliseconds + Math.Min(RestMax, (long)piece.TotalMilliseconds * times));
+        until = new(from.Milliseconds + Math.Min(PauseMillisecondsMax, (long)piece.TotalMilliseconds * times));
     }
 }

@@ -9,10 +9,11 @@ namespace ShardedKv.Engine.HandOff;
 /// <summary>Copies one shard into this group. It decides what to request or propose next, and interprets the source's
 /// answers.</summary>
 /// <remarks>
-/// <para>Only the <see cref="HandOffDriver"/> of the group's leader calls it. <see cref="Next"/> starts an attempt,
+/// <para>Only the <see cref="HandOffDriver"/> of the group's leader calls it. <see cref="StartAttempt"/> starts an
+/// attempt,
 /// <see cref="Answered"/> turns the source's answers into queued pieces, <see cref="Advance"/> proposes them, and
-/// <see cref="Follow"/> and <see cref="Replied"/> report that they have been applied. When the source has sent its
-/// manifest and the group has applied the move, <see cref="Next"/> proposes the <see cref="Install"/>.</para>
+/// <see cref="Reconcile"/> and <see cref="Replied"/> report that they have been applied. When the source has sent its
+/// manifest and the group has applied the move, <see cref="StartAttempt"/> proposes the <see cref="Install"/>.</para>
 /// <para>The only durable progress is the replicated cursor, from which a new leader resumes. Queued pieces can
 /// therefore be dropped at any time. A piece is queued only if it continues from <see cref="Tip"/>, and the group
 /// applies it only at the cursor that it expects.</para>
@@ -25,7 +26,7 @@ internal sealed class ShardCopy
     /// <summary>The number of times that the copy polls without a pause for the source's freeze. Both groups log a move
     /// at about the same time, so the source is rarely more than a few round trips late. A pause would last until the
     /// next tick, and the shard's clients would wait for it.</summary>
-    private const int EagerQuestionsMax = 8;
+    private const int EagerPollsMax = 8;
 
     private readonly HandOffOptions options;
     private readonly ShardId shard;
@@ -35,14 +36,14 @@ internal sealed class ShardCopy
     private readonly EarlyChanges earlyChanges;
     private readonly PieceWindow window;
     private readonly PieceQueue pieces;
-    private readonly StrayPieces strays = new();
+    private readonly OutOfOrderPieces outOfOrder = new();
 
     // The manifest of the frozen shard, and the cursor at which the copy is complete. Null until the source sends it.
-    private (HandOffManifest Manifest, CopyCursor At)? whole;
+    private (HandOffManifest Manifest, CopyCursor At)? completion;
     private CopyCursor? cursor;
     private LogIndex sourceAt;
     private int retries;
-    private int eagerQuestions;
+    private int eagerPolls;
     private bool hasSeveralPieces;
 
     // When the piece that follows the tip was requested. Null if no such request is pending.
@@ -55,21 +56,21 @@ internal sealed class ShardCopy
     private bool asksAnew;
 
     public ShardCopy(
-        HandOffOptions options, StagingShard staged, AskedGroup asked, Queue<HandOffEffect> effects, MonotonicTime now)
+        HandOffOptions options, StagingShard staged, RemoteGroup asked, Queue<HandOffEffect> effects, MonotonicTime now)
     {
         (this.options, this.effects) = (options, effects);
         (shard, number, from) = (staged.Shard, staged.Number, staged.From);
         earlyChanges = new EarlyChanges(shard, number, options.RowsLagMax);
-        Standing = new CopyStanding(options);
+        Tracker = new CopyTracker(options);
         window = new PieceWindow(options, asked.Distance);
         pieces = new PieceQueue(window);
-        Attempt = new Attempt(options, asked);
-        Pace = new CopyPace(options, now);
+        Attempt = new RetryState(options, asked);
+        Throttle = new CopyThrottle(options, now);
     }
 
-    public Attempt Attempt { get; }
+    public RetryState Attempt { get; }
 
-    public CopyPace Pace { get; }
+    public CopyThrottle Throttle { get; }
 
     /// <summary>True until this group has applied the configuration that moves the shard.</summary>
     public bool IsAnnounced { get; private set; } = true;
@@ -80,7 +81,7 @@ internal sealed class ShardCopy
     /// <summary>True while rows are still missing, which is the only time when the copy may be paused. The changes, and
     /// the watchers' history that follows the last row, grow with every write, so a copy that paused during those might
     /// never catch up.</summary>
-    public bool IsOfRows =>
+    public bool IsCopyingRows =>
         cursor is null || (cursor.Phase == CopyPhase.Rows && StoreKeys.ChangesOf(cursor.After.Span) is null);
 
     /// <summary>True if the source's log grew between the last two pieces of rows.</summary>
@@ -94,13 +95,13 @@ internal sealed class ShardCopy
     /// <summary>The copy's share of the bytes that its group may have in flight.</summary>
     public long WindowBytes { get; set; }
 
-    public CopyStanding Standing { get; }
+    public CopyTracker Tracker { get; }
 
     /// <summary>A copy that cannot reach its source is not close, because it could not fetch the rest.</summary>
     public CopyProgress Progress => new(
-        shard, number, from, IsAnnounced, Standing.Rows, Standing.Bytes, Standing.Lag,
-        Standing.IsClose && !Attempt.IsRetry && Attempt.Group.Answers)
-    { Headway = Standing.Headway };
+        shard, number, from, IsAnnounced, Tracker.Rows, Tracker.Bytes, Tracker.Lag,
+        Tracker.IsClose && !Attempt.IsRetry && Attempt.Group.IsResponsive)
+    { Headway = Tracker.Headway };
 
     /// <summary>Whether to use large pieces, each fetched and proposed while the previous one is being logged. Clients
     /// would have to wait behind them. On a slow network one may also outlast its timeout, so a copy that keeps
@@ -113,14 +114,14 @@ internal sealed class ShardCopy
     private bool IsRoundEnded => Tip is { Phase: CopyPhase.Changes } tip && tip.Until == LogIndex.Zero;
 
     private bool WantsMore => window.IsFar
-        ? whole is null && !(IsRoundEnded && Standing.IsCaughtUp)
+        ? completion is null && !(IsRoundEnded && Tracker.IsCaughtUp)
         : IsBulk && pieces.Last is { Expected: not null, Next.Phase: CopyPhase.Rows };
 
     /// <summary>Updates the copy with the cursor in the group's store, and with whether the move is still only
     /// announced.</summary>
     /// <returns>The time spent on the rows that have just been applied, from which the driver computes its pause. Null
     /// if there are none, or if the copy must not be paused.</returns>
-    public TimeSpan? Follow(bool isAnnounced, CopyCursor? stored, MonotonicTime now)
+    public TimeSpan? Reconcile(bool isAnnounced, CopyCursor? stored, MonotonicTime now)
     {
         var (moved, isNew) = (!Equals(stored, cursor), IsAnnounced != isAnnounced);
         if (!moved && !isNew)
@@ -128,7 +129,7 @@ internal sealed class ShardCopy
             return null;
         }
 
-        var mayRest = IsOfRows && isAnnounced;
+        var mayRest = IsCopyingRows && isAnnounced;
         var work = moved ? pieces.Reached(stored, now) : null;
         (cursor, IsAnnounced) = (stored, isAnnounced);
         if (work is null || isNew)
@@ -139,25 +140,25 @@ internal sealed class ShardCopy
 
         if (moved && stored is null)
         {
-            Standing.StartedOver();
-            Pace.StartedOver();
+            Tracker.HandleRestart();
+            Throttle.HandleRestart();
         }
 
         // Once the shard is assigned to this group, the remaining changes are requested without a pause.
-        var pauses = !isNew && whole is null && pieces.Count == 0 && IsRoundEnded && Standing.IsCaughtUp;
-        Attempt.Succeed(now, pauses ? TakePause() : default);
+        var pauses = !isNew && completion is null && pieces.Count == 0 && IsRoundEnded && Tracker.IsCaughtUp;
+        Attempt.Succeed(now, pauses ? NextPollPause() : default);
         return mayRest ? work : null;
     }
 
     public void Tick(MonotonicTime now)
     {
         Attempt.Tick(now);
-        Standing.Tick(now);
+        Tracker.Tick(now);
     }
 
     /// <summary>Begins the next attempt, unless the copy is complete and only waits for the group to apply the
     /// move.</summary>
-    public void Next(MonotonicTime now)
+    public void StartAttempt(MonotonicTime now)
     {
         if (Attempt.IsRetry)
         {
@@ -170,7 +171,7 @@ internal sealed class ShardCopy
             Attempt.Begin(now);
             Advance(mayAsk: true, now);
         }
-        else if (whole is null)
+        else if (completion is null)
         {
             isHeld = false;
             Attempt.AwaitAnswer(now);
@@ -182,7 +183,7 @@ internal sealed class ShardCopy
         }
         else if (!IsAnnounced)
         {
-            Propose(new Install(shard, number, whole.Value.Manifest), now);
+            Propose(new Install(shard, number, completion.Value.Manifest), now);
         }
     }
 
@@ -196,8 +197,9 @@ internal sealed class ShardCopy
             effects.Enqueue(new ProposeHandOff(piece));
         }
 
-        var waits = askedAt is not null || isHeld || Attempt.IsRetry || (MayProbe && Attempt.Group.Distance.IsUnsure);
-        if (mayAsk && !waits && pieces.Count > 0 && WantsMore && RoomAt(now) > 0)
+        var waits = askedAt is not null || isHeld || Attempt.IsRetry
+            || (MayProbe && Attempt.Group.Distance.NeedsMoreProbes);
+        if (mayAsk && !waits && pieces.Count > 0 && WantsMore && FreeWindowAt(now) > 0)
         {
             Ask(now);
         }
@@ -210,28 +212,28 @@ internal sealed class ShardCopy
         switch (answer)
         {
             case PullRefused refused:
-                Refused(refused, now);
+                HandleRefusal(refused, now);
                 break;
             case PulledRows or PulledChanges when pieces.Bytes >= 2 * HandOffBounds.WindowBytesMax:
                 (askedAt, isHeld, asksAnew) = (null, true, true);
                 break;
-            case PulledRows pulled when Follows(pulled) && earlyChanges.Admits(pulled):
-                Take(pulled, now);
+            case PulledRows pulled when ContinuesFromTip(pulled) && earlyChanges.Admits(pulled):
+                HandlePiece(pulled, now);
                 break;
-            case PulledChanges pulled when earlyChanges.Asked(pulled) is { } question:
-                Standing.Count(pulled.Rows);
-                Keep(earlyChanges.Take(pulled, Tip!), question, default, now);
+            case PulledChanges pulled when earlyChanges.RequestAnsweredBy(pulled) is { } question:
+                Tracker.Count(pulled.Rows);
+                EnqueuePiece(earlyChanges.HandleAnswer(pulled, Tip!), question, default, now);
                 askedAt = null;
                 break;
-            case PulledChanges pulled when Follows(pulled):
-                Take(pulled, now);
+            case PulledChanges pulled when ContinuesFromTip(pulled):
+                HandlePiece(pulled, now);
                 break;
             default:
-                strays.Keep(answer, Tip, WindowBytes - pieces.Bytes);
+                outOfOrder.Keep(answer, Tip, WindowBytes - pieces.Bytes);
                 return;
         }
 
-        if (answer is not PullRefused && strays.TakeAt(Tip) is { } next)
+        if (answer is not PullRefused && outOfOrder.TakeAt(Tip) is { } next)
         {
             Answered(next, now);
         }
@@ -242,21 +244,21 @@ internal sealed class ShardCopy
     {
         if (command is Stage stage)
         {
-            Staged(pieces.PlaceOf(stage), reply is HandOffDone, now);
+            HandleStageResult(pieces.IndexOf(stage), reply is HandOffDone, now);
         }
-        else if (Attempt.IsUnderWay && cursor is not null
+        else if (Attempt.IsInFlight && cursor is not null
             && reply is HandOffRefused { Reason: HandOffRefusal.HashDiffers })
         {
-            whole = null;
+            completion = null;
             Propose(new StageAgain(shard, number, cursor), now);
         }
-        else if (Attempt.IsUnderWay && reply is not HandOffDone)
+        else if (Attempt.IsInFlight && reply is not HandOffDone)
         {
             Attempt.Fail(now);
         }
     }
 
-    private void Staged(int place, bool isApplied, MonotonicTime now)
+    private void HandleStageResult(int place, bool isApplied, MonotonicTime now)
     {
         if (place >= 0 && !isApplied)
         {
@@ -273,10 +275,10 @@ internal sealed class ShardCopy
         }
     }
 
-    private void Refused(PullRefused refused, MonotonicTime now)
+    private void HandleRefusal(PullRefused refused, MonotonicTime now)
     {
         (askedAt, isHeld, asksAnew) = (null, true, true);
-        if (!Attempt.IsUnderWay || pieces.Count > 0)
+        if (!Attempt.IsInFlight || pieces.Count > 0)
         {
             return;
         }
@@ -299,11 +301,11 @@ internal sealed class ShardCopy
         }
 
         (askedAt, asksAnew) = (null, true);
-        whole = Equals(whole?.At, Tip) ? whole : null;
+        completion = Equals(completion?.At, Tip) ? completion : null;
     }
 
     /// <returns>How many more pieces may be in flight.</returns>
-    private int RoomAt(MonotonicTime now)
+    private int FreeWindowAt(MonotonicTime now)
     {
         var (least, size) = IsBulk ? (3, HandOffBounds.BulkChunkBytesMax) : (1, HandOffBounds.ChunkBytesMax);
         var fit = WindowBytes / Math.Max(size, pieces.Bytes / Math.Max(1, pieces.Count));
@@ -314,7 +316,7 @@ internal sealed class ShardCopy
     {
         if (MayProbe && hasSeveralPieces && Attempt.Group.Distance.Probe(shard, number, now) is var (question, command))
         {
-            effects.Enqueue(new AskGroup(from, Attempt.Group.Turn, question));
+            effects.Enqueue(new AskGroup(from, Attempt.Group.ReplicaCounter, question));
             effects.Enqueue(new ProposeHandOff(command));
         }
     }
@@ -329,8 +331,8 @@ internal sealed class ShardCopy
             { Phase: CopyPhase.Rows } => new PullRows(shard, number, tip.Since, tip.After) { IsBulk = IsBulk },
             _ => new PullChanges(shard, number, tip.Since, tip.Until, tip.After) { Changed = tip.Changed },
         };
-        var wanted = window.IsFar && !asksAnew ? Math.Min(1 + window.ExtraAt(now).Fetched, RoomAt(now)) : 0;
-        effects.Enqueue(new AskGroup(from, Attempt.Group.Turn, question with { Window = wanted }));
+        var wanted = window.IsFar && !asksAnew ? Math.Min(1 + window.ExtraAt(now).Fetched, FreeWindowAt(now)) : 0;
+        effects.Enqueue(new AskGroup(from, Attempt.Group.ReplicaCounter, question with { Window = wanted }));
         (askedAt, asksAnew) = (now, false);
     }
 
@@ -340,9 +342,9 @@ internal sealed class ShardCopy
         effects.Enqueue(new ProposeHandOff(command));
     }
 
-    private void Take(PulledRows pulled, MonotonicTime now)
+    private void HandlePiece(PulledRows pulled, MonotonicTime now)
     {
-        Standing.Took(pulled);
+        Tracker.Record(pulled);
         IsSourceInUse = sourceAt != LogIndex.Zero && pulled.At > sourceAt;
         sourceAt = pulled.At;
         hasSeveralPieces |= !pulled.IsEnd;
@@ -351,32 +353,33 @@ internal sealed class ShardCopy
             ? CopyCursor.ChangesFrom(since)
             : new CopyCursor(CopyPhase.Rows, since, LogIndex.Zero, pulled.Rows[^1].Key.ToArray());
         var work = Math.Max(0, now.Milliseconds - (askedAt ?? now).Milliseconds - window.ToSource);
-        Keep(new Stage(shard, number, Tip, With(pulled.Rows, next), pulled.Rows, SessionsFrom: null), null, work, now);
-        askedAt = earlyChanges.IsUnderWay ? askedAt : null;
-        earlyChanges.TookRows();
+        EnqueuePiece(new Stage(shard, number, Tip, WithLastChange(pulled.Rows, next), pulled.Rows, SessionsFrom: null),
+            null, work, now);
+        askedAt = earlyChanges.IsInRound ? askedAt : null;
+        earlyChanges.RecordRows();
     }
 
-    private void Take(PulledChanges pulled, MonotonicTime now)
+    private void HandlePiece(PulledChanges pulled, MonotonicTime now)
     {
-        Standing.Took(pulled, now);
+        Tracker.Record(pulled, now);
         hasSeveralPieces |= !pulled.IsEnd;
         askedAt = null;
-        var next = With(pulled.Rows, pulled.IsEnd
+        var next = WithLastChange(pulled.Rows, pulled.IsEnd
             ? CopyCursor.ChangesFrom(pulled.Until)
             : new CopyCursor(CopyPhase.Changes, pulled.Since, pulled.Until, pulled.Rows[^1].Key.ToArray()));
-        whole = pulled.Manifest is { } manifest ? (manifest, next) : next.Equals(Tip) ? whole : null;
+        completion = pulled.Manifest is { } manifest ? (manifest, next) : next.Equals(Tip) ? completion : null;
         if (next.Equals(Tip))
         {
-            Attempt.Succeed(now, whole is null ? TakePause() : default);
+            Attempt.Succeed(now, completion is null ? NextPollPause() : default);
         }
         else
         {
-            Keep(new Stage(shard, number, Tip, next, pulled.Rows, pulled.SessionsFrom), null, default, now);
+            EnqueuePiece(new Stage(shard, number, Tip, next, pulled.Rows, pulled.SessionsFrom), null, default, now);
         }
     }
 
     /// <param name="piece">Null if the source had nothing new, so that the next attempt begins at once.</param>
-    private void Keep(Stage? piece, PullChanges? round, long work, MonotonicTime now)
+    private void EnqueuePiece(Stage? piece, PullChanges? round, long work, MonotonicTime now)
     {
         if (piece is null)
         {
@@ -390,24 +393,24 @@ internal sealed class ShardCopy
 
     /// <summary>Returns the pause before the next poll for changes, while the source still serves the shard. It counts
     /// the polls that are made without a pause.</summary>
-    private TimeSpan TakePause() => IsAnnounced ? options.ChangesPause
-        : ++eagerQuestions <= EagerQuestionsMax ? TimeSpan.Zero
+    private TimeSpan NextPollPause() => IsAnnounced ? options.ChangesPause
+        : ++eagerPolls <= EagerPollsMax ? TimeSpan.Zero
         : options.RetryPause;
 
     /// <summary>Returns <paramref name="next"/> with its <see cref="CopyCursor.Changed"/> set to what it will be once
     /// these rows are copied.</summary>
-    private CopyCursor With(ImmutableArray<StagedRow> copied, CopyCursor next) => next with
+    private CopyCursor WithLastChange(ImmutableArray<StagedRow> copied, CopyCursor next) => next with
     {
         Changed = (copied.IsEmpty ? null : StoreKeys.ChangesOf(copied[^1].Key.Span)) ?? Tip?.Changed ?? default,
     };
 
-    private bool Follows(PulledRows pulled) =>
+    private bool ContinuesFromTip(PulledRows pulled) =>
         Tip is null or { Phase: CopyPhase.Rows }
         && pulled.Since == (Tip?.Since ?? LogIndex.Zero)
         && pulled.After.Span.SequenceEqual(Tip is null ? [] : Tip.After.Span)
         && (pulled.IsEnd || !pulled.Rows.IsEmpty);
 
-    private bool Follows(PulledChanges pulled) =>
+    private bool ContinuesFromTip(PulledChanges pulled) =>
         Tip is { Phase: CopyPhase.Changes } tip
         && pulled.Since == tip.Since
         && pulled.After.Span.SequenceEqual(tip.After.Span)

@@ -10,7 +10,7 @@ namespace ShardedKv.Engine.HandOff;
 internal sealed class SlowFollowers
 {
     /// <summary>A copy does not wait for a follower that has made no progress for this many milliseconds.</summary>
-    private const long Patience = 2_000;
+    private const long StallTimeoutMilliseconds = 2_000;
 
     private readonly Dictionary<ReplicaId, (LogIndex Match, MonotonicTime? AdvancedAt)> seen = [];
 
@@ -30,7 +30,7 @@ internal sealed class SlowFollowers
             var isKnown = seen.TryGetValue(replica, out var before);
             var advancedAt = isKnown && match > before.Match ? now : before.AdvancedAt;
             seen[replica] = (match, advancedAt);
-            waits |= now.Milliseconds - advancedAt?.Milliseconds < Patience && isFarBehind(match);
+            waits |= now.Milliseconds - advancedAt?.Milliseconds < StallTimeoutMilliseconds && isFarBehind(match);
         }
 
         return waits;

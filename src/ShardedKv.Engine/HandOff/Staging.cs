@@ -24,7 +24,7 @@ internal static class Staging
         }
 
         var generation = state.ShardGenerations.Find(stage.Shard, stage.Number);
-        if (generation is null && Announced(stage, state, out generation) is { } refusal)
+        if (generation is null && CreateAnnouncedGeneration(stage, state, out generation) is { } refusal)
         {
             return refusal;
         }
@@ -34,7 +34,7 @@ internal static class Staging
             return HandOffRefusal.Gone;
         }
 
-        if (generation.IsStagedTo)
+        if (generation.HasStagedChanges)
         {
             return HandOffRefusal.NotReady;
         }
@@ -45,7 +45,7 @@ internal static class Staging
         }
 
         Write(stage, generation, scope);
-        generation.Staged(Kept(stage.Next));
+        generation.RecordStaging(WithOwnKey(stage.Next));
         state.ShardGenerations.Touch(generation);
         state.HandOffsChanged();
         return null;
@@ -58,7 +58,7 @@ internal static class Staging
             return HandOffRefusal.Gone;
         }
 
-        if (generation.IsStagedTo)
+        if (generation.HasStagedChanges)
         {
             return HandOffRefusal.NotReady;
         }
@@ -74,7 +74,7 @@ internal static class Staging
             generation.DisownIndexRows();
         }
 
-        generation.Staged(null);
+        generation.RecordStaging(null);
         state.ShardGenerations.Touch(generation);
         state.HandOffsChanged();
         return null;
@@ -82,7 +82,8 @@ internal static class Staging
 
     /// <summary>Creates the generation for the first rows of a shard whose move is only announced. The next
     /// configuration decides whether that generation is kept.</summary>
-    private static HandOffRefusal? Announced(Stage stage, GroupState state, out ShardGeneration? generation)
+    private static HandOffRefusal? CreateAnnouncedGeneration(
+        Stage stage, GroupState state, out ShardGeneration? generation)
     {
         generation = null;
         var current = state.Configuration;
@@ -167,5 +168,5 @@ internal static class Staging
     }
 
     /// <summary>Copies the cursor's key, so that the cursor does not keep the log entry in memory.</summary>
-    private static CopyCursor Kept(CopyCursor cursor) => cursor with { After = cursor.After.ToArray() };
+    private static CopyCursor WithOwnKey(CopyCursor cursor) => cursor with { After = cursor.After.ToArray() };
 }

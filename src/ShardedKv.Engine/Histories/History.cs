@@ -6,7 +6,7 @@ using ShardedKv.Engine.Recoveries;
 namespace ShardedKv.Engine.Histories;
 
 /// <summary>The relation of one history to another.</summary>
-internal enum Kinship
+internal enum HistoryRelation
 {
     Same,
 
@@ -63,21 +63,21 @@ internal sealed record History(Guid Cluster)
 
     /// <summary>Returns the relation of this history to <paramref name="other"/>. It does not depend on clocks or
     /// addresses.</summary>
-    public Kinship To(History other)
+    public HistoryRelation To(History other)
     {
         if (Cluster != other.Cluster)
         {
-            return Sources.Contains(other.Cluster) ? Kinship.Copy
-                : other.Sources.Contains(Cluster) ? Kinship.Source
-                : Kinship.Unrelated;
+            return Sources.Contains(other.Cluster) ? HistoryRelation.Copy
+                : other.Sources.Contains(Cluster) ? HistoryRelation.Source
+                : HistoryRelation.Unrelated;
         }
 
         var haveParted = Recoveries.Zip(other.Recoveries).Any(
             pair => pair.First != pair.Second && pair.First != UnknownRecovery && pair.Second != UnknownRecovery);
-        return haveParted ? Kinship.Sibling
-            : Recoveries.Length > other.Recoveries.Length ? Kinship.Successor
-            : Recoveries.Length < other.Recoveries.Length ? Kinship.Predecessor
-            : Kinship.Same;
+        return haveParted ? HistoryRelation.Sibling
+            : Recoveries.Length > other.Recoveries.Length ? HistoryRelation.Successor
+            : Recoveries.Length < other.Recoveries.Length ? HistoryRelation.Predecessor
+            : HistoryRelation.Same;
     }
 
     /// <summary>Whether <paramref name="other"/> is a successor of this history that an operator has not rejected. A
@@ -85,9 +85,9 @@ internal sealed record History(Guid Cluster)
     /// kept.</summary>
     /// <param name="rejected">The history that an operator has rejected in favor of this one, or null if there is
     /// none.</param>
-    public bool IsReplacedBy(History other, History? rejected) => To(other) == Kinship.Predecessor
-        && !(rejected is not null && To(rejected) == Kinship.Predecessor
-            && rejected.To(other) is Kinship.Same or Kinship.Predecessor);
+    public bool IsReplacedBy(History other, History? rejected) => To(other) == HistoryRelation.Predecessor
+        && !(rejected is not null && To(rejected) == HistoryRelation.Predecessor
+            && rejected.To(other) is HistoryRelation.Same or HistoryRelation.Predecessor);
 
     /// <summary>Parses the IDs of the source clusters. Each line is either a cluster's ID, or a path of which one
     /// segment is such an ID.</summary>

@@ -11,14 +11,14 @@ internal sealed record Meeting(HistoryReport Other)
 {
     /// <summary>True if the other history was found where this node expects its own cluster, or if it expected one of
     /// its own members at this node.</summary>
-    public bool IsInOwnPlace { get; init; }
+    public bool IsWhereOwnClusterIsExpected { get; init; }
 
     /// <summary>True if the other history is known to be the older one, whatever the clocks say.</summary>
     public bool IsKnownOlder { get; init; }
 
     /// <summary>True if the report was made for this node, so that its <see cref="HistoryReport.Member"/> is
     /// meaningful.</summary>
-    public bool IsPersonal { get; init; }
+    public bool IsForThisNode { get; init; }
 
     /// <summary>True if unrelated stores can normally meet like this, so that no warning is needed.</summary>
     public bool MayBeIntended { get; init; }
@@ -45,15 +45,15 @@ internal static class HistoryRules
     /// <summary>Whether this node must stop in favor of the other history. It must if a recovery has replaced its
     /// history without naming it as a survivor, or if its cluster was created by accident beside an older one. An
     /// operator's choice to keep its history overrides both.</summary>
-    public static bool MustStop(HistoryReport own, NodeRecord self, Meeting meeting) => KinshipOf(own, meeting.Other)
+    public static bool MustStop(HistoryReport own, NodeRecord self, Meeting meeting) => RelationOf(own, meeting.Other)
         switch
     {
         _ when meeting.Other.IsStopped => false,
 
         // A list of the lost nodes could be incomplete, so a node continues only if it is named as a survivor.
-        Kinship.Predecessor => meeting.IsPersonal && !meeting.Other.Names(self)
+        HistoryRelation.Predecessor => meeting.IsForThisNode && !meeting.Other.Names(self)
             && own.History.IsReplacedBy(meeting.Other.History, own.Choice?.Rejected),
-        Kinship.Unrelated => own.Choice is null && IsAccident(own, meeting),
+        HistoryRelation.Unrelated => own.Choice is null && IsAccident(own, meeting),
         _ => false,
     };
 
@@ -77,19 +77,19 @@ internal static class HistoryRules
                 : Contact.None;
         }
 
-        return KinshipOf(own, theirs) switch
+        return RelationOf(own, theirs) switch
         {
-            Kinship.Same => own.IsStopped == theirs.IsStopped ? Contact.Full : Contact.StatusOnly,
+            HistoryRelation.Same => own.IsStopped == theirs.IsStopped ? Contact.Full : Contact.StatusOnly,
             _ when own.IsStopped || theirs.IsStopped => Contact.None,
-            Kinship.Predecessor when theirs.Names(self) => Contact.Full,
-            Kinship.Successor when own.Member == new NameClaim(peer, theirs.Address) => Contact.Full,
+            HistoryRelation.Predecessor when theirs.Names(self) => Contact.Full,
+            HistoryRelation.Successor when own.Member == new NameClaim(peer, theirs.Address) => Contact.Full,
             _ => Contact.None,
         };
     }
 
-    public static Kinship KinshipOf(HistoryReport own, HistoryReport other) =>
+    public static HistoryRelation RelationOf(HistoryReport own, HistoryReport other) =>
         own.History.Cluster == other.History.Cluster && (own.IsBlank || other.IsBlank)
-            ? Kinship.Same
+            ? HistoryRelation.Same
             : own.History.To(other.History);
 
     /// <summary>Whether empty nodes created this cluster a moment ago, only because they did not find the other, older
@@ -99,7 +99,7 @@ internal static class HistoryRules
         var (cluster, other) = (new ClusterId(own.History.Cluster), meeting.Other);
         return own is { History: { IsRestored: false, Recoveries.IsEmpty: true }, TimeOfDay: { } now }
             && ClusterAges.IsNew(cluster, now)
-            && meeting.IsInOwnPlace && other.HasMajority
+            && meeting.IsWhereOwnClusterIsExpected && other.HasMajority
             && (meeting.IsKnownOlder
                 || ClusterAges.IsOlder(new ClusterId(other.History.Cluster), other.TimeOfDay, than: cluster, now));
     }

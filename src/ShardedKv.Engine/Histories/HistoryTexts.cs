@@ -60,13 +60,13 @@ internal static class HistoryTexts
         _ => "the cluster was recovered without this data directory",
     };
 
-    private static string Relation(Kinship ownToOther) => ownToOther switch
+    private static string Relation(HistoryRelation ownToOther) => ownToOther switch
     {
-        Kinship.Successor => "the history that a recovery has replaced with this one",
-        Kinship.Predecessor => "a history that a recovery has made of this one",
-        Kinship.Sibling => "a separate recovery of this cluster",
-        Kinship.Copy => "the cluster that this one was restored from",
-        Kinship.Source => "a cluster that was restored from this one",
+        HistoryRelation.Successor => "the history that a recovery has replaced with this one",
+        HistoryRelation.Predecessor => "a history that a recovery has made of this one",
+        HistoryRelation.Sibling => "a separate recovery of this cluster",
+        HistoryRelation.Copy => "the cluster that this one was restored from",
+        HistoryRelation.Source => "a cluster that was restored from this one",
         _ => "another cluster",
     };
 

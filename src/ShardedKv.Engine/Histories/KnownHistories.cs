@@ -14,8 +14,8 @@ internal sealed record HistoryStart(HistoryReport? Saved, bool HasReplicas);
 /// <remarks>
 /// <para>The class does no I/O. It belongs to the node's <see cref="Bootstrap.ClusterEntry"/>, and must be called on
 /// that object's thread. Until <see cref="Enter"/> has been called, the node has no history and accepts every other. A
-/// state of the node's cluster is passed to <see cref="Meet(MetaState)"/> first, and to <see cref="Follow"/> only if it
-/// is accepted.</para>
+/// state of the node's cluster is passed to <see cref="Meet(MetaState)"/> first, and to <see cref="ApplyState"/> only
+/// if it is accepted.</para>
 /// <para>The node stops only if <see cref="HistoryRules"/> requires it or an operator chooses so. A stop by the rules
 /// is lifted if a recovery names the node as a survivor, and an operator can lift any stop.</para>
 /// </remarks>
@@ -34,7 +34,7 @@ internal sealed class KnownHistories(NodeRecord self, string directory, HistoryS
     private MetaState? _state;
     private long? _now;
     private bool _hasMajority;
-    private bool _hasPast = start.HasReplicas;
+    private bool _hasPriorData = start.HasReplicas;
     private long _lastWriteAt = start.Saved?.LastWriteAt ?? 0;
 
     // True if a recovery has named this node as a survivor, and the recovered state has not arrived yet.
@@ -51,7 +51,7 @@ internal sealed class KnownHistories(NodeRecord self, string directory, HistoryS
         TimeOfDay = _now,
         HasMajority = _hasMajority && !IsStopped,
         LastWriteAt = _lastWriteAt,
-        IsBlank = _state is null && !_hasPast,
+        IsBlank = _state is null && !_hasPriorData,
         Choice = Choice,
     };
 
@@ -73,9 +73,10 @@ internal sealed class KnownHistories(NodeRecord self, string directory, HistoryS
     /// <summary>Explains that a restored cluster has replaced this node's voters, or is null if none has. A read-only
     /// node that reaches no voter must not count as ready while this is set.</summary>
     public string? Displacement => Own is { } own
-        && _others.Where(one => one.Meeting.IsInOwnPlace).Select(one => one.Meeting.Other).FirstOrDefault(
+        && _others.Where(one => one.Meeting.IsWhereOwnClusterIsExpected).Select(one => one.Meeting.Other)
+            .FirstOrDefault(
             other => other is { History.IsRestored: true, IsStopped: false }
-                && own.History.To(other.History) is Kinship.Source or Kinship.Unrelated) is { } restored
+                && own.History.To(other.History) is HistoryRelation.Source or HistoryRelation.Unrelated) is { } restored
         ? HistoryTexts.Displacement(own, restored)
         : null;
 
@@ -86,13 +87,13 @@ internal sealed class KnownHistories(NodeRecord self, string directory, HistoryS
 
     /// <summary>Updates the node's history from a state of the meta group that it has adopted, or that it saved in an
     /// earlier run.</summary>
-    public void Follow(MetaState state)
+    public void ApplyState(MetaState state)
     {
         _state = state;
         if (_history?.Cluster == state.Cluster.Value)
         {
             var history = History.Of(state);
-            (_isSurvivor, _history) = (_isSurvivor && history.To(_history) == Kinship.Same, history);
+            (_isSurvivor, _history) = (_isSurvivor && history.To(_history) == HistoryRelation.Same, history);
         }
     }
 
@@ -109,8 +110,8 @@ internal sealed class KnownHistories(NodeRecord self, string directory, HistoryS
     /// <returns>Whether the node may adopt the state.</returns>
     public bool Meet(MetaState state)
     {
-        _hasPast |= state.Recovery?.Bars(self.Name, self.Incarnation) == true;
-        return Meet(new Meeting(HistoryReport.Of(state, self.Name)) { IsPersonal = true });
+        _hasPriorData |= state.Recovery?.Bars(self.Name, self.Incarnation) == true;
+        return Meet(new Meeting(HistoryReport.Of(state, self.Name)) { IsForThisNode = true });
     }
 
     /// <summary>Handles a report on a history, which may stop this node or warn the operator.</summary>
@@ -123,14 +124,14 @@ internal sealed class KnownHistories(NodeRecord self, string directory, HistoryS
             return true;
         }
 
-        var (other, kinship) = (meeting.Other, HistoryRules.KinshipOf(own, meeting.Other));
-        if (kinship == Kinship.Same)
+        var (other, kinship) = (meeting.Other, HistoryRules.RelationOf(own, meeting.Other));
+        if (kinship == HistoryRelation.Same)
         {
-            HearPeer(other);
+            HandlePeerReport(other);
             return true;
         }
 
-        if (kinship == Kinship.Predecessor && meeting.IsPersonal && other.Names(self))
+        if (kinship == HistoryRelation.Predecessor && meeting.IsForThisNode && other.Names(self))
         {
             // A report from a lost node may have stopped this node before the recovery's own report arrived.
             _isSurvivor = true;
@@ -140,24 +141,25 @@ internal sealed class KnownHistories(NodeRecord self, string directory, HistoryS
 
         if (!IsStopped && HistoryRules.MustStop(own, self, meeting))
         {
-            Choose(new HistoryChoice(Plain(other), IsStopped: true, IsAutomatic: true, Choice?.Number ?? 0));
+            Choose(new HistoryChoice(
+                WithoutChoiceAndMember(other), IsStopped: true, IsAutomatic: true, Choice?.Number ?? 0));
         }
-        else if (Choice is { } choice && choice.Other.History.To(other.History) == Kinship.Same)
+        else if (Choice is { } choice && choice.Other.History.To(other.History) == HistoryRelation.Same)
         {
-            Choice = other.Node.Length > 0 ? choice with { Other = Plain(other) } : choice;
+            Choice = other.Node.Length > 0 ? choice with { Other = WithoutChoiceAndMember(other) } : choice;
         }
 
         var isNotable = kinship switch
         {
             // Only a link shows whether a node of the older history is a survivor that is about to catch up.
-            Kinship.Predecessor => meeting.IsPersonal,
-            Kinship.Successor => meeting.Peer is { } peer && (other.IsStopped || !HasNode(peer, other.Address)),
-            Kinship.Unrelated => !meeting.MayBeIntended,
+            HistoryRelation.Predecessor => meeting.IsForThisNode,
+            HistoryRelation.Successor => meeting.Peer is { } peer && (other.IsStopped || !HasNode(peer, other.Address)),
+            HistoryRelation.Unrelated => !meeting.MayBeIntended,
             _ => true,
         };
         if (isNotable)
         {
-            Note(meeting);
+            RememberMeeting(meeting);
         }
 
         return false;
@@ -180,11 +182,11 @@ internal sealed class KnownHistories(NodeRecord self, string directory, HistoryS
         // is rejected in preference to any other.
         var other = !isOwn ? others.Find(IsNamed)
             : IsStopped ? Choice!.Other
-            : others.OrderBy(one => own.History.To(one.History) == Kinship.Predecessor).LastOrDefault();
+            : others.OrderBy(one => own.History.To(one.History) == HistoryRelation.Predecessor).LastOrDefault();
         if (other is not null)
         {
             var number = Math.Max((Choice?.Number ?? 0) + 1, _now ?? 0);
-            Choose(new HistoryChoice(Plain(other), IsStopped: !isOwn, IsAutomatic: false, number));
+            Choose(new HistoryChoice(WithoutChoiceAndMember(other), IsStopped: !isOwn, IsAutomatic: false, number));
         }
 
         return isOwn || other is not null ? null : HistoryTexts.Unknown(own, name, others);
@@ -195,13 +197,13 @@ internal sealed class KnownHistories(NodeRecord self, string directory, HistoryS
     private bool HasNode(IncarnationId incarnation, string address) => _state?.Nodes.Values.Any(
         node => node.Incarnation == incarnation && (address.Length == 0 || node.Address == address)) == true;
 
-    private static HistoryReport Plain(HistoryReport report) =>
+    private static HistoryReport WithoutChoiceAndMember(HistoryReport report) =>
         report with { Choice = null, Member = null, IsAnswer = false };
 
     /// <summary>Handles a report from a peer of the same history. An operator's choice holds for the whole history, and
     /// is adopted. A peer's automatic stop is checked against the rules again, so that one mistaken node cannot stop
     /// the others.</summary>
-    private void HearPeer(HistoryReport peer)
+    private void HandlePeerReport(HistoryReport peer)
     {
         // The peer may have belonged to another history, and have since joined this one with an empty data directory.
         _others.RemoveAll(known => peer.HttpAddress.Length > 0 && known.Meeting.Other.HttpAddress == peer.HttpAddress);
@@ -212,16 +214,17 @@ internal sealed class KnownHistories(NodeRecord self, string directory, HistoryS
             Choose(chosen);
         }
         else if (peer.Choice is { IsAutomatic: true, Other: var other } && !IsStopped && !_isSurvivor
-            && HistoryRules.KinshipOf(Own!, other) != Kinship.Same)
+            && HistoryRules.RelationOf(Own!, other) != HistoryRelation.Same)
         {
-            Meet(new Meeting(other) { IsInOwnPlace = true, IsKnownOlder = true, IsPersonal = true });
+            Meet(new Meeting(other) { IsWhereOwnClusterIsExpected = true, IsKnownOlder = true, IsForThisNode = true });
         }
     }
 
-    private void Note(Meeting meeting)
+    private void RememberMeeting(Meeting meeting)
     {
         var other = meeting.Other;
-        var isNew = _others.RemoveAll(known => known.Meeting.Other.History.To(other.History) == Kinship.Same) == 0;
+        var isNew = _others.RemoveAll(
+            known => known.Meeting.Other.History.To(other.History) == HistoryRelation.Same) == 0;
         if (_others.Count < OthersMax)
         {
             _others.Add((meeting, _now ?? 0));

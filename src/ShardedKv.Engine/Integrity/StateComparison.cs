@@ -32,12 +32,12 @@ public sealed class StateComparison(ReplicaId self)
         }
 
         there[replica] = checkpoint;
-        Forget(replica);
+        DropOldCheckpoints(replica);
         ForgetFormerMembers(members);
-        return Judge(checkpoint.At, there, members);
+        return Compare(checkpoint.At, there, members);
     }
 
-    private StateVerdict? Judge(LogIndex at, Dictionary<ReplicaId, StateCheckpoint> there, Membership members)
+    private StateVerdict? Compare(LogIndex at, Dictionary<ReplicaId, StateCheckpoint> there, Membership members)
     {
         if (!there.TryGetValue(self, out var own))
         {
@@ -66,7 +66,7 @@ public sealed class StateComparison(ReplicaId self)
                 at, [.. agreed.Select(report => report.Key).Order()], own.DiffersIn(agreed.Key));
     }
 
-    private void Forget(ReplicaId replica)
+    private void DropOldCheckpoints(ReplicaId replica)
     {
         var its = reports.Where(at => at.Value.ContainsKey(replica)).Select(at => at.Key).ToList();
         foreach (var at in its.Take(its.Count - CheckpointsMax))

@@ -11,25 +11,26 @@ internal sealed class StateComparisons
 {
     /// <summary>How often a checkpoint is sent. A message may be lost, and no later checkpoint follows the last one of
     /// an idle group.</summary>
-    public const int SendingsMax = 3;
+    public const int SendsMax = 3;
 
-    private static readonly long Pause = (long)CheckpointSchedule.Interval.TotalMilliseconds;
+    private static readonly long ResendMilliseconds = (long)CheckpointSchedule.Interval.TotalMilliseconds;
 
-    private readonly Dictionary<GroupId, Own> owns = [];
+    private readonly Dictionary<GroupId, Own> localReplicas = [];
 
     /// <summary>Handles a new checkpoint of a replica on this node, and schedules it for sending.</summary>
     /// <param name="nodes">The other nodes that have a replica of the group.</param>
     /// <returns>See <see cref="StateComparison.Add"/>.</returns>
-    public StateVerdict? Noted(StateNoted noted, Membership members, IEnumerable<NodeName> nodes, MonotonicTime now)
+    public StateVerdict? HandleLocalCheckpoint(
+        CheckpointReport noted, Membership members, IEnumerable<NodeName> nodes, MonotonicTime now)
     {
-        if (!owns.TryGetValue(noted.Group, out var own) || own.Replica != noted.Replica)
+        if (!localReplicas.TryGetValue(noted.Group, out var own) || own.Replica != noted.Replica)
         {
-            owns[noted.Group] = own = new Own(noted.Replica);
+            localReplicas[noted.Group] = own = new Own(noted.Replica);
         }
 
         own.Newest = noted;
         own.Nodes = [.. nodes];
-        own.SendingsLeft = SendingsMax;
+        own.SendingsLeft = SendsMax;
         own.SendAt = now.Milliseconds;
         return own.Comparison.Add(noted.Replica, noted.Checkpoint, members);
     }
@@ -37,9 +38,9 @@ internal sealed class StateComparisons
     /// <summary>Handles a checkpoint that another node has reported.</summary>
     /// <param name="members">The group's members, or null if no replica of the group runs on this node.</param>
     /// <returns>See <see cref="StateComparison.Add"/>.</returns>
-    public StateVerdict? Heard(StateNoted noted, Membership? members)
+    public StateVerdict? HandlePeerCheckpoint(CheckpointReport noted, Membership? members)
     {
-        if (members is null || !owns.TryGetValue(noted.Group, out var own) || own.Replica == noted.Replica)
+        if (members is null || !localReplicas.TryGetValue(noted.Group, out var own) || own.Replica == noted.Replica)
         {
             return null;
         }
@@ -57,18 +58,18 @@ internal sealed class StateComparisons
 
     /// <summary>Forgets a group's checkpoints when its replica stops. A different replica, or the same one with a
     /// different store, may start later.</summary>
-    public void Forget(GroupId group) => owns.Remove(group);
+    public void Forget(GroupId group) => localReplicas.Remove(group);
 
     /// <summary>Collects the checkpoints that are due for sending. Call it periodically.</summary>
     /// <param name="isKnown">Whether messages can be sent to a node.</param>
     /// <returns>The checkpoints to send to each node now, in one message.</returns>
-    public IReadOnlyDictionary<NodeName, List<StateNoted>> Due(MonotonicTime now, Func<NodeName, bool> isKnown)
+    public IReadOnlyDictionary<NodeName, List<CheckpointReport>> Due(MonotonicTime now, Func<NodeName, bool> isKnown)
     {
-        var due = new SortedDictionary<NodeName, List<StateNoted>>();
-        foreach (var own in owns.Values.Where(own => own.SendingsLeft > 0 && own.SendAt <= now.Milliseconds))
+        var due = new SortedDictionary<NodeName, List<CheckpointReport>>();
+        foreach (var own in localReplicas.Values.Where(own => own.SendingsLeft > 0 && own.SendAt <= now.Milliseconds))
         {
             own.SendingsLeft--;
-            own.SendAt = now.Milliseconds + Pause;
+            own.SendAt = now.Milliseconds + ResendMilliseconds;
             foreach (var node in own.Nodes.Where(isKnown))
             {
                 if (!due.TryGetValue(node, out var items))
@@ -90,7 +91,7 @@ internal sealed class StateComparisons
 
         public StateComparison Comparison { get; } = new(replica);
 
-        public StateNoted? Newest { get; set; }
+        public CheckpointReport? Newest { get; set; }
 
         public IReadOnlyList<NodeName> Nodes { get; set; } = [];
 

@@ -71,7 +71,7 @@ public sealed class StateHashes
         {
             if (!StoreKeys.IsChanges(batch.DeletedRanges[i].First))
             {
-                Empty(batch.DeletedRanges[i], batch);
+                RemoveSections(batch.DeletedRanges[i], batch);
                 recent.Clear();
             }
         }
@@ -96,7 +96,7 @@ public sealed class StateHashes
             Change(section, key, hash, ShardSize.Change(key, replaced?.Bytes, written?.Bytes));
         }
 
-        IReadsManyKeys.Read(before, unread, TakeOut);
+        IReadsManyKeys.Read(before, unread, SubtractRow);
         unread.Clear();
         foreach (var (section, (hash, size)) in added)
         {
@@ -154,7 +154,7 @@ public sealed class StateHashes
     /// <summary>Detaches a finished recount, so that later entries no longer spend time on updating it.</summary>
     internal void EndRecount(RunningRecount ended) => recount = recount == ended ? null : recount;
 
-    private void TakeOut(byte[] key, ReadOnlySpan<byte> replaced)
+    private void SubtractRow(byte[] key, ReadOnlySpan<byte> replaced)
     {
         StateSection.TryFind(key, out var section, out var rest);
         Change(section, key, 0 - RowHash.Of(rest, replaced), ShardSize.Change(key, replaced.Length, null));
@@ -169,7 +169,7 @@ public sealed class StateHashes
 
     // A range is deleted without being read, so it must cover whole sections: the hash of a section's remainder could
     // not be computed. The section's hash is deleted too, or every past generation of a shard would leave one behind.
-    private void Empty(StoreRange range, StoreBatch batch)
+    private void RemoveSections(StoreRange range, StoreBatch batch)
     {
         foreach (var section in Sections.Where(section => section.Shard is not null).ToList())
         {

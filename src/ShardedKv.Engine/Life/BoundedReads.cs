@@ -27,11 +27,11 @@ internal sealed class BoundedReads(EffectQueue effects)
     /// <summary>The latest time that the replica has been given.</summary>
     public MonotonicTime Latest { get; private set; }
 
-    public void Now(MonotonicTime now) => Latest = now > Latest ? now : Latest;
+    public void AdvanceTime(MonotonicTime now) => Latest = now > Latest ? now : Latest;
 
     /// <summary>Serves the read at once if the store is fresh enough, and otherwise queues it.</summary>
     /// <returns>True if the read was queued and the caller must start a refresh.</returns>
-    public bool Ask(ReadTag tag, TimeSpan max, MonotonicTime now)
+    public bool ServeOrQueue(ReadTag tag, TimeSpan max, MonotonicTime now)
     {
         if (IsFresh(max))
         {
@@ -43,13 +43,13 @@ internal sealed class BoundedReads(EffectQueue effects)
         return refreshing is null;
     }
 
-    public void Refreshing(MonotonicTime now) => refreshing = now;
+    public void RefreshStarted(MonotonicTime now) => refreshing = now;
 
     /// <summary>Records that the store has reached the read index that was requested at <paramref name="askedAt"/>, and
     /// serves the reads for which it is now fresh enough. If this ends a refresh, the remaining reads that arrived no
     /// later than its start are refused.</summary>
     /// <returns>True if reads that arrived during the refresh need another one.</returns>
-    public bool Reached(MonotonicTime askedAt, bool isRefresh)
+    public bool IndexReached(MonotonicTime askedAt, bool isRefresh)
     {
         freshAt = freshAt is { } before && before > askedAt ? before : askedAt;
         Answer(read => IsFresh(read.Max), tags => effects.Emit(new ServeReads(tags)));
@@ -64,7 +64,7 @@ internal sealed class BoundedReads(EffectQueue effects)
     }
 
     /// <summary>Refuses all waiting reads as too stale, because the refresh failed or could not be started.</summary>
-    public void Failed(ReplicaId? hint)
+    public void RefreshFailed(ReplicaId? hint)
     {
         refreshing = null;
         Answer(_ => true, tags => effects.Refuse(tags, RefusalKind.TooStale, hint));

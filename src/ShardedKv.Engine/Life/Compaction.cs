@@ -8,11 +8,11 @@ namespace ShardedKv.Engine.Life;
 internal static class Compaction
 {
     /// <summary>A sleeping group compacts its log as soon as that frees this many bytes.</summary>
-    private const long AtRestBytesMin = 4096;
+    private const long AsleepBytesMin = 4096;
 
     /// <summary>The bytes of log that a sleeping group keeps for an absent read-only replica, so that a restart of that
     /// replica's node does not require a snapshot.</summary>
-    private const long AtRestTailBytesMax = 256 << 10;
+    private const long AsleepTailBytesMax = 256 << 10;
 
     /// <summary>A follower that lacks fewer bytes never counts as far behind, however short the retained tail
     /// is.</summary>
@@ -30,11 +30,11 @@ internal static class Compaction
 
     /// <summary>The limits for a sleeping group. Its voters have all caught up, so none of them needs a tail, and a
     /// node may hold the logs of a thousand such groups.</summary>
-    public static CompactionOptions AtRest(CompactionOptions options) => options with
+    public static CompactionOptions LimitsWhileAsleep(CompactionOptions options) => options with
     {
-        BytesMin = Math.Min(options.BytesMin, AtRestBytesMin),
+        BytesMin = Math.Min(options.BytesMin, AsleepBytesMin),
         TailBytesMin = 0,
-        TailBytesMax = Math.Min(options.TailBytesMax, AtRestTailBytesMax),
+        TailBytesMax = Math.Min(options.TailBytesMax, AsleepTailBytesMax),
     };
 
     /// <summary>Computes the index up to which the log should be compacted now.</summary>
@@ -44,7 +44,7 @@ internal static class Compaction
     /// or by a shard that is being copied.</param>
     /// <param name="followers">The followers' progress if this replica leads, and otherwise empty.</param>
     /// <returns>The new start of the log, or null if compaction is not due.</returns>
-    public static LogIndex? Due(CompactionOptions options, LogSizes log, LogIndex durable,
+    public static LogIndex? NextLogStart(CompactionOptions options, LogSizes log, LogIndex durable,
         ImmutableArray<LogIndex> heldFrom, ImmutableArray<FollowerStatus> followers)
     {
         if (durable <= log.Start)

@@ -25,12 +25,12 @@ internal sealed class JournalWrites(JournalExtent extent, EffectQueue effects)
 
     public WriteTimes Times { get; } = new(hangs: TimeSpan.FromSeconds(1));
 
-    public void TimeIs(MonotonicTime time)
+    public void SetTime(MonotonicTime time)
     {
         now = time;
         if (writes.TryPeek(out var oldest) && oldest.Begun is { } begun)
         {
-            Times.IsOut(begun, time);
+            Times.RecordInFlight(begun, time);
         }
     }
 
@@ -50,7 +50,7 @@ internal sealed class JournalWrites(JournalExtent extent, EffectQueue effects)
         var (_, sends, deletable, begun, isTimed) = writes.Dequeue();
         if (begun is { } since && isTimed)
         {
-            Times.Took(since, now!.Value);
+            Times.RecordCompleted(since, now!.Value);
         }
 
         if (deletable is { } upTo)

@@ -21,18 +21,18 @@ internal sealed class LeaderDisk(Replica replica, ReplicaOptions options)
     private readonly int pauseTicks = 10 * options.ElectionTicksMax;
 
     private GroupDisks disks = GroupDisks.Unknown;
-    private int heldUp;
+    private int ticksWithWorseDisk;
     private int pause;
     private Term pausedIn;
 
     /// <inheritdoc cref="ReplicaLife.WithoutRoom"/>
-    public ImmutableArray<ReplicaId> WithoutRoom =>
+    public ImmutableArray<ReplicaId> FullVotersBlockingWrites =>
         !disks.AreFine && replica.Status.Membership is var members && !disks.HaveRoom(members)
             ? [.. members.Members.Where(each => members.HasVoter(each) && disks.IsFull(each))]
             : [];
 
     /// <summary>Sets the state of the disks of the group's replicas, including this one's.</summary>
-    public void Know(GroupDisks known) => disks = known;
+    public void SetDisks(GroupDisks known) => disks = known;
 
     /// <summary>Call once per tick.</summary>
     public void Tick()
@@ -40,7 +40,7 @@ internal sealed class LeaderDisk(Replica replica, ReplicaOptions options)
         pause = Math.Max(0, pause - 1);
         if (disks.AreFine)
         {
-            heldUp = 0;
+            ticksWithWorseDisk = 0;
             replica.StandLast(false);
             return;
         }
@@ -48,12 +48,12 @@ internal sealed class LeaderDisk(Replica replica, ReplicaOptions options)
         var status = replica.Status;
         var holdsUp = disks.HoldsUp(status.Self, status.Membership);
         replica.StandLast(holdsUp);
-        heldUp = holdsUp ? heldUp + 1 : 0;
+        ticksWithWorseDisk = holdsUp ? ticksWithWorseDisk + 1 : 0;
 
         // A stopping node does not wait for the others' reports. Nodes that are stopping too have already said so, and
         // leadership would not come back to this one.
         var isStopping = disks.IsStopping(status.Self);
-        if (heldUp > (isStopping ? 0 : disks.IsFull(status.Self) ? fullTicks : slowTicks)
+        if (ticksWithWorseDisk > (isStopping ? 0 : disks.IsFull(status.Self) ? fullTicks : slowTicks)
             && (pause == 0 || isStopping || status.Term != pausedIn)
             && status is { Role: ReplicaRole.Leader, TransferTo: null } && Successor(status) is { } next)
         {

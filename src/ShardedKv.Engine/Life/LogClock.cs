@@ -27,7 +27,7 @@ internal sealed class LogClock
 
     /// <summary>False while the replica knows no leader. A leader without a quorum steps down within an election
     /// timeout, and its followers forget it as soon.</summary>
-    public bool Runs { get; set; } = true;
+    public bool IsRunning { get; set; } = true;
 
     /// <param name="now">This process's monotonic time. A value before the previous one counts as the previous
     /// one.</param>
@@ -35,13 +35,13 @@ internal sealed class LogClock
     /// contain.</param>
     public void Tick(MonotonicTime now, LogTime applied)
     {
-        TimeIs(now);
+        AdvanceTo(now);
         Now = LogTime.Max(Now ?? logged ?? applied, applied);
     }
 
-    public void TimeIs(MonotonicTime now)
+    public void AdvanceTo(MonotonicTime now)
     {
-        if (Runs && Now is { } time && now > last)
+        if (IsRunning && Now is { } time && now > last)
         {
             Now = time.After(now.Milliseconds - last.Milliseconds);
         }
@@ -54,7 +54,7 @@ internal sealed class LogClock
 
     /// <summary>Sets the clock, even backwards, to the time of the newest entry that was written to the log or
     /// recovered from it. A leader's own entries carry this clock's value.</summary>
-    public void Logged(LogTime time)
+    public void SetFromEntry(LogTime time)
     {
         logged = time;
         Now = Now is null ? null : time;

@@ -64,7 +64,7 @@ internal sealed class PendingProposals(LifeOptions options)
         foreach (var (_, command) in buffered)
         {
             size += command.Length;
-            reading += mayBeTooMany && LogRoom.ReadsValues(command) ? 1 : 0;
+            reading += mayBeTooMany && LogMemoryLimits.ReadsValues(command) ? 1 : 0;
 
             // A group takes only one piece of a shard's copy from each entry.
             handOffs += HandOffCommandCodec.IsHandOff(command.Span) ? 1 : 0;

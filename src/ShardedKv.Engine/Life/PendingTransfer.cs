@@ -30,7 +30,7 @@ internal sealed class PendingTransfer(int ticksMax, EffectQueue effects)
 
     /// <summary>Answers the transfer if the status shows its outcome. Call after each input that may change the
     /// leader.</summary>
-    public void Notice(ReplicaStatus status)
+    public void CheckOutcome(ReplicaStatus status)
     {
         if (pending is not { } transfer)
         {

@@ -23,7 +23,7 @@ internal sealed class Proposals(Replica replica, LifeOptions options, LogClock c
     /// <summary>Each entry costs every replica a sync, two messages and a write to its store, however little is in it.
     /// So a few commands do not follow many that are not committed yet. They wait until they are as many, until those
     /// are committed, or until the next tick. A write that finds the group nearly idle never waits.</summary>
-    private bool WaitsForMore => options.GathersCommands && !isOverdue
+    private bool WaitsForLargerBatch => options.GathersCommands && !isOverdue
         && pending.BufferedCount < pending.UncommittedCount && pending.BufferedBytes < WorthAnEntryBytes;
 
     public void Tick() => isOverdue = pending.AnyBuffered;
@@ -44,7 +44,7 @@ internal sealed class Proposals(Replica replica, LifeOptions options, LogClock c
     /// <returns>False if there is nothing to propose, or if the commands must wait.</returns>
     public bool TryPropose()
     {
-        if (IsHeld || !pending.AnyBuffered || WaitsForMore || clock.Now is not { } logTime)
+        if (IsHeld || !pending.AnyBuffered || WaitsForLargerBatch || clock.Now is not { } logTime)
         {
             return false;
         }
@@ -76,7 +76,7 @@ internal sealed class Proposals(Replica replica, LifeOptions options, LogClock c
 
     /// <summary>Refuses the proposals up to <paramref name="last"/> after a snapshot has replaced their entries. This
     /// replica cannot tell whether they were committed, so their outcome is reported as unknown.</summary>
-    public void Passed(LogIndex last, ReplicaId? hint) =>
+    public void RefuseReplacedBySnapshot(LogIndex last, ReplicaId? hint) =>
         effects.Refuse(pending.TakeInLog(last), RefusalKind.LeadershipLost, hint);
 
     public void End()

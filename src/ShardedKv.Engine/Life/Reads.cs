@@ -26,13 +26,13 @@ internal sealed class Reads(Replica replica, LifeOptions options, EffectQueue ef
     /// <inheritdoc cref="BoundedReads.FreshAt"/>
     public MonotonicTime? FreshAt => bounded.FreshAt;
 
-    public void Tick(MonotonicTime now) => bounded.Now(now);
+    public void Tick(MonotonicTime now) => bounded.AdvanceTime(now);
 
-    public void Ask(ReadTag tag, ReadMode mode, MonotonicTime now, LogIndex applied)
+    public void Request(ReadTag tag, ReadMode mode, MonotonicTime now, LogIndex applied)
     {
         // Never use a time before the latest one. The caller may have read its clock before the last tick. The request
         // would then seem older than it is, and even a healthy group would refuse every bounded read as too stale.
-        bounded.Now(now);
+        bounded.AdvanceTime(now);
         now = bounded.Latest;
         if (Count >= options.ReadsMax)
         {
@@ -43,19 +43,19 @@ internal sealed class Reads(Replica replica, LifeOptions options, EffectQueue ef
         switch (mode)
         {
             case ReadMode.LinearizableMode:
-                AskIndex(tag, now, forwards: false);
+                RequestReadIndex(tag, now, forwards: false);
                 break;
             case ReadMode.ForwardedMode:
-                AskIndex(tag, now, forwards: true);
+                RequestReadIndex(tag, now, forwards: true);
                 break;
             case ReadMode.LeaseMode:
-                AskLease(tag, now, applied);
+                RequestLeaseRead(tag, now, applied);
                 break;
             case ReadMode.LocalMode:
                 effects.Emit(new ServeReads([tag]));
                 break;
             case ReadMode.BoundedMode { StalenessMax: var max }:
-                if (bounded.Ask(tag, max, now))
+                if (bounded.ServeOrQueue(tag, max, now))
                 {
                     Refresh(now);
                 }
@@ -84,7 +84,7 @@ internal sealed class Reads(Replica replica, LifeOptions options, EffectQueue ef
             }
             else
             {
-                bounded.Failed(hint);
+                bounded.RefreshFailed(hint);
             }
         }
 
@@ -99,7 +99,7 @@ internal sealed class Reads(Replica replica, LifeOptions options, EffectQueue ef
         while (confirmed.TryPeek(out var next) && next.Index <= applied)
         {
             confirmed.Dequeue();
-            refresh |= bounded.Reached(next.AskedAt, isRefresh: next.Tag is null);
+            refresh |= bounded.IndexReached(next.AskedAt, isRefresh: next.Tag is null);
             if (next.Tag is { } tag)
             {
                 tags.Add(tag);
@@ -123,7 +123,7 @@ internal sealed class Reads(Replica replica, LifeOptions options, EffectQueue ef
     {
         effects.Refuse([.. confirmed.Select(read => read.Tag).OfType<ReadTag>()], RefusalKind.LeadershipLost, null);
         confirmed.Clear();
-        bounded.Failed(null);
+        bounded.RefreshFailed(null);
     }
 
     public void End()
@@ -142,7 +142,7 @@ internal sealed class Reads(Replica replica, LifeOptions options, EffectQueue ef
         effects.Refuse(tags, RefusalKind.LeadershipLost, null);
     }
 
-    private void AskIndex(ReadTag tag, MonotonicTime now, bool forwards)
+    private void RequestReadIndex(ReadTag tag, MonotonicTime now, bool forwards)
     {
         var token = new ReadToken(++tokens);
         switch (forwards ? replica.ForwardReadIndex(token) : replica.ReadIndex(token))
@@ -161,7 +161,7 @@ internal sealed class Reads(Replica replica, LifeOptions options, EffectQueue ef
         }
     }
 
-    private void AskLease(ReadTag tag, MonotonicTime now, LogIndex applied)
+    private void RequestLeaseRead(ReadTag tag, MonotonicTime now, LogIndex applied)
     {
         switch (replica.LeaseRead(now))
         {
@@ -170,7 +170,7 @@ internal sealed class Reads(Replica replica, LifeOptions options, EffectQueue ef
                 ServeLeased(applied);
                 break;
             case LeaseReadResult.NotHeld:
-                AskIndex(tag, now, forwards: false);
+                RequestReadIndex(tag, now, forwards: false);
                 break;
             case LeaseReadResult.NotLeader notLeader:
                 effects.Refuse([tag], RefusalKind.NotLeader, notLeader.Hint);
@@ -187,13 +187,13 @@ internal sealed class Reads(Replica replica, LifeOptions options, EffectQueue ef
         {
             case ReadIndexResult.Accepted:
                 unconfirmed.Add(token, (null, now));
-                bounded.Refreshing(now);
+                bounded.RefreshStarted(now);
                 break;
             case ReadIndexResult.NotLeader notLeader:
-                bounded.Failed(notLeader.Hint);
+                bounded.RefreshFailed(notLeader.Hint);
                 break;
             default:
-                bounded.Failed(null);
+                bounded.RefreshFailed(null);
                 break;
         }
     }

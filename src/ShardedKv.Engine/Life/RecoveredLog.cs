@@ -14,7 +14,7 @@ internal sealed class RecoveredLog(Membership initial)
     private readonly List<Entry> entries = [];
 
     // True if the entries are known to follow Start without a gap. False if they are only known to follow each other.
-    private bool joined = true;
+    private bool isContiguousWithStart = true;
 
     public LogPosition Start { get; private set; } = LogPosition.Zero;
 
@@ -26,7 +26,7 @@ internal sealed class RecoveredLog(Membership initial)
     public LogPosition Last => entries.Count == 0 ? Start : entries[^1].Position;
 
     /// <summary>Call before the first event if earlier events have been deleted.</summary>
-    public void FrontIsGone() => joined = false;
+    public void MarkFrontDeleted() => isContiguousWithStart = false;
 
     public void Add(ReplicaEvent replicaEvent)
     {
@@ -54,18 +54,18 @@ internal sealed class RecoveredLog(Membership initial)
         entries.Clear();
         Start = start;
         StartMembership = membership;
-        joined = true;
+        isContiguousWithStart = true;
     }
 
     /// <summary>Throws if there is a gap between the start of the log and its entries. Call after the last
     /// event.</summary>
-    public void CheckWhole() =>
+    public void CheckNoGap() =>
         Check(
-            joined,
+            isContiguousWithStart,
             $"its oldest events were deleted, and no remaining event records the start of the log that ends at {Last}");
 
     /// <summary>Whether the position is the start of the log or one of its entries, with the same term.</summary>
-    public bool Holds(LogPosition position)
+    public bool Contains(LogPosition position)
     {
         if (position.Index == Start.Index)
         {
@@ -97,7 +97,7 @@ internal sealed class RecoveredLog(Membership initial)
         var dropped = (int)Math.Clamp(start.Index.Value - first.Value + 1, 0, entries.Count);
 
         // There is no gap if the known entries reach back to the new start, or begin right after it.
-        joined |= entries.Count > 0 && start.Index.Value >= first.Value - 1;
+        isContiguousWithStart |= entries.Count > 0 && start.Index.Value >= first.Value - 1;
         entries.RemoveRange(0, dropped);
         Start = start;
         StartMembership = compact.Membership;
@@ -110,14 +110,15 @@ internal sealed class RecoveredLog(Membership initial)
             throw Damaged($"entry {entry.Index} is at or before the start of the log, {Start}");
         }
 
-        CutFrom(entry.Index);
-        var follows = entry.Term >= Last.Term && (entry.Index == Last.Index.Next() || (entries.Count == 0 && !joined));
+        TruncateFrom(entry.Index);
+        var follows = entry.Term >= Last.Term
+            && (entry.Index == Last.Index.Next() || (entries.Count == 0 && !isContiguousWithStart));
         if (!follows || entry.Term > term)
         {
             throw Damaged($"entry {entry.Position} cannot follow entry {Last} of term {term}");
         }
 
-        joined |= entry.Index == Start.Index.Next();
+        isContiguousWithStart |= entry.Index == Start.Index.Next();
         entries.Add(entry);
     }
 
@@ -141,7 +142,7 @@ internal sealed class RecoveredLog(Membership initial)
         }
     }
 
-    private void CutFrom(LogIndex index)
+    private void TruncateFrom(LogIndex index)
     {
         if (entries.Count > 0 && index <= Last.Index)
         {

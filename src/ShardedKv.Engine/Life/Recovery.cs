@@ -31,7 +31,7 @@ public sealed class Recovery(ReplicaId self, Membership initial)
             Check(sequence.Value >= 1, $"its first event is {sequence}");
             if (sequence.Value > 1)
             {
-                log.FrontIsGone();
+                log.MarkFrontDeleted();
             }
         }
         else
@@ -59,7 +59,7 @@ public sealed class Recovery(ReplicaId self, Membership initial)
     public ReplicaLife Finish(StoreState store, ReplicaOptions options, ulong seed, LifeOptions? lifeOptions = null)
     {
         Invariant.Holds(options.Self == self, "a replica recovers its own journal");
-        log.CheckWhole();
+        log.CheckNoGap();
         var applied = store.Applied;
         if (applied.Index < log.Start.Index)
         {
@@ -70,7 +70,7 @@ public sealed class Recovery(ReplicaId self, Membership initial)
         }
 
         ReplicaEvent? reset = null;
-        if (log.Holds(applied))
+        if (log.Contains(applied))
         {
             Check(
                 store.Membership is null || store.Membership == log.MembershipAt(applied.Index),
@@ -95,7 +95,7 @@ public sealed class Recovery(ReplicaId self, Membership initial)
         var state = new RecoveredState(hardState, log.Start, log.Entries, applied.Index, log.StartMembership);
         var replica = new Replica(options, state, seed);
         return new ReplicaLife(
-            new LifeParts(replica, options, state, extent, lifeOptions ?? new LifeOptions()), reset, deletable);
+            new ReplicaComponents(replica, options, state, extent, lifeOptions ?? new LifeOptions()), reset, deletable);
     }
 
     private static void Check(bool condition, string fault)

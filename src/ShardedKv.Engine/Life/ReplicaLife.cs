@@ -34,9 +34,9 @@ public sealed class ReplicaLife
     /// <summary>The token for the write of recovery's log reset. Raft's own tokens start at 1.</summary>
     private static readonly PersistToken ResetToken = new(0);
 
-    private readonly LifeParts parts;
+    private readonly ReplicaComponents parts;
     private readonly Replica replica;
-    private readonly ReadyCarrier carrier;
+    private readonly ReadyProcessor readyProcessor;
     private bool resetting;
     private bool stopped;
     private bool isInBatch;
@@ -44,11 +44,11 @@ public sealed class ReplicaLife
     /// <param name="reset">An event that must be durable before the replica takes part in its group, or null if none is
     /// needed.</param>
     /// <param name="deletable">The last of the obsolete events that an earlier run may have failed to delete.</param>
-    internal ReplicaLife(LifeParts parts, ReplicaEvent? reset, JournalSequence? deletable)
+    internal ReplicaLife(ReplicaComponents parts, ReplicaEvent? reset, JournalSequence? deletable)
     {
         this.parts = parts;
         replica = parts.Replica;
-        carrier = new ReadyCarrier(parts);
+        readyProcessor = new ReadyProcessor(parts);
         if (deletable is { } upTo)
         {
             parts.Effects.Emit(new DeleteJournal(upTo));
@@ -65,24 +65,24 @@ public sealed class ReplicaLife
 
     /// <summary>Whether the group is idle, so that the caller may skip some or all ticks until the next input. A caller
     /// that skips ticks must report lost nodes with <see cref="NodeSuspected"/>.</summary>
-    public bool IsAsleep => TakesPart && replica.IsAsleep;
+    public bool IsAsleep => IsParticipating && replica.IsAsleep;
 
     /// <summary>The group's log time as of the latest input. Null before the first tick.</summary>
     internal LogTime? LogTime => parts.Clock.Now;
 
-    internal bool Leads => parts.Leader.LeadsItself;
+    internal bool Leads => parts.Leader.IsLeader;
 
     /// <summary>The payload bytes that the log's entries and the buffered commands occupy in memory.</summary>
     internal long LogBytes => parts.Log.Between(parts.Log.Start, parts.Log.Last) + parts.Proposals.BufferedBytes;
 
     /// <summary>The facts that allow reads without asking the group. Null while the replica takes no part in its group
     /// or knows no leader.</summary>
-    internal ReadStanding? ReadStanding => !TakesPart || !parts.Clock.Runs ? null
+    internal ReadAuthority? ReadAuthority => !IsParticipating || !parts.Clock.IsRunning ? null
         : replica.Authority is ({ } commit, var members, var isSoleVoter, var leaseEnd)
-            ? new ReadStanding(commit, isSoleVoter, leaseEnd, parts.Reads.FreshAt, replica.Term, members)
-            : new ReadStanding(LogIndex.Zero, IsSoleVoter: false, LeaseEnd: null, parts.Reads.FreshAt, replica.Term);
+            ? new ReadAuthority(commit, isSoleVoter, leaseEnd, parts.Reads.FreshAt, replica.Term, members)
+            : new ReadAuthority(LogIndex.Zero, IsSoleVoter: false, LeaseEnd: null, parts.Reads.FreshAt, replica.Term);
 
-    private bool TakesPart => !resetting && !stopped;
+    private bool IsParticipating => !resetting && !stopped;
 
     /// <summary>Advances the timers. Call once per tick interval, which is 20 ms by default. Ticks during the reset of
     /// the log do not count towards timeouts.</summary>
@@ -90,15 +90,15 @@ public sealed class ReplicaLife
     public void Tick(MonotonicTime now, LogTime applied)
     {
         parts.Clock.Tick(now, applied);
-        parts.TimeIs(now);
-        if (TakesPart)
+        parts.SetTime(now);
+        if (IsParticipating)
         {
             parts.Transfer.Tick();
             parts.Proposals.Tick();
             replica.Tick(now);
             parts.Hung.Tick(parts.Journal.Oldest);
             parts.Disk.Tick();
-            Settle();
+            CheckLeadershipAndPump();
         }
     }
 
@@ -111,17 +111,17 @@ public sealed class ReplicaLife
     /// <summary>Sets the current time without counting a tick. Call it before every input that has no time parameter.
     /// Otherwise a process that was paused would handle old answers before its next tick, and bounded reads would take
     /// them for fresh.</summary>
-    public void TimeIs(MonotonicTime now) => parts.TimeIs(now);
+    public void TimeIs(MonotonicTime now) => parts.SetTime(now);
 
     /// <summary>Call when the process has been paused since the last input. The pause does not count as log
     /// time.</summary>
-    internal void StoodStillUntil(MonotonicTime now) => parts.Clock.SkipTo(now);
+    internal void SkipPauseUntil(MonotonicTime now) => parts.Clock.SkipTo(now);
 
     /// <summary>Sets the bytes of memory that the node now grants to this log, and compacts the log if necessary; see
-    /// <see cref="LogRoom"/>.</summary>
-    internal void LogRoomIs(long bytes)
+    /// <see cref="LogMemoryLimits"/>.</summary>
+    internal void SetLogMemoryBudget(long bytes)
     {
-        if (parts.RoomIs(bytes) || IsAsleep)
+        if (parts.SetMemoryBudget(bytes) || IsAsleep)
         {
             CompactWhenDue();
         }
@@ -129,15 +129,15 @@ public sealed class ReplicaLife
 
     /// <summary>Sets the reported state of the disks of the group's replicas, including this one's. It decides whether
     /// another replica should lead.</summary>
-    public void DisksAre(GroupDisks disks) => parts.Disk.Know(disks);
+    public void DisksAre(GroupDisks disks) => parts.Disk.SetDisks(disks);
 
     /// <summary>The voters whose disks are full, if no quorum has free space. Clients' writes must then be refused.
     /// Otherwise it is empty, even if this replica's own disk is full.</summary>
-    public ImmutableArray<ReplicaId> WithoutRoom => parts.Disk.WithoutRoom;
+    public ImmutableArray<ReplicaId> WithoutRoom => parts.Disk.FullVotersBlockingWrites;
 
     /// <summary>The recent latency of a journal write, and when it was last measured. The node uses it for its
     /// <see cref="DiskReport"/>.</summary>
-    public (TimeSpan Time, MonotonicTime At) JournalPace => (parts.Journal.Times.Time, parts.Journal.Times.At);
+    public (TimeSpan Time, MonotonicTime At) JournalPace => (parts.Journal.Times.Time, parts.Journal.Times.MeasuredAt);
 
     /// <summary>Calls <see cref="Replica.AllowSleep"/>. A tick must follow, because this method does not process Raft's
     /// output.</summary>
@@ -169,10 +169,10 @@ public sealed class ReplicaLife
     /// <summary>Starts an election now, without waiting for the timeout.</summary>
     public void Campaign()
     {
-        if (TakesPart)
+        if (IsParticipating)
         {
             replica.Campaign();
-            Settle();
+            CheckLeadershipAndPump();
         }
     }
 
@@ -180,11 +180,11 @@ public sealed class ReplicaLife
     /// <see cref="Replica.TakeOver"/>. The command is appended to the log in the same write.</summary>
     internal void TakeOver(ReadOnlyMemory<byte> command)
     {
-        if (TakesPart && replica.TakeOver(EntryBatchCodec.Encode(parts.Clock.Now ?? default, [command])))
+        if (IsParticipating && replica.TakeOver(EntryBatchCodec.Encode(parts.Clock.Now ?? default, [command])))
         {
             parts.Reads.RefuseConfirmed();
             parts.Memberships.End();
-            Settle();
+            CheckLeadershipAndPump();
         }
     }
 
@@ -192,10 +192,10 @@ public sealed class ReplicaLife
     /// replica. A group that is awake notices the failure through its timeouts.</summary>
     public void NodeSuspected(ReplicaId suspect)
     {
-        if (TakesPart)
+        if (IsParticipating)
         {
             replica.NodeSuspected(suspect);
-            Settle();
+            CheckLeadershipAndPump();
         }
     }
 
@@ -204,10 +204,10 @@ public sealed class ReplicaLife
     /// too: IDs are never reused, so it is for a replica that this node hosted earlier.</summary>
     public void Receive(Message message)
     {
-        if (TakesPart && message.To == parts.Self && !parts.IsOverfull(message))
+        if (IsParticipating && message.To == parts.Self && !parts.IsOverfull(message))
         {
             replica.Step(message);
-            Settle();
+            CheckLeadershipAndPump();
         }
     }
 
@@ -222,7 +222,7 @@ public sealed class ReplicaLife
     /// <param name="isOwn">Whether the group proposes the command itself, and not for a client.</param>
     internal void Submit(ProposalTag tag, ReadOnlyMemory<byte> command, bool isOwn)
     {
-        if (!TakesPart || !parts.Leader.LeadsItself)
+        if (!IsParticipating || !parts.Leader.IsLeader)
         {
             parts.Effects.Refuse([tag], RefusalKind.NotLeader, parts.Leader.Hint);
             if (IsAsleep)
@@ -259,13 +259,13 @@ public sealed class ReplicaLife
     /// <param name="now">The time of the request. A time before the last tick counts as the time of that tick.</param>
     public void Read(ReadTag tag, ReadMode mode, MonotonicTime now)
     {
-        if (!TakesPart)
+        if (!IsParticipating)
         {
             parts.Effects.Refuse([tag], RefusalKind.NotLeader, null);
         }
         else
         {
-            parts.Reads.Ask(tag, mode, now, parts.Store.Applied);
+            parts.Reads.Request(tag, mode, now, parts.Store.Applied);
             PumpUnlessInBatch();
         }
     }
@@ -282,7 +282,7 @@ public sealed class ReplicaLife
 
     /// <summary>Whether the leader's lease of this term is still valid. Call it after reading the values for a
     /// <see cref="ServeLeaseReads"/>. If it is false, they may be stale and must not be returned.</summary>
-    public bool HoldsLease(Term term, MonotonicTime now) => TakesPart && replica.HoldsLease(term, now);
+    public bool HoldsLease(Term term, MonotonicTime now) => IsParticipating && replica.HoldsLease(term, now);
 
     /// <summary>Proposes a membership change. It is answered exactly once, by <see cref="AnswerMembership"/>.</summary>
     /// <param name="target">The new membership, which must not be joint. New voters must be learners that have caught
@@ -290,16 +290,16 @@ public sealed class ReplicaLife
     public void ChangeMembers(MembershipTag tag, Membership target)
     {
         parts.Memberships.Proposed(
-            tag, target, TakesPart ? replica.ProposeMembership(target) : new MembershipResult.NotLeader(null));
-        Settle();
+            tag, target, IsParticipating ? replica.ProposeMembership(target) : new MembershipResult.NotLeader(null));
+        CheckLeadershipAndPump();
     }
 
     /// <summary>Starts a leadership transfer. It is answered exactly once, by <see cref="AnswerTransfer"/>.</summary>
     public void TransferLeadership(TransferTag tag, ReplicaId target)
     {
-        var result = TakesPart ? replica.TransferLeadership(target) : new TransferResult.NotLeader(null);
+        var result = IsParticipating ? replica.TransferLeadership(target) : new TransferResult.NotLeader(null);
         parts.Transfer.Proposed(tag, target, parts.Leader.Term, result);
-        Settle();
+        CheckLeadershipAndPump();
     }
 
     /// <summary>Call when the oldest <see cref="WriteJournal"/> in flight is durable. It releases the messages that
@@ -322,7 +322,7 @@ public sealed class ReplicaLife
             parts.Effects.Send(sends);
         }
 
-        Settle();
+        CheckLeadershipAndPump();
     }
 
     /// <summary>Stops the replica because the journal's content on disk is no longer known. All pending requests are
@@ -388,7 +388,7 @@ public sealed class ReplicaLife
         if (!stopped)
         {
             parts.Offers.Made(id, position, parts.Store.Applied);
-            Settle();
+            CheckLeadershipAndPump();
         }
     }
 
@@ -419,7 +419,7 @@ public sealed class ReplicaLife
         if (!stopped)
         {
             parts.Install.Failed(id);
-            Settle();
+            CheckLeadershipAndPump();
         }
     }
 
@@ -438,12 +438,12 @@ public sealed class ReplicaLife
         parts.Clock.Forget();
 
         // If the log is now empty, it may also have lost entries beyond the snapshot.
-        parts.Proposals.Passed(
+        parts.Proposals.RefuseReplacedBySnapshot(
             replica.Status.LastLog == snapshot.Position ? new LogIndex(long.MaxValue) : index, parts.Leader.Hint);
         parts.Memberships.Installed(snapshot);
         Pump();
         parts.Reads.Serve(parts.Store.Applied);
-        Settle();
+        CheckLeadershipAndPump();
     }
 
     /// <summary>Takes the next effect to perform. After each input, call it until it returns false.</summary>
@@ -451,16 +451,16 @@ public sealed class ReplicaLife
 
     private void CompactWhenDue()
     {
-        if (TakesPart)
+        if (IsParticipating)
         {
             parts.CompactWhenDue(isAtRest: IsAsleep);
-            carrier.Pump();
+            readyProcessor.Pump();
         }
     }
 
     /// <summary>Reports a change of leadership, processes Raft's output, and drops unused snapshots. It follows every
     /// input that may change the leader.</summary>
-    private void Settle()
+    private void CheckLeadershipAndPump()
     {
         if (stopped)
         {
@@ -482,9 +482,9 @@ public sealed class ReplicaLife
 
     private void Pump()
     {
-        if (TakesPart)
+        if (IsParticipating)
         {
-            carrier.Pump();
+            readyProcessor.Pump();
         }
     }
 

@@ -14,7 +14,7 @@ internal sealed class SnapshotOffers(Replica replica, EffectQueue effects)
     // The snapshots that Raft has accepted and that are not dropped yet, oldest first.
     private readonly List<(SnapshotId Id, LogIndex Index)> made = [];
     private (SnapshotId Id, LogIndex From, LogPosition? Position)? making;
-    private long numbered;
+    private long lastSnapshotNumber;
 
     /// <summary>The index after which the log must be kept, so that a follower can continue from the snapshot. Null if
     /// no snapshot is offered or being made.</summary>
@@ -28,18 +28,18 @@ internal sealed class SnapshotOffers(Replica replica, EffectQueue effects)
     }
 
     /// <summary>Requests a new snapshot, unless one is already being made.</summary>
-    public void Wanted(Term term, LogIndex applied)
+    public void RequestSnapshot(Term term, LogIndex applied)
     {
         if (making is not null)
         {
             return;
         }
 
-        numbered++;
+        lastSnapshotNumber++;
         Invariant.Holds(
-            numbered < 1L << IdsOfTermBits && term.Value < 1L << (63 - IdsOfTermBits),
+            lastSnapshotNumber < 1L << IdsOfTermBits && term.Value < 1L << (63 - IdsOfTermBits),
             "a snapshot id fits into 63 bits");
-        var id = new SnapshotId((term.Value << IdsOfTermBits) | numbered);
+        var id = new SnapshotId((term.Value << IdsOfTermBits) | lastSnapshotNumber);
         making = (id, applied, null);
         effects.Emit(new MakeSnapshot(id));
     }

@@ -11,28 +11,28 @@ internal sealed class WriteTimes(TimeSpan hangs)
     private int next;
 
     /// <summary>When <see cref="Time"/> was last updated.</summary>
-    public MonotonicTime At { get; private set; }
+    public MonotonicTime MeasuredAt { get; private set; }
 
     public TimeSpan Time { get; private set; }
 
-    public void Took(MonotonicTime begun, MonotonicTime now)
+    public void RecordCompleted(MonotonicTime begun, MonotonicTime now)
     {
         last[next] = Between(begun, now);
         next = (next + 1) % last.Length;
-        (At, Time) = (now, Middle());
+        (MeasuredAt, Time) = (now, Median());
     }
 
     /// <summary>Raises the estimate if the oldest write in flight seems to hang.</summary>
     /// <param name="oldest">When that write began.</param>
-    public void IsOut(MonotonicTime oldest, MonotonicTime now)
+    public void RecordInFlight(MonotonicTime oldest, MonotonicTime now)
     {
         if (Between(oldest, now) is var time && time >= hangs && time > Time)
         {
-            (At, Time) = (now, time);
+            (MeasuredAt, Time) = (now, time);
         }
     }
 
-    private TimeSpan Middle() => Max(Min(last[0], last[1]), Min(Max(last[0], last[1]), last[2]));
+    private TimeSpan Median() => Max(Min(last[0], last[1]), Min(Max(last[0], last[1]), last[2]));
 
     private static TimeSpan Between(MonotonicTime begun, MonotonicTime now) =>
         TimeSpan.FromMilliseconds(now.Milliseconds - begun.Milliseconds);

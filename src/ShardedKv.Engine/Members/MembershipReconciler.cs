@@ -16,11 +16,11 @@ public sealed class MembershipReconciler(int lagMax)
 {
     // The retry interval in milliseconds while neither the placement nor the membership changes. Meanwhile a learner
     // may catch up, or an earlier change may be committed.
-    private const long Pause = 200;
+    private const long RetryMilliseconds = 200;
 
     private Placement? placement;
     private (long Version, LogIndex At, long Time) tried;
-    private bool isAsking;
+    private bool isProposing;
 
     // The replica that Raft has just refused as not caught up. The next step treats it as behind.
     private ReplicaId? behind;
@@ -38,13 +38,13 @@ public sealed class MembershipReconciler(int lagMax)
     /// <see cref="Answered"/>.</returns>
     public Membership? Next(ReplicaStatus status, MonotonicTime now)
     {
-        if (status.Role != ReplicaRole.Leader || placement is null || isAsking)
+        if (status.Role != ReplicaRole.Leader || placement is null || isProposing)
         {
             return null;
         }
 
         var isNew = (tried.Version, tried.At) != (placement.Version, status.MembershipIndex);
-        if (!isNew && now.Milliseconds - tried.Time < Pause)
+        if (!isNew && now.Milliseconds - tried.Time < RetryMilliseconds)
         {
             return null;
         }
@@ -58,14 +58,14 @@ public sealed class MembershipReconciler(int lagMax)
         }
 
         tried = (placement.Version, status.MembershipIndex, now.Milliseconds);
-        isAsking = true;
+        isProposing = true;
         return target;
     }
 
     /// <summary>Records Raft's answer to the last proposal.</summary>
     public void Answered(MembershipAnswer answer)
     {
-        isAsking = false;
+        isProposing = false;
         behind = answer is MembershipAnswer.Refused { Why: MembershipResult.NotCaughtUp late } ? late.Replica : null;
     }
 

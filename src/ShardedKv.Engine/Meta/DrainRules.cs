@@ -47,7 +47,7 @@ internal static class DrainRules
         ImmutableArray<NodeName> left = [.. state.VotingNodes.Keys.Except(draining).Except(drain.Nodes)];
         var mayShrink = state.FeatureLevel >= FeatureLevels.SmallClusters
             && left.Any(node => state.Nodes[node].Incarnation != RecoveryRecord.NoDirectory);
-        return OperationRules.Twice(drain.Nodes)
+        return OperationRules.DuplicateFault(drain.Nodes)
             ?? judged.Select(node => Fault(state, asked, node)).FirstOrDefault(fault => fault is not null)
             ?? (mayShrink || !drain.Nodes.Any(state.VotingNodes.ContainsKey) ? null : TooFew(state, left));
     }

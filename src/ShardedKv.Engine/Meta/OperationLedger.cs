@@ -41,7 +41,7 @@ internal static class OperationLedger
         var next = outcome is OperationDone && operation.Body is Drain drain ? DrainRules.Done(state, drain) : state;
         return next with
         {
-            Operations = Remembering(others, finished),
+            Operations = AppendFinished(others, finished),
             Left = state.Left.AddRange(leaving.Select(group => KeyValuePair.Create(group, number))),
             Pinned = state.FeatureLevel < FeatureLevels.Operators
                 ? state.Pinned
@@ -53,7 +53,7 @@ internal static class OperationLedger
 
     /// <summary>Appends a finished operation, and forgets the oldest finished one if the list is full. A retirement is
     /// not kept, so that hosts that come and go do not displace operators' operations.</summary>
-    private static ImmutableArray<Operation> Remembering(ImmutableArray<Operation> others, Operation finished)
+    private static ImmutableArray<Operation> AppendFinished(ImmutableArray<Operation> others, Operation finished)
     {
         if (finished.Body is Drain { Retirement: not null })
         {

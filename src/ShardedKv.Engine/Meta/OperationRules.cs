@@ -53,13 +53,13 @@ public static class OperationRules
             return $"{PendingMax} operations are waiting, which is the most";
         }
 
-        return Malformed(state, body) ?? (state.OldestPending() is null ? FaultInTurn(state, body) : null);
+        return Malformed(state, body) ?? (state.OldestPending() is null ? FaultAtHeadOfQueue(state, body) : null);
     }
 
     /// <summary>Checks an operation once all earlier ones have finished.</summary>
     /// <returns>The reason for refusing the operation, or null if it can be carried out.</returns>
     public static string? Fault(MetaState state, OperationBody body) =>
-        Malformed(state, body) ?? FaultInTurn(state, body);
+        Malformed(state, body) ?? FaultAtHeadOfQueue(state, body);
 
     private static string? Malformed(MetaState state, OperationBody body) => body switch
     {
@@ -67,7 +67,7 @@ public static class OperationRules
             ?? join.Groups.Select(nodes => NodesFault(state, nodes)).FirstOrDefault(fault => fault is not null),
         JoinAuto join => NumberFault("Join", join.Groups) ?? ReplicasFault(state, join.Replicas),
         Leave leave => NumberFault("Leave", leave.Groups.Length)
-            ?? Twice(leave.Groups)
+            ?? DuplicateFault(leave.Groups)
             ?? leave.Groups.Select(group => Unknown(state, group)).FirstOrDefault(fault => fault is not null),
         Drain drain => DrainRules.Fault(state, drain),
         Cancel cancel => CancelFault(state, cancel),
@@ -78,7 +78,7 @@ public static class OperationRules
         _ => throw new InvariantException("every type of operation is handled"),
     };
 
-    private static string? FaultInTurn(MetaState state, OperationBody body) => body switch
+    private static string? FaultAtHeadOfQueue(MetaState state, OperationBody body) => body switch
     {
         Join or JoinAuto or Drain or Cancel => null,
         Leave leave => leave.Groups.Select(group => NoMember(state, group)).FirstOrDefault(fault => fault is not null)
@@ -117,7 +117,7 @@ public static class OperationRules
         }
 
         var draining = state.Draining();
-        return Twice(nodes)
+        return DuplicateFault(nodes)
             ?? nodes.Where(node => !state.Nodes.ContainsKey(node))
                 .Select(node => $"{node} is not a node of this cluster").FirstOrDefault()
             ?? nodes.Where(node => state.Nodes[node].Incarnation == RecoveryRecord.NoDirectory)
@@ -141,7 +141,7 @@ public static class OperationRules
         return replicas > nodes ? $"{replicas} replicas need as many nodes; the cluster has {nodes}{besides}" : null;
     }
 
-    internal static string? Twice<T>(ImmutableArray<T> items)
+    internal static string? DuplicateFault<T>(ImmutableArray<T> items)
         where T : struct, IEquatable<T>
     {
         var seen = new HashSet<T>();

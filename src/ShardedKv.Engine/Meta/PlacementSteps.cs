@@ -11,11 +11,11 @@ internal static class PlacementSteps
 {
     /// <summary>The most replicas in a placement, including leaving ones. Those pile up only while a group has no
     /// leader to remove them.</summary>
-    internal const int NamedMax = 2 * MetaRules.ReplicasMax;
+    internal const int PlacedReplicasMax = 2 * MetaRules.ReplicasMax;
 
     public static (MetaState Next, MetaReply Reply) Place(MetaState state, PlaceReplica command)
     {
-        if (AnswerBefore(state, command.Epoch, command.Group, command.Version) is { } answer)
+        if (CheckPreconditions(state, command.Epoch, command.Group, command.Version) is { } answer)
         {
             return (state, answer);
         }
@@ -46,7 +46,7 @@ internal static class PlacementSteps
 
     public static (MetaState Next, MetaReply Reply) Remove(MetaState state, RemoveReplica command)
     {
-        if (AnswerBefore(state, command.Epoch, command.Group, command.Version) is { } answer)
+        if (CheckPreconditions(state, command.Epoch, command.Group, command.Version) is { } answer)
         {
             return (state, answer);
         }
@@ -63,7 +63,7 @@ internal static class PlacementSteps
 
     public static (MetaState Next, MetaReply Reply) Drop(MetaState state, DropReplica command)
     {
-        if (AnswerBefore(state, command.Epoch, command.Group, command.Version) is { } answer)
+        if (CheckPreconditions(state, command.Epoch, command.Group, command.Version) is { } answer)
         {
             return (state, answer);
         }
@@ -90,7 +90,7 @@ internal static class PlacementSteps
 
     /// <summary>Returns the reply if the level, group, epoch or version rules the command out, and otherwise
     /// null.</summary>
-    private static MetaReply? AnswerBefore(MetaState state, long epoch, GroupId group, long version)
+    private static MetaReply? CheckPreconditions(MetaState state, long epoch, GroupId group, long version)
     {
         if (state.FeatureLevel < FeatureLevels.Members)
         {
@@ -146,8 +146,8 @@ internal static class PlacementSteps
             return $"a group has {MetaRules.ReplicasMax} replicas at most";
         }
 
-        return placement.Replicas.Length >= NamedMax
-            ? $"{command.Group} has {NamedMax} replicas with those that are leaving, which is the most"
+        return placement.Replicas.Length >= PlacedReplicasMax
+            ? $"{command.Group} has {PlacedReplicasMax} replicas with those that are leaving, which is the most"
             : null;
     }
 

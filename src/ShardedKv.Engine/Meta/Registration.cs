@@ -53,7 +53,7 @@ public static class Registration
             return refusal;
         }
 
-        return Stranger(state, node) is { } stranger
+        return ReplicaOfOtherIncarnation(state, node) is { } stranger
             ? $"{node.Name} holds replicas as incarnation {stranger.Incarnation} and comes as {node.Incarnation}"
             : null;
     }
@@ -90,7 +90,7 @@ public static class Registration
 
     /// <summary>Finds a replica of another incarnation of this node, if the feature level cannot replace replicas
     /// yet.</summary>
-    private static ReplicaPlacement? Stranger(MetaState state, NodeRecord node) =>
+    private static ReplicaPlacement? ReplicaOfOtherIncarnation(MetaState state, NodeRecord node) =>
         state.FeatureLevel >= FeatureLevels.Members
             ? null
             : state.Placements.Values

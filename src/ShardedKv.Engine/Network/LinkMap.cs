@@ -58,11 +58,12 @@ internal sealed record LinkMap(NodeName Self)
         {
             return told is null && !Reports.ContainsKey(peer)
                 ? this
-                : Followed(this with { Own = Own.Remove(peer), Reports = Reports.Remove(peer), Version = Version + 1 });
+                : Recompute(
+                    this with { Own = Own.Remove(peer), Reports = Reports.Remove(peer), Version = Version + 1 });
         }
 
         return told is null || link.DiffersFrom(told)
-            ? Followed(this with { Own = Own.SetItem(peer, link), Version = Version + 1 })
+            ? Recompute(this with { Own = Own.SetItem(peer, link), Version = Version + 1 })
             : this;
     }
 
@@ -72,13 +73,13 @@ internal sealed record LinkMap(NodeName Self)
         NodeName peer,
         ImmutableSortedDictionary<NodeName, LinkState> links,
         ImmutableSortedDictionary<NodeName, Route>? detours = null) =>
-        Followed(this with { Reports = Reports.SetItem(peer, new Report(links, detours ?? Detours.Clear())) });
+        Recompute(this with { Reports = Reports.SetItem(peer, new Report(links, detours ?? Detours.Clear())) });
 
     /// <summary>Sets the read-only nodes. It returns this same instance if they have not changed.</summary>
     public LinkMap WithReadOnly(IEnumerable<NodeName> nodes)
     {
         ImmutableSortedSet<NodeName> others = [.. nodes.Where(node => node != Self)];
-        return others.SetEquals(ReadOnly) ? this : Followed(this with { ReadOnly = others });
+        return others.SetEquals(ReadOnly) ? this : Recompute(this with { ReadOnly = others });
     }
 
     public bool PassesReadOnly(Route route) => route.Relays.Any(ReadOnly.Contains);
@@ -103,7 +104,7 @@ internal sealed record LinkMap(NodeName Self)
         .Any(hop => LinksOf(hop.First) is { } links && !links.ContainsKey(hop.Second));
 
     /// <summary>Recomputes the detours, versions and longest round trip of a changed copy of this map.</summary>
-    private LinkMap Followed(LinkMap next)
+    private LinkMap Recompute(LinkMap next)
     {
         var detours = next.Reports.Values.SelectMany(report => report.Links.Keys.Concat(report.Detours.Keys))
             .Except(next.Neighbours.Append(Self))

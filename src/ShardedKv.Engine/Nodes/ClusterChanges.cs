@@ -27,11 +27,12 @@ internal sealed class ClusterChanges(TimeSpan startWait)
     /// <summary>
     /// Records whether a node has announced that it is stopping. An orderly stop is logged without a warning.
     /// </summary>
-    public void Hear(NodeName node, bool isStopping) => _ = isStopping ? stopping.Add(node) : stopping.Remove(node);
+    public void RecordStopping(NodeName node, bool isStopping) =>
+        _ = isStopping ? stopping.Add(node) : stopping.Remove(node);
 
     /// <summary>Returns a line for each node whose reachability has changed since it was last logged.</summary>
     /// <param name="peers">Every other node of the cluster, and whether this node is connected to it.</param>
-    public IReadOnlyList<Line> LookAtNodes(IReadOnlyDictionary<NodeName, bool> peers, MonotonicTime now)
+    public IReadOnlyList<Line> CheckNodes(IReadOnlyDictionary<NodeName, bool> peers, MonotonicTime now)
     {
         var before = nodes;
         nodes = [];
@@ -64,7 +65,7 @@ internal sealed class ClusterChanges(TimeSpan startWait)
 
     /// <summary>Returns lines for the groups whose leader has changed since it was last logged.</summary>
     /// <param name="leaders">The groups with a running replica here, each with its leader if that is known.</param>
-    public IReadOnlyList<Line> LookAtLeaders(IReadOnlyDictionary<GroupId, NodeName?> leaders, MonotonicTime now)
+    public IReadOnlyList<Line> CheckLeaders(IReadOnlyDictionary<GroupId, NodeName?> leaders, MonotonicTime now)
     {
         var before = groups;
         groups = [];

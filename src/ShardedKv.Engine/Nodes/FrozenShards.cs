@@ -21,7 +21,7 @@ internal sealed class FrozenShards
     private MonotonicTime _now;
 
     /// <summary>Call on each tick, with the newest configuration.</summary>
-    public void Look(Configuration configuration, MonotonicTime now)
+    public void Update(Configuration configuration, MonotonicTime now)
     {
         _now = now;
         if (configuration.Number != _number)

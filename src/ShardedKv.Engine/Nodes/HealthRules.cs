@@ -90,7 +90,7 @@ internal static class HealthRules
         {
             var replica = replicas.Find(group);
             var reachesVoter = placement.Replicas.Any(voter => reaches(voter.Node));
-            var hasCopy = replica?.CurrentReport is { Standing: not { IsJoining: true } };
+            var hasCopy = replica?.CurrentReport is { ReadOnlyProgress: not { IsJoining: true } };
             if (!hasCopy && owners.Contains(group))
             {
                 (reachesVoter ? passedOn : unserved).Add(group);
@@ -134,9 +134,9 @@ internal static class HealthRules
     /// waits for a membership lease. A fault that refuses nothing, such as a quarantine, is added to an existing reason
     /// as its likely cause.
     /// </summary>
-    public static NodeHealth Behind(this NodeHealth health, ApplicationFence fence) =>
-        fence.Refusal is { } refusal ? new NodeHealth.NotServing(refusal)
-        : health is NodeHealth.NotServing missing && fence.Fault is { } fault
+    public static NodeHealth WithFence(this NodeHealth health, ApplicationFence fence) =>
+        fence.RefusalReason is { } refusal ? new NodeHealth.NotServing(refusal)
+        : health is NodeHealth.NotServing missing && fence.FaultReason is { } fault
             ? new NodeHealth.NotServing($"{missing.Reason}; {fault}")
         : health is NodeHealth.Serving && fence.AwaitsLease ? new NodeHealth.NotServing(
             "waiting for a membership lease from the meta group (g0), which needs a majority of its nodes, and all nodes "

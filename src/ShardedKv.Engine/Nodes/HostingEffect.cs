@@ -26,7 +26,7 @@ internal abstract record HostingEffect
 
     /// <summary>
     /// Asks the caller to start the group's replica from its disk, or to fetch a new store for it if its store is
-    /// withdrawn, and then to call <see cref="NodeReplicas{TActor}.Begun"/>.
+    /// withdrawn, and then to call <see cref="NodeReplicas{TActor}.Started"/>.
     /// </summary>
     /// <param name="CampaignsFirst">True if the replica starts an election at once when its log is empty.</param>
     public sealed record Begin(GroupId Group, bool CampaignsFirst) : HostingEffect;

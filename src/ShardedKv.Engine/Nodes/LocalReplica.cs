@@ -39,11 +39,11 @@ internal sealed class LocalReplica<TActor>(HostedReplica hosted, ImmutableSorted
     /// </summary>
     public ReplicaReport? Report { get; set; }
 
-    /// <summary>The value of <see cref="Lives"/> when <see cref="Report"/> came.</summary>
-    public int ReportedInLife { get; set; }
+    /// <summary>The value of <see cref="StartCount"/> when <see cref="Report"/> came.</summary>
+    public int StartCountAtReport { get; set; }
 
     /// <summary>The last report since the replica's latest start. Null while the replica is down or starting.</summary>
-    public ReplicaReport? CurrentReport => IsWhole && ReportedInLife == Lives ? Report : null;
+    public ReplicaReport? CurrentReport => IsRunningOnOwnStore && StartCountAtReport == StartCount ? Report : null;
 
     /// <summary>Why the replica stopped. It is reset to null at each start.</summary>
     public ReplicaStopped? Stopped { get; set; }
@@ -52,7 +52,7 @@ internal sealed class LocalReplica<TActor>(HostedReplica hosted, ImmutableSorted
     /// Why the replica's store is being fetched again from its group, or null if it is not. During the fetch,
     /// <see cref="Actor"/> is the actor that fetches.
     /// </summary>
-    public string? Withdrawn { get; set; }
+    public string? WithdrawalReason { get; set; }
 
     /// <summary>True if the replica is being stopped for removal. It is not restarted.</summary>
     public bool IsLeaving { get; set; }
@@ -61,18 +61,18 @@ internal sealed class LocalReplica<TActor>(HostedReplica hosted, ImmutableSorted
     public int Restarts { get; set; }
 
     /// <summary>The number of times that the replica has been started since the node started.</summary>
-    public int Lives { get; set; }
+    public int StartCount { get; set; }
 
     /// <summary>True if the replica is running on its own store, and so is neither down nor fetching a store.</summary>
-    public bool IsWhole => Actor is not null && Withdrawn is null;
+    public bool IsRunningOnOwnStore => Actor is not null && WithdrawalReason is null;
 
-    public bool Leads => IsWhole && Report is { Status.Role: ReplicaRole.Leader };
+    public bool Leads => IsRunningOnOwnStore && Report is { Status.Role: ReplicaRole.Leader };
 
     /// <summary>
     /// True if the replica counts for the node's health: it is not being removed, and is a voter or has not reported
     /// yet.
     /// </summary>
-    public bool Counts => !IsLeaving && isPlaced && Report?.Status.Membership.HasVoter(hosted.Replica) != false;
+    public bool IsStayingVoter => !IsLeaving && isPlaced && Report?.Status.Membership.HasVoter(hosted.Replica) != false;
 
     /// <summary>
     /// The group's membership in the replica's last report. Null while it is down or has not reported.
@@ -90,7 +90,7 @@ internal sealed class LocalReplica<TActor>(HostedReplica hosted, ImmutableSorted
         Report?.Status.Leader is { } leader && Nodes.TryGetValue(leader, out var node) ? node : null;
 
     /// <summary>What a <see cref="ClusterNode{TAsker}"/> needs to know about this replica of the meta group.</summary>
-    public MetaReplica AsMetaReplica() => new(Leads ? Report!.Status.Term : null, Leader, IsWhole);
+    public MetaReplica AsMetaReplica() => new(Leads ? Report!.Status.Term : null, Leader, IsRunningOnOwnStore);
 
     public IEnumerable<NodeName> OtherNodes(NodeName self) => Nodes.Values.Where(node => node != self).Distinct();
 
@@ -98,7 +98,7 @@ internal sealed class LocalReplica<TActor>(HostedReplica hosted, ImmutableSorted
     /// Updates <see cref="Nodes"/> from the group's placement. A replica that is no longer placed keeps its entry while
     /// it is still a member of the group. That entry cannot be wrong, because replica IDs are never reused.
     /// </summary>
-    public void Follow(Placement placement)
+    public void ApplyPlacement(Placement placement)
     {
         var placed = placement.Hosted.ToImmutableSortedDictionary(replica => replica.Replica, replica => replica.Node);
         var members = Report?.Status.Membership;
@@ -110,7 +110,7 @@ internal sealed class LocalReplica<TActor>(HostedReplica hosted, ImmutableSorted
     /// <summary>
     /// Returns whether the group refuses writes, because a voter's disk is full and no majority has free space.
     /// </summary>
-    public bool LacksRoom(ImmutableDictionary<NodeName, DiskReport> disks) =>
+    public bool LacksDiskSpace(ImmutableDictionary<NodeName, DiskReport> disks) =>
         Members is { } members && GroupDisks.Of(Nodes, disks) is var group && !group.HaveRoom(members)
         && members.Voters.Any(group.IsFull);
 

@@ -24,12 +24,13 @@ internal sealed class LocalReplicas<TActor>
     /// that they do not delay readiness.
     /// </summary>
     public IReadOnlyList<GroupId> Leaderless =>
-        [.. replicas.Values.Where(replica => replica is { Leader: null, Counts: true })
+        [.. replicas.Values.Where(replica => replica is { Leader: null, IsStayingVoter: true })
             .Select(replica => replica.Group)];
 
     /// <summary>The groups whose voter on this node has not caught up since it started, in order.</summary>
     public IReadOnlyList<GroupId> Behind =>
-        [.. replicas.Values.Where(replica => replica is { Actor: not null, Counts: true, Report.IsLevel: false })
+        [.. replicas.Values.Where(
+            replica => replica is { Actor: not null, IsStayingVoter: true, Report.IsCaughtUp: false })
             .Select(replica => replica.Group)];
 
     /// <summary>True if a replica on this node knows the leader of a data group.</summary>

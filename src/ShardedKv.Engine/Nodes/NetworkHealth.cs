@@ -17,7 +17,7 @@ internal sealed class NetworkHealth
     /// A broken link without a relay is reported only after this long. A node that has just started, or was busy,
     /// restores its links sooner.
     /// </summary>
-    private static readonly TimeSpan Lasting = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan WarnAfter = TimeSpan.FromSeconds(10);
 
     /// <summary>
     /// After this long, a relayed link that still has a direct connection suggests an MTU problem. A connection that
@@ -32,9 +32,9 @@ internal sealed class NetworkHealth
 
     /// <summary>A sentence for each link between running nodes that is relayed or does not work at all.</summary>
     public IReadOnlyList<string> Warnings => Limited(
-        [.. _faults.Where(link => link.Value.Relays.Count > 0 || HasLasted(link.Value, Lasting))
+        [.. _faults.Where(link => link.Value.Relays.Count > 0 || HasLasted(link.Value, WarnAfter))
             .OrderBy(link => link.Key)
-            .Select(link => $"{link.Key.One} and {link.Key.Other} cannot reach each other" + Way(link.Value))],
+            .Select(link => $"{link.Key.One} and {link.Key.Other} cannot reach each other" + DescribePath(link.Value))],
         "more links are broken");
 
     /// <summary>Names the relays that a group's majority needs, and that a rollout must therefore not stop. It is null
@@ -68,7 +68,7 @@ internal sealed class NetworkHealth
         Fragility is not { } relays ? warning : warning is null ? relays : $"{relays}; {warning}";
 
     /// <summary>Call on each tick.</summary>
-    public void Look(MetaState meta, LinkMap map, MonotonicTime now)
+    public void Update(MetaState meta, LinkMap map, MonotonicTime now)
     {
         _now = now;
         if (ReferenceEquals(meta, _meta) && ReferenceEquals(map, _map))
@@ -124,7 +124,7 @@ internal sealed class NetworkHealth
     private bool HasLasted(Fault fault, TimeSpan time) =>
         _now.Milliseconds - fault.Since.Milliseconds >= time.TotalMilliseconds;
 
-    private string Way(Fault fault)
+    private string DescribePath(Fault fault)
     {
         var hint = !fault.IsCut && HasLasted(fault, MtuHintAfter)
             ? " (they can connect, so if this lasts, check the link's MTU)"
@@ -162,7 +162,7 @@ internal sealed class NetworkHealth
     private List<GroupId> StoppedWithout(NodeName relay)
     {
         var others = Running(_meta!).FindAll(node => node != relay);
-        var sides = SidesOf(others);
+        var sides = PartitionsOf(others);
         return _meta!.Placements.Values
             .Where(placement => HasMajority(placement, others) && !sides.Exists(side => HasMajority(placement, side)))
             .Select(placement => placement.Group)
@@ -170,7 +170,7 @@ internal sealed class NetworkHealth
     }
 
     /// <summary>Divides nodes into the sets that can reach each other, directly or through one another.</summary>
-    private List<List<NodeName>> SidesOf(List<NodeName> nodes)
+    private List<List<NodeName>> PartitionsOf(List<NodeName> nodes)
     {
         List<List<NodeName>> sides = [];
         foreach (var node in nodes)

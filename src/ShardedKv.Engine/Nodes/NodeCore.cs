@@ -63,15 +63,15 @@ internal sealed class NodeCore<TActor, TAsker>(
     public bool IsClosed { get; private set; }
 
     /// <summary>Why the node does not serve; null if it does. It is cheaper than <see cref="Health"/>.</summary>
-    public string? Obstacle => (HealthOf(cluster.WaitingFor, fragility: null) as NodeHealth.NotServing)?.Reason;
+    public string? NotServingReason => (HealthOf(cluster.WaitingFor, fragility: null) as NodeHealth.NotServing)?.Reason;
 
     /// <summary>Starts the node. This must be the first input.</summary>
     /// <remarks>
-    /// The caller must already have passed that state to <see cref="ClusterEntry.Recall"/>, before it created any link.
-    /// </remarks>
+    /// The caller must already have passed that state to <see cref="ClusterEntry.RestoreHistory"/>, before it created
+    /// any link.</remarks>
     /// <param name="saved">The state that the previous run saved in the data directory, if any.</param>
     public Effects Begin(MetaState? saved) =>
-        Input(EntryEffects, () => saved is null ? [] : IfWanted(saved, () => Follow(saved)));
+        Input(EntryEffects, () => saved is null ? [] : IfAccepted(saved, () => Apply(saved)));
 
     /// <summary>Call once a second.</summary>
     public Effects Tick() => entry.IsHalted || IsClosed ? [] : Input(
@@ -82,7 +82,7 @@ internal sealed class NodeCore<TActor, TAsker>(
             cluster.Links = around.Links;
             cluster.Tick();
         }),
-        DirectNow,
+        ReconcileNow,
         () => _isRouting ? [] : Route(),
         () => ReplicaEffects(replicas.Tick));
 
@@ -94,20 +94,20 @@ internal sealed class NodeCore<TActor, TAsker>(
             entry.PeerSeen(hello);
             if (call is not null && entry.Histories.Own is not null)
             {
-                entry.Called(call);
+                entry.HandleCall(call);
             }
 
             return EntryEffects();
         },
-        () => call is { History: null } ? ClusterEffects(() => cluster.Greeted(hello.Node)) : []);
+        () => call is { History: null } ? ClusterEffects(() => cluster.HandleOldReleaseHello(hello.Node)) : []);
 
     public Effects PeerLost(NodeName peer) => TellEntry(node => node.PeerLost(peer));
 
     /// <summary>
     /// Records another node's report about itself. It has no effects until the next <see cref="Tick"/> or
-    /// <see cref="Direct"/>.
+    /// <see cref="Reconcile"/>.
     /// </summary>
-    public void Heard(NodeFacts report) => cluster.Heard(report);
+    public void RecordReport(NodeFacts report) => cluster.RecordReport(report);
 
     /// <summary>Handles a state that this node's own replica of the meta group has applied.</summary>
     /// <remarks>
@@ -115,7 +115,9 @@ internal sealed class NodeCore<TActor, TAsker>(
     /// has left the meta group before its drain ends.
     /// </remarks>
     public Effects Applied(MetaState state) =>
-        Input(() => self.IsReadOnly ? IfWanted(state, () => FollowApplied(state)) : FollowApplied(state));
+        Input(() => self.IsReadOnly
+            ? IfAccepted(state, () => ApplyFromLocalReplica(state))
+            : ApplyFromLocalReplica(state));
 
     /// <summary>Saves and applies the state that a recovery has produced.</summary>
     public Effects Recovered(MetaState state) => Input(() => Adopt(state, MetaStateCodec.Encode(state)));
@@ -129,11 +131,11 @@ internal sealed class NodeCore<TActor, TAsker>(
         return Input(
             () => ReplicaEffects(() => isElected = replicas.Reported(report)),
             () => isElected ? [new NodeEffect.Elected(report.Group)] : [],
-            () => isElected && report.Group == MetaState.MetaGroup ? DirectNow() : []);
+            () => isElected && report.Group == MetaState.MetaGroup ? ReconcileNow() : []);
     }
 
     /// <summary>Runs the next step of the controller, of the readiness check and of a graceful shutdown.</summary>
-    public Effects Direct() => Input(DirectNow);
+    public Effects Reconcile() => Input(ReconcileNow);
 
     /// <summary>Runs an input that concerns only <see cref="Entry"/>, such as a received bootstrap record.</summary>
     public Effects TellEntry(Action<ClusterEntry> input) => Input(() =>
@@ -146,12 +148,12 @@ internal sealed class NodeCore<TActor, TAsker>(
     public Effects TellCluster(Action<ClusterNode<TAsker>> input) => Input(() => ClusterEffects(() => input(cluster)));
 
     /// <summary>Marks the node as stopping. It then reports that it is not ready, but still serves requests.</summary>
-    public void Leave() => _isLeaving = true;
+    public void BeginShutdown() => _isLeaving = true;
 
     /// <summary>Decides whether this stopping node may <see cref="Close"/> now.</summary>
-    public DepartureVerdict Departure()
+    public ShutdownDecision CheckShutdown()
     {
-        See();
+        RefreshView();
         return cluster.Departure;
     }
 
@@ -163,7 +165,7 @@ internal sealed class NodeCore<TActor, TAsker>(
         () =>
         {
             _isLeaving = IsClosed = true;
-            return Admit();
+            return UpdateAdmission();
         },
         () => [new NodeEffect.SayGoodbye()],
         () => ReplicaEffects(replicas.Stop));
@@ -176,30 +178,30 @@ internal sealed class NodeCore<TActor, TAsker>(
     /// another node.</param>
     public NodeHealth Health(bool ignoresRedundancy = false)
     {
-        See();
+        RefreshView();
         var waitingFor = ignoresRedundancy && !cluster.MayHaveBeenReplaced ? null : cluster.WaitingFor;
-        return HealthOf(waitingFor, network.WithFragility(cluster.Fragility));
+        return HealthOf(waitingFor, network.WithFragility(cluster.RedundancyWarning));
     }
 
     /// <summary>Each step begins only when the effects of the one before have been carried out.</summary>
     private static Effects InOrder(params Func<Effects>[] steps) => steps.SelectMany(step => step());
 
     /// <summary>
-    /// Runs the steps of an input, and then <see cref="Admit"/>, because any input can change whether the node accepts
-    /// requests.
+    /// Runs the steps of an input, and then <see cref="UpdateAdmission"/>, because any input can change whether the
+    /// node accepts requests.
     /// </summary>
-    private Effects Input(params Func<Effects>[] steps) => InOrder([.. steps, Admit]);
+    private Effects Input(params Func<Effects>[] steps) => InOrder([.. steps, UpdateAdmission]);
 
     /// <summary>
     /// Tells the region when the node starts or stops refusing requests. The region then fails requests at once that
     /// could otherwise only time out.
     /// </summary>
-    private Effects Admit()
+    private Effects UpdateAdmission()
     {
-        var isDrained = entry.Drained is not null;
+        var isDrained = entry.DrainedReason is not null;
         var now = IsClosed
             ? new NodeEffect.Admit("this node has stopped")
-            : new NodeEffect.Admit(entry.Refusal(isAlone: isDrained && around.View.There.Count == 0), isDrained);
+            : new NodeEffect.Admit(entry.Refusal(isAlone: isDrained && around.View.Reachable.Count == 0), isDrained);
         return now == _admission ? [] : [_admission = now];
     }
 
@@ -208,14 +210,14 @@ internal sealed class NodeCore<TActor, TAsker>(
     /// The state is published for logins only after <see cref="Cluster"/> has seen it, because that step saves a state
     /// whose users have changed.
     /// </summary>
-    private Effects Follow(MetaState state) => !entry.Follow(state) ? [] : InOrder(
+    private Effects Apply(MetaState state) => !entry.Apply(state) ? [] : InOrder(
         () => [new NodeEffect.Connect(state)],
-        () => ReplicaEffects(() => replicas.Follow(state)),
+        () => ReplicaEffects(() => replicas.Apply(state)),
         () => [new NodeEffect.TellReplicas(state)],
         Route,
-        () => ClusterEffects(() => cluster.Follow(state)),
+        () => ClusterEffects(() => cluster.ApplyState(state)),
         () => [new NodeEffect.Publish(state)],
-        DirectNow);
+        ReconcileNow);
 
     /// <summary>
     /// Applies a state from the local replica of the meta group, and saves it first if the node could not do without
@@ -229,7 +231,7 @@ internal sealed class NodeCore<TActor, TAsker>(
     /// <para>The third is a state in which a group continues with a single voter. With an older state, that voter could
     /// give a vote back to a replica that is about to be deleted, and the group would stop for good.</para>
     /// </remarks>
-    private Effects FollowApplied(MetaState state)
+    private Effects ApplyFromLocalReplica(MetaState state)
     {
         var hasFirstShardMap = !state.Configurations.IsEmpty && Meta is not { Configurations.IsEmpty: false };
         var hasNewReplica = state.DataGroups().SelectMany(group => state.Placements[group].Hosted)
@@ -238,8 +240,10 @@ internal sealed class NodeCore<TActor, TAsker>(
             && Meta?.Placements.GetValueOrDefault(placement.Group)?.Staying.SequenceEqual(placement.Staying) == false);
         var isNeeded = (hasFirstShardMap || hasNewReplica || hasLastVoter) && state.Version > (Meta?.Version ?? 0);
         return InOrder(
-            () => isNeeded && entry.Copied is null ? [new NodeEffect.SaveState(MetaStateCodec.Encode(state))] : [],
-            () => Follow(state));
+            () => isNeeded && entry.CopiedReason is null
+                ? [new NodeEffect.SaveState(MetaStateCodec.Encode(state))]
+                : [],
+            () => Apply(state));
     }
 
     /// <summary>
@@ -249,12 +253,12 @@ internal sealed class NodeCore<TActor, TAsker>(
     private Effects Adopt(MetaState state, ReadOnlyMemory<byte> bytes)
     {
         var save = new NodeEffect.SaveState(bytes);
-        return IfWanted(state, () => InOrder(() => [save], () => save.IsSaved ? Follow(state) : []));
+        return IfAccepted(state, () => InOrder(() => [save], () => save.IsSaved ? Apply(state) : []));
     }
 
-    /// <summary>Runs <paramref name="step"/> only if <see cref="ClusterEntry.MetaSeen"/> accepts the state.</summary>
-    private Effects IfWanted(MetaState state, Func<Effects> step) =>
-        entry.MetaSeen(state) ? InOrder(EntryEffects, step) : EntryEffects();
+    /// <summary>Runs <paramref name="step"/> only if <see cref="ClusterEntry.CheckState"/> accepts the state.</summary>
+    private Effects IfAccepted(MetaState state, Func<Effects> step) =>
+        entry.CheckState(state) ? InOrder(EntryEffects, step) : EntryEffects();
 
     /// <summary>
     /// Passes the current state to the region, once routing is safe. A node whose replicas may have been replaced could
@@ -267,7 +271,7 @@ internal sealed class NodeCore<TActor, TAsker>(
         return _isRouting && Meta is { } state ? [new NodeEffect.Route(state)] : [];
     }
 
-    private Effects DirectNow() => entry.IsHalted ? [] : ClusterEffects(() => cluster.Direct(around.Facts));
+    private Effects ReconcileNow() => entry.IsHalted ? [] : ClusterEffects(() => cluster.Reconcile(around.Facts));
 
     private Effects Save(BootstrapRecord record)
     {
@@ -303,7 +307,7 @@ internal sealed class NodeCore<TActor, TAsker>(
 
     private Effects ClusterEffects(Action input)
     {
-        See();
+        RefreshView();
         input();
         while (cluster.TryNextEffect(out var effect))
         {
@@ -331,8 +335,8 @@ internal sealed class NodeCore<TActor, TAsker>(
         }
     }
 
-    private void See() =>
-        cluster.See(around.View with { Local = replicas.Replicas.Find(MetaState.MetaGroup)?.AsMetaReplica() });
+    private void RefreshView() =>
+        cluster.SetView(around.View with { Local = replicas.Replicas.Find(MetaState.MetaGroup)?.AsMetaReplica() });
 
     private NodeHealth HealthOf(string? waitingFor, string? fragility)
     {
@@ -340,17 +344,17 @@ internal sealed class NodeCore<TActor, TAsker>(
         var isMember = view.Bootstrap is not null;
         var health = _isLeaving
             ? new NodeHealth.NotServing("this node is stopping") { IsStopping = true }
-            : HealthRules.Of(Meta, isMember, entry.WaitingFor, own.Leaderless, own.Behind, entry.IsOver)
+            : HealthRules.Of(Meta, isMember, entry.WaitingFor, own.Leaderless, own.Behind, entry.ExitReason)
                 .ForRollouts(waitingFor, fragility);
-        if (health is NodeHealth.NotServing missing && !_isLeaving && entry.IsOver is null
+        if (health is NodeHealth.NotServing missing && !_isLeaving && entry.ExitReason is null
             && around.Isolation is { } isolation)
         {
             health = new NodeHealth.NotServing($"{missing.Reason}; {isolation}");
         }
 
-        health = health.Behind(around.Fence);
+        health = health.WithFence(around.Fence);
         health = health is NodeHealth.Serving serving && Meta?.IsReadOnly(self.Name) == true
-            ? HealthRules.OfReadOnly(serving, Meta, own, view.There.Contains)
+            ? HealthRules.OfReadOnly(serving, Meta, own, view.Reachable.Contains)
             : health;
         return health is NodeHealth.Serving { IsCutOff: true } && entry.Histories.Displacement is { } displacement
             ? new NodeHealth.NotServing(displacement)

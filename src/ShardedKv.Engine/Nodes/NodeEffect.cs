@@ -66,7 +66,7 @@ internal abstract record NodeEffect
     public sealed record Elected(GroupId Group) : NodeEffect;
 
     /// <summary>
-    /// Asks the caller to call <see cref="NodeCore{TActor, TAsker}.Direct"/> before the next tick, unless such a call
+    /// Asks the caller to call <see cref="NodeCore{TActor, TAsker}.Reconcile"/> before the next tick, unless such a call
     /// is already scheduled.
     /// </summary>
     public sealed record DirectSoon : NodeEffect;

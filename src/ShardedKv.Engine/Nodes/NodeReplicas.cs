@@ -19,7 +19,7 @@ namespace ShardedKv.Engine.Nodes;
 /// completely removed, and a tombstone keeps a removed replica from starting again. After <see cref="Stop"/>, no
 /// replica is created or restarted.</para>
 /// <para>A start takes two steps, each an effect that the caller answers: <see cref="HostingEffect.Record"/> with
-/// <see cref="Recorded"/>, and <see cref="HostingEffect.Begin"/> with <see cref="Begun"/>. When a replica's actor
+/// <see cref="Recorded"/>, and <see cref="HostingEffect.Begin"/> with <see cref="Started"/>. When a replica's actor
 /// terminates, the caller calls <see cref="Ended"/>, and <see cref="Restart"/> decides whether the replica restarts
 /// after a pause, fetches a new store, or stays down. A removal takes three steps: stop the actor
 /// (<see cref="Ended"/>), delete the journal (<see cref="JournalRemoved"/>), and delete the rest
@@ -41,7 +41,7 @@ internal sealed class NodeReplicas<TActor>(
     /// A tick only retries what has failed. A node with more groups than this reconciles on fewer ticks, to stay cheap
     /// while idle.
     /// </summary>
-    private const int GroupsTidiedPerTick = 64;
+    private const int GroupsReconciledPerTick = 64;
 
     private readonly HashSet<GroupId> removing = [];
     private readonly Queue<HostingEffect> effects = [];
@@ -49,13 +49,14 @@ internal sealed class NodeReplicas<TActor>(
     private MetaState? meta;
     private BootstrapRecord? entered;
     private bool isStopping;
-    private int untidyTicks;
+    private int ticksSinceReconcile;
 
     /// <summary>The replicas that the node hosts now.</summary>
     public LocalReplicas<TActor> Replicas { get; } = new();
 
     /// <summary>The replicas that are running on their own stores. Empty once the node is stopping.</summary>
-    public IEnumerable<LocalReplica<TActor>> Whole => isStopping ? [] : Replicas.All.Where(replica => replica.IsWhole);
+    public IEnumerable<LocalReplica<TActor>> RunningOnOwnStores =>
+        isStopping ? [] : Replicas.All.Where(replica => replica.IsRunningOnOwnStore);
 
     /// <summary>
     /// Call when the node has entered a cluster. If the record lists this node, it starts its founding replica of the
@@ -77,15 +78,15 @@ internal sealed class NodeReplicas<TActor>(
     /// Applies a new state: starts the replicas that it places on this node, and removes those that it no longer
     /// places.
     /// </summary>
-    public void Follow(MetaState newest)
+    public void Apply(MetaState newest)
     {
         meta = newest;
         foreach (var placement in newest.Placements.Values)
         {
-            Replicas.Find(placement.Group)?.Follow(placement);
+            Replicas.Find(placement.Group)?.ApplyPlacement(placement);
         }
 
-        Tidy();
+        Reconcile();
     }
 
     /// <summary>Retries the creations and removals that failed on disk. Call it periodically.</summary>
@@ -96,9 +97,9 @@ internal sealed class NodeReplicas<TActor>(
             Enter(entered);
         }
 
-        if (++untidyTicks * GroupsTidiedPerTick >= (meta?.Placements.Count ?? 0))
+        if (++ticksSinceReconcile * GroupsReconciledPerTick >= (meta?.Placements.Count ?? 0))
         {
-            Tidy();
+            Reconcile();
         }
     }
 
@@ -113,16 +114,16 @@ internal sealed class NodeReplicas<TActor>(
                 replica.Group, replica.Replica, LifeEnd.JournalNotSynced,
                 "a sync of its journal failed before this node was last restarted");
             effects.Enqueue(new HostingEffect.TellHosted());
-            GoOn(replica, replica.Stopped);
+            HandleFailure(replica, replica.Stopped);
         }
         else
         {
-            Begin(replica, done.CampaignsFirst);
+            Start(replica, done.CampaignsFirst);
         }
     }
 
     /// <summary>Call with the actor that was started for <see cref="HostingEffect.Begin"/>.</summary>
-    public void Begun(GroupId group, TActor actor)
+    public void Started(GroupId group, TActor actor)
     {
         Replicas.Find(group)!.Actor = actor;
         effects.Enqueue(new HostingEffect.TellHosted());
@@ -134,7 +135,7 @@ internal sealed class NodeReplicas<TActor>(
         if (!isStopping && Replicas.Find(group) is { Actor: null } replica)
         {
             replica.Restarts++;
-            Begin(replica, campaignsFirst: false);
+            Start(replica, campaignsFirst: false);
         }
     }
 
@@ -148,7 +149,7 @@ internal sealed class NodeReplicas<TActor>(
         }
 
         var (led, hasBegun) = (replica.Leads, replica.Report is null);
-        (replica.Report, replica.ReportedInLife) = (report, replica.Lives);
+        (replica.Report, replica.StartCountAtReport) = (report, replica.StartCount);
         if (hasBegun)
         {
             effects.Enqueue(new HostingEffect.TellHosted());
@@ -205,14 +206,14 @@ internal sealed class NodeReplicas<TActor>(
         {
             Replicas.Remove(ended.Group);
             effects.Enqueue(new HostingEffect.TellHosted());
-            Tidy();
+            Reconcile();
         }
         else if (!isStopping)
         {
             effects.Enqueue(new HostingEffect.TellHosted());
-            if (ended.Withdrawn is null)
+            if (ended.WithdrawalReason is null)
             {
-                GoOn(ended, ended.Stopped);
+                HandleFailure(ended, ended.Stopped);
             }
             else
             {
@@ -248,7 +249,7 @@ internal sealed class NodeReplicas<TActor>(
     /// Call when <see cref="HostingEffect.Remove"/> has succeeded. Do not call it after a failure, which a later
     /// <see cref="Tick"/> retries.
     /// </summary>
-    public void Removed() => Tidy();
+    public void Removed() => Reconcile();
 
     /// <summary>Stops all replicas for good, because the node is shutting down or must no longer serve.</summary>
     public void Stop()
@@ -275,19 +276,19 @@ internal sealed class NodeReplicas<TActor>(
     /// Reconciles the disk with the current state: begins to remove obsolete replicas, and queues every placement for
     /// <see cref="TryNextEffect"/> to check for a replica to start.
     /// </summary>
-    private void Tidy()
+    private void Reconcile()
     {
         placed.Clear();
-        untidyTicks = 0;
+        ticksSinceReconcile = 0;
         if (meta is null || isStopping)
         {
             return;
         }
 
         foreach (var hosted in disk.Replicas
-            .Where(hosted => IsMarkedLeaving(hosted) || ReplicaRemovals.IsOver(meta, hosted)).ToList())
+            .Where(hosted => IsMarkedLeaving(hosted) || ReplicaRemovals.IsObsolete(meta, hosted)).ToList())
         {
-            Part(hosted);
+            ContinueRemoval(hosted);
         }
 
         foreach (var placement in meta.Placements.Values)
@@ -303,7 +304,7 @@ internal sealed class NodeReplicas<TActor>(
     /// <summary>
     /// Takes the next step in removing a replica: stops its actor if it runs, and otherwise deletes its journal.
     /// </summary>
-    private void Part(HostedReplica hosted)
+    private void ContinueRemoval(HostedReplica hosted)
     {
         if (Replicas.Find(hosted.Group) is { Actor: { } actor } replica)
         {
@@ -351,18 +352,18 @@ internal sealed class NodeReplicas<TActor>(
         }
     }
 
-    private void Begin(LocalReplica<TActor> replica, bool campaignsFirst)
+    private void Start(LocalReplica<TActor> replica, bool campaignsFirst)
     {
-        replica.Lives++;
+        replica.StartCount++;
         replica.Stopped = null;
-        replica.Withdrawn = disk.WithdrawnFor(replica.Hosted);
+        replica.WithdrawalReason = disk.WithdrawnFor(replica.Hosted);
         effects.Enqueue(new HostingEffect.Begin(replica.Group, campaignsFirst));
     }
 
     /// <summary>
     /// Queues what follows a replica's failure: a delayed restart, a fetch of a new store, or a wait for the operator.
     /// </summary>
-    private void GoOn(LocalReplica<TActor> replica, ReplicaStopped stopped)
+    private void HandleFailure(LocalReplica<TActor> replica, ReplicaStopped stopped)
     {
         if (stopped.End == LifeEnd.JournalNotSynced)
         {

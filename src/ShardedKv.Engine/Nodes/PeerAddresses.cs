@@ -25,7 +25,7 @@ internal sealed class PeerAddresses(IEnumerable<KeyValuePair<NodeName, string>> 
         !_registered.TryGetValue(node, out var registered) || registered == address || Named(node) == address;
 
     /// <summary>Records the address that a connected node uses, if that address is accepted.</summary>
-    public void Hear(NodeName node, string address)
+    public void RecordConnected(NodeName node, string address)
     {
         if (Accepts(node, address))
         {

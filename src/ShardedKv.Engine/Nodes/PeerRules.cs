@@ -19,7 +19,7 @@ internal static class PeerRules
     /// </summary>
     /// <param name="isDrained">True if this node has been drained. It then keeps links only to members, to which it
     /// forwards its clients' requests. Otherwise two drained nodes would keep each other's links open for ever.</param>
-    public static NodeName[] Over(
+    public static NodeName[] LinksToClose(
         MetaState cluster, IEnumerable<NodeName> peers, IEnumerable<NodeName> silent, bool isDrained) =>
         [.. (isDrained ? peers : silent).Where(node => !cluster.Nodes.ContainsKey(node))];
 
@@ -30,7 +30,7 @@ internal static class PeerRules
     /// <param name="own">This node's cluster, or null if it has none yet.</param>
     /// <param name="isClient">True if this node is a client node, which is never a member of a cluster.</param>
     /// <param name="theirs">The peer's cluster, or null if it has none yet.</param>
-    public static bool Concerns(ClusterId? own, bool isClient, ClusterId? theirs) =>
+    public static bool MayLinkTo(ClusterId? own, bool isClient, ClusterId? theirs) =>
         (own is not null || isClient) && (theirs is null || own is null || theirs == own);
 
     /// <returns>Why a new peer is rejected, or null if it is accepted.</returns>

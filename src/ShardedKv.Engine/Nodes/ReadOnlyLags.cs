@@ -22,7 +22,7 @@ internal sealed class ReadOnlyLags
 
     /// <summary>Call on each tick.</summary>
     /// <param name="led">The last reports of the replicas that lead here.</param>
-    public void Look(MetaState meta, IEnumerable<ReplicaReport> led, MonotonicTime now)
+    public void Update(MetaState meta, IEnumerable<ReplicaReport> led, MonotonicTime now)
     {
         var before = _marks;
         _marks = [];

@@ -16,7 +16,7 @@ internal static class ReplicaRemovals
     /// A recovery skips IDs. Those can belong to a group that the old meta group formed in its last moments, after the
     /// data groups had halted, so that group has no data and no placement.
     /// </remarks>
-    public static bool IsOver(MetaState meta, HostedReplica hosted) =>
+    public static bool IsObsolete(MetaState meta, HostedReplica hosted) =>
         meta.IsDissolved(hosted.Group)
         || (hosted.Replica.Value < meta.NextReplica
             && (meta.Placements.TryGetValue(hosted.Group, out var placement)

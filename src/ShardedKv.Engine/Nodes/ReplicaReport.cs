@@ -31,17 +31,17 @@ internal sealed record ReplicaReport(
     /// <summary>
     /// True once the replica has caught up with its group since it started (see <see cref="Engine.Replicas.CatchUp"/>).
     /// </summary>
-    public bool IsLevel { get; init; }
+    public bool IsCaughtUp { get; init; }
 
     /// <summary>
     /// The replication progress of a replica on a read-only node. Null unless the node's settings make it read-only.
     /// </summary>
-    public CopyStanding? Standing { get; init; }
+    public ReadOnlyReplicaProgress? ReadOnlyProgress { get; init; }
 
     /// <summary>Whether the node must get a new report at once.</summary>
     public bool MissesUrgentChange(ReplicaStatus status, bool isLevel) =>
         Status.Leader != status.Leader || Status.Term != status.Term || Status.Role != status.Role
-        || IsLevel != isLevel;
+        || IsCaughtUp != isLevel;
 
     /// <summary>Whether the node must get a new report once <see cref="Interval"/> has passed.</summary>
     public bool MissesProgress(

@@ -24,7 +24,7 @@ internal static class ReplicaRows
             PlacementVersion = row.Members?.PlacementVersion ?? 0,
             EmptyAt = row.IsClear && row.Serving.IsEmpty ? new ConfigNumber(row.Configuration) : null,
             CopiesFor = new ConfigNumber(row.Copies.Select(copy => copy.Number).DefaultIfEmpty().Max()),
-            Close = leads ? [.. row.Copies.Where(copy => copy.IsClose).Select(PreCopyOf)] : [],
+            NearlyCompleteCopies = leads ? [.. row.Copies.Where(copy => copy.IsClose).Select(PreCopyOf)] : [],
             Copies = leads
                 ? [.. row.Copies.Select(copy => new CopyFacts(PreCopyOf(copy), copy.Bytes, copy.Headway ?? copy.Bytes))]
                 : [],
@@ -51,7 +51,8 @@ internal static class ReplicaRows
         return new(
             replica.Group.Value,
             replica.Replica.Value,
-            replica.Actor is null ? "stopped" : replica.Withdrawn is not null ? "fetching" : Word(report.Status.Role),
+            replica.Actor is null ? "stopped"
+                : replica.WithdrawalReason is not null ? "fetching" : RoleName(report.Status.Role),
             report.Status.Term.Value,
             replica.Leader?.Value,
             report.Status.Commit.Value,
@@ -61,7 +62,7 @@ internal static class ReplicaRows
         {
             Members = replica.Leads ? MembersRow.Of(report.Status, report.PlacementVersion) : null,
             Sizes = [.. report.Sizes.Select(size => new SizeRow(size.Key.Value, size.Value.Bytes, size.Value.Rows))],
-            IsBehind = !report.IsLevel,
+            IsBehind = !report.IsCaughtUp,
             IsClear = report.HandOffs is { IsClear: true },
             IsHalted = report.HandOffs is { Recovery.IsHalted: true },
             Frozen = report.HandOffs is { } handOffs ? [.. handOffs.Frozen.Select(frozen => frozen.Shard.Value)] : [],
@@ -85,7 +86,7 @@ internal static class ReplicaRows
         { Headway = progress?.Headway ?? 0 };
     }
 
-    private static string Word(ReplicaRole role) => role switch
+    private static string RoleName(ReplicaRole role) => role switch
     {
         ReplicaRole.Leader => "leader",
         ReplicaRole.Follower => "follower",

@@ -48,8 +48,8 @@ internal static class StoreRules
             var shared = open.Where(use => IsShared(use, own, other)).ToList();
 
             // Of two histories that a recovery connects, the older one stops or catches up by itself.
-            var kinship = HistoryRules.KinshipOf(own.Report(), other.Report());
-            if (kinship is Kinship.Same or Kinship.Successor or Kinship.Predecessor)
+            var kinship = HistoryRules.RelationOf(own.Report(), other.Report());
+            if (kinship is HistoryRelation.Same or HistoryRelation.Successor or HistoryRelation.Predecessor)
             {
                 open.RemoveAll(shared.Contains);
                 continue;
@@ -58,7 +58,7 @@ internal static class StoreRules
             var difference = $"this member uses store {NameOf(own)}, but the older member {other.Address} of the "
                 + $"same Akka cluster uses store {NameOf(other)}";
             string NameOf(MemberStore member) =>
-                kinship == Kinship.Sibling ? member.Report().History.Name() : $"{member.Store:n}";
+                kinship == HistoryRelation.Sibling ? member.Report().History.Name() : $"{member.Store:n}";
             if (shared.Count > 0)
             {
                 return ($"{difference}, and both have {string.Join(" and ", shared)}. Give all members the same "

@@ -12,7 +12,7 @@ internal sealed class ClientRequests<TOrigin>
 {
     private readonly ReplicaLife life;
     private readonly GroupNodes nodes;
-    private readonly Queue<LifeEffect> told = [];
+    private readonly Queue<LifeEffect> ownEffects = [];
     private readonly WaitingProposals<TOrigin> proposals = new();
     private readonly PendingReads<TOrigin> reads;
 
@@ -20,7 +20,7 @@ internal sealed class ClientRequests<TOrigin>
     {
         this.life = life;
         this.nodes = nodes;
-        reads = new PendingReads<TOrigin>(life, told);
+        reads = new PendingReads<TOrigin>(life, ownEffects);
     }
 
     /// <summary>The number of reads and proposals that have no outcome yet.</summary>
@@ -38,7 +38,8 @@ internal sealed class ClientRequests<TOrigin>
         }
     }
 
-    public void Refuse(TOrigin origin, KvReply reply) => told.Enqueue(new AnswerRequests<TOrigin>([origin], reply));
+    public void Refuse(TOrigin origin, KvReply reply) =>
+        ownEffects.Enqueue(new AnswerRequests<TOrigin>([origin], reply));
 
     /// <summary>Returns the clients whose writes are in an uncommitted entry.</summary>
     public IEnumerable<TOrigin> WaitingFor(LogPosition entry) => proposals.Clients(life.ProposedAt(entry));
@@ -81,7 +82,7 @@ internal sealed class ClientRequests<TOrigin>
 
     public void Read(StateRead read, MonotonicTime now) => reads.Ask(read, now);
 
-    public bool MayShow(ReadKeys<TOrigin> values, MonotonicTime now)
+    public bool CheckLeaseOrRetry(ReadKeys<TOrigin> values, MonotonicTime now)
     {
         if (values.Lease is not { } term || life.HoldsLease(term, now))
         {
@@ -98,14 +99,15 @@ internal sealed class ClientRequests<TOrigin>
 
     public bool TryNextEffect([NotNullWhen(true)] out LifeEffect? effect)
     {
-        while (told.TryDequeue(out effect) || life.TryNextEffect(out effect))
+        while (ownEffects.TryDequeue(out effect) || life.TryNextEffect(out effect))
         {
             effect = effect switch
             {
                 Apply apply => proposals.Committed(apply),
                 ServeReads serve => reads.Confirmed(serve.Tags, lease: null),
                 ServeLeaseReads serve => reads.Confirmed(serve.Tags, serve.Term),
-                RefuseProposals refuse => Answer(proposals.Refused(refuse.Tags, told), refuse.Kind, refuse.LeaderHint),
+                RefuseProposals refuse =>
+                    Answer(proposals.Refused(refuse.Tags, ownEffects), refuse.Kind, refuse.LeaderHint),
                 RefuseReads refuse => Answer(reads.Refused(refuse), refuse.Kind, refuse.LeaderHint),
                 _ => effect,
             };

@@ -13,7 +13,7 @@ namespace ShardedKv.Engine.Replicas;
 internal sealed class GroupHandOffs<TOrigin>(ReplicaLife life, GroupReplicaOptions options)
 {
     private readonly HandOffCoordinator target = new(options.HandOffs);
-    private readonly ShardSource<TOrigin> source = new(life, options.CopyPatience);
+    private readonly ShardSource<TOrigin> source = new(life, options.CopyIdleTimeout);
     private readonly Dictionary<ProposalTag, ProposeCommand> proposed = [];
     private readonly Queue<LifeEffect> effects = [];
 
@@ -21,10 +21,11 @@ internal sealed class GroupHandOffs<TOrigin>(ReplicaLife life, GroupReplicaOptio
     public ImmutableArray<CopyProgress> Progress => target.Progress;
 
     /// <summary>Records that a client has just sent a request to the group.</summary>
-    public void Used(MonotonicTime now) => target.Used(now);
+    public void RecordClientRequest(MonotonicTime now) => target.RecordClientRequest(now);
 
-    /// <inheritdoc cref="HandOffCoordinator.Look"/>
-    public void Look(HandOffView? shards, MetaState? cluster, MonotonicTime now) => target.Look(shards, cluster, now);
+    /// <inheritdoc cref="HandOffCoordinator.Reconcile"/>
+    public void Reconcile(HandOffView? shards, MetaState? cluster, MonotonicTime now) =>
+        target.Reconcile(shards, cluster, now);
 
     public void Tick(MonotonicTime now)
     {
@@ -37,7 +38,7 @@ internal sealed class GroupHandOffs<TOrigin>(ReplicaLife life, GroupReplicaOptio
     {
         if (message is PullRows or PullChanges or CollectRequest)
         {
-            Emit(source.Asked(origin, by, message, now));
+            Emit(source.HandleRequest(origin, by, message, now));
         }
         else
         {
@@ -51,14 +52,15 @@ internal sealed class GroupHandOffs<TOrigin>(ReplicaLife life, GroupReplicaOptio
         target.Answered(new PullRefused(question.Shard, question.Number, LogIndex.Zero, PullRefusal.NotLeader), now);
 
     /// <summary>Call when a <see cref="ReadShard{TOrigin}"/> has completed.</summary>
-    public void Read(HandOffMessage? answer, MonotonicTime now) => Emit(source.Read(answer, now));
+    public void ShardReadCompleted(HandOffMessage? answer, MonotonicTime now) =>
+        Emit(source.ReadCompleted(answer, now));
 
     public void Proposed(ProposalTag tag, ProposeCommand proposal) => proposed.Add(tag, proposal);
 
     /// <summary>Handles the outcome of a hand-off command. Tags of other proposals are ignored.</summary>
     /// <param name="reply">The reply of the applied command, or null if it was refused or its outcome is
     /// unknown.</param>
-    public void Ended(ProposalTag tag, HandOffReply? reply, MonotonicTime now)
+    public void ProposalCompleted(ProposalTag tag, HandOffReply? reply, MonotonicTime now)
     {
         if (!proposed.Remove(tag, out var proposal))
         {

@@ -28,10 +28,10 @@ internal sealed class GroupNodes(ReplicaLife life)
         // The members may have changed since the last tick, and the new ones may have room.
         if (Refusal is not null && !ReferenceEquals(life.Status.Membership, refusedFor))
         {
-            Look();
+            UpdateRefusal();
         }
 
-        if (Refusal is null || ReserveRules.TakenDownTo(command) is not { } level)
+        if (Refusal is null || ReserveRules.LowestAcceptedLevel(command) is not { } level)
         {
             return Refusal;
         }
@@ -45,7 +45,7 @@ internal sealed class GroupNodes(ReplicaLife life)
     public NodeName? NodeOf(ReplicaId? replica) =>
         replica is { } known && nodes.TryGetValue(known, out var node) ? node : null;
 
-    public void LocatedAt(ImmutableSortedDictionary<ReplicaId, NodeName> known)
+    public void SetLocations(ImmutableSortedDictionary<ReplicaId, NodeName> known)
     {
         if (!ReferenceEquals(known, nodes))
         {
@@ -55,7 +55,7 @@ internal sealed class GroupNodes(ReplicaLife life)
     }
 
     /// <summary>Learns which replicas are read-only, and tells Raft.</summary>
-    public void Follow(Placement? placement)
+    public void ApplyPlacement(Placement? placement)
     {
         if (placement is not null && !placement.ReadOnly.Select(placed => placed.Replica).SequenceEqual(readOnly))
         {
@@ -65,7 +65,7 @@ internal sealed class GroupNodes(ReplicaLife life)
         }
     }
 
-    public void DisksAre(ImmutableDictionary<NodeName, DiskReport> known)
+    public void SetDiskReports(ImmutableDictionary<NodeName, DiskReport> known)
     {
         if (!ReferenceEquals(known, reports))
         {
@@ -76,7 +76,7 @@ internal sealed class GroupNodes(ReplicaLife life)
 
     /// <summary>Recomputes <see cref="Refusal"/>. It runs on each tick and when the leader or the disks change. It does
     /// not run for each write, because most disk problems leave a quorum that can write.</summary>
-    public void Look()
+    public void UpdateRefusal()
     {
         Refusal = life.WithoutRoom is [_, ..] full
             && life.Status is { Role: ReplicaRole.Leader, Membership: var members } ? RefusalOf(full, members) : null;
@@ -87,7 +87,7 @@ internal sealed class GroupNodes(ReplicaLife life)
     {
         Disks = GroupDisks.Of(nodes.RemoveRange(readOnly.Except(life.Status.Membership.Voters)), reports);
         life.DisksAre(Disks);
-        Look();
+        UpdateRefusal();
     }
 
     private ReadOnly RefusalOf(ImmutableArray<ReplicaId> full, Membership members) => new(

@@ -23,7 +23,7 @@ namespace ShardedKv.Engine.Replicas;
 /// and placements, moving shards, and starting the sweeps for expired keys and unfinished transactions.</summary>
 /// <remarks>
 /// The class does no I/O, reads no clock and is not thread-safe. Its caller is <c>ReplicaActor</c>, which handles one
-/// message at a time, or the simulator. For each input, the caller first calls <see cref="TimeIs"/>, then the input's
+/// message at a time, or the simulator. For each input, the caller first calls <see cref="SetTime"/>, then the input's
 /// method, and then performs the effects from <see cref="TryNextEffect"/> in order until there are none. It publishes
 /// the result of <see cref="RenewPermit"/> before each effect and after the last one, so that readers on other threads
 /// never act on older knowledge than the rest of the cluster.
@@ -105,7 +105,7 @@ internal sealed class GroupReplica<TOrigin>
     public bool IsResting => life.IsAsleep && !sleep.NeedsTicks && Waiting == 0;
 
     /// <summary>The recent latency of a write to the Raft log, and when it was last measured.</summary>
-    public (TimeSpan Time, MonotonicTime At) JournalPace => life.JournalPace;
+    public (TimeSpan Time, MonotonicTime At) JournalLatency => life.JournalPace;
 
     /// <summary>Whether the replica has caught up with its group since it started; see <see cref="CatchUp"/>.</summary>
     public bool HasCaughtUp => catchUp.IsDone;
@@ -125,26 +125,26 @@ internal sealed class GroupReplica<TOrigin>
     /// <summary>Returns the permit with which other threads may read the store directly. Publish it before each effect
     /// is performed, and after the last one.</summary>
     /// <returns>Null if all reads must go through the replica.</returns>
-    public ReadPermit? RenewPermit() => permit = life is { ReadStanding: { } standing, LogTime: { } time }
-        && (standing.Leads is not null || !life.IsJoining)
+    public ReadPermit? RenewPermit() => permit = life is { ReadAuthority: { } standing, LogTime: { } time }
+        && (standing.LeaderMembership is not null || !life.IsJoining)
             ? ReadPermit.Renew(permit, standing with { HasClaimedKeys = !claims.IsEmpty }, now, time) : null;
 
     /// <summary>Call when clients have read directly under a permit, so that shard copies know that the group is in
     /// use.</summary>
-    public void PermitUsed() => handOffs.Used(now);
+    public void PermitUsed() => handOffs.RecordClientRequest(now);
 
     /// <summary>Sets the current time. Call it before every other input, because the process may have been paused since
     /// the last one.</summary>
-    public void TimeIs(MonotonicTime time)
+    public void SetTime(MonotonicTime time)
     {
-        if (tickedAt is not null && timeKeeping.StoodStill(now, time))
+        if (tickedAt is not null && timeKeeping.WasPaused(now, time))
         {
-            life.StoodStillUntil(time);
+            life.SkipPauseUntil(time);
         }
 
         now = time;
         life.TimeIs(time);
-        hold.TimeIs(time);
+        hold.Tick(time);
     }
 
     /// <summary>Advances Raft's timers and runs the periodic work. Call once per tick interval.</summary>
@@ -199,11 +199,11 @@ internal sealed class GroupReplica<TOrigin>
 
         locked.Tick(now);
         claims.Tick(now);
-        nodes.Look();
-        FollowMembers(status);
-        FollowShards(status);
+        nodes.UpdateRefusal();
+        ReconcileMembers(status);
+        ReconcileShards(status);
         handOffs.Tick(now);
-        Look(expired.Tick(status.Role == ReplicaRole.Leader, life.LogTime, firstExpiry));
+        EnqueueExpirySearch(expired.Tick(status.Role == ReplicaRole.Leader, life.LogTime, firstExpiry));
         if (trimming.IsDue(shards is not null && nodes.Refusal is not null, cluster?.FeatureLevel ?? 0, now))
         {
             Propose(TrimChanges.Encode());
@@ -215,26 +215,26 @@ internal sealed class GroupReplica<TOrigin>
     public void Follow(MetaState newest)
     {
         cluster = newest;
-        sleep.ClusterIs(newest, shards);
+        sleep.NoteClusterChange(newest, shards);
         var placement = newest.Placements.GetValueOrDefault(group);
-        nodes.Follow(placement);
-        members.Follow(placement);
+        nodes.ApplyPlacement(placement);
+        members.ApplyPlacement(placement);
         var status = life.Status;
-        FollowMembers(status);
-        FollowShards(status);
+        ReconcileMembers(status);
+        ReconcileShards(status);
     }
 
-    /// <inheritdoc cref="ReplicaLife.LogRoomIs"/>
-    public void LogRoomIs(long bytes) => life.LogRoomIs(bytes);
+    /// <inheritdoc cref="ReplicaLife.SetLogMemoryBudget"/>
+    public void SetLogMemoryBudget(long bytes) => life.SetLogMemoryBudget(bytes);
 
     /// <summary>Sets the node of each of the group's replicas.</summary>
-    public void LocatedAt(ImmutableSortedDictionary<ReplicaId, NodeName> known) => nodes.LocatedAt(known);
+    public void SetLocations(ImmutableSortedDictionary<ReplicaId, NodeName> known) => nodes.SetLocations(known);
 
     /// <summary>Sets the disk reports of all reachable nodes, including this one.</summary>
-    public void DisksAre(ImmutableDictionary<NodeName, DiskReport> reports)
+    public void SetDiskReports(ImmutableDictionary<NodeName, DiskReport> reports)
     {
-        nodes.DisksAre(reports);
-        sleep.DisksAre(nodes.Disks);
+        nodes.SetDiskReports(reports);
+        sleep.NoteDiskChange(nodes.Disks);
     }
 
     /// <inheritdoc cref="ReplicaLife.BeginBatch"/>
@@ -246,7 +246,7 @@ internal sealed class GroupReplica<TOrigin>
     /// contains it or by <see cref="AnswerRequests{TOrigin}"/>.</summary>
     public void Write(TOrigin origin, ReadOnlyMemory<byte> command)
     {
-        handOffs.Used(now);
+        handOffs.RecordClientRequest(now);
         locked.Write(origin, command, now);
     }
 
@@ -261,7 +261,7 @@ internal sealed class GroupReplica<TOrigin>
     /// instead.</summary>
     public void Read(TOrigin origin, ReadOnlyMemory<byte> request)
     {
-        handOffs.Used(now);
+        handOffs.RecordClientRequest(now);
         if (requests.Decode(origin, request) is not { } read)
         {
             return;
@@ -269,7 +269,7 @@ internal sealed class GroupReplica<TOrigin>
 
         if (read.Type.Has(RequestTraits.HoldsWrites))
         {
-            hold.Ask(origin, (CutStep)read, now);
+            hold.HandleStep(origin, (CutStep)read, now);
             return;
         }
 
@@ -290,7 +290,7 @@ internal sealed class GroupReplica<TOrigin>
     /// meanwhile, and another leader may have changed them.</summary>
     /// <returns>False if the values must be discarded. The reads have then been resubmitted as linearizable reads,
     /// which a quorum confirms.</returns>
-    public bool MayShow(ReadKeys<TOrigin> values) => requests.MayShow(values, now);
+    public bool CheckLeaseOrRetry(ReadKeys<TOrigin> values) => requests.CheckLeaseOrRetry(values, now);
 
     /// <inheritdoc cref="Replica.ReportSilenceInVotes"/>
     internal void ReportSilenceInVotes() => life.ReportSilenceInVotes();
@@ -311,7 +311,8 @@ internal sealed class GroupReplica<TOrigin>
     public LogIndex KnownCommit => recovery.KnownCommit;
 
     /// <summary>This replica's replication progress, which a read-only node needs to know.</summary>
-    public CopyStanding Standing => new(life.DurableCommit, life.IsJoining, KnownCommit > life.Status.LastLog.Index);
+    public ReadOnlyReplicaProgress ReadOnlyProgress =>
+        new(life.DurableCommit, life.IsJoining, KnownCommit > life.Status.LastLog.Index);
 
     /// <summary>The entries that the store may lack, whether they are committed or not.</summary>
     public ImmutableArray<Entry> Unapplied => life.Unapplied;
@@ -337,7 +338,7 @@ internal sealed class GroupReplica<TOrigin>
             heartbeats?.Paused();
         }
 
-        recovery.Hear(message);
+        recovery.ObserveCommit(message);
         life.Receive(message);
     }
 
@@ -363,11 +364,11 @@ internal sealed class GroupReplica<TOrigin>
         locked.Applied(index, now);
         shards = view;
         var status = life.Status;
-        FollowShards(status);
+        ReconcileShards(status);
         if (expired.Applied(index, now))
         {
             // A removal of expired keys has been applied, and more keys may have expired.
-            Look(expired.Next(status.Role == ReplicaRole.Leader, life.LogTime));
+            EnqueueExpirySearch(expired.Next(status.Role == ReplicaRole.Leader, life.LogTime));
         }
     }
 
@@ -392,11 +393,11 @@ internal sealed class GroupReplica<TOrigin>
     {
         shards = view;
         life.StoreSwapped(id);
-        FollowShards(life.Status);
+        ReconcileShards(life.Status);
     }
 
     /// <summary>Call with the reply to one of the group's own hand-off commands, once it is applied.</summary>
-    public void HandOffApplied(ProposalTag tag, HandOffReply reply) => handOffs.Ended(tag, reply, now);
+    public void HandOffApplied(ProposalTag tag, HandOffReply reply) => handOffs.ProposalCompleted(tag, reply, now);
 
     /// <summary>Call on each tick. When it is due, a leader emits <see cref="FindUnfinished"/> to finish transactions
     /// that their coordinators have abandoned.</summary>
@@ -415,7 +416,8 @@ internal sealed class GroupReplica<TOrigin>
     /// <summary>Call when a <see cref="FindExpired"/> has completed.</summary>
     /// <param name="removal">The command that removes the expired keys. Null if there are none, or if the store could
     /// not be read.</param>
-    public void ExpiredFound(byte[]? removal) => expired.Found(removal is null ? null : requests.Propose(removal));
+    public void ExpiredFound(byte[]? removal) =>
+        expired.SearchEnded(removal is null ? null : requests.Propose(removal));
 
     /// <summary>Handles a message from another group about a shard that is moving between the two.</summary>
     public void Receive(TOrigin origin, GroupId by, HandOffMessage message) =>
@@ -427,7 +429,7 @@ internal sealed class GroupReplica<TOrigin>
     /// <summary>Call when a <see cref="ReadShard{TOrigin}"/> has completed.</summary>
     /// <param name="answer">The answer that was sent, or null if none was. Of its rows, only the last key is
     /// kept.</param>
-    public void ShardRead(HandOffMessage? answer) => handOffs.Read(answer, now);
+    public void ShardRead(HandOffMessage? answer) => handOffs.ShardReadCompleted(answer, now);
 
     /// <summary>Starts a leadership transfer if this replica leads and the target is fit to lead. If the transfer
     /// fails, this replica continues to lead.</summary>
@@ -448,7 +450,7 @@ internal sealed class GroupReplica<TOrigin>
     /// returned.</summary>
     public bool TryNextEffect([NotNullWhen(true)] out LifeEffect? effect)
     {
-        hold.Look(now);
+        hold.StartPinIfCommitted(now);
         while (requests.TryNextEffect(out effect) || handOffs.TryNextEffect(now, out effect)
             || effects.TryDequeue(out effect))
         {
@@ -458,8 +460,8 @@ internal sealed class GroupReplica<TOrigin>
                     handOffs.Proposed(requests.Propose(HandOffCommandCodec.Encode(propose.Command)), propose);
                     break;
                 case ProposalLost lost:
-                    handOffs.Ended(lost.Tag, null, now);
-                    expired.Lost(lost.Tag);
+                    handOffs.ProposalCompleted(lost.Tag, null, now);
+                    expired.ProposalFailed(lost.Tag);
                     break;
                 case ApplyEntry<TOrigin> apply:
                     expired.Committed(apply.Tags, apply.Entry.Index, now);
@@ -484,8 +486,8 @@ internal sealed class GroupReplica<TOrigin>
                     members.Answered(answer);
                     return true;
                 case LeadershipChanged:
-                    nodes.Look();
-                    FollowShards(life.Status);
+                    nodes.UpdateRefusal();
+                    ReconcileShards(life.Status);
                     return true;
                 default:
                     return true;
@@ -495,7 +497,7 @@ internal sealed class GroupReplica<TOrigin>
         return false;
     }
 
-    private void Look(FindExpired? look)
+    private void EnqueueExpirySearch(FindExpired? look)
     {
         if (look is not null)
         {
@@ -503,7 +505,7 @@ internal sealed class GroupReplica<TOrigin>
         }
     }
 
-    private void FollowMembers(ReplicaStatus status)
+    private void ReconcileMembers(ReplicaStatus status)
     {
         if (shards is null || GroupRecovery.MayFollow(shards.Recovery, cluster))
         {
@@ -513,7 +515,7 @@ internal sealed class GroupReplica<TOrigin>
 
     /// <summary>Proposes the next configuration and drives shard moves, unless a recovery has halted the group. It runs
     /// after every input that may change the leader, the applied state or the cluster's metadata.</summary>
-    private void FollowShards(ReplicaStatus status)
+    private void ReconcileShards(ReplicaStatus status)
     {
         if (shards is null || cluster is null)
         {
@@ -523,7 +525,7 @@ internal sealed class GroupReplica<TOrigin>
         if (!GroupRecovery.MayFollow(shards.Recovery, cluster))
         {
             recovery.ResumeWhenDue(shards.Recovery, cluster, status, now);
-            handOffs.Look(null, cluster, now);
+            handOffs.Reconcile(null, cluster, now);
             return;
         }
 
@@ -532,6 +534,6 @@ internal sealed class GroupReplica<TOrigin>
             Propose(command);
         }
 
-        handOffs.Look(status.Role == ReplicaRole.Leader ? shards : null, cluster, now);
+        handOffs.Reconcile(status.Role == ReplicaRole.Leader ? shards : null, cluster, now);
     }
 }

@@ -27,7 +27,7 @@ internal sealed record GroupReplicaOptions
 
     /// <summary>If a group that is fetching a shard from this one sends no request for this long, its copy is
     /// forgotten, and the log that was kept for it can be compacted.</summary>
-    public TimeSpan CopyPatience { get; init; } = TimeSpan.FromSeconds(30);
+    public TimeSpan CopyIdleTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>The number of groups that the cluster must have before <see cref="Engine.Replicas.SleepRules"/> lets
     /// this one sleep. If null, those rules do not apply, and Raft alone decides.</summary>

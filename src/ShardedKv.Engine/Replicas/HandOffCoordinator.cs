@@ -18,7 +18,7 @@ internal sealed class HandOffCoordinator(HandOffOptions options)
 {
     /// <summary>After this many milliseconds without a client request, the group has no clients that a copy could slow
     /// down.</summary>
-    private const long UseLasts = 200;
+    private const long ClientActivityMilliseconds = 200;
 
     private readonly HandOffDriver driver = new(options) { MeasuresDistance = true };
     private readonly SlowFollowers followers = new();
@@ -32,14 +32,14 @@ internal sealed class HandOffCoordinator(HandOffOptions options)
     public ImmutableArray<CopyProgress> Progress => view is null ? [] : driver.Progress;
 
     /// <summary>Records that a client has just sent a request to the group.</summary>
-    public void Used(MonotonicTime now) => usedAt = now;
+    public void RecordClientRequest(MonotonicTime now) => usedAt = now;
 
     /// <summary>Starts, updates or abandons the fetches. Call after every input that may change the leader, the applied
     /// state or the cluster's metadata.</summary>
     /// <param name="shards">The state of the group's shards after the newest applied entry. Null abandons all fetches,
     /// as when the replica does not lead.</param>
     /// <param name="known">The cluster's metadata, or null if none has arrived yet.</param>
-    public void Look(HandOffView? shards, MetaState? known, MonotonicTime now)
+    public void Reconcile(HandOffView? shards, MetaState? known, MonotonicTime now)
     {
         if (shards is null || known is null)
         {
@@ -53,7 +53,7 @@ internal sealed class HandOffCoordinator(HandOffOptions options)
         {
             (view, meta) = (shards, known);
             NoteUse(now);
-            driver.KnowsBulkPieces = known.FeatureLevel >= FeatureLevels.BulkPieces;
+            driver.SupportsBulkPieces = known.FeatureLevel >= FeatureLevels.BulkPieces;
             driver.Follow(shards, known.Planned, now);
         }
     }
@@ -62,7 +62,7 @@ internal sealed class HandOffCoordinator(HandOffOptions options)
     /// to clients.</param>
     public void Tick(ReplicaLife life, MonotonicTime now)
     {
-        driver.RoomBytes = life.ProposalBytesMax / 2;
+        driver.MemoryBudgetBytes = life.ProposalBytesMax / 2;
         driver.HasSlowFollower =
             driver.HasCopies && followers.AreWaitedFor(life.Status.Followers, life.IsFarBehind, now);
         if (view is not null)
@@ -116,7 +116,8 @@ internal sealed class HandOffCoordinator(HandOffOptions options)
     }
 
     private void NoteUse(MonotonicTime now) =>
-        driver.IsBesideClients = usedAt is { } used && now.Milliseconds - used.Milliseconds < UseLasts;
+        driver.IsBesideClients = usedAt is { } used
+            && now.Milliseconds - used.Milliseconds < ClientActivityMilliseconds;
 }
 
 /// <summary>Send the request to the group's replica on that node. The answer may arrive late, twice or never.</summary>

@@ -16,19 +16,19 @@ internal sealed class HeldReads<TOrigin>
     where TOrigin : notnull
 {
     private readonly HeldWatches<TOrigin> watches = new();
-    private readonly HeldLockWaits<TOrigin> turns = new();
+    private readonly HeldLockWaits<TOrigin> lockWaits = new();
     private readonly List<KeyRead<TOrigin>> ready = [];
 
     /// <returns>True if the reply has no news, so that the request should be held instead of answered.</returns>
-    public static bool IsNothing(KvRequest request, KvReply reply) =>
+    public static bool ShouldHold(KvRequest request, KvReply reply) =>
         request is ShardQuery read && read.WaitsAfter(reply);
 
-    /// <param name="request">A request for which <see cref="IsNothing"/> returned true.</param>
+    /// <param name="request">A request for which <see cref="ShouldHold"/> returned true.</param>
     public void Hold(TOrigin origin, KvRequest request, MonotonicTime now)
     {
         if (request.Type.Subject == Subject.Lock)
         {
-            turns.Hold(origin, (AwaitLock)request, now);
+            lockWaits.Hold(origin, (AwaitLock)request, now);
         }
         else
         {
@@ -38,11 +38,11 @@ internal sealed class HeldReads<TOrigin>
 
     /// <summary>Call after each applied entry and after each <see cref="Hold"/>.</summary>
     /// <returns>The reads that the store can now answer. They are no longer held.</returns>
-    public ImmutableArray<KeyRead<TOrigin>> Ready(ShardGroupMachine machine, MonotonicTime now)
+    public ImmutableArray<KeyRead<TOrigin>> TakeReady(ShardGroupMachine machine, MonotonicTime now)
     {
         ready.Clear();
-        watches.Take(machine, now, ready);
-        turns.Take(machine, now, ready);
+        watches.CollectReady(machine, now, ready);
+        lockWaits.CollectReady(machine, now, ready);
         return ready.Count == 0 ? [] : [.. ready];
     }
 }

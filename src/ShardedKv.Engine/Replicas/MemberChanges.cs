@@ -17,7 +17,7 @@ internal sealed class MemberChanges(ReplicaLife life, int lagMax)
 
     public long PlacementVersion => reconciler.PlacementVersion;
 
-    public void Follow(Placement? placement) => reconciler.Follow(placement);
+    public void ApplyPlacement(Placement? placement) => reconciler.Follow(placement);
 
     /// <summary>Proposes the next membership change towards the placement, if one is due.</summary>
     public void Reconcile(ReplicaStatus status, MonotonicTime now)

@@ -16,7 +16,7 @@ internal abstract record StateRead(ReadMode Mode);
 
 /// <summary>Read the values from the store as it is now or later, and send them to their origins.</summary>
 /// <param name="Lease">The term of the lease that the reads rely on. The values may then be sent only if
-/// <see cref="GroupReplica{TOrigin}.MayShow"/> is true afterwards. Null if no such check is needed.</param>
+/// <see cref="GroupReplica{TOrigin}.CheckLeaseOrRetry"/> is true afterwards. Null if no such check is needed.</param>
 internal sealed record ReadKeys<TOrigin>(ImmutableArray<KeyRead<TOrigin>> Reads, Term? Lease) : LifeEffect
 {
     /// <summary>The group's log time, which decides whether a key has expired.</summary>

@@ -18,7 +18,7 @@ internal static class ReserveRules
 {
     /// <returns>The lowest reserve level at which the command is accepted, or null if it may not use the
     /// reserve.</returns>
-    public static ReserveLevel? TakenDownTo(ReadOnlyMemory<byte> command)
+    public static ReserveLevel? LowestAcceptedLevel(ReadOnlyMemory<byte> command)
     {
         if (!GroupCommand.TryRead(command, FeatureLevels.Known, out var read))
         {

@@ -27,7 +27,7 @@ internal sealed class ShardSource<TOrigin>(ReplicaLife life, TimeSpan patience)
     /// over.</summary>
     /// <returns>The effect to perform. Null if the answer has been sent ahead, and nothing more is to be sent
     /// now.</returns>
-    public LifeEffect? Asked(TOrigin origin, GroupId by, HandOffMessage question, MonotonicTime now)
+    public LifeEffect? HandleRequest(TOrigin origin, GroupId by, HandOffMessage question, MonotonicTime now)
     {
         if (life.Status.Role != ReplicaRole.Leader)
         {
@@ -67,7 +67,7 @@ internal sealed class ShardSource<TOrigin>(ReplicaLife life, TimeSpan patience)
     /// <param name="answer">The answer that was sent. Null if it could not be read, in which case the other group
     /// retries.</param>
     /// <returns>The next piece to send ahead, if there is one.</returns>
-    public LifeEffect? Read(HandOffMessage? answer, MonotonicTime now)
+    public LifeEffect? ReadCompleted(HandOffMessage? answer, MonotonicTime now)
     {
         reads--;
         if (answer is null)

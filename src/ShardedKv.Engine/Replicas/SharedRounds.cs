@@ -38,7 +38,7 @@ internal sealed class SharedRounds<TRead>(long firstRound)
 
     /// <summary>New reads are batched until the last round has its first answer, but no longer than this, because that
     /// round may have gone only to nodes that are down.</summary>
-    public const long GatheringMillisecondsMax = 10;
+    public const long BatchingMillisecondsMax = 10;
 
     private const int BytesPerRead = 256;
     private const double RoundTripsPerRoundMax = 1.5;
@@ -46,13 +46,13 @@ internal sealed class SharedRounds<TRead>(long firstRound)
     private readonly List<Round> rounds = [];
     private Dictionary<GroupId, Claimed> waiting = [];
     private long lastRound = firstRound;
-    private MonotonicTime? gathersSince;
+    private MonotonicTime? batchingSince;
     private int bytes;
 
     /// <summary>The reads that need no round.</summary>
     private ReadList? ready;
 
-    public LinkMap Links { get; set; } = FittedWaits.Unmeasured;
+    public LinkMap Links { get; set; } = AdaptiveTimeouts.Unmeasured;
 
     /// <param name="valueBytes">The size of the value that was read.</param>
     /// <param name="sender">The group's replica on the node that has sent the read, if there is one.</param>
@@ -86,7 +86,7 @@ internal sealed class SharedRounds<TRead>(long firstRound)
     /// <returns>The round's number and its questions; null if no round begins.</returns>
     public (long Round, List<TermCheck> Questions)? Begin(MonotonicTime now)
     {
-        if (waiting.Count == 0 || now.Milliseconds - gathersSince?.Milliseconds < GatheringMillisecondsMax)
+        if (waiting.Count == 0 || now.Milliseconds - batchingSince?.Milliseconds < BatchingMillisecondsMax)
         {
             return null;
         }
@@ -104,7 +104,7 @@ internal sealed class SharedRounds<TRead>(long firstRound)
         }
 
         rounds.Add(new Round(++lastRound, now, waiting));
-        (waiting, gathersSince) = ([], now);
+        (waiting, batchingSince) = ([], now);
         return (lastRound, questions);
     }
 
@@ -112,7 +112,7 @@ internal sealed class SharedRounds<TRead>(long firstRound)
     /// <param name="confirmed">Receives the reads whose values may now be returned.</param>
     public void Answered(long number, IReadOnlyList<TermCheck> agreed, List<TRead> confirmed)
     {
-        gathersSince = number == lastRound ? null : gathersSince;
+        batchingSince = number == lastRound ? null : batchingSince;
         if (rounds.Find(round => round.Number == number) is not { } round)
         {
             return;
@@ -139,7 +139,7 @@ internal sealed class SharedRounds<TRead>(long firstRound)
 
     /// <summary>Abandons the rounds that have timed out.</summary>
     /// <param name="unconfirmed">Receives their reads, which must go to their replicas.</param>
-    public void GiveUpLate(MonotonicTime now, List<TRead> unconfirmed)
+    public void AbandonTimedOut(MonotonicTime now, List<TRead> unconfirmed)
     {
         var roundMax = Links.Fit(RoundMillisecondsMax, RoundTripsPerRoundMax);
         while (rounds is [var oldest, ..] && now.Milliseconds - oldest.BegunAt.Milliseconds >= roundMax)

@@ -42,10 +42,10 @@ internal sealed class SleepRules(int? groupsMin)
         return !NeedsTicks;
     }
 
-    public void ClusterIs(MetaState cluster, HandOffView? shards) =>
+    public void NoteClusterChange(MetaState cluster, HandOffView? shards) =>
         NeedsTicks |= groupsMin is not null && shards is not null && IsChanging(shards, cluster);
 
-    public void DisksAre(GroupDisks disks) => NeedsTicks |= groupsMin is not null && disks.NeedLeadersMoved;
+    public void NoteDiskChange(GroupDisks disks) => NeedsTicks |= groupsMin is not null && disks.NeedLeadersMoved;
 
     /// <summary>Whether the group is moving a shard, or has yet to follow a configuration.</summary>
     private static bool IsChanging(HandOffView shards, MetaState cluster) =>

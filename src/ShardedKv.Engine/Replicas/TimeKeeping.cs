@@ -24,7 +24,7 @@ internal sealed class TimeKeeping(TimeSpan tickInterval)
 
     /// <summary>Whether the process was paused between two inputs. The replica cannot know that its group had a quorum
     /// during such a pause.</summary>
-    public bool StoodStill(MonotonicTime before, MonotonicTime now) =>
+    public bool WasPaused(MonotonicTime before, MonotonicTime now) =>
         now.Milliseconds - before.Milliseconds > standstillMilliseconds;
 
     /// <param name="applied">The log time of the newest applied entry.</param>

@@ -25,7 +25,7 @@ internal sealed record ApplicationFence(string System, bool ClosesWhenQuarantine
 {
     /// <summary>The most quarantining actor systems that a message names. The first ones to be reported are
     /// kept.</summary>
-    public const int NamedMax = 3;
+    public const int QuarantinersNamedMax = 3;
 
     private const string Remedy = "restart this process, or its actor system";
 
@@ -38,15 +38,15 @@ internal sealed record ApplicationFence(string System, bool ClosesWhenQuarantine
     public bool AwaitsLease { get; init; }
 
     /// <summary>Why this member has lost its membership lease; null if it has not.</summary>
-    public string? Lapse { get; init; }
+    public string? LeaseLapseReason { get; init; }
 
     /// <summary>Why this member's store is not the store of its Akka cluster; null if no mismatch is known.</summary>
-    public string? Foreign { get; init; }
+    public string? ForeignStoreReason { get; init; }
 
     /// <summary>Why requests are refused, and the remedy; null if they are served.</summary>
-    public string? Refusal =>
-        Foreign is not null ? Foreign
-        : Lapse is not null ? Lapse
+    public string? RefusalReason =>
+        ForeignStoreReason is not null ? ForeignStoreReason
+        : LeaseLapseReason is not null ? LeaseLapseReason
         : IsDowned ? $"Akka.Cluster has downed this node, and its actors may have been started on another: {Remedy}"
         : ClosesWhenQuarantined && Quarantine is { } quarantine
             ? $"{quarantine}, and its actors may have been started on another: {Remedy}"
@@ -54,8 +54,8 @@ internal sealed record ApplicationFence(string System, bool ClosesWhenQuarantine
 
     /// <summary>What is wrong with the actor system, and the remedy, even if requests are still served. It is null if
     /// no fault is known.</summary>
-    public string? Fault =>
-        Refusal ?? (Quarantine is { } quarantine
+    public string? FaultReason =>
+        RefusalReason ?? (Quarantine is { } quarantine
             ? $"{quarantine}, and no message of Akka.Remote passes between them: {Remedy}"
             : null);
 
@@ -70,7 +70,7 @@ internal sealed record ApplicationFence(string System, bool ClosesWhenQuarantine
     /// <param name="address">Its address, as host:port.</param>
     /// <returns>The same instance if nothing has changed.</returns>
     public ApplicationFence QuarantinedAt(string system, string address) =>
-        system != System || QuarantinedBy.Length == NamedMax || QuarantinedBy.Contains(address)
+        system != System || QuarantinedBy.Length == QuarantinersNamedMax || QuarantinedBy.Contains(address)
             ? this
             : this with { QuarantinedBy = QuarantinedBy.Add(address) };
 

@@ -14,7 +14,7 @@ internal sealed class ClientSessions
 
     private readonly Dictionary<(Guid Client, ShardId Shard), LogTime> _opened = [];
 
-    public LogTime? Of(Guid client, ShardId shard) =>
+    public LogTime? OpenedAtOf(Guid client, ShardId shard) =>
         _opened.TryGetValue((client, shard), out var opened) ? opened : null;
 
     public void Learn(Guid client, ShardId shard, LogTime opened)

@@ -24,7 +24,7 @@ internal sealed class CoordinatorRunner<TClient>(
         ?? RequestPlans.CoordinatorOf(
             request, newId, routes.Meta.FeatureLevel, options.CommitsInParallel(caller.Links));
 
-    public bool HasRoomFor(Coordinator coordinator) =>
+    public bool HasCapacityFor(Coordinator coordinator) =>
         !coordinator.IsScan || _scans < options.ScansMaxOver(routes.Configuration.Shards.Length);
 
     /// <summary>Starts a coordinated request. Its parts replace it in the request table, and each part gets its own
@@ -41,7 +41,7 @@ internal sealed class CoordinatorRunner<TClient>(
         var parts = coordinator.Begin(routes.Configuration, routes.Meta.Limits.Hashing);
         foreach (var (place, part) in parts.Index().TakeWhile(_ => coordinator.Answer is null))
         {
-            Call(whole, place, part, now);
+            SendPart(whole, place, part, now);
         }
     }
 
@@ -61,13 +61,13 @@ internal sealed class CoordinatorRunner<TClient>(
         outbox.Deliver(whole, answer, now);
     }
 
-    private void Call(PendingRequest<TClient> whole, int place, KvRequest part, MonotonicTime now)
+    private void SendPart(PendingRequest<TClient> whole, int place, KvRequest part, MonotonicTime now)
     {
         var deadline = whole.Coordinator!.DeadlineOf(whole.Deadline, now);
         PendingRequest<TClient>? pending = null;
         pending = new PendingRequest<TClient>(table.NextNumber(), whole.Client, part, deadline)
         {
-            Whole = whole,
+            ParentRequest = whole,
             OnReply = (reply, at) =>
             {
                 if (reply is Unavailable or OutcomeUnknown && pending!.Target is not null)
@@ -86,9 +86,9 @@ internal sealed class CoordinatorRunner<TClient>(
     private void Replied(PendingRequest<TClient> whole, int place, KvReply reply, MonotonicTime? now)
     {
         var coordinator = whole.Coordinator!;
-        if (coordinator.Take(place, reply) is { } next && now is { } time)
+        if (coordinator.HandleReply(place, reply) is { } next && now is { } time)
         {
-            Call(whole, place, next, time);
+            SendPart(whole, place, next, time);
         }
         else if (coordinator.Answer is { } answer)
         {
@@ -97,9 +97,9 @@ internal sealed class CoordinatorRunner<TClient>(
         else
         {
             // The first of these requests can end the whole request, if its deadline has passed.
-            while (now is { } at && coordinator.Answer is null && coordinator.Asks.TryDequeue(out var more))
+            while (now is { } at && coordinator.Answer is null && coordinator.PendingParts.TryDequeue(out var more))
             {
-                Call(whole, more.Part, more.Request, at);
+                SendPart(whole, more.Part, more.Request, at);
             }
         }
 

@@ -13,7 +13,7 @@ internal static class FinalReply
     {
         // No earlier attempt can still be applied. Only an operator can end this condition, so it is reported at once
         // instead of at the deadline.
-        ReadOnly when !request.MayBeDone => reply,
+        ReadOnly when !request.MayBeApplied => reply,
 
         // The suggested retry would come after the deadline. Ending now lets the client know that nothing was done,
         // which might be unknown at the deadline.
@@ -21,16 +21,16 @@ internal static class FinalReply
         KeyLocked when IsTooLate(request, KeyLocked.RetryAfter, now) => reply,
 
         // The coordinator of this part does not wait for a locked key, and decides itself how to go on.
-        KeyLocked when request.Attempts >= request.Whole?.Coordinator!.LockedAttemptsMax => reply,
-        KeyLocked when request is { MayBeDone: false, Whole.Coordinator.GivesWay: true } => reply,
+        KeyLocked when request.Attempts >= request.ParentRequest?.Coordinator!.LockedAttemptsMax => reply,
+        KeyLocked when request is { MayBeApplied: false, ParentRequest.Coordinator.FailsFastOnLock: true } => reply,
 
         // An earlier attempt may have been applied and its reply lost, and the session that could tell is gone.
         Rejected { Reason: RejectReason.SessionExpired or RejectReason.SessionWindow
-            or RejectReason.SessionInFuture } refused when request.MayBeDone =>
+            or RejectReason.SessionInFuture } refused when request.MayBeApplied =>
             new OutcomeUnknown($"an earlier attempt may have been applied, and now {refused.Detail}"),
         _ => reply.MaySendAgain ? null : reply,
     };
 
     private static bool IsTooLate<TClient>(PendingRequest<TClient> request, TimeSpan pause, MonotonicTime now) =>
-        !request.MayBeDone && now.Milliseconds + pause.TotalMilliseconds > request.Deadline;
+        !request.MayBeApplied && now.Milliseconds + pause.TotalMilliseconds > request.Deadline;
 }

@@ -35,7 +35,7 @@ internal sealed class KnownLeaders(NodeName? local)
     }
 
     /// <summary>Drops every entry that names an unreachable node.</summary>
-    public void Lost(NodeName node)
+    public void ForgetNode(NodeName node)
     {
         foreach (var group in _leaders.Where(l => l.Value == node).Select(l => l.Key).ToArray())
         {
@@ -47,7 +47,7 @@ internal sealed class KnownLeaders(NodeName? local)
     /// node, if it has a replica. Other attempts go to the cached leader or, if none is known, to the group's nodes in
     /// round-robin order.</summary>
     /// <returns>Null if neither a leader nor any replica is known.</returns>
-    public NodeName? Candidate(GroupId group, Placement? placement, bool anyReplica, int attempts)
+    public NodeName? ChooseTarget(GroupId group, Placement? placement, bool anyReplica, int attempts)
     {
         if (anyReplica && attempts == 0 && local is { } nearest && HasReplicaOn(placement, nearest))
         {

@@ -22,7 +22,7 @@ internal sealed class OrderedRequest<TClient>(
     public long Number => number;
 
     /// <summary>The bytes of the clients' memory budget that the request holds.</summary>
-    public long Charged { get; init; }
+    public long ChargedBytes { get; init; }
 
     public long Deadline { get; } = arrivedAt + (long)deadline.TotalMilliseconds;
 
@@ -38,13 +38,13 @@ internal sealed class OrderedRequest<TClient>(
 
     /// <summary>The <see cref="Number"/> of the newest request at the moment when this one was released for sending. It
     /// is not a time, and is null while the request waits.</summary>
-    public long? StartedAt { get; set; }
+    public long? NewestNumberAtStart { get; set; }
 
     /// <summary>The request's node in the list of all its sender's requests; null once it has ended.</summary>
-    public LinkedListNode<OrderedRequest<TClient>>? Place { get; set; }
+    public LinkedListNode<OrderedRequest<TClient>>? SenderNode { get; set; }
 
     /// <summary>The request's nodes in the queues of its keys and locks, or in the queue of ranges.</summary>
-    public List<(Touch Subject, LinkedListNode<OrderedRequest<TClient>> Place)> Places { get; } = new(1);
+    public List<(Touch Subject, LinkedListNode<OrderedRequest<TClient>> Place)> QueueNodes { get; } = new(1);
 
     /// <summary>The number of those queues in which an earlier request is ahead of this one.</summary>
     public int QueuesBehind { get; set; }
@@ -63,5 +63,5 @@ internal sealed class OrderedRequest<TClient>(
     public TimeSpan TimeLeft(MonotonicTime now) => TimeSpan.FromMilliseconds(Deadline - now.Milliseconds);
 
     public bool HasKeyIn(KeyRange range) =>
-        Places.Exists(place => place.Subject is { Subject: Subject.Key, Key: var key } && range.Contains(key));
+        QueueNodes.Exists(place => place.Subject is { Subject: Subject.Key, Key: var key } && range.Contains(key));
 }

@@ -62,7 +62,7 @@ public sealed class PendingRequest<TClient>
     internal bool IsStarted { get; set; }
 
     /// <summary>The coordinated request that this one is a part of; null if it is not a part.</summary>
-    internal PendingRequest<TClient>? Whole { get; init; }
+    internal PendingRequest<TClient>? ParentRequest { get; init; }
 
     /// <summary>If set, this callback gets the final reply instead of the client. Its time is null if the router is
     /// closing.</summary>
@@ -75,10 +75,10 @@ public sealed class PendingRequest<TClient>
     internal bool WasTooStale { get; set; }
 
     /// <summary>Null unless this node is read-only, and may serve the read itself.</summary>
-    internal OwnCopyRead? OwnCopy { get; set; }
+    internal LocalReplicaRead? LocalRead { get; set; }
 
     /// <summary>Whether the shard's leader has been asked if the read's session token can be valid.</summary>
-    internal bool IsTokenQuestioned { get; set; }
+    internal bool IsTokenChecked { get; set; }
 
     /// <summary>The last reply, if it reported an overloaded replica or node; otherwise null.</summary>
     private Busy? Overloaded { get; set; }
@@ -109,7 +109,7 @@ public sealed class PendingRequest<TClient>
 
     /// <summary>A later write that the shard refused because it arrived before this one. It is resent right after this
     /// write's next attempt.</summary>
-    internal PendingRequest<TClient>? Follower { get; set; }
+    internal PendingRequest<TClient>? Successor { get; set; }
 
     /// <summary>The <see cref="Command.After"/> that <see cref="Bytes"/> contains.</summary>
     internal long After { get; set; }
@@ -126,22 +126,23 @@ public sealed class PendingRequest<TClient>
 
     /// <summary>Whether an attempt of the write was abandoned, or got a reply that leaves its outcome unknown. The
     /// write may then have been applied, or may still be. Once set, this stays set.</summary>
-    internal bool MayBeDone { get; private set; }
+    internal bool MayBeApplied { get; private set; }
 
     /// <summary>Whether a shard could apply the request. Every shard refuses a session whose opening time is
     /// unknown.</summary>
-    private bool CanBeDone => IsWrite && OpenedAt != SessionStamp.Unknown;
+    private bool CanBeApplied => IsWrite && OpenedAt != SessionStamp.Unknown;
 
     /// <summary>Whether the write can safely be resent with another opening time for its session. That requires that no
     /// shard has applied it under the present time, and that none will apply a copy that is still in transit.</summary>
-    internal bool MayOpenAnew(KvReply reply) => reply is Rejected { ShardTime: not null } refused && refused.Reason switch
+    internal bool MayReopenSession(KvReply reply) =>
+        reply is Rejected { ShardTime: not null } refused && refused.Reason switch
     {
         RejectReason.SessionInFuture => OpenedAt == SessionStamp.Unknown || Number is not null,
-        RejectReason.SessionExpired => Number is not null && !MayBeDone,
+        RejectReason.SessionExpired => Number is not null && !MayBeApplied,
         _ => false,
     };
 
-    /// <summary>Whether the last attempt was held back by <see cref="MemberStanding.MayUse"/>.</summary>
+    /// <summary>Whether the last attempt was held back by <see cref="MemberLeaseState.MayUse"/>.</summary>
     internal bool WaitsForLease { get; set; }
 
     /// <summary>The redirects followed since the last backoff. They are followed at once, and counted so that a cycle
@@ -162,33 +163,33 @@ public sealed class PendingRequest<TClient>
     internal long WakeAt { get; set; }
 
     /// <summary>Returns the reply for a request whose deadline has passed.</summary>
-    internal KvReply AtDeadline(RoutingView routes) => this switch
+    internal KvReply ReplyAtDeadline(RoutingView routes) => this switch
     {
-        { MayBeDone: true } => new OutcomeUnknown(
+        { MayBeApplied: true } => new OutcomeUnknown(
             $"the deadline passed while a replica of {GroupIn(routes)} may still apply the write"),
         { Overloaded: { } busy } => new Busy(busy.RetryAfter),
         { WaitsForLease: true } => new Unavailable(
             "the deadline passed while this member waited for its membership lease, or for the key's group to revoke the "
             + "writes of a member that was replaced; this attempt did nothing"),
-        { WasTooStale: true } or { OwnCopy.NeedsRecentData: true } => new TooStale(null),
+        { WasTooStale: true } or { LocalRead.NeedsRecentData: true } => new TooStale(null),
         { Request: KvWrite { Id: not null } } =>
-            new Unavailable($"{Obstacle(routes)}; this attempt did nothing{Unavailable.RetryAdvice}"),
-        { IsWrite: true } => new Unavailable($"{Obstacle(routes)}; nothing was done"),
-        _ => new Unavailable(Obstacle(routes)),
+            new Unavailable($"{DescribeTimeout(routes)}; this attempt did nothing{Unavailable.RetryAdvice}"),
+        { IsWrite: true } => new Unavailable($"{DescribeTimeout(routes)}; nothing was done"),
+        _ => new Unavailable(DescribeTimeout(routes)),
     };
 
     /// <summary>Names the group that was asked last, and its nodes.</summary>
     private string GroupIn(RoutingView routes) => Target is null ? "the key's group" : routes.Describe(Group);
 
-    private string Obstacle(RoutingView routes) => IsShardMoving
+    private string DescribeTimeout(RoutingView routes) => IsShardMoving
         ? $"{GroupIn(routes)} did not serve the moving shard {Shard} before the deadline"
         : $"no leader answered for {GroupIn(routes)} before the deadline";
 
     /// <summary>Abandons the attempt in flight, if any, and schedules the next one with exponential backoff.</summary>
     /// <param name="first">The base delay, which doubles with each attempt.</param>
-    internal void Pause(MonotonicTime now, TimeSpan first, TimeSpan max)
+    internal void BackOff(MonotonicTime now, TimeSpan first, TimeSpan max)
     {
-        GiveUp();
+        AbandonAttempt();
         Redirects = 0;
         var pause = Math.Min(first.TotalMilliseconds * (1 << Math.Min(Attempts, 6)), max.TotalMilliseconds);
         WakeAt = Math.Min(Deadline, now.Milliseconds + (long)pause);
@@ -196,20 +197,20 @@ public sealed class PendingRequest<TClient>
 
     /// <summary>Drops the references to answered neighbors, so that a long chain of writes is not kept in memory.
     /// </summary>
-    internal void MarkAnswered() => (IsAnswered, Predecessor, Follower) = (true, Predecessor, null);
+    internal void MarkAnswered() => (IsAnswered, Predecessor, Successor) = (true, Predecessor, null);
 
     /// <summary>Stops waiting for the attempt in flight. The outcome of a write is unknown from then on.</summary>
-    internal void GiveUp()
+    internal void AbandonAttempt()
     {
-        MayBeDone |= InFlight && CanBeDone;
+        MayBeApplied |= InFlight && CanBeApplied;
         InFlight = false;
     }
 
     /// <summary>Records that a reply has ended the current attempt. It is called for every reply, including a
     /// successful one, and does not end the request.</summary>
-    internal void Refused(KvReply reply)
+    internal void EndAttempt(KvReply reply)
     {
-        MayBeDone |= CanBeDone && reply is OutcomeUnknown or NotLeader { NothingDone: false };
+        MayBeApplied |= CanBeApplied && reply is OutcomeUnknown or NotLeader { NothingDone: false };
         IsShardMoving = reply is WrongShard;
         Overloaded = reply is Busy busy && busy.RetryAfter >= RewriteLimits.Postponed.RetryAfter ? busy : null;
         InFlight = false;

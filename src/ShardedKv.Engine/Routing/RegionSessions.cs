@@ -12,8 +12,8 @@ namespace ShardedKv.Engine.Routing;
 
 /// <summary>Keeps the sessions under which a region writes, one for each shard, and encodes its requests.</summary>
 /// <remarks><see cref="ShardCaller{TClient}"/> calls <see cref="TryEncode"/> before a request's first attempt, and
-/// <see cref="Heard"/> for every reply. A write keeps its session and sequence number across retries, which lets the
-/// shard apply it at most once. Only <see cref="GiveUp"/> takes them away.</remarks>
+/// <see cref="RecordReply"/> for every reply. A write keeps its session and sequence number across retries, which lets
+/// the shard apply it at most once. Only <see cref="DiscardSession"/> takes them away.</remarks>
 internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newSession)
 {
     private readonly Dictionary<ShardId, ShardSession> _sessions = [];
@@ -21,7 +21,7 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
     private readonly ShardTimes _times = new(options.SessionLifetime / 2);
 
     /// <summary>Encodes a request into its <c>Bytes</c>. A write is stamped once for all its attempts, unless
-    /// <see cref="GiveUp"/> is called.</summary>
+    /// <see cref="DiscardSession"/> is called.</summary>
     /// <param name="level">The cluster's feature level.</param>
     /// <returns>False if too many writes to the shard are unanswered.</returns>
     public bool TryEncode<TClient>(PendingRequest<TClient> request, int level, MonotonicTime now)
@@ -55,7 +55,9 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
             if (request.Bytes.IsEmpty)
             {
                 request.Number = level >= FeatureLevels.WriteNumbers ? write.Number : null;
-                request.OpenedAt = (request.Number is { } known ? _clients.Of(known.Client, request.Shard) : null)
+                request.OpenedAt = (request.Number is { } known
+                    ? _clients.OpenedAtOf(known.Client, request.Shard)
+                    : null)
                     ?? _times.Of(request.Shard, now);
                 request.Bytes = Encode(SessionStamp.Of(id, request.Number, write, request.OpenedAt), write, level);
                 if (request.Number is { } number && request.OpenedAt != SessionStamp.Unknown)
@@ -83,7 +85,7 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
             return false;
         }
 
-        request.Ticket = session.Take();
+        request.Ticket = session.IssueTicket();
         request.OpenedAt = session.OpenedAt;
         request.CanBeFollowed = level >= FeatureLevels.OrderedWrites && session.OpenedAt != SessionStamp.Unknown;
         request.After = AfterOf(request);
@@ -121,7 +123,7 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
     /// <summary>Learns from a shard's reply, which carries the shard's time. If the shard refused the opening time of a
     /// client's session, the reply carries the correct one instead. The request is encoded again if its retry has to
     /// say something new.</summary>
-    public void Heard<TClient>(PendingRequest<TClient> request, KvReply reply, MonotonicTime now)
+    public void RecordReply<TClient>(PendingRequest<TClient> request, KvReply reply, MonotonicTime now)
     {
         if (reply is KeyLocked { ShardTime: { } lockedAt } && !request.IsWrite)
         {
@@ -170,7 +172,7 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
 
     /// <summary>Discards the request's encoding and its session, which the shard refuses. The next attempt encodes it
     /// again under a new session.</summary>
-    public void GiveUp<TClient>(PendingRequest<TClient> request)
+    public void DiscardSession<TClient>(PendingRequest<TClient> request)
     {
         request.Bytes = default;
         if (request.Ticket is { } ticket)
@@ -207,7 +209,7 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
             After = after,
             Writer = write is ReleaseLock { RevokesWriter: true } release
                 ? release.Holder.Value
-                : options.Standing?.Invoke().Writer,
+                : options.LeaseStatus?.Invoke().Writer,
         });
     }
 }

@@ -10,12 +10,12 @@ namespace ShardedKv.Engine.Routing;
 internal sealed class RequestTable<TClient>(long last)
 {
     private readonly Dictionary<Correlation, PendingRequest<TClient>> requests = [];
-    private readonly HashSet<(Guid Transaction, Key Key)> finishing = [];
-    private long numbers = last;
+    private readonly HashSet<(Guid Transaction, Key Key)> runningJobs = [];
+    private long lastNumber = last;
 
     public int Count => requests.Count;
 
-    public Correlation NextNumber() => new(++numbers);
+    public Correlation NextNumber() => new(++lastNumber);
 
     public void Add(PendingRequest<TClient> request) => requests.Add(request.Correlation, request);
 
@@ -31,15 +31,15 @@ internal sealed class RequestTable<TClient>(long last)
         new(NextNumber(), default!, request, deadline) { OnReply = onReply };
 
     /// <returns>False if the same job is running already (<see cref="RequestPlans.JobOf"/>).</returns>
-    public bool TryBegin(KvRequest request) => RequestPlans.JobOf(request) is not { } job || finishing.Add(job);
+    public bool TryBeginJob(KvRequest request) => RequestPlans.JobOf(request) is not { } job || runningJobs.Add(job);
 
-    /// <summary>Marks the job of an answered request as finished, so that <see cref="TryBegin"/> accepts it
+    /// <summary>Marks the job of an answered request as finished, so that <see cref="TryBeginJob"/> accepts it
     /// again.</summary>
-    public void End(KvRequest request)
+    public void EndJob(KvRequest request)
     {
         if (RequestPlans.JobOf(request) is { } job)
         {
-            finishing.Remove(job);
+            runningJobs.Remove(job);
         }
     }
 
@@ -64,7 +64,7 @@ internal sealed class RequestTable<TClient>(long last)
     /// <summary>Drops the unanswered parts of a request that has ended, and releases their sequence numbers.</summary>
     public void RemovePartsOf(PendingRequest<TClient> whole)
     {
-        foreach (var part in requests.Values.Where(part => part.Whole == whole))
+        foreach (var part in requests.Values.Where(part => part.ParentRequest == whole))
         {
             part.Ticket?.Session.Return(part.Ticket);
             Remove(part);

@@ -114,7 +114,7 @@ public sealed class Router<TClient>
     {
         if (_table.Find(correlation) is { IsStarted: true } request)
         {
-            if (reply is Watched && request.Whole is not null)
+            if (reply is Watched && request.ParentRequest is not null)
             {
                 Watches.LeaderAnswered(request.Shard, now);
             }
@@ -149,8 +149,8 @@ public sealed class Router<TClient>
         var requests = _table.InOrder();
         foreach (var request in requests)
         {
-            request.GiveUp();
-            KvReply reply = request.MayBeDone
+            request.AbandonAttempt();
+            KvReply reply = request.MayBeApplied
                 ? new OutcomeUnknown($"the write was sent but not answered, and now {reason}")
                 : new Unavailable(reason);
             _outbox.Complete(request, reply, null);
@@ -158,7 +158,7 @@ public sealed class Router<TClient>
 
         foreach (var request in requests)
         {
-            if (request.Whole is { IsAnswered: false } whole)
+            if (request.ParentRequest is { IsAnswered: false } whole)
             {
                 _coordinators.Abandon(whole, reason);
             }

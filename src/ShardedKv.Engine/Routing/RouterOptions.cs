@@ -23,7 +23,7 @@ public sealed record RouterOptions
     private static readonly TimeSpan ParallelCommitRoundTripMin = TimeSpan.FromMilliseconds(3);
 
     /// <summary>Returns the current state of this process's membership lease. It is null without failover.</summary>
-    internal Func<MemberStanding>? Standing { get; init; }
+    internal Func<MemberLeaseState>? LeaseStatus { get; init; }
 
     /// <summary>The memory that requests are charged to. Null if they are not charged.</summary>
     internal IClientMemory? Memory { get; init; }

@@ -25,7 +25,7 @@ internal sealed class RouterOutbox<TClient>(RequestTable<TClient> table, Routing
     public void Complete(PendingRequest<TClient> request, KvReply reply, MonotonicTime? now)
     {
         // A part is no longer in the table when the whole request has been answered without it.
-        if (table.Remove(request) || request.Whole is null)
+        if (table.Remove(request) || request.ParentRequest is null)
         {
             request.Ticket?.Session.Return(request.Ticket);
             Deliver(request, routes.WithCluster(reply), now);
@@ -36,7 +36,7 @@ internal sealed class RouterOutbox<TClient>(RequestTable<TClient> table, Routing
     /// <param name="now">As in <see cref="Complete"/>.</param>
     public void Deliver(PendingRequest<TClient> request, KvReply reply, MonotonicTime? now)
     {
-        table.End(request.Request);
+        table.EndJob(request.Request);
         request.MarkAnswered();
         if (request.OnReply is { } callback)
         {

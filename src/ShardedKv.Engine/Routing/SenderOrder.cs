@@ -13,7 +13,7 @@ namespace ShardedKv.Engine.Routing;
 /// <para>A write with an ID is not pipelined. It may have been applied long ago, so the shard's record of it says
 /// nothing about the writes before it.</para>
 /// <para><c>RequestAdmission</c> makes all calls, on the router's thread, and passes in the time. It calls
-/// <see cref="Add"/> for a new request, gets it back from <see cref="TryNextTurn"/>, calls <see cref="Sent"/> when the
+/// <see cref="Add"/> for a new request, gets it back from <see cref="TryNextReady"/>, calls <see cref="Sent"/> when the
 /// router has it, and calls <see cref="Answered"/> with its reply.</para>
 /// </remarks>
 internal sealed class SenderOrder<TClient>
@@ -29,7 +29,7 @@ internal sealed class SenderOrder<TClient>
         "the deadline passed while an earlier request of this actor for the same key was unanswered; nothing was done");
 
     private readonly Dictionary<object, SenderQueues<TClient>> _senders = [];
-    private readonly Queue<OrderedRequest<TClient>> _turns = new();
+    private readonly Queue<OrderedRequest<TClient>> _ready = new();
     private readonly List<OrderedRequest<TClient>> _candidates = [];
     private long _numbers;
     private long _nextDeadline = long.MaxValue;
@@ -49,7 +49,7 @@ internal sealed class SenderOrder<TClient>
     /// <summary>Whether the sender has requests that are not answered yet.</summary>
     public bool HasRequestsOf(object sender) => _senders.ContainsKey(sender);
 
-    /// <summary>Queues a request. <see cref="TryNextTurn"/> returns it exactly once, now or later.</summary>
+    /// <summary>Queues a request. <see cref="TryNextReady"/> returns it exactly once, now or later.</summary>
     /// <param name="request">A valid request that <see cref="AppliesTo"/> accepts.</param>
     public void Add(
         object sender, TClient client, KvRequest request, TimeSpan deadline, MonotonicTime now, long charged = 0)
@@ -57,7 +57,7 @@ internal sealed class SenderOrder<TClient>
         var queues = CollectionsMarshal.GetValueRefOrAddDefault(_senders, sender, out _) ??= new(sender);
         var ordered = new OrderedRequest<TClient>(queues, client, request, ++_numbers, now.Milliseconds, deadline)
         {
-            Charged = charged,
+            ChargedBytes = charged,
         };
         queues.Add(ordered);
         Waiting++;
@@ -69,14 +69,14 @@ internal sealed class SenderOrder<TClient>
 
     /// <summary>Takes a request that is to be sent, or answered with its <see cref="OrderedRequest{TClient}.Reply"/>.
     /// </summary>
-    public bool TryNextTurn(out OrderedRequest<TClient> turn) => _turns.TryDequeue(out turn!);
+    public bool TryNextReady(out OrderedRequest<TClient> turn) => _ready.TryDequeue(out turn!);
 
     /// <summary>Records that the router has accepted the request, which may let the next write of its key be pipelined
     /// behind it.</summary>
     public void Sent(OrderedRequest<TClient> request, PendingRequest<TClient> pending, MonotonicTime now)
     {
         (request.Pending, request.After) = (pending, null);
-        if (request is { IsSessionWrite: true, Places: [{ Place.Next.Value: var next }] })
+        if (request is { IsSessionWrite: true, QueueNodes: [{ Place.Next.Value: var next }] })
         {
             _candidates.Add(next);
             StartCandidates(now);
@@ -84,10 +84,10 @@ internal sealed class SenderOrder<TClient>
     }
 
     /// <summary>Removes an answered request, and releases those that waited for it. Call this for every request that
-    /// <see cref="TryNextTurn"/> returned.</summary>
+    /// <see cref="TryNextReady"/> returned.</summary>
     public void Answered(OrderedRequest<TClient> request, KvReply reply, MonotonicTime now)
     {
-        if (request.Place is null)
+        if (request.SenderNode is null)
         {
             return;
         }
@@ -120,7 +120,7 @@ internal sealed class SenderOrder<TClient>
 
     /// <returns>The write that this one can be sent behind; null if it must wait.</returns>
     private static PendingRequest<TClient>? WriteAheadOf(OrderedRequest<TClient> request) =>
-        request is { IsSessionWrite: true, Places: [{ Place: var place }] }
+        request is { IsSessionWrite: true, QueueNodes: [{ Place: var place }] }
         && place.Previous!.Value is { IsSessionWrite: true, Pending: { CanBeFollowed: true } earlier }
         && (place.List!.Count <= WritesAheadMax || place.List.Take(WritesAheadMax).Contains(request))
             ? earlier
@@ -130,8 +130,8 @@ internal sealed class SenderOrder<TClient>
     /// it was released may share the reply, which could be stale for later ones.</summary>
     private void ShareAnswer(OrderedRequest<TClient> read, KvReply reply)
     {
-        while (!read.Queues.HasRanges && read.Places[0].Place.Next?.Value is { } next
-            && next.Number <= read.StartedAt && next.Request.Equals(read.Request))
+        while (!read.Queues.HasRanges && read.QueueNodes[0].Place.Next?.Value is { } next
+            && next.Number <= read.NewestNumberAtStart && next.Request.Equals(read.Request))
         {
             EndUnsent(next, reply);
         }
@@ -140,7 +140,8 @@ internal sealed class SenderOrder<TClient>
     private void RefuseUpTo(long time, KvReply reply)
     {
         _nextDeadline = long.MaxValue;
-        var waiting = _senders.Values.SelectMany(queues => queues.All).Where(request => request.StartedAt is null);
+        var waiting = _senders.Values.SelectMany(queues => queues.All)
+            .Where(request => request.NewestNumberAtStart is null);
         foreach (var request in waiting.OrderBy(request => request.Number))
         {
             if (request.Deadline <= time)
@@ -158,7 +159,7 @@ internal sealed class SenderOrder<TClient>
     {
         foreach (var request in _candidates)
         {
-            if (request is { StartedAt: null, Place: not null } && request.Deadline > now.Milliseconds)
+            if (request is { NewestNumberAtStart: null, SenderNode: not null } && request.Deadline > now.Milliseconds)
             {
                 TryStart(request);
             }
@@ -181,8 +182,8 @@ internal sealed class SenderOrder<TClient>
             return false;
         }
 
-        (request.After, request.StartedAt) = (after, _numbers);
-        GiveTurn(request);
+        (request.After, request.NewestNumberAtStart) = (after, _numbers);
+        MarkReady(request);
         return true;
     }
 
@@ -190,13 +191,13 @@ internal sealed class SenderOrder<TClient>
     {
         request.Reply = reply;
         Remove(request);
-        GiveTurn(request);
+        MarkReady(request);
     }
 
-    private void GiveTurn(OrderedRequest<TClient> request)
+    private void MarkReady(OrderedRequest<TClient> request)
     {
         Waiting--;
-        _turns.Enqueue(request);
+        _ready.Enqueue(request);
     }
 
     private void Remove(OrderedRequest<TClient> request)

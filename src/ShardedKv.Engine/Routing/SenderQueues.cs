@@ -25,7 +25,7 @@ internal sealed class SenderQueues<TClient>(object sender)
 
     public void Add(OrderedRequest<TClient> request)
     {
-        request.Place = All.AddLast(request);
+        request.SenderNode = All.AddLast(request);
         foreach (var touch in request.Request.OwnFootprint)
         {
             request.Range = touch.Range;
@@ -34,7 +34,7 @@ internal sealed class SenderQueues<TClient>(object sender)
             if (queue.Last?.Value != request)
             {
                 request.QueuesBehind += queue.Count > 0 ? 1 : 0;
-                request.Places.Add((subject, queue.AddLast(request)));
+                request.QueueNodes.Add((subject, queue.AddLast(request)));
             }
         }
 
@@ -44,10 +44,10 @@ internal sealed class SenderQueues<TClient>(object sender)
     /// <param name="candidates">Receives the requests that may be ready to start now.</param>
     public void Remove(OrderedRequest<TClient> request, List<OrderedRequest<TClient>> candidates)
     {
-        All.Remove(request.Place!);
-        request.Place = null;
+        All.Remove(request.SenderNode!);
+        request.SenderNode = null;
         _ranges -= request.Range is null ? 0 : 1;
-        foreach (var (subject, place) in request.Places)
+        foreach (var (subject, place) in request.QueueNodes)
         {
             var queue = place.List!;
             if (place is { Previous: null, Next.Value: var next })
@@ -60,9 +60,9 @@ internal sealed class SenderQueues<TClient>(object sender)
             {
                 _queues.Remove(subject);
             }
-            else if (queue.Last!.Value.StartedAt is null)
+            else if (queue.Last!.Value.NewestNumberAtStart is null)
             {
-                candidates.Add(queue.First(waiting => waiting.StartedAt is null));
+                candidates.Add(queue.First(waiting => waiting.NewestNumberAtStart is null));
             }
         }
 
@@ -78,7 +78,7 @@ internal sealed class SenderQueues<TClient>(object sender)
     {
         if (request.Range is { } range)
         {
-            var earlier = request.Place!.Previous;
+            var earlier = request.SenderNode!.Previous;
             while (earlier is not null && !earlier.Value.HasKeyIn(range))
             {
                 earlier = earlier.Previous;

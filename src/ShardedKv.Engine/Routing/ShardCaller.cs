@@ -17,7 +17,7 @@ namespace ShardedKv.Engine.Routing;
 /// new session only after the shard has refused the session's opening time and no earlier attempt can be
 /// applied.</para>
 /// <para>A read that any replica may serve goes to this node's replica first, and to the leader if that replica cannot
-/// serve it. On a read-only node, <see cref="OwnCopyRead"/> chooses the targets.</para>
+/// serve it. On a read-only node, <see cref="LocalReplicaRead"/> chooses the targets.</para>
 /// <para>All calls are made on the router's thread. Admission begins a client's request with <see cref="Start"/>, and
 /// coordinators and watches begin theirs with <c>Call</c>. The router then calls <see cref="Replied"/> for each reply,
 /// <see cref="Retry"/> when a backoff or timeout ends, and <see cref="Expire"/> at the deadline. Every request ends
@@ -40,7 +40,7 @@ internal sealed class ShardCaller<TClient>(
     /// <summary>The deferred writes, which wait to be sent with another write to their group.</summary>
     private readonly Dictionary<GroupId, List<PendingRequest<TClient>>> _deferred = [];
 
-    public LinkMap Links { get; set; } = FittedWaits.Unmeasured;
+    public LinkMap Links { get; set; } = AdaptiveTimeouts.Unmeasured;
 
     /// <summary>Whether a write that starts now can tell its shard to apply it after this one.</summary>
     public bool CanFollow(PendingRequest<TClient> write, MonotonicTime now) => sessions.IsInCurrentSession(write, now);
@@ -60,9 +60,9 @@ internal sealed class ShardCaller<TClient>(
     public void Call(PendingRequest<TClient> request, MonotonicTime now)
     {
         table.Add(request);
-        if (request.Whole is not null && now.Milliseconds >= request.Deadline)
+        if (request.ParentRequest is not null && now.Milliseconds >= request.Deadline)
         {
-            outbox.Complete(request, request.AtDeadline(routes), now);
+            outbox.Complete(request, request.ReplyAtDeadline(routes), now);
         }
         else if (RequestRules.Refusal(request.Request, routes.Meta) is { } reason)
         {
@@ -97,20 +97,20 @@ internal sealed class ShardCaller<TClient>(
     /// <summary>Handles a replica's reply to an attempt.</summary>
     public void Replied(PendingRequest<TClient> request, KvReply reply, MonotonicTime now)
     {
-        request.Refused(reply);
-        request.OwnCopy?.Heard(request.Target, reply);
-        sessions.Heard(request, reply, now);
+        request.EndAttempt(reply);
+        request.LocalRead?.RecordReply(request.Target, reply);
+        sessions.RecordReply(request, reply, now);
         switch (reply)
         {
             case WrongShard or KeyLocked when request.Request is ShardQuery { SpansShards: true }:
                 SplitUp(request, now);
                 break;
-            case WrongShard when request.OwnCopy is { } own && request.Target == own.Self
+            case WrongShard when request.LocalRead is { } own && request.Target == own.Self
                 && own.NextGroup(routes, request.Request) is { } group:
                 request.Group = group;
                 Send(request, own.Self, now);
                 break;
-            case Rejected when request.MayOpenAnew(reply):
+            case Rejected when request.MayReopenSession(reply):
                 ReopenSession(request, now);
                 break;
             case NotLeader notLeader:
@@ -120,26 +120,26 @@ internal sealed class ShardCaller<TClient>(
                 TightenBound(request, now);
                 request.WasTooStale = true;
                 Redirect(request, stale.Hint ?? leaders.Of(request.Group), now);
-                QuestionSessionToken(request, now);
+                CheckSessionToken(request, now);
                 break;
             case TokenUnknown when request.Request.Holding is { } token:
                 ConfirmToken(request, token, now);
                 break;
             case OutOfOrder:
-                request.Predecessor?.Follower = request;
-                Pause(request, now);
+                request.Predecessor?.Successor = request;
+                BackOff(request, now);
                 break;
             case Unavailable:
                 // The node or its replica is gone. If it stayed the cached leader, this node could not reach the
                 // group's keys until it came back.
                 leaders.Forget(request.Group, request.Target);
-                Pause(request, now);
+                BackOff(request, now);
                 break;
             case var _ when FinalReply.Of(request, reply, now) is { } answer:
                 outbox.Complete(request, answer, now);
                 break;
             default:
-                request.Pause(now, options.RetryPause, options.PauseMaxAfter(reply, request.Attempts));
+                request.BackOff(now, options.RetryPause, options.PauseMaxAfter(reply, request.Attempts));
                 break;
         }
     }
@@ -166,12 +166,12 @@ internal sealed class ShardCaller<TClient>(
     /// <summary>Gives up the attempts that were sent to a node, without waiting for them to time out.</summary>
     public void NodeLost(NodeName node, MonotonicTime now)
     {
-        leaders.Lost(node);
+        leaders.ForgetNode(node);
         foreach (var request in table.InOrder())
         {
             if (request.InFlight && request.Target == node)
             {
-                Pause(request, now);
+                BackOff(request, now);
             }
         }
     }
@@ -198,24 +198,24 @@ internal sealed class ShardCaller<TClient>(
             leaders.Forget(request.Group, request.Target);
         }
 
-        request.GiveUp();
-        outbox.Complete(request, request.AtDeadline(routes), now);
+        request.AbandonAttempt();
+        outbox.Complete(request, request.ReplyAtDeadline(routes), now);
     }
 
     private void Attempt(PendingRequest<TClient> request, MonotonicTime now)
     {
         var assignment = routes.ShardOf(request.Request);
         request.WaitsForLease = request.Request is not ReleaseLock { RevokesWriter: true }
-            && options.Standing?.Invoke().MayUse(assignment.Shard, now) == false;
+            && options.LeaseStatus?.Invoke().MayUse(assignment.Shard, now) == false;
         if (request.WaitsForLease)
         {
-            Pause(request, now);
+            BackOff(request, now);
             return;
         }
 
         // Each shard must wait separately until it has revoked the writes of a replaced member.
         if (request.Request is ShardQuery { SpansShards: true }
-            && options.Standing?.Invoke() is { Unrevoked.IsEmpty: false })
+            && options.LeaseStatus?.Invoke() is { Unrevoked.IsEmpty: false })
         {
             SplitUp(request, now);
             return;
@@ -233,7 +233,7 @@ internal sealed class ShardCaller<TClient>(
 
         request.Group = assignment.Group;
         var placement = routes.Meta.Placements.GetValueOrDefault(request.Group);
-        if (request is { WasTooStale: true, OwnCopy: { } own } && own.IsCutOff(placement))
+        if (request is { WasTooStale: true, LocalRead: { } own } && own.IsCutOff(placement))
         {
             outbox.Complete(request, new TooStale(null), now);
             return;
@@ -241,15 +241,15 @@ internal sealed class ShardCaller<TClient>(
 
         if (TargetOf(request, placement) is not { } target)
         {
-            Pause(request, now);
+            BackOff(request, now);
             return;
         }
 
         RegionSessions.UpdateOrder(request);
-        request.GiveUp();
+        request.AbandonAttempt();
         request.Attempts++;
         Send(request, target, now);
-        if (request.Follower is { InFlight: false, IsAnswered: false } follower)
+        if (request.Successor is { InFlight: false, IsAnswered: false } follower)
         {
             Attempt(follower, now);
         }
@@ -267,18 +267,18 @@ internal sealed class ShardCaller<TClient>(
     {
         if (!request.AnyReplica || leaders.ReadOnlyHost(placement) is not { } self)
         {
-            return leaders.Candidate(request.Group, placement, request.AnyReplica, request.Attempts);
+            return leaders.ChooseTarget(request.Group, placement, request.AnyReplica, request.Attempts);
         }
 
-        request.OwnCopy ??= new OwnCopyRead(self, request.Request.ReadAt!);
-        return request.OwnCopy.IsOwnTurn(request.Target, request.Redirects)
+        request.LocalRead ??= new LocalReplicaRead(self, request.Request.ReadAt!);
+        return request.LocalRead.ShouldAskSelf(request.Target, request.Redirects)
             ? self
-            : leaders.Candidate(request.Group, placement, anyReplica: false, request.OwnCopy.VoterAttempts);
+            : leaders.ChooseTarget(request.Group, placement, anyReplica: false, request.LocalRead.VoterAttempts);
     }
 
     private void Send(PendingRequest<TClient> request, NodeName target, MonotonicTime now)
     {
-        request.OwnCopy?.SentTo(target);
+        request.LocalRead?.SentTo(target);
         request.Target = target;
         request.InFlight = true;
         request.SentAt = now.Milliseconds;
@@ -298,7 +298,7 @@ internal sealed class ShardCaller<TClient>(
         else
         {
             leaders.Forget(request.Group, request.Target);
-            Pause(request, now);
+            BackOff(request, now);
         }
     }
 
@@ -310,7 +310,7 @@ internal sealed class ShardCaller<TClient>(
     private void TightenBound(PendingRequest<TClient> read, MonotonicTime now)
     {
         if (read is { WasTooStale: true, Request.ReadAt: ReadTier.BoundedTier bound }
-            && bound.StalenessMax <= 3 * FittedWaits.RoundTripMax)
+            && bound.StalenessMax <= 3 * AdaptiveTimeouts.RoundTripMax)
         {
             read.Request = read.Request.WithTier(ReadTier.Linearizable);
             sessions.TryEncode(read, routes.Meta.FeatureLevel, now);
@@ -323,7 +323,7 @@ internal sealed class ShardCaller<TClient>(
     {
         table.Renumber(request);
         request.Attempts = 0;
-        sessions.GiveUp(request);
+        sessions.DiscardSession(request);
         Attempt(request, now);
     }
 
@@ -332,11 +332,11 @@ internal sealed class ShardCaller<TClient>(
     private void ConfirmToken(PendingRequest<TClient> write, LockToken token, MonotonicTime now)
     {
         write.WakeAt = write.Deadline;
-        Call(TokenConfirmation.Question(token), write.Deadline, Confirmed, now);
+        Call(TokenConfirmation.QueryFor(token), write.Deadline, Confirmed, now);
 
         void Confirmed(KvReply answer, MonotonicTime at)
         {
-            if (table.Find(write.Correlation) == write && TokenConfirmation.Verdict(token, answer) is { } verdict)
+            if (table.Find(write.Correlation) == write && TokenConfirmation.CheckResult(token, answer) is { } verdict)
             {
                 write.Bytes = TokenConfirmation.With(write.Bytes, verdict);
                 Attempt(write, at);
@@ -347,15 +347,15 @@ internal sealed class ShardCaller<TClient>(
     /// <summary>Asks the leader whether a session read's token is ahead of the shard, once the read has no other
     /// replica to try. If it is, the read ends at once, because no retry could serve it. The read's attempts continue
     /// in the meantime.</summary>
-    private void QuestionSessionToken(PendingRequest<TClient> read, MonotonicTime now)
+    private void CheckSessionToken(PendingRequest<TClient> read, MonotonicTime now)
     {
-        if (read.InFlight || read.IsTokenQuestioned || read.Request.ReadAt is not ReadTier.SessionTier session)
+        if (read.InFlight || read.IsTokenChecked || read.Request.ReadAt is not ReadTier.SessionTier session)
         {
             return;
         }
 
         // A read-only node that is cut off ends the read early, so these checks would pile up until their deadlines.
-        if (read.OwnCopy is { } own && read.Target == own.Self)
+        if (read.LocalRead is { } own && read.Target == own.Self)
         {
             return;
         }
@@ -366,8 +366,8 @@ internal sealed class ShardCaller<TClient>(
             return;
         }
 
-        read.IsTokenQuestioned = true;
-        Call(TokenAhead.Question(routes.ShardOf(read.Request)), read.Deadline, Judge, now);
+        read.IsTokenChecked = true;
+        Call(TokenAhead.RevisionProbe(routes.ShardOf(read.Request)), read.Deadline, Judge, now);
 
         void Judge(KvReply answer, MonotonicTime at)
         {
@@ -385,6 +385,6 @@ internal sealed class ShardCaller<TClient>(
     private void SplitUp(PendingRequest<TClient> read, MonotonicTime now) =>
         outbox.Complete(read, new WrongShard(routes.Configuration.Number), now);
 
-    private void Pause(PendingRequest<TClient> request, MonotonicTime now) =>
-        request.Pause(now, options.RetryPause, options.RetryPauseMax);
+    private void BackOff(PendingRequest<TClient> request, MonotonicTime now) =>
+        request.BackOff(now, options.RetryPause, options.RetryPauseMax);
 }

@@ -24,18 +24,18 @@ internal sealed class ShardSession(SessionId id, LogTime openedAt, MonotonicTime
 
     /// <summary>Issues the next sequence number. It is outstanding until it is passed to
     /// <see cref="Return"/>.</summary>
-    public SessionTicket Take() => new(this, _outstanding.AddLast(++_last));
+    public SessionTicket IssueTicket() => new(this, _outstanding.AddLast(++_last));
 
     /// <summary>Returns the stamp for an outstanding sequence number. Its low-water mark promises that nothing below
     /// the oldest unanswered number will be sent again.</summary>
     public SessionStamp Stamp(SessionTicket ticket) =>
         new(id, openedAt, ticket.Sequence, _outstanding.First!.Value - 1);
 
-    public void Return(SessionTicket ticket) => _outstanding.Remove(ticket.Place);
+    public void Return(SessionTicket ticket) => _outstanding.Remove(ticket.Node);
 }
 
 /// <summary>Holds one sequence number of a session until its request has a final reply.</summary>
-internal sealed record SessionTicket(ShardSession Session, LinkedListNode<long> Place)
+internal sealed record SessionTicket(ShardSession Session, LinkedListNode<long> Node)
 {
-    public long Sequence => Place.Value;
+    public long Sequence => Node.Value;
 }

@@ -25,7 +25,7 @@ internal sealed class StableLeaders(TimeSpan stableAfter)
     /// <summary>Records a report of a leader. Call this repeatedly while the node leads, because only a later report
     /// makes a leader stable.</summary>
     /// <returns>True if this is the first report of a newer term.</returns>
-    public bool Hear(GroupLeader leader, MonotonicTime now)
+    public bool Observe(GroupLeader leader, MonotonicTime now)
     {
         var isNews = !_newest.TryGetValue(leader.Group, out var newest) || leader.Term > newest.Leader.Term;
         if (isNews)
@@ -44,7 +44,7 @@ internal sealed class StableLeaders(TimeSpan stableAfter)
     }
 
     /// <summary>Forgets the groups that have been dissolved.</summary>
-    public void Follow(MetaState meta)
+    public void ForgetDissolved(MetaState meta)
     {
         foreach (var group in _newest.Keys.Where(meta.IsDissolved).ToList())
         {

@@ -16,10 +16,10 @@ internal static class TokenAhead
 
     /// <summary>Returns a linearizable scan of an empty range. The mark of its reply has the shard's
     /// revision.</summary>
-    public static ScanShard Question(ShardAssignment shard) =>
+    public static ScanShard RevisionProbe(ShardAssignment shard) =>
         new(new Scan(new KeyRange(Any, Any)) { Limit = 1 }, shard.Range, BytesMax: 1);
 
-    /// <summary>Checks the token of a session read against the reply to <see cref="Question"/>.</summary>
+    /// <summary>Checks the token of a session read against the reply to <see cref="RevisionProbe"/>.</summary>
     /// <remarks>A read that finds a key expired is given the shard's next revision, which removes the key, so a token
     /// can be one ahead for a moment.</remarks>
     /// <returns>Null if the token may be valid.</returns>

@@ -23,7 +23,7 @@ namespace ShardedKv.Engine.Routing;
 internal sealed class UploadCommit(KvWrite write, (ObjectHead Head, bool IsRepeated) upload, int level) : Coordinator
 {
     private readonly Key record = ObjectKeys.Record(upload.Head.Id);
-    private TransactionStep? question;
+    private TransactionStep? commitProbe;
     private Step step;
     private KvReply? answer;
 
@@ -43,17 +43,17 @@ internal sealed class UploadCommit(KvWrite write, (ObjectHead Head, bool IsRepea
 
     public override IReadOnlyList<KvRequest> Begin(Configuration configuration, KeyHashing hashing)
     {
-        question = upload.IsRepeated && write.Id is { } id ? QuestionFor(id, configuration, hashing) : null;
+        commitProbe = upload.IsRepeated && write.Id is { } id ? CommitProbeFor(id, configuration, hashing) : null;
         return [new Get(record)];
     }
 
-    public override KvRequest? Take(int part, KvReply reply)
+    public override KvRequest? HandleReply(int part, KvReply reply)
     {
         switch (step, reply)
         {
             case (Step.ReadsRecord, Found found) when level >= FeatureLevels.UploadWrites && IsKeptForKey(found):
-                step = question is null ? Step.Writes : Step.LooksForTransaction;
-                return question ?? WriteOfHead();
+                step = commitProbe is null ? Step.Writes : Step.LooksForTransaction;
+                return commitProbe ?? WriteOfHead();
             case (Step.LooksForTransaction, StepDone):
                 step = Step.Writes;
                 return WriteOfHead();
@@ -72,7 +72,7 @@ internal sealed class UploadCommit(KvWrite write, (ObjectHead Head, bool IsRepea
     /// <summary>Builds a step that detects whether the first attempt was committed as a transaction, before the
     /// cluster's feature level rose. The step changes nothing, and is refused if that transaction's commit has used its
     /// ID.</summary>
-    private TransactionStep QuestionFor(RequestId id, Configuration configuration, KeyHashing hashing)
+    private TransactionStep CommitProbeFor(RequestId id, Configuration configuration, KeyHashing hashing)
     {
         var alive = ObjectKeys.Alive(upload.Head.Id);
         var keys = new Transaction([], [new Get(record), new Get(write.Key), new Get(alive)], []);

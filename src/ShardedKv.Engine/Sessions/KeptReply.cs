@@ -7,10 +7,10 @@ namespace ShardedKv.Engine.Sessions;
 /// <summary>Holds one reply that a session stores for retries. Its format is StoredReplyMessage in
 /// store.proto.</summary>
 /// <param name="Sequence">The write's sequence number; 0 for a reply inside a batch.</param>
-/// <param name="Of">The name and digest of the write that it answers. They are stored only in a numbered
+/// <param name="Identity">The name and digest of the write that it answers. They are stored only in a numbered
 /// session.</param>
 internal readonly record struct KeptReply(
-    long Sequence, StoredReply Reply, (SessionId Name, RequestDigest Digest)? Of = null)
+    long Sequence, StoredReply Reply, (SessionId Name, RequestDigest Digest)? Identity = null)
 {
     private const int NameField = 6;
     private const int DigestField = 7;
@@ -19,7 +19,7 @@ internal readonly record struct KeptReply(
         WireWriter.SizeOfNumber(Sequence) + WireWriter.SizeOfNumber((long)Reply.Kind)
         + WireWriter.SizeOfNumber(Reply.Number)
         + WireWriter.SizeOfBytes(Reply.Value.Length) + WireWriter.SizeOfNumber(Reply.LeftOut ? 1 : 0)
-        + (Of is null ? 0 : 2 * WireWriter.SizeOfMessage(16));
+        + (Identity is null ? 0 : 2 * WireWriter.SizeOfMessage(16));
 
     public void Write(ref WireWriter writer)
     {
@@ -28,7 +28,7 @@ internal readonly record struct KeptReply(
         writer.Number(3, Reply.Number);
         writer.Bytes(4, Reply.Value.Span);
         writer.Number(5, Reply.LeftOut ? 1 : 0);
-        if (Of is var (name, digest))
+        if (Identity is var (name, digest))
         {
             writer.Id(NameField, name.Value);
             writer.Id(DigestField, digest.Value);

@@ -65,7 +65,7 @@ internal sealed class SessionReplies(RequestDigest? digest = null, bool isNumber
 
     public bool TryGet(long sequence, out StoredReply reply)
     {
-        var at = PlaceOf(sequence);
+        var at = LowerBoundOf(sequence);
         var there = at < replies.Count && replies[at].Sequence == sequence;
         reply = there ? replies[at].Reply : default;
         return there;
@@ -74,12 +74,14 @@ internal sealed class SessionReplies(RequestDigest? digest = null, bool isNumber
     /// <summary>Finds a reply by its write's name. The sequence number is not enough, because several parts of one
     /// request may go to the same shard.</summary>
     public KeptReply Find(SessionId name) =>
-        digest is { } own ? replies[0] with { Of = (name, own) } : replies.Find(reply => reply.Of?.Name == name);
+        digest is { } own
+            ? replies[0] with { Identity = (name, own) }
+            : replies.Find(reply => reply.Identity?.Name == name);
 
     /// <param name="of">The name and digest of the write, in a numbered session; otherwise null.</param>
     public void Add(long sequence, StoredReply reply, (SessionId Name, RequestDigest Digest)? of = null)
     {
-        var at = PlaceOf(sequence);
+        var at = LowerBoundOf(sequence);
         while (at < replies.Count && replies[at].Sequence == sequence)
         {
             // Insert after equal sequence numbers, so that decoding a row reproduces the same order.
@@ -159,7 +161,7 @@ internal sealed class SessionReplies(RequestDigest? digest = null, bool isNumber
     }
 
     /// <summary>Returns the index of the first reply whose sequence number is not below the given one.</summary>
-    private int PlaceOf(long sequence)
+    private int LowerBoundOf(long sequence)
     {
         if (replies.Count == 0 || replies[^1].Sequence < sequence)
         {

@@ -23,7 +23,7 @@ namespace ShardedKv.Engine.Sessions;
 /// would let a late retry be applied twice.</para>
 /// <para>The table is part of the replicated state, so it must behave identically on every replica. Only the thread
 /// that applies the log uses it, and it is loaded whole from the store at first use. For each write,
-/// <c>ShardCommands</c> calls <see cref="Judge"/>, and then <see cref="Remember"/> if it has executed the write. At the
+/// <c>ShardCommands</c> calls <see cref="Check"/>, and then <see cref="Remember"/> if it has executed the write. At the
 /// end of the log entry, <see cref="Flush"/> writes each changed session once.</para>
 /// </remarks>
 internal sealed class SessionTable(byte[] prefix, IAnswerRows disk)
@@ -46,7 +46,7 @@ internal sealed class SessionTable(byte[] prefix, IAnswerRows disk)
     /// <summary>From <see cref="FeatureLevels.AnswersOnDisk"/> on, the limits for identified sessions are divided by
     /// this number, and replies beyond them go to disk. That leaves 1,024 replies in memory by default, so a shard with
     /// few of them never has to search its disk for an ID.</summary>
-    internal const int InMemoryShare = 64;
+    internal const int InMemoryDivisor = 64;
 
     /// <summary>The limit on stored value bytes for all numbered sessions together. Beyond it a reply is returned but
     /// not stored, and a retry of that write is rejected.</summary>
@@ -103,9 +103,9 @@ internal sealed class SessionTable(byte[] prefix, IAnswerRows disk)
     /// the session and raise its low-water mark.</summary>
     /// <returns>The stored reply or a refusal. Null means that the command is new: the caller may execute it, and must
     /// then call <see cref="Remember"/>.</returns>
-    public KvReply? Judge(in CommandView command, LogTime now, StoreLimits limits, int level)
+    public KvReply? Check(in CommandView command, LogTime now, StoreLimits limits, int level)
     {
-        if (command.Name is { } name && JudgeNumbered(command, name, now, limits) is { } known)
+        if (command.Name is { } name && CheckNumbered(command, name, now, limits) is { } known)
         {
             return known;
         }
@@ -122,7 +122,7 @@ internal sealed class SessionTable(byte[] prefix, IAnswerRows disk)
 
         if (command is { Digest: { } digest, Name: null })
         {
-            return JudgeIdentified(command, digest, now, limits, level);
+            return CheckIdentified(command, digest, now, limits, level);
         }
 
         if (!sessions.TryGetValue(command.Session, out var session))
@@ -165,7 +165,7 @@ internal sealed class SessionTable(byte[] prefix, IAnswerRows disk)
             return reply.ToReply();
         }
 
-        return session.Count >= limits.SessionRepliesMax || !HasRoomForValue(command, session, level)
+        return session.Count >= limits.SessionRepliesMax || !HasCapacityForValue(command, session, level)
             ? new Busy(RetryAfter)
             : null;
     }
@@ -173,19 +173,19 @@ internal sealed class SessionTable(byte[] prefix, IAnswerRows disk)
     /// <summary>Whether the session can take another reply. A session discards no reply until its oldest write is
     /// answered. So that write must get through a full session, and so must the step that unlocks a key for which it
     /// may be waiting.</summary>
-    private static bool HasRoomForValue(in CommandView command, SessionReplies session, int level) =>
+    private static bool HasCapacityForValue(in CommandView command, SessionReplies session, int level) =>
         session.ValueBytes < ReplyValueBytesMax
         || (level >= FeatureLevels.ParallelCommits
             && (command.Sequence == session.LowWater + 1 || command.Request.Step?.Kind == StepKind.Resolve));
 
-    /// <summary>Returns the reply that <see cref="Judge"/> would give to a write that was applied before, without
+    /// <summary>Returns the reply that <see cref="Check"/> would give to a write that was applied before, without
     /// changing anything.</summary>
     /// <returns>Null if no reply is stored for this write.</returns>
     public KvReply? KeptAnswer(in CommandView command, LogTime now, StoreLimits limits)
     {
         if (command.Digest is { } digest)
         {
-            return Known(command.Request, command.Name ?? command.Session.Session, digest, now, limits);
+            return ReplyToRetry(command.Request, command.Name ?? command.Session.Session, digest, now, limits);
         }
 
         return Refusal(command.Session.OpenedAt, now, limits) is null
@@ -212,7 +212,7 @@ internal sealed class SessionTable(byte[] prefix, IAnswerRows disk)
         && (identified.ContainsKey(new SessionId(writer))
             || identified.ContainsKey(new SessionId(MemberId.OfWriter(writer).Value)));
 
-    /// <summary>Stores the reply to a command that <see cref="Judge"/> found to be new.</summary>
+    /// <summary>Stores the reply to a command that <see cref="Check"/> found to be new.</summary>
     public void Remember(in CommandView command, StoredReply reply, StoreLimits limits, int level)
     {
         if (command is { Digest: { } digest, Name: null })
@@ -305,9 +305,9 @@ internal sealed class SessionTable(byte[] prefix, IAnswerRows disk)
     /// <summary>Checks a write with an ID. It is a session of its own, which opens when the write is first applied, and
     /// which a retry names by the ID alone. Each kind of session has its own limit, so these never crowd out the other
     /// kinds.</summary>
-    private KvReply? JudgeIdentified(
+    private KvReply? CheckIdentified(
         in CommandView command, RequestDigest digest, LogTime now, StoreLimits limits, int level) =>
-        Known(command.Request, command.Session.Session, digest, now, limits)
+        ReplyToRetry(command.Request, command.Session.Session, digest, now, limits)
             ?? (IsFullOfIds(limits, level) && !command.IsRevocation && command.Request.Step?.Reserved is null
                 ? new Busy(IdentifiedRetryAfter)
                 : null);
@@ -316,8 +316,8 @@ internal sealed class SessionTable(byte[] prefix, IAnswerRows disk)
         && (identifiedCount >= limits.SessionsMax || identifiedValueBytes >= IdentifiedValueBytesMax);
 
     private bool FitsInMemory(SessionReplies answer, StoreLimits limits) =>
-        identifiedCount < limits.SessionsMax / InMemoryShare
-        && identifiedValueBytes + answer.ValueBytes <= IdentifiedValueBytesMax / InMemoryShare;
+        identifiedCount < limits.SessionsMax / InMemoryDivisor
+        && identifiedValueBytes + answer.ValueBytes <= IdentifiedValueBytesMax / InMemoryDivisor;
 
     /// <summary>Finds the stored reply to a write with an ID. The disk is searched at any feature level, because a
     /// retry may come through a node that has not heard of the raised level yet.</summary>
@@ -340,9 +340,9 @@ internal sealed class SessionTable(byte[] prefix, IAnswerRows disk)
     /// through any node. A shard has one live session for each client, and answers a command that names another opening
     /// time with the correct one.</summary>
     /// <returns>Null if the checks for ordinary sessions are to follow.</returns>
-    private KvReply? JudgeNumbered(in CommandView command, SessionId name, LogTime now, StoreLimits limits) =>
+    private KvReply? CheckNumbered(in CommandView command, SessionId name, LogTime now, StoreLimits limits) =>
         command.Digest is not { } digest ? Rejections.Of(RejectReason.Malformed)
-        : Known(command.Request, name, digest, now, limits) is { } known ? known
+        : ReplyToRetry(command.Request, name, digest, now, limits) is { } known ? known
         : numbered.TryGetValue(command.Session.Session, out var opened) && opened != command.Session
             && Refusal(opened.OpenedAt, now, limits) != RejectReason.SessionExpired
             ? Rejections.Of(RejectReason.SessionInFuture) with { ShardTime = opened.OpenedAt }
@@ -350,7 +350,7 @@ internal sealed class SessionTable(byte[] prefix, IAnswerRows disk)
 
     /// <returns>The stored reply, a rejection if the ID was used for a different request, or null if no write with this
     /// name is known.</returns>
-    private KvReply? Known(
+    private KvReply? ReplyToRetry(
         in RequestView request, SessionId name, RequestDigest digest, LogTime now, StoreLimits limits)
     {
         if (AnswerOf(name, now, limits) is not { } known)
@@ -359,7 +359,7 @@ internal sealed class SessionTable(byte[] prefix, IAnswerRows disk)
         }
 
         var kept = known.Reply.ToReply();
-        if (known.Of!.Value.Digest == digest)
+        if (known.Identity!.Value.Digest == digest)
         {
             return kept;
         }
@@ -386,7 +386,7 @@ internal sealed class SessionTable(byte[] prefix, IAnswerRows disk)
             foreach (var reply in session.UpTo(sequence))
             {
                 numberedValueBytes -= reply.Reply.Value.Length;
-                if (reply.Of is var (name, _) && identified.GetValueOrDefault(name) == key)
+                if (reply.Identity is var (name, _) && identified.GetValueOrDefault(name) == key)
                 {
                     identified.Remove(name);
                 }
@@ -405,7 +405,7 @@ internal sealed class SessionTable(byte[] prefix, IAnswerRows disk)
             numberedValueBytes += session.ValueBytes;
             foreach (var reply in session.UpTo(long.MaxValue))
             {
-                identified[reply.Of!.Value.Name] = key;
+                identified[reply.Identity!.Value.Name] = key;
             }
         }
         else if (session.Digest is not null)

@@ -17,19 +17,19 @@ internal sealed class FetchPlan(FetchOptions options)
     private int next;
     private int asked;
     private int damaged;
-    private int silent;
+    private int retriesWithoutAnswer;
     private bool heard;
     private bool isBeingMade;
 
     // The next chunk at the last call of Due, and the number of chunks staged between that call and the one before.
-    private int nextWhenDue;
-    private int takenBefore;
+    private int nextAtLastCheck;
+    private int stagedInLastInterval;
 
     /// <summary>How many snapshots the node is fetching, this one included.</summary>
     public int Fetches { get; set; } = 1;
 
     /// <summary>Returns the first request, which asks for the manifest.</summary>
-    public SnapshotStep Start() => Again();
+    public SnapshotStep Start() => RequestMissing();
 
     /// <summary>Records that the manifest has arrived. A duplicate is ignored.</summary>
     /// <returns>The first request for chunks, or null if none is needed.</returns>
@@ -41,23 +41,23 @@ internal sealed class FetchPlan(FetchOptions options)
         }
 
         chunks = count;
-        Heard();
-        return count > 0 ? Again() : null;
+        RecordAnswer();
+        return count > 0 ? RequestMissing() : null;
     }
 
     /// <summary>Records that the source is still making the snapshot. The request is repeated for as long as the source
     /// says so.</summary>
     public void NotYet()
     {
-        Heard();
+        RecordAnswer();
         isBeingMade = true;
     }
 
     /// <summary>Records that the next chunk has been staged.</summary>
     /// <returns>A request for more chunks, or null if enough are in flight.</returns>
-    public SnapshotStep? Took()
+    public SnapshotStep? ChunkStaged()
     {
-        Heard();
+        RecordAnswer();
         next++;
         var wanted = Wanted;
 
@@ -78,7 +78,7 @@ internal sealed class FetchPlan(FetchOptions options)
     {
         damaged++;
         var goesOn = damaged <= options.DamagedMax;
-        question = goesOn ? Again() : null;
+        question = goesOn ? RequestMissing() : null;
         return goesOn;
     }
 
@@ -86,26 +86,26 @@ internal sealed class FetchPlan(FetchOptions options)
     /// <param name="question">The request to repeat, if any.</param>
     /// <param name="mayBeQueued">Whether the answer may be waiting behind the chunks of other fetches.</param>
     /// <returns>False if the source has been silent for too long.</returns>
-    public bool Due(out SnapshotStep? question, bool mayBeQueued = false)
+    public bool CheckTimeout(out SnapshotStep? question, bool mayBeQueued = false)
     {
         question = null;
-        (takenBefore, nextWhenDue) = (next - nextWhenDue, next);
+        (stagedInLastInterval, nextAtLastCheck) = (next - nextAtLastCheck, next);
         if (heard || (mayBeQueued && !isBeingMade))
         {
             heard = false;
             return true;
         }
 
-        silent++;
+        retriesWithoutAnswer++;
         isBeingMade = false;
-        var goesOn = silent <= options.TriesMax;
-        question = goesOn ? Again() : null;
+        var goesOn = retriesWithoutAnswer <= options.TriesMax;
+        question = goesOn ? RequestMissing() : null;
         return goesOn;
     }
 
     // Requests everything from the first missing chunk on. A chunk that was only late then arrives twice, and the
     // duplicate is ignored.
-    private SnapshotStep Again()
+    private SnapshotStep RequestMissing()
     {
         if (chunks is null)
         {
@@ -123,15 +123,15 @@ internal sealed class FetchPlan(FetchOptions options)
     {
         get
         {
-            var arriving = Math.Max(takenBefore, next - nextWhenDue) * (WindowTime / options.Retry);
+            var arriving = Math.Max(stagedInLastInterval, next - nextAtLastCheck) * (WindowTime / options.Retry);
             return Math.Max(options.WindowChunks, (int)Math.Min(arriving, options.SharedChunks / Fetches));
         }
     }
 
-    private void Heard()
+    private void RecordAnswer()
     {
         heard = true;
         isBeingMade = false;
-        silent = 0;
+        retriesWithoutAnswer = 0;
     }
 }

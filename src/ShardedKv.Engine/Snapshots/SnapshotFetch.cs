@@ -43,13 +43,13 @@ internal sealed class SnapshotFetch(FetchOptions options)
     public FetchEffect? Begun(int count)
     {
         chunks = count;
-        return GoOn(plan.Manifest(count));
+        return FinishOrRequest(plan.Manifest(count));
     }
 
     public FetchEffect? Added()
     {
         next++;
-        return GoOn(plan.Took());
+        return FinishOrRequest(plan.ChunkStaged());
     }
 
     /// <summary>Call when a chunk or the manifest fails its checksum.</summary>
@@ -60,12 +60,12 @@ internal sealed class SnapshotFetch(FetchOptions options)
 
     /// <summary>Checks for a timeout. Call once per <see cref="FetchOptions.Retry"/>.</summary>
     /// <param name="mayBeQueued">Whether the answer may be waiting behind the chunks of other fetches.</param>
-    public FetchEffect? Due(bool mayBeQueued = false) => plan.Due(out var question, mayBeQueued)
+    public FetchEffect? CheckTimeout(bool mayBeQueued = false) => plan.CheckTimeout(out var question, mayBeQueued)
         ? AskFor(question)
         : new FetchEffect.Fail(
             $"the source replica did not answer {options.TriesMax} requests, sent at intervals of {options.Retry}");
 
-    private FetchEffect? GoOn(SnapshotStep? question) =>
+    private FetchEffect? FinishOrRequest(SnapshotStep? question) =>
         next == chunks ? FetchEffect.Finish.Instance : AskFor(question);
 
     private static FetchEffect.Ask? AskFor(SnapshotStep? question) =>

@@ -11,10 +11,10 @@ internal sealed class SnapshotServer<TOrigin>
     /// <summary>The capacity of each queue. Further requests are dropped, and their senders retry.</summary>
     private const int QuestionsMax = 64;
 
-    private readonly QuestionTurns<TOrigin> questions = new(QuestionsMax);
+    private readonly SnapshotRequestQueue<TOrigin> questions = new(QuestionsMax);
 
     // Read-only replicas have a queue of their own, which is served only while no other replica waits.
-    private readonly QuestionTurns<TOrigin> readOnlyQuestions = new(QuestionsMax);
+    private readonly SnapshotRequestQueue<TOrigin> readOnlyQuestions = new(QuestionsMax);
     private readonly Dictionary<SnapshotId, int> made = [];
 
     public bool HasQuestions => questions.Count + readOnlyQuestions.Count > 0;
@@ -27,7 +27,7 @@ internal sealed class SnapshotServer<TOrigin>
     /// <param name="from">The requesting replica.</param>
     /// <param name="asked">A request for the manifest or for chunks.</param>
     /// <param name="isReadOnly">Whether the requesting replica is on a read-only node.</param>
-    public void Ask(TOrigin origin, ReplicaId from, SnapshotId id, SnapshotStep asked, bool isReadOnly = false)
+    public void Enqueue(TOrigin origin, ReplicaId from, SnapshotId id, SnapshotStep asked, bool isReadOnly = false)
     {
         var question = new SnapshotQuestion<TOrigin>(origin, from, id, null, 0) { IsOfReadOnly = isReadOnly };
         (isReadOnly ? readOnlyQuestions : questions).TryAdd(asked is SnapshotStep.AskChunks chunks

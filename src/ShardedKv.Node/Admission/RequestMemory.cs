@@ -50,7 +50,7 @@ internal sealed class RequestMemory(ClientLimits limits, IFeatureCollection feat
         var hasRoom = _connection is null
             ? _base.TryResize(MemoryUse.Connections, ClientLimits.ConnectionBytes)
             : _connection.TryBegin(Pace, out var isAlone) && TryHoldStream(_connection, isAlone);
-        _patience = RequestAdmission.PatienceForMemory(deadline, IsOnSpareConnection);
+        _patience = RequestAdmission.MemoryTimeout(deadline, IsOnSpareConnection);
         return limits.Counted(RequestAdmission.MayBegin(hasRoom, isProbe: kind == AdmissionKind.Probe));
     }
 

@@ -32,7 +32,7 @@ internal sealed class Election(ReplicaState state)
         }
         else if (!state.ProtectsLeader)
         {
-            state.Follow(null);
+            state.SetLeader(null);
             if (state.Options.QuiesceAfterTicks > 0
                 && (state.Members.Current.HasMember(state.Self) || state.IsReadOnly(state.Self)))
             {
@@ -46,12 +46,12 @@ internal sealed class Election(ReplicaState state)
     /// that misses two heartbeats asks for the next one. Otherwise it would time out and forget its leader again and
     /// again while it catches up.
     /// </summary>
-    public void AskSilentLeader()
+    public void ProbeSilentLeader()
     {
         if (state.Options.QuiesceAfterTicks > 0 && state.Leader is not null && state.IsReadOnly(state.Self)
             && state.Contact.SilentTicks(state.Ticks) == (2 * state.Options.HeartbeatTicks) + 1)
         {
-            state.Question.Begin();
+            state.LeaderProbe.Begin();
         }
     }
 
@@ -71,9 +71,9 @@ internal sealed class Election(ReplicaState state)
         state.Role = ReplicaRole.PreCandidate;
         state.Candidacy = new VoteTally(state.Members.Current) { AskedTick = state.Ticks };
         state.Candidacy.Grant(state.Self);
-        state.Clock.Restart();
+        state.ElectionClock.Restart();
         AskForPreVotes();
-        CampaignIfWanted();
+        CampaignIfPreVoteWon();
     }
 
     /// <summary>Raises the term, votes for this replica, and asks the other voters for their votes.</summary>
@@ -88,9 +88,9 @@ internal sealed class Election(ReplicaState state)
 
         state.SetHardState(new HardState(state.Term.Next(), state.Self));
         state.Role = ReplicaRole.Candidate;
-        state.Follow(null);
-        state.Candidacy = new VoteTally(state.Members.Current) { AskedTick = state.Ticks, IsOrdered = transfer };
-        state.Clock.Restart();
+        state.SetLeader(null);
+        state.Candidacy = new VoteTally(state.Members.Current) { AskedTick = state.Ticks, IsTransfer = transfer };
+        state.ElectionClock.Restart();
         foreach (var voter in OtherVoters())
         {
             state.Outbox.AskVote(voter, state.Term, state.Log.Last, transfer);
@@ -116,7 +116,7 @@ internal sealed class Election(ReplicaState state)
         {
             if (state.Role == ReplicaRole.Candidate)
             {
-                state.Outbox.AskVote(voter, state.Term, state.Log.Last, candidacy.IsOrdered);
+                state.Outbox.AskVote(voter, state.Term, state.Log.Last, candidacy.IsTransfer);
             }
             else
             {
@@ -129,12 +129,12 @@ internal sealed class Election(ReplicaState state)
     /// Whether the message is a request for a vote that must be refused without even adopting its term, because this
     /// replica leads or has recently heard from a leader (thesis §4.2.3).
     /// </summary>
-    public bool Ignores(Message message) =>
+    public bool IgnoresVoteRequest(Message message) =>
         message is RequestPreVote or RequestVote { Transfer: false } && state.ProtectsLeader;
 
     public void Answer(RequestPreVote request)
     {
-        var granted = !Ignores(request) && request.Term == state.Term && request.LastLog >= state.Log.Last;
+        var granted = !IgnoresVoteRequest(request) && request.Term == state.Term && request.LastLog >= state.Log.Last;
         state.Outbox.Send(
             new PreVoteReply(granted) { From = state.Self, To = request.From, Term = state.Term },
             state.Disk.HardStateDurable);
@@ -147,7 +147,7 @@ internal sealed class Election(ReplicaState state)
 
     public void Answer(RequestVote request)
     {
-        var granted = !Ignores(request) && Voting.Grants(state.HardState, state.Log.Last, request);
+        var granted = !IgnoresVoteRequest(request) && Voting.Grants(state.HardState, state.Log.Last, request);
         if (granted)
         {
             if (state.HardState.VotedFor is null)
@@ -160,7 +160,7 @@ internal sealed class Election(ReplicaState state)
                 state.BecomeFollower(leader: null);
             }
 
-            state.Clock.Restart();
+            state.ElectionClock.Restart();
         }
 
         var silence = granted && state.Silence.IsReported ? state.Silence.Milliseconds : 0;
@@ -177,7 +177,7 @@ internal sealed class Election(ReplicaState state)
         if (state is { Role: ReplicaRole.PreCandidate, Candidacy: { } candidacy } && reply.Granted)
         {
             candidacy.Grant(reply.From);
-            CampaignIfWanted();
+            CampaignIfPreVoteWon();
         }
     }
 
@@ -224,7 +224,7 @@ internal sealed class Election(ReplicaState state)
         new RequestPreVote(state.Log.Last) { From = state.Self, To = voter, Term = state.Term },
         state.Disk.HardStateDurable);
 
-    private void CampaignIfWanted()
+    private void CampaignIfPreVoteWon()
     {
         if (state.Candidacy is { Won: true })
         {
@@ -240,9 +240,9 @@ internal sealed class Election(ReplicaState state)
         }
 
         state.Role = ReplicaRole.Leader;
-        state.Follow(state.Self);
+        state.SetLeader(state.Self);
         state.Candidacy = null;
-        state.Leadership = new Leadership(state) { Gap = candidacy.Silence };
+        state.Leadership = new Leadership(state) { LeaderGapMilliseconds = candidacy.ShortestSilenceMilliseconds };
         state.Leadership.Append(EntryKind.Noop, default);
     }
 

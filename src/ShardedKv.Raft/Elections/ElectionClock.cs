@@ -21,11 +21,11 @@ internal sealed class ElectionClock
     /// Whether each timeout is extended by twice the longest election timeout, so that all other replicas can campaign
     /// first.
     /// </summary>
-    public bool StandsLast { get; set; }
+    public bool DelaysCampaign { get; set; }
 
     public void Restart() =>
         _ticksLeft = _random.Next(_options.ElectionTicksMin, _options.ElectionTicksMax + 1)
-            + (StandsLast ? 2 * _options.ElectionTicksMax : 0);
+            + (DelaysCampaign ? 2 * _options.ElectionTicksMax : 0);
 
     /// <returns>True if the timeout has expired, in which case a new one starts.</returns>
     public bool Tick()

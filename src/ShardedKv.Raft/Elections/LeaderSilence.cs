@@ -20,7 +20,7 @@ internal sealed class LeaderSilence
 
     public long Milliseconds { get; private set; }
 
-    public void End() => (_since, Milliseconds) = (null, 0);
+    public void Reset() => (_since, Milliseconds) = (null, 0);
 
     public void Ticked(MonotonicTime now) => Milliseconds = now.Milliseconds - (_since ??= now).Milliseconds;
 }

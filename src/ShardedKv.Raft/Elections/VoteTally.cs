@@ -10,7 +10,7 @@ internal sealed class VoteTally(Membership membership)
     private readonly HashSet<ReplicaId> _granted = [];
 
     /// <summary>Whether the leader ordered this campaign, as part of a leadership transfer.</summary>
-    public bool IsOrdered { get; init; }
+    public bool IsTransfer { get; init; }
 
     /// <summary>The tick at which the voters were last asked.</summary>
     public long AskedTick { get; set; }
@@ -18,13 +18,13 @@ internal sealed class VoteTally(Membership membership)
     public bool Won => JointQuorum.Has(membership, _granted.Contains);
 
     /// <summary>The shortest <see cref="LeaderSilence"/> among the granted votes, in milliseconds.</summary>
-    public long Silence { get; private set; } = long.MaxValue;
+    public long ShortestSilenceMilliseconds { get; private set; } = long.MaxValue;
 
     public bool HasVoteOf(ReplicaId voter) => _granted.Contains(voter);
 
     public void Grant(ReplicaId voter, long silence = 0)
     {
         _granted.Add(voter);
-        Silence = Math.Min(Silence, silence);
+        ShortestSilenceMilliseconds = Math.Min(ShortestSilenceMilliseconds, silence);
     }
 }

@@ -7,9 +7,9 @@ namespace ShardedKv.Raft.Following;
 /// Handles the messages that a replica receives from its leader: entries (Raft §5.3), snapshots (§7), requests to
 /// sleep, and replies to forwarded reads.
 /// </summary>
-internal sealed class Follower(ReplicaState state, Installing installing)
+internal sealed class Follower(ReplicaState state, SnapshotInstaller installing)
 {
-    public void Append(AppendEntries request)
+    public void HandleAppend(AppendEntries request)
     {
         if (request.Term < state.Term)
         {
@@ -17,7 +17,7 @@ internal sealed class Follower(ReplicaState state, Installing installing)
             return;
         }
 
-        Hear(request.From);
+        RecordLeaderContact(request.From);
         var decision = Appending.Decide(state.Log, request);
         if (!decision.Accepted)
         {
@@ -25,12 +25,12 @@ internal sealed class Follower(ReplicaState state, Installing installing)
             return;
         }
 
-        Store(request, decision.FirstNew);
+        AppendNewEntries(request, decision.FirstNew);
         state.Cursor.CommitTo(LogIndex.Min(request.Commit, decision.Match));
         state.Outbox.Accept(request, decision.Match, state);
     }
 
-    public void Install(InstallSnapshot request)
+    public void HandleInstallSnapshot(InstallSnapshot request)
     {
         if (request.Term < state.Term)
         {
@@ -38,15 +38,15 @@ internal sealed class Follower(ReplicaState state, Installing installing)
             return;
         }
 
-        Hear(request.From);
-        installing.Offered(request);
+        RecordLeaderContact(request.From);
+        installing.HandleOffer(request);
     }
 
     /// <summary>
     /// Handles the leader's request to sleep. The replica agrees if it has the leader's whole log on disk, and has no
     /// snapshot or forwarded read pending. Otherwise it replies as it would to a heartbeat.
     /// </summary>
-    public void Sleep(Quiesce request)
+    public void HandleQuiesce(Quiesce request)
     {
         if (request.Term < state.Term)
         {
@@ -54,7 +54,7 @@ internal sealed class Follower(ReplicaState state, Installing installing)
             return;
         }
 
-        Hear(request.From);
+        RecordLeaderContact(request.From);
         if (state.Log.Last != request.Last || state.Disk.Persisted < request.Last.Index
             || installing.Pending is not null
             || state.Forwarded.Any)
@@ -76,17 +76,17 @@ internal sealed class Follower(ReplicaState state, Installing installing)
     /// leader's up to it (Raft §5.3). The replica can then advance its commit index, so the reads need not wait for the
     /// next append.
     /// </remarks>
-    public void Answered(ReadIndexReply reply)
+    public void HandleReadIndexReply(ReadIndexReply reply)
     {
         if (state.Log.TermAt(reply.Index) == state.Term)
         {
             state.Cursor.CommitTo(reply.Index);
         }
 
-        state.Forwarded.Answered(reply, state.Outbox.ReadStates);
+        state.Forwarded.HandleReply(reply, state.Outbox.ReadStates);
     }
 
-    private void Hear(ReplicaId leader)
+    private void RecordLeaderContact(ReplicaId leader)
     {
         Invariant.Holds(state.Role != ReplicaRole.Leader, "a term has one leader");
         if (state.Role != ReplicaRole.Follower)
@@ -95,14 +95,14 @@ internal sealed class Follower(ReplicaState state, Installing installing)
         }
 
         Invariant.Holds(state.Leader is null || state.Leader == leader, "a term has one leader");
-        state.Follow(leader);
-        state.Clock.Restart();
+        state.SetLeader(leader);
+        state.ElectionClock.Restart();
         state.Contact.Heard(state.Ticks);
-        state.Silence.End();
-        state.Question.End();
+        state.Silence.Reset();
+        state.LeaderProbe.End();
     }
 
-    private void Store(AppendEntries request, int firstNew)
+    private void AppendNewEntries(AppendEntries request, int firstNew)
     {
         if (firstNew == request.Entries.Length)
         {

@@ -42,20 +42,20 @@ internal sealed class Leadership
     {
         _state = state;
         _term = state.Term;
-        _confirmed = Confirmed;
+        _confirmed = CompleteRead;
         Followers = new Followers(state.Self, state.Members.Current);
         AdoptMembership(next: state.Log.LastIndex.Next());
         Reads = new ReadRounds(state.Options.PendingReadsMax);
         Lease = new LeaseClock(state.Options.Lease);
         Offer = new SnapshotOffer(state.Options.ElectionTicksMax);
-        Quiescing = new Quiescing(state.Options.QuiesceAfterTicks);
+        Quiescing = new QuiesceNegotiation(state.Options.QuiesceAfterTicks);
         Sender = new Sender(state, this);
         MemberChanges = new MemberChanges(state, this);
         UncommittedBytes = state.Log.PayloadBytesAfter(state.Cursor.Commit);
     }
 
     /// <summary>See <see cref="ReplicaStatus.LeaderGapMilliseconds"/>.</summary>
-    public long Gap { get; init; }
+    public long LeaderGapMilliseconds { get; init; }
 
     public Followers Followers { get; }
 
@@ -65,20 +65,20 @@ internal sealed class Leadership
 
     public SnapshotOffer Offer { get; }
 
-    public Quiescing Quiescing { get; }
+    public QuiesceNegotiation Quiescing { get; }
 
     public Sender Sender { get; }
 
     public MemberChanges MemberChanges { get; }
 
     /// <summary>The leadership transfer in progress, or null if there is none.</summary>
-    public Handover? Transfer { get; private set; }
+    public LeaderTransfer? Transfer { get; private set; }
 
     /// <summary>The total payload size of the entries after the commit index.</summary>
     public long UncommittedBytes { get; private set; }
 
     /// <summary>The first index that the log still holds.</summary>
-    private LogIndex First => _state.Log.Start.Index.Next();
+    private LogIndex FirstIndex => _state.Log.Start.Index.Next();
 
     /// <summary>
     /// Whether the group could sleep: the whole log is committed and durable, no read, transfer or membership change is
@@ -90,7 +90,7 @@ internal sealed class Leadership
         {
             var last = _state.Log.LastIndex;
             return _state.Cursor.Commit == last && _state.HasCommittedInTerm && _state.Disk.Persisted == last
-                && Transfer is null && !Reads.IsOut && !Reads.MayStart && !_state.Members.Current.IsJoint
+                && Transfer is null && !Reads.IsInFlight && !Reads.MayStart && !_state.Members.Current.IsJoint
                 && Followers.All.All(each => each.IsReadOnly || (each.Match == last && !IsSilent(each)));
         }
     }
@@ -115,10 +115,10 @@ internal sealed class Leadership
             var timeouts = follower.IsReadOnly ? ReadOnlySilentTimeouts : 1;
             if (_state.Ticks - follower.HeardTick >= timeouts * _state.Options.ElectionTicksMax)
             {
-                follower.GiveUpSilent(First);
+                follower.HandleSilence(FirstIndex);
             }
 
-            follower.GiveUpLateSnapshot(_state.Options.SnapshotTicksMax, First, _state.Ticks);
+            follower.CheckSnapshotTimeout(_state.Options.SnapshotTicksMax, FirstIndex, _state.Ticks);
             installs |= follower.State == ProgressState.Snapshot;
         }
 
@@ -128,13 +128,13 @@ internal sealed class Leadership
         }
 
         if (Transfer is { } transfer
-            && (transfer.IsOver(_state.Ticks) || (!transfer.Told && IsSilent(transfer.Target))))
+            && (transfer.HasExpired(_state.Ticks) || (!transfer.IsTimeoutNowSent && IsSilent(transfer.Target))))
         {
             Transfer = null;
         }
 
         Quiescing.Tick(Quiescing.IsOn && _state.MaySleep && IsIdle);
-        if (Quiescing.Asks && Followers.All.All(static follower => follower.IsReadOnly))
+        if (Quiescing.IsAsking && Followers.All.All(static follower => follower.IsReadOnly))
         {
             foreach (var follower in Followers.Span)
             {
@@ -169,7 +169,7 @@ internal sealed class Leadership
             {
                 if (follower.IsReminded)
                 {
-                    follower.GiveUpSilent(First);
+                    follower.HandleSilence(FirstIndex);
                 }
 
                 (follower.IsReminded, follower.HeartbeatDue) = (true, true);
@@ -210,7 +210,7 @@ internal sealed class Leadership
         return entry.Position;
     }
 
-    public void Answered(AppendReply reply)
+    public void HandleReply(AppendReply reply)
     {
         if (Followers.Find(reply.From) is not { } follower)
         {
@@ -235,7 +235,7 @@ internal sealed class Leadership
 
                 break;
             case AppendRejected rejected:
-                follower.Rejected(rejected.Previous, NextToTry(rejected.Conflict), First, _state.Ticks);
+                follower.Rejected(rejected.Previous, NextToTry(rejected.Conflict), FirstIndex, _state.Ticks);
                 break;
             default:
                 throw new InvariantException("every type of append reply is handled");
@@ -246,7 +246,7 @@ internal sealed class Leadership
     /// Drops the snapshot that a follower failed to install. A read-only learner's failure does not drop it while a
     /// member that is not read-only still needs it.
     /// </summary>
-    public void Answered(SnapshotRefused reply)
+    public void HandleReply(SnapshotRefused reply)
     {
         var isKept = _state.IsReadOnly(reply.From)
             && Followers.All.Any(static follower => follower is { IsReadOnly: false, State: ProgressState.Snapshot });
@@ -256,12 +256,12 @@ internal sealed class Leadership
         }
     }
 
-    public void Answered(QuiesceAgreed reply)
+    public void HandleReply(QuiesceAgreed reply)
     {
         if (Followers.Find(reply.From) is { } follower)
         {
             follower.Heard(_state.Ticks, 0);
-            if (IsIdle && Quiescing.Agreed(reply.From, reply.Attempt, Followers.All))
+            if (IsIdle && Quiescing.RecordAgreement(reply.From, reply.Attempt, Followers.All))
             {
                 Quiescing.Stop();
                 _state.Sleep.Begin();
@@ -277,7 +277,7 @@ internal sealed class Leadership
     /// form a quorum, as two of three voters do, a round of heartbeats would prove nothing more, so the leader replies
     /// at once.
     /// </remarks>
-    public void Asked(RequestReadIndex request)
+    public void HandleReadIndexRequest(RequestReadIndex request)
     {
         if (Followers.Find(request.From) is not { } follower)
         {
@@ -288,7 +288,7 @@ internal sealed class Leadership
         if (areQuorum && _state.HasCommittedInTerm)
         {
             Quiescing.Stop();
-            Confirmed(new RoundRead(request.From, request.Request), _state.Cursor.Commit);
+            CompleteRead(new RoundRead(request.From, request.Request), _state.Cursor.Commit);
 
             // A follower of an earlier release learns the commit index only from appends.
             follower.HeartbeatDue |= follower.SentCommit < _state.Cursor.Commit;
@@ -325,7 +325,7 @@ internal sealed class Leadership
     /// </summary>
     public void ConfirmRounds()
     {
-        if (Reads.IsOut || Lease.IsOn)
+        if (Reads.IsInFlight || Lease.IsOn)
         {
             var round = Followers.Reached(Reads.Round, static follower => follower.ReadRound);
             Lease.Confirm(round);
@@ -346,7 +346,7 @@ internal sealed class Leadership
         }
 
         Quiescing.Stop();
-        Transfer = new Handover(target, _state.Ticks + _state.Options.ElectionTicksMax);
+        Transfer = new LeaderTransfer(target, _state.Ticks + _state.Options.ElectionTicksMax);
         return TransferResult.Started.Instance;
     }
 
@@ -354,7 +354,7 @@ internal sealed class Leadership
     {
         foreach (var follower in Followers.Span)
         {
-            follower.Compacted(First);
+            follower.Compacted(FirstIndex);
         }
     }
 
@@ -369,23 +369,23 @@ internal sealed class Leadership
     /// sleep again. That request proves that it is alive, and it need not wait for another idle period because nothing
     /// else has happened.
     /// </summary>
-    public void Stir()
+    public void HandleLeaderProbe()
     {
         _state.Sleep.End();
-        Quiescing.AskAgain();
+        Quiescing.StartAttempt();
         Sender.HeartbeatNow();
     }
 
-    private void Confirmed(RoundRead read, LogIndex index)
+    private void CompleteRead(RoundRead read, LogIndex index)
     {
         if (read.Follower is { } follower)
         {
             _state.Outbox.SendNow.Add(
-                new ReadIndexReply(read.Name, index) { From = _state.Self, To = follower, Term = _term });
+                new ReadIndexReply(read.Id, index) { From = _state.Self, To = follower, Term = _term });
         }
         else
         {
-            _state.Outbox.ReadStates.Add(new ReadState(new ReadToken(read.Name), index));
+            _state.Outbox.ReadStates.Add(new ReadState(new ReadToken(read.Id), index));
         }
     }
 

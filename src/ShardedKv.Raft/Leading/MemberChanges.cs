@@ -32,9 +32,9 @@ internal sealed class MemberChanges(ReplicaState state, Leadership leadership)
             return MembershipResult.Impossible.Instance;
         }
 
-        return MembershipChange.NotReady(current, target, HasCaughtUp) is { } behind
+        return MembershipChange.FirstVoterNotReady(current, target, HasCaughtUp) is { } behind
             ? new MembershipResult.NotCaughtUp(behind)
-            : new MembershipResult.Accepted(Append(MembershipChange.Enter(current, target)));
+            : new MembershipResult.Accepted(Append(MembershipChange.EnterJoint(current, target)));
     }
 
     /// <summary>
@@ -51,7 +51,7 @@ internal sealed class MemberChanges(ReplicaState state, Leadership leadership)
 
         if (current.IsJoint)
         {
-            Append(MembershipChange.Leave(current));
+            Append(MembershipChange.LeaveJoint(current));
         }
         else if (!current.HasVoter(state.Self))
         {

@@ -39,7 +39,7 @@ internal sealed class Sender(ReplicaState state, Leadership leadership)
         }
     }
 
-    /// <summary>Whether <see cref="Pump"/> has anything to do.</summary>
+    /// <summary>Whether <see cref="SendDueMessages"/> has anything to do.</summary>
     public bool HasWork()
     {
         if (_heartbeatDue || MayStartRound || MayHandOver(out _))
@@ -49,8 +49,8 @@ internal sealed class Sender(ReplicaState state, Leadership leadership)
 
         foreach (var follower in leadership.Followers.Span)
         {
-            if (follower.HeartbeatDue || follower.GapDue || follower.MaySend(state.Log.LastIndex)
-                || (follower.OfferDue && (Usable is not null || AskDue)))
+            if (follower.HeartbeatDue || follower.GapCheckDue || follower.MaySend(state.Log.LastIndex)
+                || (follower.OfferDue && (UsableSnapshot is not null || SnapshotRequestDue)))
             {
                 return true;
             }
@@ -62,7 +62,7 @@ internal sealed class Sender(ReplicaState state, Leadership leadership)
     /// <summary>
     /// Puts every message that is due into the outbox. Heartbeats go first, so that large appends do not delay them.
     /// </summary>
-    public void Pump()
+    public void SendDueMessages()
     {
         StartRound();
         if (_heartbeatDue)
@@ -87,8 +87,8 @@ internal sealed class Sender(ReplicaState state, Leadership leadership)
 
         if (MayHandOver(out var transfer))
         {
-            transfer!.Tell();
-            TellToTakeOver(transfer.Target);
+            transfer!.MarkTimeoutNowSent();
+            SendTimeoutNow(transfer.Target);
         }
     }
 
@@ -102,7 +102,7 @@ internal sealed class Sender(ReplicaState state, Leadership leadership)
         {
             if (follower.Match == state.Log.LastIndex && state.Members.Current.HasVoter(follower.Replica))
             {
-                TellToTakeOver(follower.Replica);
+                SendTimeoutNow(follower.Replica);
                 return;
             }
         }
@@ -110,9 +110,9 @@ internal sealed class Sender(ReplicaState state, Leadership leadership)
 
     private bool MayStartRound => state.HasCommittedInTerm && leadership.Reads.MayStart;
 
-    private SnapshotReference? Usable => leadership.Offer.Usable(state.Log.Start.Index);
+    private SnapshotReference? UsableSnapshot => leadership.Offer.Usable(state.Log.Start.Index);
 
-    private bool AskDue => leadership.Offer.AskDue(state.Ticks);
+    private bool SnapshotRequestDue => leadership.Offer.IsRequestDue(state.Ticks);
 
     /// <summary>
     /// Starts a read round if reads are waiting. With leases, every heartbeat also starts a round, because a lease is
@@ -143,7 +143,7 @@ internal sealed class Sender(ReplicaState state, Leadership leadership)
     private void Heartbeat(Progress follower)
     {
         follower.HeartbeatSent();
-        var isIdle = leadership.Quiescing.Asks || state.Sleep.IsAsleep;
+        var isIdle = leadership.Quiescing.IsAsking || state.Sleep.IsAsleep;
         if (isIdle && (!follower.IsReadOnly || follower.Match == state.Log.LastIndex))
         {
             Invariant.Holds(
@@ -157,16 +157,16 @@ internal sealed class Sender(ReplicaState state, Leadership leadership)
         }
         else
         {
-            Append(follower, Known(follower.Match), []);
+            Append(follower, PositionOrZero(follower.Match), []);
         }
     }
 
     private void SendEntries(Progress follower)
     {
-        if (follower.GapDue)
+        if (follower.GapCheckDue)
         {
-            follower.GapAsked();
-            Append(follower, Known(follower.Next.Before()), [], checksForGap: true);
+            follower.GapCheckSent();
+            Append(follower, PositionOrZero(follower.Next.Before()), [], checksForGap: true);
         }
 
         while (follower.MaySend(state.Log.LastIndex))
@@ -174,7 +174,7 @@ internal sealed class Sender(ReplicaState state, Leadership leadership)
             if (follower is { IsReadOnly: true, State: ProgressState.Probe })
             {
                 // A probe is repeated with each heartbeat, and copies of its entries would fill a slow link.
-                Append(follower, Known(follower.Next.Before()), []);
+                Append(follower, PositionOrZero(follower.Next.Before()), []);
                 follower.Sent(follower.Next.Before(), payloadBytes: 0);
                 return;
             }
@@ -183,7 +183,7 @@ internal sealed class Sender(ReplicaState state, Leadership leadership)
                 follower.Next, state.Options.AppendEntriesMax, state.Options.AppendBytesMax, out var payloadBytes);
             var previous = follower.Next.Before();
             Invariant.Holds(previous >= state.Log.Start.Index, "entries are sent from the log's start on");
-            Append(follower, Known(previous), entries);
+            Append(follower, PositionOrZero(previous), entries);
             follower.Sent(new LogIndex(previous.Value + entries.Length), payloadBytes);
         }
     }
@@ -195,13 +195,13 @@ internal sealed class Sender(ReplicaState state, Leadership leadership)
             return;
         }
 
-        if (Usable is { } snapshot)
+        if (UsableSnapshot is { } snapshot)
         {
             follower.Offered();
             state.Outbox.SendNow.Add(
                 new InstallSnapshot(snapshot) { From = state.Self, To = follower.Replica, Term = state.Term });
         }
-        else if (AskDue)
+        else if (SnapshotRequestDue)
         {
             leadership.Offer.Asked(state.Ticks);
             state.Outbox.SnapshotWanted = true;
@@ -212,15 +212,15 @@ internal sealed class Sender(ReplicaState state, Leadership leadership)
     /// Whether the target of a transfer can be told to campaign now. It cannot during a joint configuration, because
     /// the leader will still append the final configuration, and the target would lack that entry.
     /// </summary>
-    private bool MayHandOver(out Handover? transfer)
+    private bool MayHandOver(out LeaderTransfer? transfer)
     {
         transfer = leadership.Transfer;
         return transfer is not null && !state.Members.Current.IsJoint
             && leadership.Followers.Find(transfer.Target) is { } target
-            && transfer.MayTell(target.Match, state.Log.LastIndex);
+            && transfer.MaySendTimeoutNow(target.Match, state.Log.LastIndex);
     }
 
-    private void TellToTakeOver(ReplicaId target)
+    private void SendTimeoutNow(ReplicaId target)
     {
         // Voters grant this campaign their votes despite their lease promises, even if the order arrives late. The
         // lease must therefore end for the rest of the term.
@@ -245,6 +245,6 @@ internal sealed class Sender(ReplicaState state, Leadership leadership)
     /// Returns the position of the entry at an index. For an index before the log's start it returns
     /// <see cref="LogPosition.Zero"/>, which every log holds, so a heartbeat that names it is always accepted.
     /// </summary>
-    private LogPosition Known(LogIndex index) =>
+    private LogPosition PositionOrZero(LogIndex index) =>
         state.Log.TermAt(index) is { } term ? new LogPosition(index, term) : LogPosition.Zero;
 }

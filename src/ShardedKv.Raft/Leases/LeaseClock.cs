@@ -12,14 +12,14 @@ internal sealed class LeaseClock(LeaseOptions? options)
     /// </summary>
     private const int RoundsMax = 64;
 
-    private readonly Queue<(long Round, MonotonicTime SentAt)> _out = [];
-    private MonotonicTime? _from;
+    private readonly Queue<(long Round, MonotonicTime SentAt)> _unansweredRounds = [];
+    private MonotonicTime? _leaseStart;
     private bool _ended;
 
     public bool IsOn => options is not null;
 
     /// <summary>The first instant at which the lease no longer holds, or null if there is no lease.</summary>
-    public MonotonicTime? Until => options is not null && !_ended && _from is { } from
+    public MonotonicTime? Until => options is not null && !_ended && _leaseStart is { } from
         ? new MonotonicTime(from.Milliseconds + options.LeaseMilliseconds)
         : null;
 
@@ -33,20 +33,20 @@ internal sealed class LeaseClock(LeaseOptions? options)
             return;
         }
 
-        if (_out.Count == RoundsMax)
+        if (_unansweredRounds.Count == RoundsMax)
         {
-            _out.Dequeue();
+            _unansweredRounds.Dequeue();
         }
 
-        _out.Enqueue((round, now));
+        _unansweredRounds.Enqueue((round, now));
     }
 
     /// <param name="majorityRound">The newest round that a quorum has answered.</param>
     public void Confirm(long majorityRound)
     {
-        while (_out.TryPeek(out var oldest) && oldest.Round <= majorityRound)
+        while (_unansweredRounds.TryPeek(out var oldest) && oldest.Round <= majorityRound)
         {
-            _from = _out.Dequeue().SentAt;
+            _leaseStart = _unansweredRounds.Dequeue().SentAt;
         }
     }
 

@@ -11,7 +11,7 @@ internal static class MembershipChange
     /// Returns the first step, which is a joint configuration if the voters change. If only learners change, no quorum
     /// is affected, and the target itself is the only step.
     /// </summary>
-    public static Membership Enter(Membership current, Membership target)
+    public static Membership EnterJoint(Membership current, Membership target)
     {
         Invariant.Holds(
             !current.IsJoint && !target.IsJoint, "a change begins and ends outside of a joint configuration");
@@ -21,7 +21,7 @@ internal static class MembershipChange
     }
 
     /// <summary>Returns the second step, which the leader appends once the joint configuration is committed.</summary>
-    public static Membership Leave(Membership joint)
+    public static Membership LeaveJoint(Membership joint)
     {
         Invariant.Holds(joint.IsJoint, "only a joint configuration is left");
         return new Membership(joint.Voters, [], joint.Learners);
@@ -29,7 +29,7 @@ internal static class MembershipChange
 
     /// <returns>The first new voter of the target that is not yet a caught-up learner, or null if all are
     /// ready.</returns>
-    public static ReplicaId? NotReady(Membership current, Membership target, Func<ReplicaId, bool> caughtUp)
+    public static ReplicaId? FirstVoterNotReady(Membership current, Membership target, Func<ReplicaId, bool> caughtUp)
     {
         foreach (var voter in target.Voters)
         {

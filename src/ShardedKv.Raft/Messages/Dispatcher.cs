@@ -18,7 +18,7 @@ internal sealed class Dispatcher(ReplicaState state, Election election, Follower
             Wake(message);
         }
 
-        if (message.Term > state.Term && !election.Ignores(message))
+        if (message.Term > state.Term && !election.IgnoresVoteRequest(message))
         {
             state.SetHardState(new HardState(message.Term, null));
             state.BecomeFollower(leader: null);
@@ -33,13 +33,13 @@ internal sealed class Dispatcher(ReplicaState state, Election election, Follower
                 election.Answer(request);
                 break;
             case AppendEntries request:
-                follower.Append(request);
+                follower.HandleAppend(request);
                 break;
             case InstallSnapshot request:
-                follower.Install(request);
+                follower.HandleInstallSnapshot(request);
                 break;
             case Quiesce request:
-                follower.Sleep(request);
+                follower.HandleQuiesce(request);
                 break;
             default:
                 // Replies, read requests and TimeoutNow are valid only in the term in which they were sent.
@@ -66,19 +66,19 @@ internal sealed class Dispatcher(ReplicaState state, Election election, Follower
                 election.Campaign(transfer: true);
                 break;
             case AppendReply reply:
-                state.Leadership?.Answered(reply);
+                state.Leadership?.HandleReply(reply);
                 break;
             case SnapshotRefused reply:
-                state.Leadership?.Answered(reply);
+                state.Leadership?.HandleReply(reply);
                 break;
             case QuiesceAgreed reply:
-                state.Leadership?.Answered(reply);
+                state.Leadership?.HandleReply(reply);
                 break;
             case RequestReadIndex request:
-                state.Leadership?.Asked(request);
+                state.Leadership?.HandleReadIndexRequest(request);
                 break;
             case ReadIndexReply reply:
-                follower.Answered(reply);
+                follower.HandleReadIndexReply(reply);
                 break;
             default:
                 throw new InvariantException("every type of message is handled");
@@ -106,7 +106,7 @@ internal sealed class Dispatcher(ReplicaState state, Election election, Follower
         }
         else if (message is RequestPreVote && state is { Sleep.IsAsleep: true, Leadership: { } leadership })
         {
-            leadership.Stir();
+            leadership.HandleLeaderProbe();
         }
         else
         {

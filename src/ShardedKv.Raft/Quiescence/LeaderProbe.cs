@@ -8,7 +8,7 @@ namespace ShardedKv.Raft.Quiescence;
 /// </remarks>
 internal sealed class LeaderProbe(int repeatTicks)
 {
-    private bool _isOpen;
+    private bool _isActive;
     private int _ticks;
 
     /// <summary>Whether a probe should be sent now.</summary>
@@ -16,18 +16,18 @@ internal sealed class LeaderProbe(int repeatTicks)
 
     public void Begin()
     {
-        _isOpen = true;
+        _isActive = true;
         _ticks = 0;
         IsDue = true;
     }
 
     public void End()
     {
-        _isOpen = false;
+        _isActive = false;
         IsDue = false;
     }
 
-    public void Tick() => IsDue |= _isOpen && ++_ticks % repeatTicks == 0;
+    public void Tick() => IsDue |= _isActive && ++_ticks % repeatTicks == 0;
 
-    public void Asked() => IsDue = false;
+    public void MarkSent() => IsDue = false;
 }

@@ -31,6 +31,6 @@ internal static class JointQuorum
             count += agrees(voter) ? 1 : 0;
         }
 
-        return count >= Quorum.Of(voters.Length);
+        return count >= Quorum.MajorityOf(voters.Length);
     }
 }

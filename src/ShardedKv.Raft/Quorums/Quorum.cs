@@ -6,7 +6,7 @@ namespace ShardedKv.Raft.Quorums;
 internal static class Quorum
 {
     /// <returns>The size of a majority, which is the smallest size at which any two sets of voters overlap.</returns>
-    public static int Of(int voters) => (voters / 2) + 1;
+    public static int MajorityOf(int voters) => (voters / 2) + 1;
 
     /// <summary>Takes one value per voter, and sorts <paramref name="values"/> in place.</summary>
     /// <returns>The greatest value that a majority has reached.</returns>
@@ -14,6 +14,6 @@ internal static class Quorum
     {
         Invariant.Holds(!values.IsEmpty, "a quorum has at least one voter");
         values.Sort();
-        return values[values.Length - Of(values.Length)];
+        return values[values.Length - MajorityOf(values.Length)];
     }
 }

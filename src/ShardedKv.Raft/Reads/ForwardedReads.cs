@@ -12,7 +12,7 @@ namespace ShardedKv.Raft.Reads;
 /// request from before a crash matches no new request.</param>
 internal sealed class ForwardedReads(int pendingMax, int repeatTicks, int answerTicksMax, long firstRequest)
 {
-    private List<ReadToken> _asked = [];
+    private List<ReadToken> _inFlight = [];
     private List<ReadToken> _waiting = [];
     private bool _isDue;
     private int _ticks;
@@ -20,15 +20,15 @@ internal sealed class ForwardedReads(int pendingMax, int repeatTicks, int answer
     /// <summary>The newest request's number.</summary>
     public long Request { get; private set; } = firstRequest;
 
-    public bool Any => _asked.Count + _waiting.Count > 0;
+    public bool Any => _inFlight.Count + _waiting.Count > 0;
 
     /// <summary>Whether a request should be sent now, either a new one or a retry of the one in flight.</summary>
-    public bool IsDue => _isDue || (_asked.Count == 0 && _waiting.Count > 0);
+    public bool IsDue => _isDue || (_inFlight.Count == 0 && _waiting.Count > 0);
 
     /// <returns>False if too many reads are pending.</returns>
     public bool TryAdd(ReadToken token)
     {
-        if (_asked.Count + _waiting.Count >= pendingMax)
+        if (_inFlight.Count + _waiting.Count >= pendingMax)
         {
             return false;
         }
@@ -42,13 +42,13 @@ internal sealed class ForwardedReads(int pendingMax, int repeatTicks, int answer
     /// Records that the caller is sending <see cref="Request"/> to the leader. Waiting reads join only a new request,
     /// never a retry, because the reply to the request in flight may predate them.
     /// </summary>
-    public void Ask()
+    public void MarkSent()
     {
         Invariant.Holds(IsDue, "a request is sent when one is due");
         _isDue = false;
-        if (_asked.Count == 0)
+        if (_inFlight.Count == 0)
         {
-            (_asked, _waiting) = (_waiting, _asked);
+            (_inFlight, _waiting) = (_waiting, _inFlight);
             Request++;
             _ticks = 0;
         }
@@ -58,32 +58,32 @@ internal sealed class ForwardedReads(int pendingMax, int repeatTicks, int answer
     public bool Tick()
     {
         _ticks++;
-        _isDue |= _asked.Count > 0 && _ticks % repeatTicks == 0;
+        _isDue |= _inFlight.Count > 0 && _ticks % repeatTicks == 0;
         return !Any || _ticks < answerTicksMax;
     }
 
     /// <summary>Confirms the reads of the request in flight. A stale or duplicate reply confirms nothing.</summary>
-    public void Answered(ReadIndexReply reply, List<ReadState> confirmed)
+    public void HandleReply(ReadIndexReply reply, List<ReadState> confirmed)
     {
         if (reply.Request != Request)
         {
             return;
         }
 
-        foreach (var token in _asked)
+        foreach (var token in _inFlight)
         {
             confirmed.Add(new ReadState(token, reply.Index));
         }
 
-        _asked.Clear();
+        _inFlight.Clear();
         _isDue = false;
     }
 
     public void FailAll(List<ReadToken> failed)
     {
-        failed.AddRange(_asked);
+        failed.AddRange(_inFlight);
         failed.AddRange(_waiting);
-        _asked.Clear();
+        _inFlight.Clear();
         _waiting.Clear();
         _isDue = false;
     }

@@ -20,9 +20,9 @@ internal sealed class ReadRounds(int pendingMax)
     /// </summary>
     public long Round { get; private set; }
 
-    public bool IsOut => _inRound.Count > 0;
+    public bool IsInFlight => _inRound.Count > 0;
 
-    public bool MayStart => !IsOut && _waiting.Count > 0;
+    public bool MayStart => !IsInFlight && _waiting.Count > 0;
 
     /// <returns>False if too many reads are pending.</returns>
     public bool TryAdd(ReadToken token)
@@ -91,7 +91,7 @@ internal sealed class ReadRounds(int pendingMax)
     public void FailAll(List<ReadToken> failed)
     {
         failed.AddRange(
-            from read in _inRound.Concat(_waiting) where read.Follower is null select new ReadToken(read.Name));
+            from read in _inRound.Concat(_waiting) where read.Follower is null select new ReadToken(read.Id));
         _inRound.Clear();
         _waiting.Clear();
     }
@@ -99,6 +99,6 @@ internal sealed class ReadRounds(int pendingMax)
 
 /// <summary>A read that waits for a round of confirmation.</summary>
 /// <param name="Follower">The member that forwarded the read, or null for a local read.</param>
-/// <param name="Name">The follower's request number, or the value of a local read's token.</param>
+/// <param name="Id">The follower's request number, or the value of a local read's token.</param>
 [StructLayout(LayoutKind.Auto)]
-internal readonly record struct RoundRead(ReplicaId? Follower, long Name);
+internal readonly record struct RoundRead(ReplicaId? Follower, long Id);

@@ -33,13 +33,13 @@ internal sealed class InFlight(int appendsMax, long bytesMax, int entriesMax = 1
     public bool IsFull => Count >= appendsMax || Bytes >= bytesMax;
 
     /// <param name="entries">The number of entries that are waiting to be sent.</param>
-    public bool HasRoomFor(long entries) => !IsFull || (entries >= LargeAppendEntries && HasRoomForLarge);
+    public bool HasCapacityFor(long entries) => !IsFull || (entries >= LargeAppendEntries && HasCapacityForLarge);
 
-    private bool HasRoomForLarge => Count < _ringMax && Bytes < bytesMax;
+    private bool HasCapacityForLarge => Count < _ringMax && Bytes < bytesMax;
 
     public void Add(LogIndex last, int payloadBytes)
     {
-        Invariant.Holds(HasRoomForLarge, "no append is sent beyond the window");
+        Invariant.Holds(HasCapacityForLarge, "no append is sent beyond the window");
         if (Count == _ring.Length)
         {
             var grown = new Append[Math.Min(_ringMax, _ring.Length * 2)];

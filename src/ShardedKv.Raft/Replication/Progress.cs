@@ -26,7 +26,7 @@ internal sealed class Progress(ReplicaId replica, LogIndex next, InFlight inFlig
     private bool _probeSent;
     private bool _askedSinceHeartbeat;
     // In the Snapshot state, this is the first index that the leader's log still holds.
-    private LogIndex _first;
+    private LogIndex _leaderFirstIndex;
     private long _snapshotTick;
     private int _snapshotDoublings;
 
@@ -58,7 +58,7 @@ internal sealed class Progress(ReplicaId replica, LogIndex next, InFlight inFlig
     /// Whether the leader should send an empty append at <see cref="Next"/> to check for lost entries. It is set when
     /// the follower answers a heartbeat while earlier appends are still unacknowledged.
     /// </summary>
-    public bool GapDue { get; private set; }
+    public bool GapCheckDue { get; private set; }
 
     /// <summary>
     /// Whether the leader should send <see cref="InstallSnapshot"/>. That message may be lost, so it is due again after
@@ -95,7 +95,7 @@ internal sealed class Progress(ReplicaId replica, LogIndex next, InFlight inFlig
     /// </summary>
     public bool MaySend(LogIndex last) => State switch
     {
-        ProgressState.Replicate => Next <= last && inFlight.HasRoomFor(last.Value - Next.Value + 1),
+        ProgressState.Replicate => Next <= last && inFlight.HasCapacityFor(last.Value - Next.Value + 1),
         ProgressState.Probe => !_probeSent && (Next <= last || Match < Next.Before()),
         _ => false,
     };
@@ -115,7 +115,7 @@ internal sealed class Progress(ReplicaId replica, LogIndex next, InFlight inFlig
         }
     }
 
-    public void GapAsked() => GapDue = false;
+    public void GapCheckSent() => GapCheckDue = false;
 
     public void Offered() => OfferDue = false;
 
@@ -133,7 +133,7 @@ internal sealed class Progress(ReplicaId replica, LogIndex next, InFlight inFlig
         switch (State)
         {
             case ProgressState.Probe when moved || match >= Next.Before():
-            case ProgressState.Snapshot when match.Next() >= _first:
+            case ProgressState.Snapshot when match.Next() >= _leaderFirstIndex:
                 State = ProgressState.Replicate;
                 OfferDue = false;
                 _snapshotDoublings = 0;
@@ -145,7 +145,7 @@ internal sealed class Progress(ReplicaId replica, LogIndex next, InFlight inFlig
                 _probeSent &= !FirstSinceHeartbeat();
                 break;
             case ProgressState.Replicate when !moved:
-                GapDue |= Next.Before() > match && FirstSinceHeartbeat();
+                GapCheckDue |= Next.Before() > match && FirstSinceHeartbeat();
                 break;
             default:
                 break;
@@ -193,7 +193,7 @@ internal sealed class Progress(ReplicaId replica, LogIndex next, InFlight inFlig
         {
             State = ProgressState.Snapshot;
             OfferDue = true;
-            _first = first;
+            _leaderFirstIndex = first;
             _snapshotTick = now;
         }
     }
@@ -203,16 +203,16 @@ internal sealed class Progress(ReplicaId replica, LogIndex next, InFlight inFlig
     /// time on a slow link, so its silence does not cause them to be resent. If they were lost, the gap check finds
     /// that out when the learner answers a heartbeat.
     /// </summary>
-    public void GiveUpSilent(LogIndex first)
+    public void HandleSilence(LogIndex first)
     {
         if (!IsReadOnly || State == ProgressState.Snapshot)
         {
-            GiveUp(first);
+            ResetToProbe(first);
         }
     }
 
     /// <summary>Treats everything in flight as lost, and returns to probing.</summary>
-    public void GiveUp(LogIndex first)
+    public void ResetToProbe(LogIndex first)
     {
         if (State != ProgressState.Probe)
         {
@@ -227,12 +227,12 @@ internal sealed class Progress(ReplicaId replica, LogIndex next, InFlight inFlig
     /// <param name="ticks">The timeout of the first attempt.</param>
     /// <param name="first">The first index that the leader's log still holds.</param>
     /// <param name="now">The current tick.</param>
-    public void GiveUpLateSnapshot(long ticks, LogIndex first, long now)
+    public void CheckSnapshotTimeout(long ticks, LogIndex first, long now)
     {
         if (State == ProgressState.Snapshot && now - _snapshotTick >= ticks << _snapshotDoublings)
         {
             _snapshotDoublings = Math.Min(_snapshotDoublings + 1, SnapshotDoublingsMax);
-            GiveUp(first);
+            ResetToProbe(first);
         }
     }
 
@@ -241,7 +241,7 @@ internal sealed class Progress(ReplicaId replica, LogIndex next, InFlight inFlig
     {
         if (State == ProgressState.Snapshot)
         {
-            _first = first;
+            _leaderFirstIndex = first;
         }
 
         if (Next < first)
@@ -272,7 +272,7 @@ internal sealed class Progress(ReplicaId replica, LogIndex next, InFlight inFlig
     {
         State = ProgressState.Probe;
         Next = next;
-        GapDue = false;
+        GapCheckDue = false;
         OfferDue = false;
         _probeSent = false;
         inFlight.Clear();

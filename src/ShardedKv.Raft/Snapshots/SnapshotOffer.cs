@@ -27,7 +27,7 @@ internal sealed class SnapshotOffer(int retryTicks)
     /// Whether the leader may ask its caller for a snapshot now. It asks again after a timeout, in case the caller
     /// failed to create one.
     /// </summary>
-    public bool AskDue(long tick) => _askedTick is not { } asked || tick - asked >= retryTicks;
+    public bool IsRequestDue(long tick) => _askedTick is not { } asked || tick - asked >= retryTicks;
 
     public void Asked(long tick) => _askedTick = tick;
 

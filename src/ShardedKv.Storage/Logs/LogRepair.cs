@@ -22,7 +22,8 @@ public static class LogRepair
     /// <exception cref="LogException">The log is damaged or in use, or the disk failed.</exception>
     public static LogRepairReport Check(string directory) => Locked(directory, files => Run(files, isCheck: true));
 
-    internal static LogRepairReport Run(ILogFiles files, bool isCheck = false) => LogRecovery.OnDisk(files, () =>
+    internal static LogRepairReport Run(ILogFiles files, bool isCheck = false) =>
+        LogRecovery.WrapDiskErrors(files, () =>
     {
         var numbers = LogSegments.Find(files, out _);
         var index = new StreamIndex();
@@ -39,7 +40,7 @@ public static class LogRepair
             WriteAnew(files, last, buffer.Last);
         }
 
-        var marked = SyncMark.IsLeft(files);
+        var marked = SyncMark.Exists(files);
         if (marked && !isCheck)
         {
             SyncMark.Remove(files);

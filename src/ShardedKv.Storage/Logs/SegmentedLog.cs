@@ -75,10 +75,10 @@ public sealed class SegmentedLog : IDisposable
     /// Runs on the writer thread after each batch. It must call its argument, which completes all calls of that batch.
     /// Set it before the first write.
     /// </summary>
-    internal Action<Action> AroundAnswers
+    internal Action<Action> WrapCompletions
     {
-        get => writer.AroundAnswers;
-        set => writer.AroundAnswers = value;
+        get => writer.WrapCompletions;
+        set => writer.WrapCompletions = value;
     }
 
     /// <summary>The size of the incomplete last write that recovery truncated, or 0 if there was none.</summary>
@@ -270,12 +270,12 @@ public sealed class SegmentedLog : IDisposable
     }
 
     /// <summary>
-    /// Opens a log for tests. If it has no writer thread, the test must call <see cref="Turn"/> to process the queue.
-    /// </summary>
+    /// Opens a log for tests. If it has no writer thread, the test must call <see cref="RunWriterOnce"/> to process the
+    /// queue.</summary>
     internal static SegmentedLog Open(ILogFiles files, SegmentedLogOptions options, bool hasThread) =>
         new(files, options, null, hasThread);
 
-    internal void Turn() => writer.Turn(wait: false);
+    internal void RunWriterOnce() => writer.RunOnce(wait: false);
 
     /// <summary>Returns a task that completes once no cleaning is due.</summary>
     internal Task SettledAsync() => Run(new SettledItem());

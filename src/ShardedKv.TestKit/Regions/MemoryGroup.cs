@@ -89,7 +89,7 @@ internal sealed class MemoryGroup
         {
             if (!_router.TryNextEffect(out var effect))
             {
-                var told = _watches.Ready(_machine, Now);
+                var told = _watches.TakeReady(_machine, Now);
                 if (told.IsEmpty)
                 {
                     return;
@@ -146,7 +146,7 @@ internal sealed class MemoryGroup
     {
         using var snapshot = _store.Snapshot();
         var reply = _machine.Read(request, snapshot, new LogTime(Now.Milliseconds));
-        if (HeldReads<Correlation>.IsNothing(request, reply))
+        if (HeldReads<Correlation>.ShouldHold(request, reply))
         {
             _watches.Hold(asked, request, Now);
         }

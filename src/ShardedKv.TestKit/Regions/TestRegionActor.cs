@@ -42,7 +42,7 @@ internal sealed class TestRegionActor : ReceiveActor
 
     private void TakeTurns()
     {
-        while (_order.TryNextTurn(out var turn))
+        while (_order.TryNextReady(out var turn))
         {
             Start(turn.Request, turn.Client, turn);
         }

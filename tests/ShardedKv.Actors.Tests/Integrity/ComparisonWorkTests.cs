@@ -30,6 +30,6 @@ public sealed class ComparisonWorkTests
 
     private static PeerMessage Letter(byte[] body) => new(new NodeName("n2"), PeerMessageKind.StateReports, body);
 
-    private static StateNoted Note(int replica, ulong hash) => new(
+    private static CheckpointReport Note(int replica, ulong hash) => new(
         Group, new ReplicaId(replica), new StateCheckpoint(new LogIndex(7), [new SectionHash(StateSection.Records, hash)]));
 }

@@ -8,7 +8,7 @@ namespace ShardedKv.Actors.Tests.Integrity;
 
 public sealed class StateReportCodecTests
 {
-    private static readonly StateNoted Noted = new(
+    private static readonly CheckpointReport Noted = new(
         new GroupId(2),
         new ReplicaId(300),
         new StateCheckpoint(

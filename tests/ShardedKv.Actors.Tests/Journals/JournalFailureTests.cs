@@ -18,8 +18,10 @@ public sealed class JournalFailureTests
     {
         var cause = new LogException(failure, "log", "detail", "remedy");
 
-        Assert.Equal(expected, JournalFailures.EndOf(cause));
-        Assert.Equal(expected, JournalFailures.EndOf(new InvalidOperationException("The segmented log did not start", cause)));
-        Assert.Equal(expected, JournalFailures.EndOf(new LogException(LogFailure.Stopped, "log", "detail", "remedy", cause)));
+        Assert.Equal(expected, JournalFailures.StopReasonOf(cause));
+        Assert.Equal(expected,
+            JournalFailures.StopReasonOf(new InvalidOperationException("The segmented log did not start", cause)));
+        Assert.Equal(expected,
+            JournalFailures.StopReasonOf(new LogException(LogFailure.Stopped, "log", "detail", "remedy", cause)));
     }
 }

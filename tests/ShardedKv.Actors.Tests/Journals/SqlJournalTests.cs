@@ -16,7 +16,8 @@ public sealed class SqlJournalTests
     {
         var section = new Dictionary<string, object> { ["provider-name"] = "PostgreSQL.15", ["connection-string"] = own };
 
-        var bounded = new NpgsqlConnectionStringBuilder(SqlJournal.Bounded(ConfigurationFactory.FromObject(section)).GetString("connection-string"));
+        var bounded = new NpgsqlConnectionStringBuilder(
+            SqlJournal.WithTimeouts(ConfigurationFactory.FromObject(section)).GetString("connection-string"));
 
         Assert.Equal((timeout, commandTimeout), (bounded.Timeout, bounded.CommandTimeout));
         Assert.Equal(new NpgsqlConnectionStringBuilder(own) { Timeout = timeout, CommandTimeout = commandTimeout }, bounded);

@@ -53,11 +53,14 @@ public sealed class SqliteJournalTests : JournalContract
         var failed = await journal.Send(new AtomicWrite(journal.Event(2)));
         var refused = await neighbour.Send(new AtomicWrite(neighbour.Event(2)));
 
-        Assert.Equal(LifeEnd.JournalNotSynced, JournalFailures.EndOf(Assert.IsType<WriteMessagesFailed>(failed[0]).Cause));
-        Assert.Equal(LifeEnd.JournalNotSynced, JournalFailures.EndOf(Assert.IsType<WriteMessagesFailed>(refused[0]).Cause));
+        Assert.Equal(LifeEnd.JournalNotSynced,
+            JournalFailures.StopReasonOf(Assert.IsType<WriteMessagesFailed>(failed[0]).Cause));
+        Assert.Equal(LifeEnd.JournalNotSynced,
+            JournalFailures.StopReasonOf(Assert.IsType<WriteMessagesFailed>(refused[0]).Cause));
         var probe = NewProbe();
         neighbour.Journal.Tell(new ReplayMessages(1, 9, 9, "any", probe.Ref));
-        Assert.Equal(LifeEnd.JournalNotSynced, JournalFailures.EndOf((await probe.Expect<ReplayMessagesFailure>()).Cause));
+        Assert.Equal(LifeEnd.JournalNotSynced,
+            JournalFailures.StopReasonOf((await probe.Expect<ReplayMessagesFailure>()).Cause));
     }
 
     protected override async Task<IAsyncDisposable> Stall()

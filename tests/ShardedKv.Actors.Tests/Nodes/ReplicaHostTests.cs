@@ -93,10 +93,10 @@ public sealed class ReplicaHostTests : IDisposable
             switch (message)
             {
                 case MetaState meta:
-                    _host.Hosting.Follow(meta);
+                    _host.Hosting.Apply(meta);
                     break;
                 case JournalRemoved removed:
-                    _host.Take(removed);
+                    _host.Handle(removed);
                     break;
                 default:
                     _host.Hosting.Tick();

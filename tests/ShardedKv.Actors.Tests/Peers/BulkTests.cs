@@ -95,7 +95,7 @@ public sealed class BulkTests
     /// <summary>As through Akka.Remote, where the peer gives credit.</summary>
     private (int Requests, int Chunks)? Next()
     {
-        if (_outbox.Next(_window.Room, _window.BulkRoom) is not { } next)
+        if (_outbox.Next(_window.FreeCapacity, _window.FreeBulkCapacity) is not { } next)
         {
             return null;
         }

@@ -15,7 +15,7 @@ public sealed class NodeGateTests
         var node = system.ActorOf(Props.Create(() => new SlowNode()));
         Assert.Null(_gate.Refusal);
 
-        _gate.Closed = "this node is stopping";
+        _gate.ClosedReason = "this node is stopping";
         var call = Call(node);
         node.Tell(true);
 

@@ -64,7 +64,7 @@ public sealed class RegionInboxTests
     private List<RegionAsk> Take()
     {
         List<RegionAsk> batch = [];
-        _inbox.Take(batch);
+        _inbox.DequeueBatch(batch);
         return batch;
     }
 

@@ -17,7 +17,7 @@ public sealed class RegionPartitionTests
         await using var cluster = await TestCluster.StartAsync(3, groups: 4, Partitioned);
         var (node, client) = (cluster[0], await cluster.ClientAsync());
         await cluster.AskUntilDoneAsync(0, new Get(Keys[0]));
-        Assert.Equal([0, 1, 2], Keys.Select(key => node.Partitions.PlaceOf(new Get(key))).Distinct().Order());
+        Assert.Equal([0, 1, 2], Keys.Select(key => node.Partitions.PartitionOf(new Get(key))).Distinct().Order());
 
         await CountAsync();
         await Task.WhenAll(CountAsync(), cluster.StopAsync(2));

@@ -127,7 +127,7 @@ public sealed class RegionStoreTests : IAsyncDisposable
         public Region(Action<RegionAsk> take) => Receive<RegionInbox>(inbox =>
         {
             List<RegionAsk> batch = [];
-            inbox.Take(batch);
+            inbox.DequeueBatch(batch);
             batch.ForEach(take);
         });
     }

@@ -15,28 +15,29 @@ public sealed class LifeEndTests
     [Fact]
     public void A_journals_failures_say_what_ended_the_life()
     {
-        Assert.Equal(LifeEnd.JournalRefused, JournalFailures.EndOf(new SqliteException("full", 13, 13)));
-        Assert.Equal(LifeEnd.JournalRefused, JournalFailures.EndOf(new SqliteException("write", 10, 778)));
-        Assert.Equal(LifeEnd.JournalNotSynced, JournalFailures.EndOf(new SqliteException("sync", 10, 1034)));
-        Assert.Equal(LifeEnd.JournalDamaged, JournalFailures.EndOf(new SqliteException("corrupt", 11, 11)));
-        Assert.Equal(LifeEnd.JournalDamaged, JournalFailures.EndOf(new RecoveryException("a gap")));
-        Assert.Equal(LifeEnd.StoreBehind, JournalFailures.EndOf(new RecoveryException("behind") { StoreIsBehind = true }));
-        Assert.Equal(LifeEnd.Broken, JournalFailures.EndOf(new InvariantException("broken")));
-        Assert.Equal(LifeEnd.JournalRefused, JournalFailures.EndOf(new TimeoutException()));
+        Assert.Equal(LifeEnd.JournalRefused, JournalFailures.StopReasonOf(new SqliteException("full", 13, 13)));
+        Assert.Equal(LifeEnd.JournalRefused, JournalFailures.StopReasonOf(new SqliteException("write", 10, 778)));
+        Assert.Equal(LifeEnd.JournalNotSynced, JournalFailures.StopReasonOf(new SqliteException("sync", 10, 1034)));
+        Assert.Equal(LifeEnd.JournalDamaged, JournalFailures.StopReasonOf(new SqliteException("corrupt", 11, 11)));
+        Assert.Equal(LifeEnd.JournalDamaged, JournalFailures.StopReasonOf(new RecoveryException("a gap")));
+        Assert.Equal(LifeEnd.StoreBehind,
+            JournalFailures.StopReasonOf(new RecoveryException("behind") { StoreIsBehind = true }));
+        Assert.Equal(LifeEnd.Broken, JournalFailures.StopReasonOf(new InvariantException("broken")));
+        Assert.Equal(LifeEnd.JournalRefused, JournalFailures.StopReasonOf(new TimeoutException()));
     }
 
     [Fact]
     public void Only_a_failure_that_does_not_explain_itself_is_logged_with_its_stack_trace()
     {
-        Assert.True(JournalFailures.IsRefusal(new SqliteException("database or disk is full", 13, 13)));
-        Assert.True(JournalFailures.IsRefusal(new NpgsqlException("Failed to connect")));
-        Assert.False(JournalFailures.IsRefusal(new InvalidOperationException()));
+        Assert.True(JournalFailures.IsExpectedFailure(new SqliteException("database or disk is full", 13, 13)));
+        Assert.True(JournalFailures.IsExpectedFailure(new NpgsqlException("Failed to connect")));
+        Assert.False(JournalFailures.IsExpectedFailure(new InvalidOperationException()));
     }
 
     [Fact]
     public void The_cause_counts_however_deep_it_lies() => Assert.Equal(
         LifeEnd.JournalNotSynced,
-        JournalFailures.EndOf(new InvalidOperationException(
+        JournalFailures.StopReasonOf(new InvalidOperationException(
             "outer", new AggregateException(new SqliteException("no transaction to roll back", 1, 1), new SqliteException("sync", 10, 1034)))));
 
     [Fact]

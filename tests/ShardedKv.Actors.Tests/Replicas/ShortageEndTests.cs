@@ -30,17 +30,18 @@ public sealed class ShortageEndTests
         ],
         failure => Assert.Equal(
             (LifeEnd.ResourceShortage, LifeEnd.ResourceShortage),
-            (JournalFailures.EndOf(failure), StoreFailures.EndOf(failure))));
+            (JournalFailures.StopReasonOf(failure), StoreFailures.EndOf(failure))));
 
     [Fact]
     public void A_failed_sync_and_damage_are_no_shortage_even_if_one_caused_them()
     {
-        Assert.Equal(LifeEnd.JournalNotSynced, JournalFailures.EndOf(Log(LogFailure.SyncFailed)));
-        Assert.Equal(LifeEnd.JournalDamaged, JournalFailures.EndOf(Log(LogFailure.Damaged)));
+        Assert.Equal(LifeEnd.JournalNotSynced, JournalFailures.StopReasonOf(Log(LogFailure.SyncFailed)));
+        Assert.Equal(LifeEnd.JournalDamaged, JournalFailures.StopReasonOf(Log(LogFailure.Damaged)));
         Assert.Equal(
             LifeEnd.StoreDamaged, StoreFailures.EndOf(new StoreException(StoreFailure.Corrupt, "", "", NoDescriptor)));
         Assert.Equal(LifeEnd.Broken, StoreFailures.EndOf(new FileNotFoundException("gone", "/data/store.db")));
-        Assert.Equal(LifeEnd.ResourceShortage, JournalFailures.EndOf(new SqliteException("out of memory", 7, 7)));
+        Assert.Equal(
+            LifeEnd.ResourceShortage, JournalFailures.StopReasonOf(new SqliteException("out of memory", 7, 7)));
 
         static LogException Log(LogFailure failure) => new(failure, "log", "detail", "remedy", NoDescriptor);
     }

@@ -28,7 +28,8 @@ public sealed class ReportedFactsTests
 
         Assert.Equal((new GroupId(1), new ReplicaId(4), new Term(3), true, 7), (replica.Group, replica.Replica, replica.Term, replica.Leads, replica.PlacementVersion));
         Assert.Equal(Membership.Of(new(4), new(5)).WithLearners(new ReplicaId(9)), replica.Members);
-        Assert.Equal(new PreCopy(new ShardId(2), new ConfigNumber(9), new GroupId(1)), Assert.Single(replica.Close));
+        Assert.Equal(new PreCopy(new ShardId(2), new ConfigNumber(9), new GroupId(1)),
+            Assert.Single(replica.NearlyCompleteCopies));
         Assert.Equal(KeyValuePair.Create(new ShardId(6), 4096L), Assert.Single(replica.ShardBytes));
         Assert.Equal(new ConfigNumber(8), replica.EmptyAt);
     }
@@ -39,7 +40,7 @@ public sealed class ReportedFactsTests
         var replica = Assert.Single(Facts(Report(Leader with { Role = "follower", Serving = [1] })).Replicas);
 
         Assert.Equal((false, null, null), (replica.Leads, replica.Members, replica.EmptyAt));
-        Assert.Empty(replica.Close);
+        Assert.Empty(replica.NearlyCompleteCopies);
         Assert.Empty(replica.ShardBytes);
     }
 
@@ -54,7 +55,7 @@ public sealed class ReportedFactsTests
 
         Assert.Equal(new DiskReport(false, TimeSpan.FromMilliseconds(40)) { IsStopping = true }, facts.Disk);
         Assert.Equal((new NodeName("n1"), 5), (facts.Node, facts.FeatureLevel));
-        Assert.Equal(KeyValuePair.Create(new NodeName("n2"), "h:2"), Assert.Single(facts.Heard));
+        Assert.Equal(KeyValuePair.Create(new NodeName("n2"), "h:2"), Assert.Single(facts.PeerAddresses));
         Assert.Equal(DiskReport.Fine, Facts(Report()).Disk);
     }
 

@@ -204,15 +204,15 @@ public sealed class StatusMergeTests
             "n2",
             Row(1, "leader", 2, serving: 0) with { Frozen = [1] },
             Row(2, "leader", 2) with { Copies = [Copy(0)] }));
-        frozen.Look(configurations[0], new MonotonicTime(0));
-        frozen.Look(configurations[1], new MonotonicTime(60_000));
+        frozen.Update(configurations[0], new MonotonicTime(0));
+        frozen.Update(configurations[1], new MonotonicTime(60_000));
 
         Assert.Equal([false, false], At(64_999));
         Assert.Equal([false, true], At(65_000));
 
         bool[] At(long time)
         {
-            frozen.Look(configurations[1], new MonotonicTime(time));
+            frozen.Update(configurations[1], new MonotonicTime(time));
             return [.. frozen.Mark(status).Shards.Select(shard => shard.IsFrozen)];
         }
     }
@@ -235,8 +235,8 @@ public sealed class StatusMergeTests
             (known, name) => known.With(name, new LinkState(null, null, true)).WithReport(name, LinksOf(name)));
         var network = new NetworkHealth();
 
-        network.Look(meta, map, new MonotonicTime(0));
-        network.Look(meta, map with { }, new MonotonicTime(time));
+        network.Update(meta, map, new MonotonicTime(0));
+        network.Update(meta, map with { }, new MonotonicTime(time));
 
         Assert.Equal(halts ? Loss : null, network.Fragility);
         Assert.Matches("n1 and n2 .* through n3$", Assert.Single(network.Warnings));

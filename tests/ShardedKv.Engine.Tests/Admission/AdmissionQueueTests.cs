@@ -16,9 +16,9 @@ public sealed class AdmissionQueueTests
     private static readonly Key Second = Key.FromText("bb");
 
     private readonly AdmissionQueue<int> _queue =
-        new(new() { GatheredBytesMax = 16L << 20 }, request => new GroupId(request.Key.Memory.Length));
+        new(new() { CollectedBytesMax = 16L << 20 }, request => new GroupId(request.Key.Memory.Length));
 
-    private readonly Queue<AdmissionPlace> _admitted = new();
+    private readonly Queue<AdmissionTicket> _admitted = new();
     private MonotonicTime _now = new(0);
     private int _clients;
 
@@ -73,11 +73,12 @@ public sealed class AdmissionQueueTests
         _queue.Tick(new MonotonicTime(499));
         Assert.Empty(Turns());
         _queue.Tick(new MonotonicTime(500));
-        Assert.Equal([(_clients, false)], Turns().Select(turn => (turn.Client, turn.Place is not null)));
+        Assert.Equal([(_clients, false)], Turns().Select(turn => (turn.Client, turn.Ticket is not null)));
 
         _now = new MonotonicTime(4_000);
         Answer(1);
-        Assert.Equal([(TimeSpan.FromSeconds(6), true)], Turns().Select(turn => (turn.Deadline, turn.Place is not null)));
+        Assert.Equal(
+            [(TimeSpan.FromSeconds(6), true)], Turns().Select(turn => (turn.TimeLeft, turn.Ticket is not null)));
     }
 
     [Fact]
@@ -116,7 +117,7 @@ public sealed class AdmissionQueueTests
 
         _queue.Close(_now);
 
-        Assert.Equal([null, null, null], Turns().Select(turn => turn.Place));
+        Assert.Equal([null, null, null], Turns().Select(turn => turn.Ticket));
     }
 
     /// <returns>How many were admitted at once.</returns>
@@ -148,14 +149,14 @@ public sealed class AdmissionQueueTests
         {
             _now = new MonotonicTime(_now.Milliseconds + milliseconds);
             Answer(_admitted.Count, replyBytes);
-            Turns().ForEach(turn => _admitted.Enqueue(turn.Place!.Value));
+            Turns().ForEach(turn => _admitted.Enqueue(turn.Ticket!.Value));
         }
     }
 
-    private List<AdmissionTurn<int>> Turns()
+    private List<AdmissionResult<int>> Turns()
     {
-        List<AdmissionTurn<int>> turns = [];
-        while (_queue.TryNextTurn(out var turn))
+        List<AdmissionResult<int>> turns = [];
+        while (_queue.TryNextResult(out var turn))
         {
             turns.Add(turn);
         }

@@ -41,14 +41,14 @@ public sealed class ClusterEntryTests
         var entry = Entry(Newcomer, kept: null);
         Assert.Equal("the cluster of n1, n2, n3 to admit this node", entry.WaitingFor);
 
-        Assert.True(entry.MetaSeen(State()));
+        Assert.True(entry.CheckState(State()));
         Assert.Empty(Drain(entry));
-        Assert.True(entry.MetaSeen(With(Newcomer)));
+        Assert.True(entry.CheckState(With(Newcomer)));
         var record = Assert.IsType<PersistBootstrap>(Assert.Single(Drain(entry))).Record;
         entry.Persisted(record);
 
         Assert.Equal([new Bootstrapped(record)], Drain(entry));
-        Assert.True(entry.MetaSeen(With(Newcomer)));
+        Assert.True(entry.CheckState(With(Newcomer)));
         Assert.Empty(Drain(entry));
     }
 
@@ -62,9 +62,9 @@ public sealed class ClusterEntryTests
         entry.PeerSeen(new NodeHello(MetaUnderTest.Node(3), MetaUnderTest.Cluster));
         Assert.Equal([new ClusterIsThere(new("n2"), MetaUnderTest.Cluster)], Drain(entry));
         Assert.Matches($"{MetaUnderTest.Cluster} .*new node.*empty", entry.WaitingFor);
-        Assert.True(entry.MetaSeen(State()));
+        Assert.True(entry.CheckState(State()));
         Assert.EndsWith("the meta group needs a leader for that", entry.WaitingFor, StringComparison.Ordinal);
-        Assert.True(entry.MetaSeen(With(lost)));
+        Assert.True(entry.CheckState(With(lost)));
 
         var record = Assert.IsType<PersistBootstrap>(Assert.Single(Drain(entry))).Record;
         Assert.Equal(MetaUnderTest.Node(1).Incarnation, record.Find(lost.Name)!.Incarnation);
@@ -81,7 +81,7 @@ public sealed class ClusterEntryTests
         var first = state.Placements[MetaState.MetaGroup];
         var placed = first.Next(first.Replicas.Add(new(new ReplicaId(9), self.Name, self.Incarnation)));
 
-        Assert.True(entry.MetaSeen(state with { Placements = state.Placements.SetItem(placed.Group, placed) }));
+        Assert.True(entry.CheckState(state with { Placements = state.Placements.SetItem(placed.Group, placed) }));
 
         var record = Assert.IsType<PersistBootstrap>(Assert.Single(Drain(entry))).Record;
         Assert.Equal([1, 2, 3], record.Members.Select(member => member.Replica.Value));
@@ -94,7 +94,7 @@ public sealed class ClusterEntryTests
     {
         var entry = Entry(MetaUnderTest.Node(2), kept: null);
 
-        Assert.True(entry.MetaSeen(State()));
+        Assert.True(entry.CheckState(State()));
         entry.BootstrapReceived(new("n1"), Founded);
 
         Assert.Equal([new PersistBootstrap(Founded)], Drain(entry));
@@ -127,8 +127,8 @@ public sealed class ClusterEntryTests
         Drain(entry);
         var foreign = With(Newcomer) with { Cluster = Candidate };
 
-        Assert.False(entry.MetaSeen(foreign));
-        Assert.False(entry.MetaSeen(foreign));
+        Assert.False(entry.CheckState(foreign));
+        Assert.False(entry.CheckState(foreign));
 
         Assert.Equal([new RefuseBootstrap(
             $"a peer sent the state of cluster {Candidate}, "
@@ -142,11 +142,11 @@ public sealed class ClusterEntryTests
         var first = State();
         var second = first with { Version = first.Version + 1 };
 
-        Assert.True(entry.MetaSeen(first));
+        Assert.True(entry.CheckState(first));
         Assert.Null(entry.Meta);
-        Assert.True(entry.Follow(second));
+        Assert.True(entry.Apply(second));
 
-        Assert.Equal((false, false, false), (entry.MetaSeen(second), entry.Follow(second), entry.Follow(first)));
+        Assert.Equal((false, false, false), (entry.CheckState(second), entry.Apply(second), entry.Apply(first)));
         Assert.Same(second, entry.Meta);
     }
 
@@ -159,10 +159,10 @@ public sealed class ClusterEntryTests
         entry.NameTaken(new("n2"), new NameClaim(MetaUnderTest.Node(1).Incarnation, "there:1"));
         entry.NameTaken(new("n3"), new NameClaim(MetaUnderTest.Node(1).Incarnation, "there:1"));
 
-        Assert.Equal([new NodeIsCopied(entry.Copied!)], Drain(entry));
-        Assert.Matches("n2 .* n1, at there:1 .*copy.* /data/n1", entry.Copied);
-        Assert.Equal((entry.Copied, entry.Copied), (entry.IsOver, entry.Refusal(isAlone: false)));
-        Assert.False(entry.Follow(State()));
+        Assert.Equal([new NodeIsCopied(entry.CopiedReason!)], Drain(entry));
+        Assert.Matches("n2 .* n1, at there:1 .*copy.* /data/n1", entry.CopiedReason);
+        Assert.Equal((entry.CopiedReason, entry.CopiedReason), (entry.ExitReason, entry.Refusal(isAlone: false)));
+        Assert.False(entry.Apply(State()));
     }
 
     [Fact]
@@ -177,8 +177,8 @@ public sealed class ClusterEntryTests
         Assert.Equal([new RefuseBootstrap(
             "n2 is connected to another process that runs as n1, at there:1: stop that process, "
             + "or give this node a different name")], Drain(entry));
-        Assert.Null(entry.IsOver);
-        Assert.True(entry.Follow(State()));
+        Assert.Null(entry.ExitReason);
+        Assert.True(entry.Apply(State()));
     }
 
     [Fact]
@@ -188,11 +188,11 @@ public sealed class ClusterEntryTests
         Drain(entry);
         var above = State() with { FeatureLevel = FeatureLevels.Known + 1 };
 
-        Assert.False(entry.MetaSeen(above));
-        Assert.False(entry.MetaSeen(above));
+        Assert.False(entry.CheckState(above));
+        Assert.False(entry.CheckState(above));
 
-        Assert.Equal([new ProgramIsOutdated(entry.Outdated!)], Drain(entry));
-        Assert.Equal((entry.Outdated, entry.Outdated), (entry.IsOver, entry.Refusal(isAlone: false)));
+        Assert.Equal([new ProgramIsOutdated(entry.OutdatedReason!)], Drain(entry));
+        Assert.Equal((entry.OutdatedReason, entry.OutdatedReason), (entry.ExitReason, entry.Refusal(isAlone: false)));
     }
 
     [Theory, InlineData(1), InlineData(7)]
@@ -203,12 +203,13 @@ public sealed class ClusterEntryTests
         Drain(entry);
         var drained = State() with { Drained = [new DrainedNode(self.Name, self.Incarnation)] };
 
-        Assert.True(entry.MetaSeen(drained));
-        Assert.True(entry.MetaSeen(drained));
+        Assert.True(entry.CheckState(drained));
+        Assert.True(entry.CheckState(drained));
 
         var reason = $"n{number} was drained and holds nothing; stop it; it can join again with an empty data directory";
         Assert.Equal([new NodeIsDrained(reason)], Drain(entry));
-        Assert.Equal((reason, null, reason), (entry.IsOver, entry.Refusal(isAlone: false), entry.Refusal(isAlone: true)));
+        Assert.Equal(
+            (reason, null, reason), (entry.ExitReason, entry.Refusal(isAlone: false), entry.Refusal(isAlone: true)));
     }
 
     [Fact]
@@ -236,12 +237,12 @@ public sealed class ClusterEntryTests
     {
         var entry = Entry(Newcomer with { IsReadOnly = true }, kept: null);
 
-        Assert.False(entry.MetaSeen(State() with { FeatureLevel = FeatureLevels.ReadOnlyNodes - 1 }));
+        Assert.False(entry.CheckState(State() with { FeatureLevel = FeatureLevels.ReadOnlyNodes - 1 }));
 
         var reason = "the cluster is at feature level 47, and read-only nodes need level 48: "
             + FeatureLevels.Remedy;
         Assert.Equal([new RefuseBootstrap(reason)], Drain(entry));
-        Assert.True(entry.MetaSeen(State()));
+        Assert.True(entry.CheckState(State()));
     }
 
     [Fact]
@@ -250,7 +251,7 @@ public sealed class ClusterEntryTests
         var joined = Founded with { Members = Founded.Members.RemoveAt(2) };
         var entry = Entry(MetaUnderTest.Node(3) with { IsReadOnly = true }, joined, nodes: 2);
 
-        Assert.True(entry.MetaSeen(State()));
+        Assert.True(entry.CheckState(State()));
     }
 
     private static ClusterEntry Entry(NodeRecord self, BootstrapRecord? kept, int nodes = 3) =>

@@ -18,7 +18,7 @@ public sealed class GatheringLaterTests
 
         for (var number = 4; number <= 103; number++)
         {
-            member.Follow([Node(number - 3), Node(number - 2)], hasEntered: true);
+            member.UpdatePeers([Node(number - 3), Node(number - 2)], hasEntered: true);
             var newcomer = Start(Node(number));
             found = Ask(newcomer, Node(number), member, Node(number - 1));
             member = newcomer;
@@ -32,12 +32,12 @@ public sealed class GatheringLaterTests
     {
         var wiped = Node(1) with { Incarnation = new IncarnationId(Guid.AllBitsSet) };
         var member = Start(Node(2), [Node(1)]);
-        member.Follow([Node(1)], hasEntered: true);
+        member.UpdatePeers([Node(1)], hasEntered: true);
 
         Assert.Equal([Node(2)], Ask(Start(wiped), wiped, member, Node(2)).AsEnumerable());
 
-        var kept = GatheringRecord.None with { Decided = [Node(2)], IsFormed = true };
-        var restarted = new Gathering(wiped, total: 1, kept, isMember: false, Now);
+        var kept = DiscoveryBootstrapRecord.None with { Decided = [Node(2)], IsFormed = true };
+        var restarted = new DiscoveryBootstrap(wiped, total: 1, kept, isMember: false, Now);
         Assert.Equal([Node(2)], Ask(restarted, wiped, member, Node(2)).AsEnumerable());
     }
 
@@ -46,16 +46,16 @@ public sealed class GatheringLaterTests
     {
         var wiped = Start(Node(1) with { Incarnation = new IncarnationId(Guid.AllBitsSet) });
 
-        wiped.Read(Node(2), new GatheringMessage.Greeting(1, [Node(1)], IsAnswer: true), Now);
+        wiped.Handle(Node(2), new DiscoveryBootstrapMessage.Greeting(1, [Node(1)], IsAnswer: true), Now);
 
-        Assert.Equal([Node(2)], Effects(wiped).OfType<GatheringEffect.Found>().Single().Nodes.AsEnumerable());
+        Assert.Equal([Node(2)], Effects(wiped).OfType<DiscoveryBootstrapEffect.Found>().Single().Nodes.AsEnumerable());
     }
 
     [Fact]
     public void A_member_whose_peers_were_all_replaced_starts_as_soon_as_one_of_their_successors_answers()
     {
         var successor = Start(Node(7), [Node(5), Node(6)]);
-        successor.Follow([Node(8)], hasEntered: true);
+        successor.UpdatePeers([Node(8)], hasEntered: true);
 
         var found = Ask(Start(Node(3), [Node(1), Node(2), Node(3)]), Node(3), successor, Node(7));
 
@@ -66,20 +66,22 @@ public sealed class GatheringLaterTests
         new(new NodeName($"n{number}"), new IncarnationId(new Guid(number, 0, 0, new byte[8])), $"host{number}:1");
 
     /// <param name="record">The nodes in its bootstrap record; null if its data directory is empty.</param>
-    private static Gathering Start(FirstNode self, FirstNode[]? record = null) =>
-        new(self, total: 1, GatheringRecord.None with { Decided = [.. record ?? []] }, record is not null, Now);
+    private static DiscoveryBootstrap Start(FirstNode self, FirstNode[]? record = null) =>
+        new(self, total: 1, DiscoveryBootstrapRecord.None with { Decided = [.. record ?? []] }, record is not null,
+            Now);
 
     /// <returns>The nodes that the asker starts with.</returns>
-    private static ImmutableArray<FirstNode> Ask(Gathering asker, FirstNode from, Gathering asked, FirstNode to)
+    private static ImmutableArray<FirstNode> Ask(
+        DiscoveryBootstrap asker, FirstNode from, DiscoveryBootstrap asked, FirstNode to)
     {
-        asked.Read(from, new GatheringMessage.Question(), Now);
-        asker.Read(to, Effects(asked).OfType<GatheringEffect.Send>().Single().Message, Now);
-        return Effects(asker).OfType<GatheringEffect.Found>().Single().Nodes;
+        asked.Handle(from, new DiscoveryBootstrapMessage.Question(), Now);
+        asker.Handle(to, Effects(asked).OfType<DiscoveryBootstrapEffect.Send>().Single().Message, Now);
+        return Effects(asker).OfType<DiscoveryBootstrapEffect.Found>().Single().Nodes;
     }
 
-    private static List<GatheringEffect> Effects(Gathering gathering)
+    private static List<DiscoveryBootstrapEffect> Effects(DiscoveryBootstrap gathering)
     {
-        var effects = new List<GatheringEffect>();
+        var effects = new List<DiscoveryBootstrapEffect>();
         while (gathering.TryNextEffect(out var effect))
         {
             effects.Add(effect);

@@ -15,7 +15,7 @@ internal sealed class GatheringWorld
     private readonly int _readOnly;
     private readonly Member[] _members;
     private readonly Dictionary<Ballot, HashSet<Member>> _acceptors = [];
-    private readonly List<(long Due, string To, FirstNode From, GatheringMessage Message)> _letters = [];
+    private readonly List<(long Due, string To, FirstNode From, DiscoveryBootstrapMessage Message)> _letters = [];
     private long _now;
 
     /// <param name="readOnly">So many of the nodes, from the first on, are read-only.</param>
@@ -38,7 +38,7 @@ internal sealed class GatheringWorld
     /// <summary>Nodes that have begun answer after one to three seconds, and a node sees nobody in its first moments.</summary>
     public bool IsSlow { get; set; }
 
-    public Gathering this[int node] => _members[node].Gathering!;
+    public DiscoveryBootstrap this[int node] => _members[node].Gathering!;
 
     /// <summary>The names that each node has begun with, in their order, of those that run and have begun.</summary>
     public IEnumerable<string> Decided => Found.Select(nodes => string.Join(' ', nodes.Select(node => node.Name)));
@@ -54,7 +54,8 @@ internal sealed class GatheringWorld
     {
         var member = _members[node];
         (member.Found, member.Sees) = (default, []);
-        member.Gathering = new Gathering(member.Self, _total, member.Kept, isMember: false, new MonotonicTime(_now))
+        member.Gathering = new DiscoveryBootstrap(
+            member.Self, _total, member.Kept, isMember: false, new MonotonicTime(_now))
         {
             IsReadOnly = node < _readOnly,
         };
@@ -107,7 +108,7 @@ internal sealed class GatheringWorld
             _letters.Remove(message);
             if (Array.Find(_members, member => member.Self.Address == message.To) is { Gathering: { } gathering } to)
             {
-                gathering.Read(message.From, message.Message, new MonotonicTime(_now));
+                gathering.Handle(message.From, message.Message, new MonotonicTime(_now));
                 CarryOut(to);
             }
         }
@@ -132,7 +133,7 @@ internal sealed class GatheringWorld
                     member.Sees = IsSlow && _chance.Next(2) == 0 ? member.Sees : [.. _members.Where(_ => IsCalm || _chance.Next(3) > 0).Select(other => other.Self.Address)];
                 }
 
-                gathering.Look(member.Sees, new MonotonicTime(_now));
+                gathering.Tick(member.Sees, new MonotonicTime(_now));
                 CarryOut(member);
             }
         }
@@ -150,18 +151,18 @@ internal sealed class GatheringWorld
 
             switch (effect)
             {
-                case GatheringEffect.Keep keep:
+                case DiscoveryBootstrapEffect.Keep keep:
                     member.Kept = keep.Record;
                     Look(member, keep.Record.Accepted);
                     break;
-                case GatheringEffect.Send send:
+                case DiscoveryBootstrapEffect.Send send:
                     for (var copies = IsCalm ? 1 : _chance.Next(10) switch { 0 => 0, 1 => 2, _ => 1 }; copies > 0; copies--)
                     {
                         _letters.Add((_now + (IsSlow && !member.Found.IsDefault ? _chance.Next(1_000, 2_900) : IsCalm ? 1 : _chance.Next(1, 900)), send.Address, member.Self, send.Message));
                     }
 
                     break;
-                case GatheringEffect.Found found:
+                case DiscoveryBootstrapEffect.Found found:
                     Assert.True(member.Found.IsDefault, "a node begins once");
                     member.Found = found.Nodes;
                     break;
@@ -188,9 +189,9 @@ internal sealed class GatheringWorld
     {
         public FirstNode Self { get; set; } = self;
 
-        public Gathering? Gathering { get; set; }
+        public DiscoveryBootstrap? Gathering { get; set; }
 
-        public GatheringRecord Kept { get; set; } = GatheringRecord.None;
+        public DiscoveryBootstrapRecord Kept { get; set; } = DiscoveryBootstrapRecord.None;
 
         public ImmutableArray<string> Sees { get; set; } = [];
 

@@ -35,10 +35,10 @@ public sealed class SecondClusterTests
     {
         var entry = new ClusterEntry(Self, [Self.Name], kept: null, Own, "/data", listens: true);
 
-        Assert.False(entry.Called(Call with { Callee = new NodeName("n9") }));
+        Assert.False(entry.HandleCall(Call with { Callee = new NodeName("n9") }));
         Assert.True(entry.IsListening);
-        Assert.True(entry.Called(Call with { Callee = null }));
-        Assert.False(entry.Called(Call with { Cluster = Own }));
+        Assert.True(entry.HandleCall(Call with { Callee = null }));
+        Assert.False(entry.HandleCall(Call with { Cluster = Own }));
         entry.StopListening();
 
         Assert.True(entry.TryNextEffect(out var effect));
@@ -74,7 +74,7 @@ public sealed class SecondClusterTests
         var moved = Self with { Address = "elsewhere:1" };
         var entry = Member(moved);
 
-        entry.Called(Call with { CalleeAddress = moved.Address });
+        entry.HandleCall(Call with { CalleeAddress = moved.Address });
 
         Assert.False(entry.Histories.IsStopped);
     }
@@ -86,11 +86,11 @@ public sealed class SecondClusterTests
         var second = MetaUnderTest.Node(2);
         var callOfSecond = younger with { Callee = second.Name, CalleeAddress = second.Address };
 
-        Assert.True(Member(Self).Objects(younger));
-        Assert.False(Member(Self).Objects(Call));
-        Assert.False(Member(Self).Objects(younger with { CalleeAddress = "" }));
-        Assert.False(Member(Self, candidate: Own).Objects(younger));
-        Assert.False(Member(second).Objects(callOfSecond));
+        Assert.True(Member(Self).ShouldObjectTo(younger));
+        Assert.False(Member(Self).ShouldObjectTo(Call));
+        Assert.False(Member(Self).ShouldObjectTo(younger with { CalleeAddress = "" }));
+        Assert.False(Member(Self, candidate: Own).ShouldObjectTo(younger));
+        Assert.False(Member(second).ShouldObjectTo(callOfSecond));
     }
 
     [Theory, InlineData("n1", true), InlineData("n3", false)]
@@ -98,7 +98,7 @@ public sealed class SecondClusterTests
     {
         var entry = Member(MetaUnderTest.Node(2));
 
-        entry.Called(new ClusterCall(new NodeName(from), Call.Cluster, null) { ObjectedAt = Soon });
+        entry.HandleCall(new ClusterCall(new NodeName(from), Call.Cluster, null) { ObjectedAt = Soon });
 
         Assert.Equal(yields, entry.Histories.IsStopped);
     }
@@ -121,7 +121,7 @@ public sealed class SecondClusterTests
         var other = new History(ClusterAges.NewId(Guid.Empty, Founded - ((earlier + behind) * Minute)).Value);
 
         var report = new HistoryReport(other) { TimeOfDay = now - (behind * Minute), HasMajority = true };
-        entry.Histories.Meet(new Meeting(report) { IsInOwnPlace = true });
+        entry.Histories.Meet(new Meeting(report) { IsWhereOwnClusterIsExpected = true });
 
         Assert.Equal(yields, entry.Histories.IsStopped);
         Assert.Contains(other.Name(), entry.Histories.Finding!.Text, StringComparison.Ordinal);
@@ -133,22 +133,22 @@ public sealed class SecondClusterTests
         var own = new HistoryReport(new History(Released.Value)) { TimeOfDay = Soon };
 
         Assert.False(HistoryRules.MustStop(
-            own, Self, new Meeting(Call.Report) { IsInOwnPlace = true, IsKnownOlder = true }));
+            own, Self, new Meeting(Call.Report) { IsWhereOwnClusterIsExpected = true, IsKnownOlder = true }));
     }
 
     [Fact]
     public void A_restored_cluster_yields_neither_to_a_call_nor_because_a_node_of_an_earlier_release_has()
     {
         var entry = Member(Self);
-        entry.Recall(new MetaState(
+        entry.RestoreHistory(new MetaState(
             Own, default!, 1, 1, ImmutableSortedDictionary<NodeName, NodeRecord>.Empty, [],
             ImmutableSortedDictionary<GroupId, Placement>.Empty, 0, "", 1, 1)
         {
             Origin = OriginRecord.None with { Point = "point" },
         });
 
-        entry.Called(Call);
-        entry.Called(new ClusterCall(new NodeName("n2"), Own, Self.Name) { YieldedTo = Call.Cluster });
+        entry.HandleCall(Call);
+        entry.HandleCall(new ClusterCall(new NodeName("n2"), Own, Self.Name) { YieldedTo = Call.Cluster });
 
         Assert.False(entry.Histories.IsStopped);
     }
@@ -158,7 +158,7 @@ public sealed class SecondClusterTests
     {
         var entry = Member(Self, now: now);
 
-        entry.Called(new ClusterCall(new NodeName("n2"), Own, Self.Name) { YieldedTo = Call.Cluster });
+        entry.HandleCall(new ClusterCall(new NodeName("n2"), Own, Self.Name) { YieldedTo = Call.Cluster });
 
         Assert.Equal(yields, entry.Histories.IsStopped);
     }
@@ -166,8 +166,9 @@ public sealed class SecondClusterTests
     [Fact]
     public void A_node_still_looks_for_other_clusters_every_minute_after_a_day()
     {
-        var pace = new WatchPace();
-        int LookUpsIn(TimeSpan time) => Enumerable.Range(0, (int)(time / SearchPace.Tick)).Count(_ => pace.IsDue());
+        var pace = new ClusterSearchSchedule();
+        int LookUpsIn(TimeSpan time) =>
+            Enumerable.Range(0, (int)(time / PeerSearchBackoff.Tick)).Count(_ => pace.IsDue());
 
         Assert.Equal(60, LookUpsIn(TimeSpan.FromMinutes(5)));
         Assert.Equal(24 * 60, LookUpsIn(TimeSpan.FromDays(1)));
@@ -178,9 +179,10 @@ public sealed class SecondClusterTests
     public void A_node_that_has_waited_long_for_discovery_gives_its_contacts_time_to_answer()
     {
         var self = new FirstNode(Self.Name, Self.Incarnation, Self.Address);
-        var gathering = new Gathering(self, total: 1, GatheringRecord.None, isMember: false, new MonotonicTime(0));
+        var gathering = new DiscoveryBootstrap(
+            self, total: 1, DiscoveryBootstrapRecord.None, isMember: false, new MonotonicTime(0));
 
-        gathering.Look([self.Address, "member:1"], new MonotonicTime(Minute));
+        gathering.Tick([self.Address, "member:1"], new MonotonicTime(Minute));
 
         Assert.StartsWith("an answer from member:1", gathering.WaitingFor, StringComparison.Ordinal);
         Assert.Equal(["member:1"], gathering.Unanswered);
@@ -197,7 +199,7 @@ public sealed class SecondClusterTests
     private static bool Yields(ClusterCall call, long now = Soon)
     {
         var entry = Member(Self, now: now);
-        entry.Called(call);
+        entry.HandleCall(call);
         return entry.Histories.IsStopped;
     }
 }

@@ -54,14 +54,14 @@ public sealed class AbandonedCopiesTests
     }
 
     private void Report(ReplicaReportRow row) =>
-        _controller.Heard(new NodeFacts(new("n4")) { Replicas = [ReplicaRows.FactsOf(row)] });
+        _controller.RecordReport(new NodeFacts(new("n4")) { Replicas = [ReplicaRows.FactsOf(row)] });
 
     private void Direct()
     {
         const int StepsMax = 10;
         for (var step = 0; step < StepsMax; step++)
         {
-            _controller.Look(default, new Term(1), _meta.State, _meta.State.Nodes.Keys);
+            _controller.Observe(default, new Term(1), _meta.State, _meta.State.Nodes.Keys);
             if (_controller.Next(_meta.State, MetaUnderTest.Bootstrap(3)) is ControllerStep.Propose next)
             {
                 _meta.Apply(next.Command);

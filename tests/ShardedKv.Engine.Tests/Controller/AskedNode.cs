@@ -25,7 +25,7 @@ internal sealed class AskedNode
         Follow(known);
     }
 
-    public void Follow(MetaState state) => Do(() => _node.Follow(state));
+    public void Follow(MetaState state) => Do(() => _node.ApplyState(state));
 
     public void Tick() => Do(_node.Tick);
 
@@ -50,13 +50,14 @@ internal sealed class AskedNode
 
     public void Ask(TimeSpan wait) => Do(() => _node.AskState(++_requests, wait));
 
-    public void Ask(OperationBody operation, TimeSpan wait) => Do(() => _node.Ask(++_requests, NewRequest(), operation, wait));
+    public void Ask(OperationBody operation, TimeSpan wait) =>
+        Do(() => _node.RequestOperation(++_requests, NewRequest(), operation, wait));
 
     /// <summary>The node's tick, so much later.</summary>
     public void Pass(TimeSpan time)
     {
         _now += time;
-        Do(() => _node.Direct(() => new NodeFacts(new NodeName("n3"))));
+        Do(() => _node.Reconcile(() => new NodeFacts(new NodeName("n3"))));
     }
 
     /// <param name="state">Null: the version that the question names is the newest.</param>
@@ -79,7 +80,7 @@ internal sealed class AskedNode
 
     private void Do(Action input)
     {
-        _node.See(new ClusterView(new MonotonicTime((long)_now.TotalMilliseconds), Voters, Voters, [], null, null));
+        _node.SetView(new ClusterView(new MonotonicTime((long)_now.TotalMilliseconds), Voters, Voters, [], null, null));
         input();
         while (_node.TryNextEffect(out var effect))
         {
@@ -89,7 +90,7 @@ internal sealed class AskedNode
                     _told.Enqueue(tell);
                     break;
                 case ClusterEffect.Adopt { State: var state } when state.Version > _node.Meta!.Version:
-                    _node.Follow(state);
+                    _node.ApplyState(state);
                     break;
                 case ClusterEffect.AnswerState<int> answer:
                     _answers.Enqueue(answer.Answer);

@@ -89,13 +89,13 @@ public sealed class ClusterControllerTests
         Assert.Equal(10, AskedIn(seconds: 30, Others[0]));
 
         int AskedIn(int seconds, params NodeName[] there) => Enumerable.Range(0, seconds)
-            .Count(_ => controller.Look(new MonotonicTime(_now += 1_000), new Term(1), fleet.State, there));
+            .Count(_ => controller.Observe(new MonotonicTime(_now += 1_000), new Term(1), fleet.State, there));
     }
 
     private bool Look(long milliseconds, long term = 1) => Look(milliseconds, term, Others);
 
     private bool Look(long milliseconds, long term, params NodeName[] there) =>
-        _controller.Look(new MonotonicTime(_now += milliseconds), new Term(term), _fleet.State, there);
+        _controller.Observe(new MonotonicTime(_now += milliseconds), new Term(term), _fleet.State, there);
 
     private ControllerStep? Next() => _controller.Next(_fleet.State, MetaUnderTest.Bootstrap(3));
 
@@ -104,7 +104,7 @@ public sealed class ClusterControllerTests
     {
         foreach (var node in Others.Append(First))
         {
-            _controller.Heard(new NodeFacts(node)
+            _controller.RecordReport(new NodeFacts(node)
             {
                 FeatureLevel = _fleet.State.FeatureLevel,
                 Replicas =

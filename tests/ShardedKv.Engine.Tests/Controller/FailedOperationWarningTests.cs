@@ -28,9 +28,9 @@ public sealed class FailedOperationWarningTests
         cluster.Submit(operation);
         for (var minute = 0; minute < 20; minute++)
         {
-            node.See(new ClusterView(new(minute * 60_000L), others, others, [], local, MetaUnderTest.Bootstrap(3)));
-            node.Follow(cluster.State);
-            node.Direct(() => new NodeFacts(new("n1")));
+            node.SetView(new ClusterView(new(minute * 60_000L), others, others, [], local, MetaUnderTest.Bootstrap(3)));
+            node.ApplyState(cluster.State);
+            node.Reconcile(() => new NodeFacts(new("n1")));
             while (node.TryNextEffect(out var effect))
             {
                 if (effect is ClusterEffect.Warn(var text))

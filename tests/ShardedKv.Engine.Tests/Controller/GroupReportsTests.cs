@@ -31,14 +31,14 @@ public sealed class GroupReportsTests
     {
         var moved = new NodeRecord(new NodeName("n3"), default, "h:9", "");
         _reports.Add(Report("n1"));
-        Assert.True(_reports.IsElsewhere(moved, There));
+        Assert.True(_reports.IsNameInUseElsewhere(moved, There));
 
-        _reports.Add(Report("n2") with { Heard = Heard(("n1", "h:1"), ("n3", "h:3")) });
-        Assert.True(_reports.IsElsewhere(moved, There));
-        Assert.False(_reports.IsElsewhere(moved with { Address = "h:3" }, There));
+        _reports.Add(Report("n2") with { PeerAddresses = Heard(("n1", "h:1"), ("n3", "h:3")) });
+        Assert.True(_reports.IsNameInUseElsewhere(moved, There));
+        Assert.False(_reports.IsNameInUseElsewhere(moved with { Address = "h:3" }, There));
 
-        _reports.Add(Report("n2") with { Heard = Heard(("n1", "h:1")) });
-        Assert.False(_reports.IsElsewhere(moved, There));
+        _reports.Add(Report("n2") with { PeerAddresses = Heard(("n1", "h:1")) });
+        Assert.False(_reports.IsNameInUseElsewhere(moved, There));
     }
 
     [Fact]

@@ -20,9 +20,9 @@ public sealed class LevelRaiseTests
     public LevelRaiseTests()
     {
         _leader = new(MetaUnderTest.Node(1), MetaUnderTest.Settings(), spreadsLeaders: false, _meta.NewRequest, 0);
-        _leader.Follow(_meta.State);
+        _leader.ApplyState(_meta.State);
         Look(Others);
-        _leader.Heard(Holding(Others[0], FeatureLevels.Known));
+        _leader.RecordReport(Holding(Others[0], FeatureLevels.Known));
     }
 
     [Theory]
@@ -30,7 +30,7 @@ public sealed class LevelRaiseTests
     [InlineData(Old, false, false), InlineData(Old, true, false)]
     public void It_overrides_a_hold_but_not_an_old_version(int levelOfThird, bool isPassedOn, bool rises)
     {
-        _leader.Heard(Holding(Others[1], levelOfThird));
+        _leader.RecordReport(Holding(Others[1], levelOfThird));
 
         Assert.Equal(rises, IsProposed(isPassedOn));
     }
@@ -38,7 +38,7 @@ public sealed class LevelRaiseTests
     [Fact]
     public void A_node_that_was_away_has_to_name_its_level_again()
     {
-        _leader.Heard(Holding(Others[1], FeatureLevels.Known));
+        _leader.RecordReport(Holding(Others[1], FeatureLevels.Known));
 
         Look(Others[..1]);
         Look(Others);
@@ -51,9 +51,9 @@ public sealed class LevelRaiseTests
 
     private void Look(NodeName[] there)
     {
-        _leader.See(new ClusterView(
+        _leader.SetView(new ClusterView(
             default, there, Others, [], new MetaReplica(new Term(2), new("n1"), true), MetaUnderTest.Bootstrap(3)));
-        _leader.Direct(() => Holding(new("n1"), FeatureLevels.Known));
+        _leader.Reconcile(() => Holding(new("n1"), FeatureLevels.Known));
     }
 
     private bool IsProposed(bool isPassedOn)

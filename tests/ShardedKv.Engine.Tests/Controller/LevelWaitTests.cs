@@ -64,7 +64,7 @@ public sealed class LevelWaitTests
         _saved = TimeSpan.FromHours(1);
         _wait = Start(LevelPolicy.Default);
 
-        _wait.Heard(_meta, Report(Third, level, 7_000));
+        _wait.RecordReport(_meta, Report(Third, level, 7_000));
 
         Assert.Equal(expected, _wait.Report!.WaitedMs);
     }
@@ -93,10 +93,10 @@ public sealed class LevelWaitTests
     public void A_node_saves_the_state_in_which_the_level_has_risen()
     {
         var node = new ClusterNode<string>(MetaUnderTest.Node(1), MetaUnderTest.Settings(), false, () => default, 0);
-        node.Follow(_meta);
+        node.ApplyState(_meta);
         Assert.False(node.TryNextEffect(out _));
 
-        node.Follow(_meta with { FeatureLevel = New });
+        node.ApplyState(_meta with { FeatureLevel = New });
 
         Assert.True(node.TryNextEffect(out var effect));
         Assert.IsType<ClusterEffect.Save>(effect);
@@ -111,7 +111,7 @@ public sealed class LevelWaitTests
         _saved = TimeSpan.FromHours(1);
         _wait = Start(LevelPolicy.Default);
 
-        _wait.Heard(_meta, Report(new NodeName(node), level, waitedMs));
+        _wait.RecordReport(_meta, Report(new NodeName(node), level, waitedMs));
 
         Assert.Equal(expected, _wait.Report!.WaitedMs);
     }
@@ -122,7 +122,7 @@ public sealed class LevelWaitTests
         _saved = TimeSpan.FromSeconds(4);
         _wait = Start(new LevelPolicy(TimeSpan.FromSeconds(6)));
 
-        _wait.Heard(_meta, Report(Second, New, 2_990));
+        _wait.RecordReport(_meta, Report(Second, New, 2_990));
 
         Assert.Equal(4_000, _wait.Report!.WaitedMs);
     }
@@ -134,7 +134,7 @@ public sealed class LevelWaitTests
         Run(TimeSpan.FromSeconds(5));
         Assert.Null(_wait.Report!.WaitedMs);
 
-        _wait.Heard(_meta, Report(Second, New, 3_600_000));
+        _wait.RecordReport(_meta, Report(Second, New, 3_600_000));
 
         Assert.Equal(3_600_000, _wait.Report.WaitedMs);
     }

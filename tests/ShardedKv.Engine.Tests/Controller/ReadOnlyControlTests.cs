@@ -126,9 +126,9 @@ public sealed class ReadOnlyControlTests
     {
         var controller = new ClusterController(First, fleet.Settings(), spreadsLeaders: true);
 
-        controller.Look(new MonotonicTime(0), new Term(1), fleet.State, Voters);
-        controller.Look(new MonotonicTime(1_000), new Term(1), fleet.State, [.. Voters, Reader.Name], [Reader.Name]);
-        controller.Look(new MonotonicTime(2_000), new Term(1), fleet.State, Voters);
+        controller.Observe(new MonotonicTime(0), new Term(1), fleet.State, Voters);
+        controller.Observe(new MonotonicTime(1_000), new Term(1), fleet.State, [.. Voters, Reader.Name], [Reader.Name]);
+        controller.Observe(new MonotonicTime(2_000), new Term(1), fleet.State, Voters);
 
         Assert.Equal(TimeSpan.FromSeconds(2), controller.Facts(fleet.State).SteadyFor);
     }
@@ -138,10 +138,10 @@ public sealed class ReadOnlyControlTests
     {
         Register(Reader with { Zone = "far" });
         var controller = new ClusterController(First, fleet.Settings(), spreadsLeaders: true);
-        controller.Look(default, new Term(1), fleet.State, [.. Voters, Reader.Name]);
+        controller.Observe(default, new Term(1), fleet.State, [.. Voters, Reader.Name]);
 
-        controller.Heard(new NodeFacts(Reader.Name) { PreferredLeaderZone = "other" });
-        controller.Heard(new NodeFacts(First) { PreferredLeaderZone = "far" });
+        controller.RecordReport(new NodeFacts(Reader.Name) { PreferredLeaderZone = "other" });
+        controller.RecordReport(new NodeFacts(First) { PreferredLeaderZone = "far" });
 
         Assert.Matches("preferred-leader-zone.*'far'.*read-only", controller.ZoneWarning(fleet.State));
     }
@@ -151,10 +151,10 @@ public sealed class ReadOnlyControlTests
     {
         var leader = new ClusterNode<object>(MetaUnderTest.Node(1), fleet.Settings(), false, fleet.Meta.NewRequest, 0);
         var local = new MetaReplica(new Term(1), First, MayConfirm: true);
-        leader.See(new ClusterView(default, [Reader.Name], [Reader.Name], [], local, MetaUnderTest.Bootstrap(3)));
-        leader.Follow(fleet.State);
-        leader.Direct(() => new NodeFacts(First));
-        leader.Heard(new NodeFacts(Reader.Name) { FeatureLevel = level });
+        leader.SetView(new ClusterView(default, [Reader.Name], [Reader.Name], [], local, MetaUnderTest.Bootstrap(3)));
+        leader.ApplyState(fleet.State);
+        leader.Reconcile(() => new NodeFacts(First));
+        leader.RecordReport(new NodeFacts(Reader.Name) { FeatureLevel = level });
         while (leader.TryNextEffect(out _))
         {
             // Only the answer to the registration matters.

@@ -123,7 +123,7 @@ public sealed class StalledMoveTests
         {
             Copies = [new CopyRow(0, 2, 1, IsAnnounced: true, 1, bytes, isClose) { Headway = headway }],
         };
-        controller.Heard(
+        controller.RecordReport(
             new NodeFacts(new("n2")) { Replicas = [ReplicaRows.FactsOf(source), ReplicaRows.FactsOf(target)] });
     }
 
@@ -132,7 +132,7 @@ public sealed class StalledMoveTests
         for (var step = 0; step < 3; step++)
         {
             var others = cluster.State.Nodes.Keys.Where(node => $"{node}" != away);
-            controller.Look(new MonotonicTime(minutes * 60_000L), new Term(2), cluster.State, others);
+            controller.Observe(new MonotonicTime(minutes * 60_000L), new Term(2), cluster.State, others);
             if (controller.Next(cluster.State, MetaUnderTest.Bootstrap(3)) is ControllerStep.Propose next)
             {
                 cluster.Meta.Apply(next.Command);

@@ -8,7 +8,7 @@ namespace ShardedKv.Engine.Tests.Deployments;
 /// <summary>How long a stopping node stays.</summary>
 public sealed class DepartureTests
 {
-    private static readonly DepartureVerdict Clean = new(MustWait: false);
+    private static readonly ShutdownDecision Clean = new(MustWait: false);
 
     private readonly Fleet fleet = new(nodes: 3, groups: 1);
 

@@ -18,7 +18,7 @@ public sealed class ForgettingTests
         var fleet = new Fleet(nodes: 5, groups: 1);
         var node = new NodeInFleet(fleet, 4, new HostTraits { IsNew = isNew });
         node.Pass();
-        var report = Give(() => new NodeFacts(new NodeName("n5")), node.Node.Heard);
+        var report = Give(() => new NodeFacts(new NodeName("n5")), node.Node.RecordReport);
 
         fleet.Die(5);
         fleet.Run();

@@ -34,13 +34,13 @@ internal sealed class NodeInFleet(Fleet fleet, int number, HostTraits host)
         {
             now += 1_000;
             var there = Heard.Except(Silent).Where(node => node != self.Name).ToList();
-            Node.See(new ClusterView(new MonotonicTime(now), there, there, [], null, MetaUnderTest.Bootstrap(3))
+            Node.SetView(new ClusterView(new MonotonicTime(now), there, there, [], null, MetaUnderTest.Bootstrap(3))
             {
                 Stopping = Stopping,
             });
-            Node.Follow(fleet.State);
-            there.ForEach(node => Node.Heard(ReportOf(node)));
-            Node.Direct(() => ReportOf(self.Name));
+            Node.ApplyState(fleet.State);
+            there.ForEach(node => Node.RecordReport(ReportOf(node)));
+            Node.Reconcile(() => ReportOf(self.Name));
             while (Node.TryNextEffect(out var effect))
             {
                 if (effect is ClusterEffect.Tell { Kind: ClusterMessageKind.Propose } proposal)
@@ -54,7 +54,7 @@ internal sealed class NodeInFleet(Fleet fleet, int number, HostTraits host)
     private NodeFacts ReportOf(NodeName node) => new(node)
     {
         Disk = DiskReport.Fine with { IsStopping = Stopping.Contains(node) },
-        Heard = [.. Heard.Select(other => KeyValuePair.Create(other, ""))],
+        PeerAddresses = [.. Heard.Select(other => KeyValuePair.Create(other, ""))],
         Replicas =
         [
             .. from placement in fleet.State.Placements.Values

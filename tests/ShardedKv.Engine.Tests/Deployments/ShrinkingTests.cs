@@ -112,7 +112,7 @@ public sealed class ShrinkingTests
         fleet.Away("n2", TimeSpan.FromSeconds(1));
         var drain = fleet.Submit(DrainOf(4));
 
-        admission.Look(fleet.State, [new NodeName("n2")]);
+        admission.Check(fleet.State, [new NodeName("n2")]);
         fleet.Apply(fleet.Next(facts: fleet.Facts with { ImpossibleDrains = admission.Impossible }));
         fleet.Apply(fleet.Next(facts: fleet.Facts with { ImpossibleDrains = admission.Impossible }));
 
@@ -128,8 +128,8 @@ public sealed class ShrinkingTests
         var admission = new DrainAdmission(fleet.State);
         fleet.Submit(DrainOf(4));
 
-        admission.Look(fleet.State, []);
-        admission.Look(fleet.State, [new NodeName("n2")]);
+        admission.Check(fleet.State, []);
+        admission.Check(fleet.State, [new NodeName("n2")]);
 
         Assert.Empty(admission.Impossible);
     }

@@ -36,11 +36,11 @@ public sealed class LeaseKeeperTests
     {
         var time = new MonotonicTime(now);
         record = record with { Keeper = Guid.NewGuid() };
-        keeper.Heard("a", Renewal("a"), time);
-        keeper.Refused(keeper.BeginRead(time)!.Value);
+        keeper.ReceiveRenewal("a", Renewal("a"), time);
+        keeper.ReadRefused(keeper.BeginRead(time)!.Value);
 
         var change = keeper.Elected(record, time)!;
-        keeper.Heard("b", Renewal("b"), time);
+        keeper.ReceiveRenewal("b", Renewal("b"), time);
         keeper.Committed(record, time, answers);
         Assert.Empty(answers);
         keeper.Committed(change.Next, time, answers);
@@ -53,7 +53,7 @@ public sealed class LeaseKeeperTests
     {
         var time = new MonotonicTime(now);
         record = record with { Keeper = Guid.NewGuid() };
-        keeper.Heard("a", Renewal("a"), time);
+        keeper.ReceiveRenewal("a", Renewal("a"), time);
 
         Assert.NotNull(keeper.Elected(record, time));
         keeper.Committed(record with { Version = 2 }, time, answers);
@@ -67,7 +67,7 @@ public sealed class LeaseKeeperTests
         record = record with { Keeper = Guid.NewGuid() };
         var earlier = Round(Renewal("a"))!;
         var time = new MonotonicTime(now += 60_000);
-        keeper.Heard("a", Renewal("a"), time);
+        keeper.ReceiveRenewal("a", Renewal("a"), time);
 
         keeper.Elected(record, time);
         keeper.Committed(earlier.Next, time, answers);
@@ -168,10 +168,10 @@ public sealed class LeaseKeeperTests
     {
         var members = new CutOffMembers();
         List<RenewalMessage> renewals = [Renewal("a", Suspect("b", isCutOff: true))];
-        var later = new MonotonicTime(now + FailoverTimes.CutOffHearing);
+        var later = new MonotonicTime(now + FailoverTimes.CutOffReportWindow);
 
-        members.Hear(renewals, _ => true, member => member == Id(readOnly), new MonotonicTime(now));
-        members.Hear(renewals, _ => true, member => member == Id(readOnly), later);
+        members.RecordReports(renewals, _ => true, member => member == Id(readOnly), new MonotonicTime(now));
+        members.RecordReports(renewals, _ => true, member => member == Id(readOnly), later);
 
         Assert.True(members.IsRefused(Id(readOnly), later));
     }
@@ -182,10 +182,10 @@ public sealed class LeaseKeeperTests
         var members = new CutOffMembers();
         List<RenewalMessage> renewals =
             [Renewal("b", Suspect("a", isCutOff: true)), Renewal("c", Suspect("a", isCutOff: true))];
-        var later = new MonotonicTime(now + FailoverTimes.CutOffHearing);
+        var later = new MonotonicTime(now + FailoverTimes.CutOffReportWindow);
 
-        members.Hear(renewals, _ => true, member => member != Id("a"), new MonotonicTime(now));
-        members.Hear(renewals, _ => true, member => member != Id("a"), later);
+        members.RecordReports(renewals, _ => true, member => member != Id("a"), new MonotonicTime(now));
+        members.RecordReports(renewals, _ => true, member => member != Id("a"), later);
 
         Assert.False(members.IsRefused(Id("a"), later));
         Assert.NotEqual(members.IsRefused(Id("b"), later), members.IsRefused(Id("c"), later));
@@ -210,9 +210,10 @@ public sealed class LeaseKeeperTests
         answers.Clear();
         foreach (var renewal in renewals)
         {
-            keeper.Heard("abc".Select(name => $"{name}").First(name => Id(name).Write() == renewal.Member), renewal, time);
+            keeper.ReceiveRenewal(
+                "abc".Select(name => $"{name}").First(name => Id(name).Write() == renewal.Member), renewal, time);
         }
 
-        return keeper.Confirmed(keeper.BeginRead(time)!.Value, record, leaderGap, time, wall: 0, answers);
+        return keeper.ReadConfirmed(keeper.BeginRead(time)!.Value, record, leaderGap, time, wall: 0, answers);
     }
 }

@@ -20,25 +20,26 @@ public sealed class MemberLeaseTests
     [Fact]
     public void A_lease_ends_a_tenth_before_its_timeout_counted_from_its_renewal()
     {
-        Assert.False(lease.Standing.MayUse(First, At(0)));
+        Assert.False(lease.State.MayUse(First, At(0)));
 
-        lease.Answered(Grant(Renew(1_000)), Shards, At(2_000));
+        lease.HandleAnswer(Grant(Renew(1_000)), Shards, At(2_000));
 
-        Assert.True(lease.Standing.MayUse(First, At(2_799)));
-        Assert.False(lease.Standing.MayUse(First, At(2_800)));
+        Assert.True(lease.State.MayUse(First, At(2_799)));
+        Assert.False(lease.State.MayUse(First, At(2_800)));
     }
 
     [Fact]
     public void A_lease_that_comes_back_has_another_writer_and_revokes_the_one_before()
     {
-        lease.Answered(Grant(Renew(0)), Shards, At(0));
-        var before = lease.Standing.Writer;
+        lease.HandleAnswer(Grant(Renew(0)), Shards, At(0));
+        var before = lease.State.Writer;
 
-        lease.Answered(Grant(Renew(5_000)), Shards, At(5_000));
+        lease.HandleAnswer(Grant(Renew(5_000)), Shards, At(5_000));
 
-        Assert.Equal([new MemberNews.Granted(), new MemberNews.Lapsed(), new MemberNews.Granted()], News());
-        Assert.NotEqual(before, lease.Standing.Writer);
-        Assert.Equal(Self, MemberId.OfWriter(lease.Standing.Writer));
+        Assert.Equal(
+            [new MemberLeaseEvent.Granted(), new MemberLeaseEvent.Lapsed(), new MemberLeaseEvent.Granted()], News());
+        Assert.NotEqual(before, lease.State.Writer);
+        Assert.Equal(Self, MemberId.OfWriter(lease.State.Writer));
         var release = Assert.IsType<ReleaseLock>(lease.Revocations.Next()!.Request);
         Assert.Equal((true, before), (release.RevokesWriter, release.Holder.Value));
     }
@@ -49,16 +50,16 @@ public sealed class MemberLeaseTests
         var answer = Grant(Renew(0));
         answer.Newest = 1;
         answer.Verdicts.Add(new Verdict(1, Other, "b", 0, false, 2_000).ToMessage());
-        lease.Answered(answer, Shards, At(0));
+        lease.HandleAnswer(answer, Shards, At(0));
         var (one, other) = (lease.Revocations.Next()!, lease.Revocations.Next()!);
 
-        lease.Revocations.Answered(one, new LockLost());
-        lease.Revocations.Answered(other, new Unavailable("no majority"));
+        lease.Revocations.HandleReply(one, new LockLost());
+        lease.Revocations.HandleReply(other, new Unavailable("no majority"));
 
-        Assert.Equal((true, false), (lease.Standing.MayUse(one.Shard, At(1)), lease.Standing.MayUse(other.Shard, At(1))));
+        Assert.Equal((true, false), (lease.State.MayUse(one.Shard, At(1)), lease.State.MayUse(other.Shard, At(1))));
         Assert.Equal(0, Renew(1).Settled);
         Assert.Equal(other, lease.Revocations.Next());
-        lease.Revocations.Answered(other, new LockLost());
+        lease.Revocations.HandleReply(other, new LockLost());
         Assert.Equal(1, Renew(2).Settled);
     }
 
@@ -70,11 +71,11 @@ public sealed class MemberLeaseTests
         var forgotten = revocations.Next()!;
 
         revocations.RouterRestarted();
-        revocations.Answered(forgotten, new LockLost());
+        revocations.HandleReply(forgotten, new LockLost());
 
         Assert.Equal(2, revocations.Unrevoked.Count);
-        revocations.Answered(revocations.Next()!, new LockLost());
-        revocations.Answered(revocations.Next()!, new LockLost());
+        revocations.HandleReply(revocations.Next()!, new LockLost());
+        revocations.HandleReply(revocations.Next()!, new LockLost());
         Assert.Null(revocations.Next());
         Assert.Empty(revocations.Unrevoked);
     }
@@ -82,7 +83,7 @@ public sealed class MemberLeaseTests
     [Fact]
     public void A_member_that_never_had_a_lease_is_suspected_only_when_it_stays_unreachable()
     {
-        lease.Answered(Grant(Renew(0)), Shards, At(0));
+        lease.HandleAnswer(Grant(Renew(0)), Shards, At(0));
 
         Assert.Empty(Renew(100, isReachable: false).Suspects);
         Assert.Equal(FailoverTimes.TimeoutMax, Assert.Single(Renew(20_100, isReachable: false).Suspects).TimeoutMs);
@@ -93,11 +94,11 @@ public sealed class MemberLeaseTests
     {
         var answer = Grant(Renew(0));
         answer.Holders.Add(new HolderMessage { Member = Other.Write(), TimeoutMs = 3_000 });
-        lease.Answered(answer, Shards, At(0));
-        lease.Answered(Grant(Renew(200)), Shards, At(200));
+        lease.HandleAnswer(answer, Shards, At(0));
+        lease.HandleAnswer(Grant(Renew(200)), Shards, At(200));
         Assert.Equal(3_000, Assert.Single(Renew(400).Suspects).TimeoutMs);
 
-        lease.Answered(Grant(Renew(9_000)), Shards, At(9_000));
+        lease.HandleAnswer(Grant(Renew(9_000)), Shards, At(9_000));
 
         Assert.Empty(Renew(9_200).Suspects);
         Assert.Single(Renew(9_400, isReachable: false).Suspects);
@@ -110,10 +111,10 @@ public sealed class MemberLeaseTests
         {
             var renewal = Renew(now);
             Assert.Empty(renewal.Suspects);
-            lease.Answered(Grant(renewal), Shards, At(now));
+            lease.HandleAnswer(Grant(renewal), Shards, At(now));
         }
 
-        Assert.Equal([new MemberNews.Granted(), new MemberNews.Leaseless("b")], News());
+        Assert.Equal([new MemberLeaseEvent.Granted(), new MemberLeaseEvent.Leaseless("b")], News());
     }
 
     [Fact]
@@ -122,11 +123,11 @@ public sealed class MemberLeaseTests
         var (late, last) = (Grant(Renew(0)), Grant(Renew(1)));
         late.IsDead = true;
 
-        lease.Answered(late, Shards, At(2));
-        lease.Answered(last, Shards, At(2));
+        lease.HandleAnswer(late, Shards, At(2));
+        lease.HandleAnswer(last, Shards, At(2));
 
-        Assert.Equal([new MemberNews.Dead(null)], News());
-        Assert.False(lease.Standing.IsValid(At(2)));
+        Assert.Equal([new MemberLeaseEvent.Dead(null)], News());
+        Assert.False(lease.State.IsValid(At(2)));
         Assert.Null(lease.Renew([], At(3)));
     }
 
@@ -137,10 +138,10 @@ public sealed class MemberLeaseTests
 
     private RenewalMessage Renew(long now, bool isReachable = true) => lease.Renew([new FellowMember(Other, "b", isReachable)], At(now))!;
 
-    private List<MemberNews> News()
+    private List<MemberLeaseEvent> News()
     {
-        List<MemberNews> all = [];
-        while (lease.TryNextNews(out var news))
+        List<MemberLeaseEvent> all = [];
+        while (lease.TryNextEvent(out var news))
         {
             all.Add(news);
         }

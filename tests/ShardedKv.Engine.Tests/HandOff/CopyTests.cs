@@ -194,7 +194,8 @@ public sealed class CopyTests
 
         public Story(ulong seed)
         {
-            copy = new(new HandOffOptions(), new(Shard, Two, new GroupId(1), null), new AskedGroup(), effects, default);
+            copy = new(
+                new HandOffOptions(), new(Shard, Two, new GroupId(1), null), new RemoteGroup(), effects, default);
             Random = new SeededRandom(seed);
             commands = new RandomCommands(Random);
             for (var entries = Random.Next(30); entries > 0; entries--)
@@ -272,8 +273,8 @@ public sealed class CopyTests
         private void Ask()
         {
             var view = Target.Machine.HandOffs;
-            copy.Follow(view.Configuration.Number < Two, view.Staging.FirstOrDefault()?.Copy, default);
-            copy.Next(default);
+            copy.Reconcile(view.Configuration.Number < Two, view.Staging.FirstOrDefault()?.Copy, default);
+            copy.StartAttempt(default);
             while (effects.TryDequeue(out var next))
             {
                 if (next is not ProposeHandOff { Command: var command })

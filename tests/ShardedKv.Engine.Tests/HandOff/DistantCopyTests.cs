@@ -42,7 +42,7 @@ public sealed class DistantCopyTests
     public void A_node_with_little_memory_has_less_under_way()
     {
         var move = Filled(new DistantMove(), megabytes: 20);
-        move.Driver.RoomBytes = 4_000_000;
+        move.Driver.MemoryBudgetBytes = 4_000_000;
 
         move.RunUntil(() => move.IsClose);
 

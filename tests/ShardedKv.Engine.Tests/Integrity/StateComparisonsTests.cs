@@ -21,7 +21,7 @@ public sealed class StateComparisonsTests
     [Fact]
     public void A_note_is_sent_three_times_ten_seconds_apart_to_the_nodes_that_are_known()
     {
-        comparisons.Noted(Note(Own, at: 7, hash: 1), Three, [There, new NodeName("never seen")], At(0));
+        comparisons.HandleLocalCheckpoint(Note(Own, at: 7, hash: 1), Three, [There, new NodeName("never seen")], At(0));
 
         Assert.Equal([0, 10, 20], SentAt(0, 1, 9, 10, 19, 20, 30, 40, 1000));
     }
@@ -30,8 +30,8 @@ public sealed class StateComparisonsTests
     public void A_newer_note_takes_the_place_of_the_one_before()
     {
         var newer = Note(Own, at: 9, hash: 2);
-        comparisons.Noted(Note(Own, at: 7, hash: 1), Three, [There], At(0));
-        comparisons.Noted(newer, Three, [There], At(1));
+        comparisons.HandleLocalCheckpoint(Note(Own, at: 7, hash: 1), Three, [There], At(0));
+        comparisons.HandleLocalCheckpoint(newer, Three, [There], At(1));
 
         var (node, notes) = Assert.Single(comparisons.Due(At(1), _ => true));
 
@@ -42,11 +42,12 @@ public sealed class StateComparisonsTests
     [Fact]
     public void Who_is_heard_to_differ_is_told_once_more_what_this_replica_noted()
     {
-        comparisons.Noted(Note(Own, at: 7, hash: 1), Three, [There], At(0));
+        comparisons.HandleLocalCheckpoint(Note(Own, at: 7, hash: 1), Three, [There], At(0));
         Assert.Equal([0, 10, 20], SentAt(0, 10, 20, 30));
 
-        Assert.Null(comparisons.Heard(Note(Third, at: 7, hash: 1), Three));
-        Assert.Equal([Second], Assert.IsType<StateVerdict.OthersDiffer>(comparisons.Heard(Note(Second, at: 7, hash: 2), Three)).Replicas.ToArray());
+        Assert.Null(comparisons.HandlePeerCheckpoint(Note(Third, at: 7, hash: 1), Three));
+        Assert.Equal([Second], Assert.IsType<StateVerdict.OthersDiffer>(
+            comparisons.HandlePeerCheckpoint(Note(Second, at: 7, hash: 2), Three)).Replicas.ToArray());
 
         Assert.Equal([40], SentAt(40, 50));
     }
@@ -54,31 +55,32 @@ public sealed class StateComparisonsTests
     [Fact]
     public void A_replica_that_a_majority_contradicts_is_named_and_a_replica_that_is_down_is_not()
     {
-        comparisons.Noted(Note(Own, at: 7, hash: 1), Three, [There], At(0));
-        Assert.Null(comparisons.Heard(Note(Second, at: 7, hash: 2), Three));
-        Assert.Null(comparisons.Heard(Note(Third, at: 7, hash: 2), members: null));
+        comparisons.HandleLocalCheckpoint(Note(Own, at: 7, hash: 1), Three, [There], At(0));
+        Assert.Null(comparisons.HandlePeerCheckpoint(Note(Second, at: 7, hash: 2), Three));
+        Assert.Null(comparisons.HandlePeerCheckpoint(Note(Third, at: 7, hash: 2), members: null));
 
-        var verdict = Assert.IsType<StateVerdict.SelfDiffers>(comparisons.Heard(Note(Third, at: 7, hash: 2), Three));
+        var verdict = Assert.IsType<StateVerdict.SelfDiffers>(
+            comparisons.HandlePeerCheckpoint(Note(Third, at: 7, hash: 2), Three));
 
         Assert.Equal(new LogIndex(7), verdict.At);
         Assert.Equal([Second, Third], verdict.Agreeing.ToArray());
         comparisons.Forget(Group);
-        Assert.Null(comparisons.Heard(Note(Third, at: 7, hash: 2), Three));
+        Assert.Null(comparisons.HandlePeerCheckpoint(Note(Third, at: 7, hash: 2), Three));
     }
 
     /// <summary>Another replica of this node's group that has the same number is a copy, or this one's own word that came back.</summary>
     [Fact]
     public void What_another_node_says_under_this_replicas_number_counts_for_nothing()
     {
-        comparisons.Noted(Note(Own, at: 7, hash: 1), Three, [There], At(0));
-        comparisons.Heard(Note(Second, at: 7, hash: 2), Three);
+        comparisons.HandleLocalCheckpoint(Note(Own, at: 7, hash: 1), Three, [There], At(0));
+        comparisons.HandlePeerCheckpoint(Note(Second, at: 7, hash: 2), Three);
 
-        Assert.Null(comparisons.Heard(Note(Own, at: 7, hash: 2), Three));
+        Assert.Null(comparisons.HandlePeerCheckpoint(Note(Own, at: 7, hash: 2), Three));
 
-        Assert.IsType<StateVerdict.OthersDiffer>(comparisons.Heard(Note(Third, at: 7, hash: 1), Three));
+        Assert.IsType<StateVerdict.OthersDiffer>(comparisons.HandlePeerCheckpoint(Note(Third, at: 7, hash: 1), Three));
     }
 
-    private static StateNoted Note(ReplicaId replica, long at, ulong hash) => new(
+    private static CheckpointReport Note(ReplicaId replica, long at, ulong hash) => new(
         Group, replica, new StateCheckpoint(new LogIndex(at), [new SectionHash(StateSection.Records, hash)]));
 
     private static MonotonicTime At(long seconds) => new(seconds * 1000);

@@ -172,7 +172,8 @@ public sealed class CompactionTests
         var log = new LogSizes(new LogIndex(0), [.. Enumerable.Range(1, 100).Select(index => new Entry(new LogIndex(index), new Term(1), EntryKind.Normal, new byte[10]))]);
         FollowerStatus[] followers = slowest is { } match ? [new(Second, new LogIndex(100)), new(new ReplicaId(3), new LogIndex(match))] : [];
 
-        Assert.Equal(new LogIndex(start), Compaction.Due(options, log, durable: new LogIndex(100), heldFrom: [], [.. followers]));
+        Assert.Equal(new LogIndex(start),
+            Compaction.NextLogStart(options, log, durable: new LogIndex(100), heldFrom: [], [.. followers]));
     }
 
     [Fact]
@@ -183,7 +184,8 @@ public sealed class CompactionTests
         var log = new LogSizes(LogIndex.Zero, [.. entries]);
         FollowerStatus away = new(Second, LogIndex.Zero) { IsReadOnly = true };
 
-        var start = Compaction.Due(Compaction.AtRest(new CompactionOptions()), log, log.Last, heldFrom: [], [away]);
+        var start = Compaction.NextLogStart(
+            Compaction.LimitsWhileAsleep(new CompactionOptions()), log, log.Last, heldFrom: [], [away]);
 
         Assert.Equal(new LogIndex(98), start);
     }

@@ -119,7 +119,7 @@ public sealed class DeletedFrontTests
         var log = new RecoveredLog(Three);
         if (first > 1)
         {
-            log.FrontIsGone();
+            log.MarkFrontDeleted();
         }
 
         foreach (var replicaEvent in events)
@@ -127,7 +127,7 @@ public sealed class DeletedFrontTests
             log.Add(replicaEvent);
         }
 
-        log.CheckWhole();
+        log.CheckNoGap();
         return log;
     }
 

@@ -59,8 +59,8 @@ public sealed class LogClockTests
         Tick(now: 0, applied: 1000);
         Tick(now: 3_600_000, applied: 1000);
 
-        _clock.Logged(new LogTime(1005));
-        _clock.TimeIs(new MonotonicTime(3_600_020));
+        _clock.SetFromEntry(new LogTime(1005));
+        _clock.AdvanceTo(new MonotonicTime(3_600_020));
 
         Assert.Equal(new LogTime(1025), _clock.Now);
     }
@@ -68,7 +68,7 @@ public sealed class LogClockTests
     [Fact]
     public void A_log_that_was_found_says_the_time_before_the_first_tick()
     {
-        _clock.Logged(new LogTime(1005));
+        _clock.SetFromEntry(new LogTime(1005));
         Assert.Null(_clock.Now);
 
         Tick(now: 70, applied: 1000);

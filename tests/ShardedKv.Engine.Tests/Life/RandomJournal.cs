@@ -69,7 +69,7 @@ internal sealed class RandomJournal
         var log = new RecoveredLog(Initial);
         if (skipped > 0)
         {
-            log.FrontIsGone();
+            log.MarkFrontDeleted();
         }
 
         foreach (var replicaEvent in events.Skip(skipped))
@@ -77,7 +77,7 @@ internal sealed class RandomJournal
             log.Add(replicaEvent);
         }
 
-        log.CheckWhole();
+        log.CheckNoGap();
         return log;
     }
 

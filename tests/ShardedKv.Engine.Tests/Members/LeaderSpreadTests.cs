@@ -147,7 +147,8 @@ public sealed class LeaderSpreadTests(ITestOutputHelper output)
         static string? Wish(int node, Func<MetaState, MetaState>? change = null)
         {
             var (state, _) = Parse("1*23", nodes: 4);
-            var next = LeaderWish.Next(change?.Invoke(state) ?? state, new GroupId(1), MetaUnderTest.Node(node).Address);
+            var next = RequestedLeaderMove.Next(
+                change?.Invoke(state) ?? state, new GroupId(1), MetaUnderTest.Node(node).Address);
             return next is null ? null : $"{next.Group} to {state.Placements[next.Group].Find(next.To)!.Node}";
         }
     }

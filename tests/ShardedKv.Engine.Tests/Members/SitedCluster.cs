@@ -89,11 +89,12 @@ internal sealed class SitedCluster
                 NodeName[] there = [.. Up.Where(other => other != number).Select(Name)];
                 Term? leads = MetaLeader == number ? new Term(_terms[0]) : null;
                 var local = new MetaReplica(leads, Name(MetaLeader), MayConfirm: true);
-                node.See(new ClusterView(new MonotonicTime(_now), there, there, [], local, MetaUnderTest.Bootstrap(3)));
-                node.Follow(_fleet.State);
+                node.SetView(
+                    new ClusterView(new MonotonicTime(_now), there, there, [], local, MetaUnderTest.Bootstrap(3)));
+                node.ApplyState(_fleet.State);
                 node.Links = MapOf(number);
                 node.Tick();
-                node.Direct(() => ReportOf(number));
+                node.Reconcile(() => ReportOf(number));
                 CarryOut(node);
             }
         }
@@ -108,7 +109,7 @@ internal sealed class SitedCluster
             switch (effect)
             {
                 case ClusterEffect.AskReports:
-                    Array.ForEach(Up, other => node.Heard(ReportOf(other)));
+                    Array.ForEach(Up, other => node.RecordReport(ReportOf(other)));
                     break;
                 case ClusterEffect.Propose proposal:
                     _fleet.Meta.Apply(Core.Meta.MetaCommandCodec.Decode(proposal.Command));

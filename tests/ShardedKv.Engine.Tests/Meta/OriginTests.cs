@@ -108,12 +108,12 @@ public sealed class OriginTests
         Change(meta, OriginStep.Report, "half done");
 
         Assert.Equal(new NodeHealth.NotServing("half done"), HealthRules.Of(meta.State, true, "", [], []));
-        node.Follow(meta.State);
+        node.ApplyState(meta.State);
         var early = StateOfClients();
         Assert.Equal((0, "half done"), (early.Configurations.Length, early.Origin.Obstacle));
 
         Change(meta, OriginStep.Finish, "");
-        node.Follow(meta.State);
+        node.ApplyState(meta.State);
         Assert.True(node.TryNextEffect(out var saved));
         Assert.False(MetaStateCodec.Decode(Assert.IsType<ClusterEffect.Save>(saved).Bytes).Origin.IsRestoring);
         Assert.Single(StateOfClients().Configurations);
@@ -147,8 +147,8 @@ public sealed class OriginTests
         var meta = MetaUnderTest.Initialized(level: FeatureLevels.Backups - 1);
         var node = new ClusterNode<string>(MetaUnderTest.Node(1), MetaUnderTest.Settings(), false, meta.NewRequest, 0);
         var adopt = new ChangeOrigin(meta.NewRequest(), OriginStep.Adopt, "p1", Ancestors);
-        node.See(new ClusterView(default, [], [], [], new MetaReplica(new Raft.Term(1), null, true), null));
-        node.Follow(meta.State);
+        node.SetView(new ClusterView(default, [], [], [], new MetaReplica(new Raft.Term(1), null, true), null));
+        node.ApplyState(meta.State);
         while (node.TryNextEffect(out _))
         {
         }

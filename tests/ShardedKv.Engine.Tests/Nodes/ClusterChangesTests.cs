@@ -22,10 +22,10 @@ public class ClusterChangesTests
     public void An_orderly_stop_is_told_from_a_later_crash()
     {
         Nodes(0, isUp: true);
-        _changes.Hear(new("n2"), isStopping: true);
+        _changes.RecordStopping(new("n2"), isStopping: true);
         Assert.StartsWith("Node n2 has stopped.", Assert.Single(Nodes(1, isUp: false)), StringComparison.Ordinal);
 
-        _changes.Hear(new("n2"), isStopping: false);
+        _changes.RecordStopping(new("n2"), isStopping: false);
         Nodes(2, isUp: true);
         Assert.StartsWith("Node n2 is down", Assert.Single(Nodes(3, isUp: false)), StringComparison.Ordinal);
     }
@@ -74,7 +74,7 @@ public class ClusterChangesTests
 
     private string[] Nodes(int second, bool isUp) =>
     [
-        .. _changes.LookAtNodes(new Dictionary<NodeName, bool> { [new("n2")] = isUp }, At(second))
+        .. _changes.CheckNodes(new Dictionary<NodeName, bool> { [new("n2")] = isUp }, At(second))
             .Select(line => line.Text),
     ];
 
@@ -83,6 +83,6 @@ public class ClusterChangesTests
     {
         var known = leaders.Index().ToDictionary(
             one => new GroupId(one.Index + 1), one => one.Item is null ? (NodeName?)null : new NodeName(one.Item));
-        return [.. _changes.LookAtLeaders(known, At(second)).Select(line => line.Text)];
+        return [.. _changes.CheckLeaders(known, At(second)).Select(line => line.Text)];
     }
 }

@@ -15,8 +15,8 @@ public sealed class HealthRulesTests
     {
         var fence = new ApplicationFence("shop", ClosesWhenQuarantined: true).QuarantinedAt("shop", "10.0.0.2:9101");
 
-        Assert.Equal(new NodeHealth.NotServing(fence.Refusal!), Serving.Behind(fence));
-        Assert.Equal(new NodeHealth.NotServing(fence.Refusal!), Leaderless.Behind(fence));
+        Assert.Equal(new NodeHealth.NotServing(fence.RefusalReason!), Serving.WithFence(fence));
+        Assert.Equal(new NodeHealth.NotServing(fence.RefusalReason!), Leaderless.WithFence(fence));
     }
 
     [Fact]
@@ -24,8 +24,8 @@ public sealed class HealthRulesTests
     {
         var fence = new ApplicationFence("shop", ClosesWhenQuarantined: false).QuarantinedAt("shop", "10.0.0.2:9101");
 
-        Assert.Equal(Serving, Serving.Behind(fence));
+        Assert.Equal(Serving, Serving.WithFence(fence));
         Assert.Equal(new NodeHealth.NotServing(
-            $"this node knows no leader for g1; {fence.Fault}"), Leaderless.Behind(fence));
+            $"this node knows no leader for g1; {fence.FaultReason}"), Leaderless.WithFence(fence));
     }
 }

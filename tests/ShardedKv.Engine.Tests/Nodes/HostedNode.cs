@@ -108,8 +108,9 @@ internal sealed class HostedNode : IReplicaRecords
                 return $"record {record.Hosted.Replica}";
             case HostingEffect.Begin begin:
                 var replica = Replicas.Replicas.Find(begin.Group)!;
-                Replicas.Begun(begin.Group, $"{begin.Group}-{replica.Replica}-{replica.Lives}");
-                return $"begin {replica.Actor}{(begin.CampaignsFirst ? " and campaign" : "")}{(replica.Withdrawn is null ? "" : " by fetching a store")}";
+                Replicas.Started(begin.Group, $"{begin.Group}-{replica.Replica}-{replica.StartCount}");
+                return $"begin "
+                    + $"{replica.Actor}{(begin.CampaignsFirst ? " and campaign" : "")}{(replica.WithdrawalReason is null ? "" : " by fetching a store")}";
             case HostingEffect.BeginLater later:
                 return $"begin {later.Replica} in {later.Pause.TotalSeconds} s";
             case HostingEffect.StayDown down:

@@ -24,12 +24,12 @@ public sealed class LocalReplicaTests
     public void Who_is_placed_no_more_is_found_for_as_long_as_the_group_counts_it_as_a_member()
     {
         replica.Report = HostedNode.Report(1, leader: 3, 1, 2, 3);
-        replica.Follow(Placed(1, 2, 14));
+        replica.ApplyPlacement(Placed(1, 2, 14));
         Assert.Equal([1, 2, 3, 14], Numbers());
         Assert.Equal(new NodeName("n3"), replica.Leader);
 
         replica.Report = HostedNode.Report(1, leader: 3, 1, 2, 14);
-        replica.Follow(Placed(1, 2, 14));
+        replica.ApplyPlacement(Placed(1, 2, 14));
         Assert.Equal([1, 2, 14], Numbers());
         Assert.Null(replica.Leader);
     }
@@ -37,7 +37,7 @@ public sealed class LocalReplicaTests
     [Fact]
     public void Before_the_replica_here_has_said_who_the_members_are_nobody_is_forgotten()
     {
-        replica.Follow(Placed(14));
+        replica.ApplyPlacement(Placed(14));
 
         Assert.Equal([1, 2, 3, 14], Numbers());
     }
@@ -45,14 +45,14 @@ public sealed class LocalReplicaTests
     [Fact]
     public void Only_a_voter_that_is_to_stay_keeps_others_waiting()
     {
-        Assert.True(replica.Counts);
+        Assert.True(replica.IsStayingVoter);
         replica.Report = HostedNode.Report(1, leader: null, 2, 3);
-        Assert.False(replica.Counts);
+        Assert.False(replica.IsStayingVoter);
         replica.Report = HostedNode.Report(1, leader: null, 1, 2, 3);
-        Assert.True(replica.Counts);
+        Assert.True(replica.IsStayingVoter);
 
-        replica.Follow(Placed(2, 3));
-        Assert.False(replica.Counts);
+        replica.ApplyPlacement(Placed(2, 3));
+        Assert.False(replica.IsStayingVoter);
     }
 
     [Fact]

@@ -41,7 +41,7 @@ public sealed class NetworkHealthTests
 
         Look(meta, Star, time: 10_000);
         var broken = _health.Fragility;
-        _health.Look(meta, MapOf((_, _) => null, isCut: false), new MonotonicTime(11_000));
+        _health.Update(meta, MapOf((_, _) => null, isCut: false), new MonotonicTime(11_000));
 
         Assert.Matches($"n5, which is drained.* g0{ThroughIt}", broken);
         Assert.Null(_health.Fragility);
@@ -127,7 +127,7 @@ public sealed class NetworkHealthTests
     private void Look(MetaState meta, Func<int, int, int?> via, long time, bool isCut = false)
     {
         var map = MapOf(via, isCut);
-        _health.Look(meta, map, new MonotonicTime(0));
-        _health.Look(meta, map, new MonotonicTime(time));
+        _health.Update(meta, map, new MonotonicTime(0));
+        _health.Update(meta, map, new MonotonicTime(time));
     }
 }

@@ -39,7 +39,7 @@ public sealed class NodeReplicasTests
         var node = new HostedNode();
         var elsewhere = new Placement(new GroupId(2), 1, [new ReplicaPlacement(new ReplicaId(5), Name, default)]);
 
-        node.Replicas.Follow(State(9, 4, Placed(1, 4, 7), elsewhere, Placed(3, 6, 8)));
+        node.Replicas.Apply(State(9, 4, Placed(1, 4, 7), elsewhere, Placed(3, 6, 8)));
 
         Assert.Equal(["record r4", "begin g1-r4-1 and campaign", "record r6", "begin g3-r6-1 and campaign"], node.Done());
         node.Replicas.Tick();
@@ -53,7 +53,7 @@ public sealed class NodeReplicasTests
         node.Replicas.Enter(Founded(0, Incarnation));
         Assert.Equal(["cannot go on"], node.Done());
 
-        node.Replicas.Follow(State(9, 2, Placed(1, 4)));
+        node.Replicas.Apply(State(9, 2, Placed(1, 4)));
         Assert.Equal(["cannot record r4"], node.Done());
         node.DiskIsFull = false;
         node.Replicas.Tick();
@@ -66,7 +66,7 @@ public sealed class NodeReplicasTests
     {
         var node = Hosting(Placed(1, 4));
 
-        node.Replicas.Follow(State(9, 2, Placed(1, 5)));
+        node.Replicas.Apply(State(9, 2, Placed(1, 5)));
         Assert.Equal(["stop g1-r4-1"], node.Done());
         Assert.Equal(["delete the journal of r4"], node.End(1));
         node.Replicas.Tick();
@@ -81,7 +81,7 @@ public sealed class NodeReplicasTests
     {
         var node = new HostedNode { DiskIsFull = true };
         node.Kept(1, 4);
-        node.Replicas.Follow(State(9, 2));
+        node.Replicas.Apply(State(9, 2));
         Assert.Equal(["delete the journal of r4"], node.Done());
 
         node.Replicas.JournalRemoved(new GroupId(1), new ReplicaId(4), isGone: false);
@@ -102,7 +102,7 @@ public sealed class NodeReplicasTests
         var node = new HostedNode();
         node.Leaving.Add(node.Kept(1, 4));
 
-        node.Replicas.Follow(State(9, 2, Placed(1, 4)));
+        node.Replicas.Apply(State(9, 2, Placed(1, 4)));
         Assert.Equal(["delete the journal of r4"], node.Done());
         node.Replicas.JournalRemoved(new GroupId(1), new ReplicaId(4), isGone: true);
 
@@ -147,12 +147,12 @@ public sealed class NodeReplicasTests
         Assert.Equal(["withdraw the store of r4", "begin r4 in 1 s"], node.End(1));
         Assert.Equal("it differs", Assert.Single(node.Withdrawn).Value);
         Assert.Equal(["begin g1-r4-2 by fetching a store"], Restarted(node));
-        Assert.Empty(node.Replicas.Whole);
+        Assert.Empty(node.Replicas.RunningOnOwnStores);
         node.Withdrawn.Clear();
 
         Assert.Equal(["begin r4 in 1 s"], node.End(1));
         Assert.Equal(["begin g1-r4-3"], Restarted(node));
-        Assert.Single(node.Replicas.Whole);
+        Assert.Single(node.Replicas.RunningOnOwnStores);
     }
 
     [Fact]
@@ -173,7 +173,7 @@ public sealed class NodeReplicasTests
         Assert.Equal(["mark the journal", "r4 stays down"], Hosting(Placed(1, 4, 5, 6)).End(1, LifeEnd.JournalNotSynced));
 
         var next = new HostedNode(isUnsynced: true);
-        next.Replicas.Follow(State(9, 2, Placed(1, 4, 5, 6)));
+        next.Replicas.Apply(State(9, 2, Placed(1, 4, 5, 6)));
 
         Assert.Equal(["record r4", "mark the journal", "r4 stays down"], next.Done());
         Assert.Empty(next.Replicas.Replicas.Actors);
@@ -187,11 +187,11 @@ public sealed class NodeReplicasTests
 
         node.Replicas.Stop();
 
-        Assert.Empty(node.Replicas.Whole);
+        Assert.Empty(node.Replicas.RunningOnOwnStores);
         Assert.Equal(["stop g1-r4-1"], node.Done());
         Assert.Empty(node.End(1));
         node.Replicas.RestartDue(new GroupId(2));
-        node.Replicas.Follow(State(12, 4, Placed(1, 4), Placed(3, 11)));
+        node.Replicas.Apply(State(12, 4, Placed(1, 4), Placed(3, 11)));
         Assert.Empty(node.Done());
     }
 
@@ -212,7 +212,7 @@ public sealed class NodeReplicasTests
     private static HostedNode Hosting(params Placement[] placements)
     {
         var node = new HostedNode();
-        node.Replicas.Follow(State(9, placements.Length + 1, placements));
+        node.Replicas.Apply(State(9, placements.Length + 1, placements));
         Assert.Equal(2 * placements.Length, node.Done().Count);
         return node;
     }

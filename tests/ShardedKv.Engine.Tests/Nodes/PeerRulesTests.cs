@@ -17,22 +17,23 @@ public sealed class PeerRulesTests
     [Fact]
     public void A_node_that_the_cluster_does_not_know_keeps_its_link_while_it_speaks()
     {
-        Assert.Empty(PeerRules.Over(_fleet.State, [Known, Stranger], silent: [], isDrained: false));
-        Assert.Equal([Stranger], PeerRules.Over(_fleet.State, [Known, Stranger], silent: [Known, Stranger], isDrained: false));
+        Assert.Empty(PeerRules.LinksToClose(_fleet.State, [Known, Stranger], silent: [], isDrained: false));
+        Assert.Equal([Stranger],
+            PeerRules.LinksToClose(_fleet.State, [Known, Stranger], silent: [Known, Stranger], isDrained: false));
     }
 
     [Fact]
     public void A_drained_node_speaks_with_the_clusters_nodes_only() =>
-        Assert.Equal([Stranger], PeerRules.Over(_fleet.State, [Known, Stranger], silent: [], isDrained: true));
+        Assert.Equal([Stranger], PeerRules.LinksToClose(_fleet.State, [Known, Stranger], silent: [], isDrained: true));
 
     [Fact]
     public void A_node_of_another_cluster_is_passed_over()
     {
-        Assert.True(PeerRules.Concerns(Ours, isClient: false, Ours));
-        Assert.True(PeerRules.Concerns(Ours, isClient: false, theirs: null));
-        Assert.False(PeerRules.Concerns(Ours, isClient: false, Theirs));
-        Assert.False(PeerRules.Concerns(own: null, isClient: false, Theirs));
-        Assert.True(PeerRules.Concerns(own: null, isClient: true, Theirs));
+        Assert.True(PeerRules.MayLinkTo(Ours, isClient: false, Ours));
+        Assert.True(PeerRules.MayLinkTo(Ours, isClient: false, theirs: null));
+        Assert.False(PeerRules.MayLinkTo(Ours, isClient: false, Theirs));
+        Assert.False(PeerRules.MayLinkTo(own: null, isClient: false, Theirs));
+        Assert.True(PeerRules.MayLinkTo(own: null, isClient: true, Theirs));
     }
 
     [Fact]

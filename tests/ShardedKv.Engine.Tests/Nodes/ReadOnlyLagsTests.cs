@@ -70,7 +70,7 @@ public sealed class ReadOnlyLagsTests
     {
         Look(time: 0, commit: 10, match: 7);
 
-        _lags.Look(Meta, [], new MonotonicTime(1_000));
+        _lags.Update(Meta, [], new MonotonicTime(1_000));
 
         Assert.Empty(_lags.Current);
     }
@@ -82,7 +82,7 @@ public sealed class ReadOnlyLagsTests
             Leader, ReplicaRole.Leader, new Term(1), Leader, index, index, index, default, default,
             Membership.Of([Leader]).WithLearners([Learner]), [new FollowerStatus(Learner, new LogIndex(match))]);
         var report = new ReplicaReport(Group, status, null, [], ImmutableSortedDictionary<ShardId, RangeSize>.Empty);
-        _lags.Look(Meta, [report], new MonotonicTime(time));
+        _lags.Update(Meta, [report], new MonotonicTime(time));
         return Assert.Single(_lags.Current);
     }
 }

@@ -20,6 +20,7 @@ public sealed class ReplicaRemovalsTests
         var hosted = new HostedReplica(new GroupId(group), new ReplicaId(replica), Membership.Of(new ReplicaId(replica)));
 
         // g1 with r4 and r6, g2 dissolved; r7 and g3 are the next.
-        Assert.True(ReplicaRemovals.IsOver(State(nextReplica: 7, nextGroup: 3, Placed(0, 1, 3), Placed(1, 4, 6)), hosted) == isOver, why);
+        Assert.True(ReplicaRemovals.IsObsolete(
+            State(nextReplica: 7, nextGroup: 3, Placed(0, 1, 3), Placed(1, 4, 6)), hosted) == isOver, why);
     }
 }

@@ -28,7 +28,7 @@ public sealed class StandbyTests
     private static readonly LogPosition Committed = new(new LogIndex(17), new Term(2));
 
     private readonly LocalReplicas<string> _replicas = new();
-    private readonly StandbyNotes _notes = new(StandbyRecord.Empty);
+    private readonly StandbyRecorder _notes = new(StandbyRecord.Empty);
 
     public StandbyTests()
     {
@@ -44,11 +44,11 @@ public sealed class StandbyTests
     [Fact]
     public void The_record_survives_a_restart_and_gives_a_position_only_to_the_same_replica()
     {
-        var notes = new StandbyNotes(StandbyRecord.Decode(Saved(), Owner));
+        var notes = new StandbyRecorder(StandbyRecord.Decode(Saved(), Owner));
         _replicas.Find(G1)!.Report = null;
 
-        notes.Look(_replicas);
-        notes.Hear(N1, 9_000, Meta, _replicas);
+        notes.RecordCommits(_replicas);
+        notes.RecordContact(N1, 9_000, Meta, _replicas);
 
         Assert.Equal(Committed, notes.Record.CommitOf(G1, Own));
         Assert.Null(notes.Record.CommitOf(G1, new ReplicaId(5)));
@@ -70,19 +70,19 @@ public sealed class StandbyTests
     [Fact]
     public void The_node_was_caught_up_when_its_slowest_group_last_was()
     {
-        _notes.Hear(N1, 1_000, Meta, _replicas);
+        _notes.RecordContact(N1, 1_000, Meta, _replicas);
         Report(G1, lacksEntries: true);
-        _notes.Hear(N1, 2_000, Meta, _replicas);
+        _notes.RecordContact(N1, 2_000, Meta, _replicas);
         Assert.Equal(1_000, _notes.Record.CaughtUpAt);
 
         Report(G1);
         Report(G2, lacksEntries: true);
-        _notes.Hear(N1, 3_000, Meta, _replicas);
+        _notes.RecordContact(N1, 3_000, Meta, _replicas);
         Assert.Equal(2_000, _notes.Record.CaughtUpAt);
 
         // A voter that leads nothing says nothing about the logs.
         Report(G2);
-        _notes.Hear(new NodeName("n2"), 4_000, Meta, _replicas);
+        _notes.RecordContact(new NodeName("n2"), 4_000, Meta, _replicas);
         Assert.Equal(2_000, _notes.Record.CaughtUpAt);
     }
 
@@ -95,7 +95,7 @@ public sealed class StandbyTests
         var replica = _replicas.Find(G1)!;
         Report(G1, isJoining: fault == "joining");
         replica.Actor = fault == "down" ? null : replica.Actor;
-        replica.Lives += fault == "restarting" ? 1 : 0;
+        replica.StartCount += fault == "restarting" ? 1 : 0;
         if (fault == "absent")
         {
             _replicas.Remove(G1);
@@ -121,8 +121,8 @@ public sealed class StandbyTests
 
     private string Saved()
     {
-        _notes.Hear(N1, 1_000, Meta, _replicas);
-        _notes.Look(_replicas);
+        _notes.RecordContact(N1, 1_000, Meta, _replicas);
+        _notes.RecordCommits(_replicas);
         return _notes.Record.Encode(Owner);
     }
 
@@ -135,7 +135,7 @@ public sealed class StandbyTests
         var sizes = ImmutableSortedDictionary<ShardId, RangeSize>.Empty;
         _replicas.Find(group)!.Report = new ReplicaReport(group, status, null, [], sizes)
         {
-            Standing = new CopyStanding(Committed, isJoining, lacksEntries),
+            ReadOnlyProgress = new ReadOnlyReplicaProgress(Committed, isJoining, lacksEntries),
         };
     }
 }

@@ -48,14 +48,14 @@ public sealed class ExpirySweepTests
         {
             sizes.Add(look.KeysMax);
             var (tag, entry) = (new ProposalTag(place + 1), new LogIndex(place + 1));
-            sweep.Found(tag);
+            sweep.SearchEnded(tag);
             sweep.Committed([tag], entry, new MonotonicTime(0));
             Assert.Equal(took <= allowed, sweep.Applied(entry, new MonotonicTime(took)));
             look = sweep.Tick(leads: true, now, first)!;
         }
 
         Assert.Equal([16, 32, 64, 128, 256, 512, 1024, 1024, 512, 256], sizes);
-        sweep.Found(null);
+        sweep.SearchEnded(null);
         Assert.Null(sweep.Tick(leads: true, now, first: now.After(1)));
         Assert.Equal(16, sweep.Tick(leads: true, now, first)!.KeysMax);
     }

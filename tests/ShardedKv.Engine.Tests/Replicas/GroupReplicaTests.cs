@@ -134,6 +134,7 @@ public sealed class GroupReplicaTests
         Assert.Equal(Second, under.Replica.Status.TransferTo);
     }
 
-    private static void Know(ReplicaUnderTest under, DiskReport first, DiskReport second) => under.Replica.DisksAre(
+    private static void Know(ReplicaUnderTest under, DiskReport first, DiskReport second) =>
+        under.Replica.SetDiskReports(
         ImmutableDictionary<NodeName, DiskReport>.Empty.Add(new("n1"), first).Add(new("n2"), second).Add(new("n3"), DiskReport.Fine));
 }

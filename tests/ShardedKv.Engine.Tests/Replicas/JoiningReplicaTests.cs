@@ -30,7 +30,8 @@ public sealed class JoiningReplicaTests
         Receive(LifeUnderTest.Append(1, LogPosition.Zero, 1, Noop(1, 1), added));
         Assert.IsType<NotLeader>(Assert.IsType<AnswerRequests<string>>(Read()).Reply);
         Assert.Null(replica.RenewPermit());
-        Assert.Equal(new CopyStanding(Position(1, 1), IsJoining: true, LacksEntries: false), replica.Standing);
+        Assert.Equal(new ReadOnlyReplicaProgress(Position(1, 1), IsJoining: true, LacksEntries: false),
+            replica.ReadOnlyProgress);
 
         // A later change that is not committed must not stop the reads of a learner that is then cut off.
         var later = LifeUnderTest.Change(3, 1, founders.WithLearners(Self, new ReplicaId(4)));
@@ -39,7 +40,8 @@ public sealed class JoiningReplicaTests
         Assert.NotNull(replica.RenewPermit());
 
         Receive(LifeUnderTest.Append(1, Position(3, 1), 9));
-        Assert.Equal(new CopyStanding(Position(3, 1), IsJoining: false, LacksEntries: true), replica.Standing);
+        Assert.Equal(new ReadOnlyReplicaProgress(Position(3, 1), IsJoining: false, LacksEntries: true),
+            replica.ReadOnlyProgress);
 
         void Receive(Message message)
         {

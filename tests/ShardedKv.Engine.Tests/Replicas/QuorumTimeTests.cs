@@ -70,7 +70,7 @@ public sealed class QuorumTimeTests
     {
         for (; milliseconds > 0; milliseconds -= TickMilliseconds)
         {
-            _under.Replica.TimeIs(new MonotonicTime(_now += TickMilliseconds));
+            _under.Replica.SetTime(new MonotonicTime(_now += TickMilliseconds));
             _under.Replica.Tick(_logged, firstExpiry);
             if (hasQuorum)
             {

@@ -31,10 +31,10 @@ public sealed class ReadOnlyReplicaTests
         var life = LeaderWithLearner();
         var nodes = new GroupNodes(life);
 
-        nodes.Follow(Placed);
+        nodes.ApplyPlacement(Placed);
         Assert.Equal([false, false, true], life.Status.Followers.Select(follower => follower.IsReadOnly));
 
-        nodes.Follow(Placed with { ReadOnly = [] });
+        nodes.ApplyPlacement(Placed with { ReadOnly = [] });
         Assert.Equal([false, false, false], life.Status.Followers.Select(follower => follower.IsReadOnly));
     }
 
@@ -44,12 +44,12 @@ public sealed class ReadOnlyReplicaTests
     {
         var nodes = new GroupNodes(LifeUnderTest.Leader());
         var disk = new DiskReport(hasRoom, TimeSpan.Zero) { IsStopping = isStopping };
-        nodes.LocatedAt(Nodes);
-        nodes.DisksAre(
+        nodes.SetLocations(Nodes);
+        nodes.SetDiskReports(
             Nodes.Values.ToImmutableDictionary(node => node, node => node == LearnersNode ? disk : DiskReport.Fine));
         Assert.True(nodes.Disks.NeedLeadersMoved);
 
-        nodes.Follow(Placed);
+        nodes.ApplyPlacement(Placed);
 
         Assert.False(nodes.Disks.NeedLeadersMoved);
         Assert.Null(nodes.Refusal);
@@ -60,7 +60,7 @@ public sealed class ReadOnlyReplicaTests
     {
         var limits = new CompactionOptions { EntriesMin = 1, TailEntriesMax = 5 };
         var life = LeaderWithLearner(new LifeOptions { Compaction = limits });
-        new GroupNodes(life).Follow(Placed);
+        new GroupNodes(life).ApplyPlacement(Placed);
         for (var tag = 1; tag <= 20; tag++)
         {
             LifeUnderTest.Commit(life, tag);
@@ -111,10 +111,10 @@ public sealed class ReadOnlyReplicaTests
         server.Made(id, 5);
         for (var question = 0; question < 100; question++)
         {
-            server.Ask("read-only", Learner, id, new SnapshotStep.AskChunks(0, 5), isReadOnly: true);
+            server.Enqueue("read-only", Learner, id, new SnapshotStep.AskChunks(0, 5), isReadOnly: true);
         }
 
-        server.Ask("voter", LifeUnderTest.Second, id, new SnapshotStep.AskChunks(0, 2));
+        server.Enqueue("voter", LifeUnderTest.Second, id, new SnapshotStep.AskChunks(0, 2));
 
         var served = new List<string>();
         while (served.Count < 4)
@@ -131,17 +131,17 @@ public sealed class ReadOnlyReplicaTests
     [Fact]
     public void A_voter_that_refetches_its_store_displaces_a_read_only_replica_but_not_the_reverse()
     {
-        var asked = new AskedSnapshot();
+        var asked = new OnDemandSnapshot();
         var (ofLearner, ofVoter) = (new SnapshotId(-1), new SnapshotId(-2));
-        asked.Missed(ofLearner, isManifest: true, isReadOnly: true);
+        asked.HandleMissing(ofLearner, isManifest: true, isReadOnly: true);
 
-        Assert.Equal(ofLearner, asked.Missed(ofVoter, isManifest: true).Drop);
+        Assert.Equal(ofLearner, asked.HandleMissing(ofVoter, isManifest: true).Drop);
         Assert.Equal(
             new AskedStep(SnapshotStep.Gone.Instance, null, null),
-            asked.Missed(ofLearner, isManifest: true, isReadOnly: true));
+            asked.HandleMissing(ofLearner, isManifest: true, isReadOnly: true));
 
-        asked.Over();
-        Assert.Equal(ofLearner, asked.Missed(ofLearner, isManifest: true, isReadOnly: true).Make);
+        asked.Expire();
+        Assert.Equal(ofLearner, asked.HandleMissing(ofLearner, isManifest: true, isReadOnly: true).Make);
     }
 
     [Fact]

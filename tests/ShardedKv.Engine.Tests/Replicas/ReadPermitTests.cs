@@ -10,7 +10,7 @@ namespace ShardedKv.Engine.Tests.Replicas;
 public sealed class ReadPermitTests
 {
     private static readonly LogIndex Commit = new(7);
-    private static readonly ReadStanding Leased = new(Commit, IsSoleVoter: false, At(1_400), FreshAt: At(900));
+    private static readonly ReadAuthority Leased = new(Commit, IsSoleVoter: false, At(1_400), FreshAt: At(900));
     private static readonly ReadPermit Permit = new(Leased, At(1_000), new LogTime(50_000));
 
     [Fact]
@@ -28,13 +28,13 @@ public sealed class ReadPermitTests
 
         Assert.Equal(LogIndex.Zero, Permit.IndexFor(bounded, At(1_100)));
         Assert.Null(Permit.IndexFor(bounded, At(1_101)));
-        Assert.Null((Permit with { Standing = default }).IndexFor(bounded, At(1_000)));
+        Assert.Null((Permit with { Authority = default }).IndexFor(bounded, At(1_000)));
     }
 
     [Fact]
     public void No_permit_outlasts_a_pause_that_log_time_does_not_count()
     {
-        var sole = Permit with { Standing = Leased with { IsSoleVoter = true } };
+        var sole = Permit with { Authority = Leased with { IsSoleVoter = true } };
 
         Assert.Equal(Commit, sole.IndexFor(ReadTier.Linearizable, At(1_500)));
         Assert.Equal(new LogTime(50_500), sole.LogTimeAt(At(1_500)));

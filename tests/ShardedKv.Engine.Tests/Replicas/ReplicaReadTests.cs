@@ -72,7 +72,7 @@ public sealed class ReplicaReadTests
     {
         var read = new ReadKeys<string>([new KeyRead<string>("caller", Request)], Lease: _leader.Replica.Status.Term);
 
-        Assert.False(_leader.Replica.MayShow(read));
+        Assert.False(_leader.Replica.CheckLeaseOrRetry(read));
 
         var again = Assert.Single(AnswerRounds(_leader).OfType<ReadKeys<string>>());
         Assert.Equal(read.Reads.ToArray(), again.Reads);

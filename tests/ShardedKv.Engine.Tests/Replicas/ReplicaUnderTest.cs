@@ -31,7 +31,7 @@ internal sealed class ReplicaUnderTest
             FitsWriteHold = fitsWriteHold,
             HandOffs = new HandOffOptions(),
         });
-        Replica.LocatedAt(Nodes);
+        Replica.SetLocations(Nodes);
         Tick();
     }
 
@@ -44,14 +44,14 @@ internal sealed class ReplicaUnderTest
     public bool Tick(long later = 20, long? firstExpiry = null)
     {
         _now += later;
-        Replica.TimeIs(new MonotonicTime(_now));
+        Replica.SetTime(new MonotonicTime(_now));
         return Replica.Tick(new LogTime(_now), firstExpiry is { } first ? new LogTime(first) : null);
     }
 
     public void Pass(long milliseconds)
     {
         _now += milliseconds;
-        Replica.TimeIs(new MonotonicTime(_now));
+        Replica.SetTime(new MonotonicTime(_now));
     }
 
     /// <summary>All that there are. What is written is durable at once, and at a majority.</summary>

@@ -79,7 +79,7 @@ public sealed class ReserveRulesTests
     {
         var under = new ReplicaUnderTest();
         under.Effects();
-        under.Replica.DisksAre(levels.Index().ToImmutableDictionary(
+        under.Replica.SetDiskReports(levels.Index().ToImmutableDictionary(
             disk => new NodeName($"n{disk.Index + 1}"),
             disk => new DiskReport(HasRoom: false, TimeSpan.Zero) { Reserve = disk.Item }));
 

@@ -59,10 +59,10 @@ public sealed class SharedRoundsTests
         var first = Begin(0).Round;
         Add(Claim(2), "other");
 
-        Assert.Equal(["other"], Answer(Begin(SharedRounds<string>.GatheringMillisecondsMax).Round, Check(2, 2)));
-        rounds.GiveUpLate(new MonotonicTime(SharedRounds<string>.RoundMillisecondsMax - 1), unconfirmed);
+        Assert.Equal(["other"], Answer(Begin(SharedRounds<string>.BatchingMillisecondsMax).Round, Check(2, 2)));
+        rounds.AbandonTimedOut(new MonotonicTime(SharedRounds<string>.RoundMillisecondsMax - 1), unconfirmed);
         Assert.Empty(unconfirmed);
-        rounds.GiveUpLate(new MonotonicTime(SharedRounds<string>.RoundMillisecondsMax), unconfirmed);
+        rounds.AbandonTimedOut(new MonotonicTime(SharedRounds<string>.RoundMillisecondsMax), unconfirmed);
         Assert.Equal(["stuck"], unconfirmed);
         Assert.Empty(Answer(first, Check(1, 2)));
     }
@@ -74,7 +74,7 @@ public sealed class SharedRoundsTests
         Add(Claim(1), "far");
         var round = Begin(0).Round;
 
-        rounds.GiveUpLate(new MonotonicTime(320), []);
+        rounds.AbandonTimedOut(new MonotonicTime(320), []);
 
         Assert.Equal(["far"], Answer(round, Check(1, 2)));
     }

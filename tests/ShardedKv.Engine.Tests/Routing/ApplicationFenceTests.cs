@@ -11,8 +11,8 @@ public sealed class ApplicationFenceTests
     [Fact]
     public void Nothing_is_refused_and_nothing_is_wrong_before_somebody_gives_the_actor_system_up()
     {
-        Assert.Null(Clustered.Refusal);
-        Assert.Null(Clustered.Fault);
+        Assert.Null(Clustered.RefusalReason);
+        Assert.Null(Clustered.FaultReason);
     }
 
     [Fact]
@@ -20,8 +20,8 @@ public sealed class ApplicationFenceTests
     {
         var fence = Clustered.QuarantinedAt("shop", "10.0.0.2:9101").QuarantinedAt("shop", "10.0.0.3:9101");
 
-        Assert.Matches("quarantined.* 10.0.0.2:9101, 10.0.0.3:9101,.*restart", fence.Refusal);
-        Assert.Equal(fence.Refusal, fence.Fault);
+        Assert.Matches("quarantined.* 10.0.0.2:9101, 10.0.0.3:9101,.*restart", fence.RefusalReason);
+        Assert.Equal(fence.RefusalReason, fence.FaultReason);
     }
 
     /// <summary>After a short cut each side has quarantined the other: if both refused, nobody would be served until people come.</summary>
@@ -30,8 +30,8 @@ public sealed class ApplicationFenceTests
     {
         var fence = Alone.QuarantinedAt("shop", "10.0.0.2:9101");
 
-        Assert.Null(fence.Refusal);
-        Assert.Matches("quarantined.* 10.0.0.2:9101,.*Akka.Remote.*restart", fence.Fault);
+        Assert.Null(fence.RefusalReason);
+        Assert.Matches("quarantined.* 10.0.0.2:9101,.*Akka.Remote.*restart", fence.FaultReason);
     }
 
     [Theory]
@@ -40,7 +40,7 @@ public sealed class ApplicationFenceTests
     {
         var fence = new ApplicationFence("shop", closesWhenQuarantined).QuarantinedAt("shop", "10.0.0.2:9101").Downed();
 
-        Assert.Matches("downed.*restart", fence.Refusal);
+        Assert.Matches("downed.*restart", fence.RefusalReason);
     }
 
     /// <summary>A client that watches an actor of the cluster quarantines its node when the line is gone for a while.</summary>
@@ -50,7 +50,8 @@ public sealed class ApplicationFenceTests
     [Fact]
     public void What_is_said_again_is_no_news_and_no_more_are_named_than_a_line_can_take()
     {
-        var full = Enumerable.Range(1, ApplicationFence.NamedMax).Aggregate(Clustered, (fence, host) => fence.QuarantinedAt("shop", $"10.0.0.{host}:9101"));
+        var full = Enumerable.Range(1, ApplicationFence.QuarantinersNamedMax)
+            .Aggregate(Clustered, (fence, host) => fence.QuarantinedAt("shop", $"10.0.0.{host}:9101"));
 
         Assert.Same(full, full.QuarantinedAt("shop", "10.0.0.1:9101"));
         Assert.Same(full, full.QuarantinedAt("shop", "10.0.0.200:9101"));

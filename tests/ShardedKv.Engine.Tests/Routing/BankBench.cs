@@ -242,7 +242,7 @@ internal sealed class BankBench
     {
         var now = new MonotonicTime(_time);
         CollectEffects();
-        while (_order.TryNextTurn(out var turn))
+        while (_order.TryNextReady(out var turn))
         {
             if (turn.Reply is { } reply)
             {

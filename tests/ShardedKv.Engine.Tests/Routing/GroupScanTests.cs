@@ -59,8 +59,8 @@ public sealed class GroupScanTests
     [Fact]
     public void No_shard_is_listed_while_a_write_of_a_replaced_member_can_still_arrive_there()
     {
-        var standing = new MemberStanding(Guid.NewGuid(), new MonotonicTime(60_000), [new ShardId(2)]);
-        var bench = new RoutingBench(new RouterOptions { Standing = () => standing });
+        var standing = new MemberLeaseState(Guid.NewGuid(), new MonotonicTime(60_000), [new ShardId(2)]);
+        var bench = new RoutingBench(new RouterOptions { LeaseStatus = () => standing });
         bench.Configure(shards: 4);
 
         bench.Router.Accept("client", All, Deadline, bench.Now);
@@ -153,10 +153,11 @@ public sealed class GroupScanTests
         var coordinator = new ScanCoordinator(All with { Content = ScanContent.Count }, FeatureLevels.Known);
         coordinator.Begin(GroupUnderTest.Configuration(1, 2), KeyHashing.Tag);
 
-        coordinator.Take(0, new Scanned([], ShardScan.CountMax, Key.FromText("m")));
+        coordinator.HandleReply(0, new Scanned([], ShardScan.CountMax, Key.FromText("m")));
 
-        Assert.Equal(["m", "m"], coordinator.Asks.Select(ask => $"{((ScanShard)ask.Request).Scan.After}"));
-        Assert.All(coordinator.Asks, ask => Assert.Null(coordinator.Take(ask.Part, new Scanned([], 5, null))));
+        Assert.Equal(["m", "m"], coordinator.PendingParts.Select(ask => $"{((ScanShard)ask.Request).Scan.After}"));
+        Assert.All(
+            coordinator.PendingParts, ask => Assert.Null(coordinator.HandleReply(ask.Part, new Scanned([], 5, null))));
         Assert.Equal(ShardScan.CountMax + 10, Assert.IsType<Scanned>(coordinator.Answer).Count);
     }
 

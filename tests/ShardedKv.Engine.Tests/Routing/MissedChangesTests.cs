@@ -8,7 +8,7 @@ namespace ShardedKv.Engine.Tests.Routing;
 /// <summary>How the shards are asked for watchers that have fallen behind.</summary>
 public sealed class MissedChangesTests
 {
-    private const int AskedMax = MissedChanges<int>.AskedMax;
+    private const int AskedMax = MissedChanges<int>.InFlightMax;
 
     private readonly List<Action<KvReply, MonotonicTime>> _asked = [];
     private readonly HashSet<int> _gone = [];

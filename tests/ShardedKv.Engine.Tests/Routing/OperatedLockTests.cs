@@ -139,7 +139,7 @@ public sealed class OperatedLockTests
 
         Assert.Equal((7, true, 100), (row.Token, row.IsRevoked, row.Note!.Since.UnixMilliseconds));
         Assert.Equal("ann"u8, row.Note.Label.Span);
-        Assert.Equal("bob"u8, Assert.Single(row.Line).Note!.Label.Span);
+        Assert.Equal("bob"u8, Assert.Single(row.Waiters).Note!.Label.Span);
         Assert.Equal(stored, row.Encode());
     }
 

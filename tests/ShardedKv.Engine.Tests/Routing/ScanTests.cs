@@ -93,9 +93,9 @@ public sealed class ScanTests
     {
         var tests = new ScanTests(shards: 1);
         tests.Put("a", "1");
-        tests.PutExpiring(ShardScan.HiddenMax + 5, "b");
+        tests.PutExpiring(ShardScan.ExpiredSkippedMax + 5, "b");
         tests.Put("b00007x", "2");
-        tests.PutExpiring(ShardScan.HiddenMax, "c");
+        tests.PutExpiring(ShardScan.ExpiredSkippedMax, "c");
         tests.Put("d", "3");
         tests._group.Now = tests._group.Now.After(2);
         tests.Put("e", "4");

@@ -71,5 +71,6 @@ public sealed class StableLeadersTests
 
     private string Known => _leaders.Known[Group].Value;
 
-    private bool Hear(string node, long term, long at) => _leaders.Hear(new GroupLeader(Group, new Term(term), new NodeName(node)), new MonotonicTime(at));
+    private bool Hear(string node, long term, long at) =>
+        _leaders.Observe(new GroupLeader(Group, new Term(term), new NodeName(node)), new MonotonicTime(at));
 }

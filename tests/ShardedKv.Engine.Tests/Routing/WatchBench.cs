@@ -180,7 +180,7 @@ internal sealed class WatchBench
 
     private void Tell()
     {
-        foreach (var read in _held.Ready(Group.Machine, Now))
+        foreach (var read in _held.TakeReady(Group.Machine, Now))
         {
             if (!Loses(read.Request))
             {
@@ -193,7 +193,7 @@ internal sealed class WatchBench
     {
         using var snapshot = Group.Store.Snapshot();
         var reply = Group.Machine.Read(request, snapshot, Group.Now);
-        if (HeldReads<Correlation>.IsNothing(request, reply))
+        if (HeldReads<Correlation>.ShouldHold(request, reply))
         {
             _held.Hold(correlation, request, Now);
         }

@@ -23,7 +23,7 @@ public sealed class FetchPlanTests
         var asked = new List<SnapshotStep?>();
         for (var chunk = 0; chunk < 10; chunk++)
         {
-            asked.Add(_plan.Took());
+            asked.Add(_plan.ChunkStaged());
         }
 
         Assert.Equal(
@@ -37,8 +37,8 @@ public sealed class FetchPlanTests
         _plan.Start();
 
         Assert.Equal(Ask(0, 2), _plan.Manifest(2));
-        Assert.Null(_plan.Took());
-        Assert.Null(_plan.Took());
+        Assert.Null(_plan.ChunkStaged());
+        Assert.Null(_plan.ChunkStaged());
     }
 
     /// <summary>The link was lost, and what was on its way with it.</summary>
@@ -47,13 +47,13 @@ public sealed class FetchPlanTests
     {
         _plan.Start();
         _plan.Manifest(10);
-        _plan.Took();
-        _plan.Took();
-        _plan.Took();
-        Assert.True(_plan.Due(out var none));
+        _plan.ChunkStaged();
+        _plan.ChunkStaged();
+        _plan.ChunkStaged();
+        Assert.True(_plan.CheckTimeout(out var none));
         Assert.Null(none);
 
-        Assert.True(_plan.Due(out var again));
+        Assert.True(_plan.CheckTimeout(out var again));
 
         Assert.Equal(Ask(3, 4), again);
     }
@@ -63,15 +63,15 @@ public sealed class FetchPlanTests
     {
         _plan.Start();
         _plan.Manifest(10);
-        Assert.True(_plan.Due(out _));
-        Assert.True(_plan.Due(out _));
-        Assert.True(_plan.Due(out _));
-        _plan.Took();
+        Assert.True(_plan.CheckTimeout(out _));
+        Assert.True(_plan.CheckTimeout(out _));
+        Assert.True(_plan.CheckTimeout(out _));
+        _plan.ChunkStaged();
 
-        Assert.True(_plan.Due(out _));
-        Assert.True(_plan.Due(out _));
-        Assert.True(_plan.Due(out _));
-        Assert.False(_plan.Due(out var question));
+        Assert.True(_plan.CheckTimeout(out _));
+        Assert.True(_plan.CheckTimeout(out _));
+        Assert.True(_plan.CheckTimeout(out _));
+        Assert.False(_plan.CheckTimeout(out var question));
         Assert.Null(question);
     }
 
@@ -81,13 +81,13 @@ public sealed class FetchPlanTests
         _plan.Start();
         for (var due = 0; due < 10; due++)
         {
-            Assert.True(_plan.Due(out var none, mayBeQueued: true));
+            Assert.True(_plan.CheckTimeout(out var none, mayBeQueued: true));
             Assert.Null(none);
         }
 
         _plan.NotYet();
-        Assert.True(_plan.Due(out _, mayBeQueued: true));
-        Assert.True(_plan.Due(out var again, mayBeQueued: true));
+        Assert.True(_plan.CheckTimeout(out _, mayBeQueued: true));
+        Assert.True(_plan.CheckTimeout(out var again, mayBeQueued: true));
         Assert.IsType<SnapshotStep.AskManifest>(again);
     }
 
@@ -96,11 +96,11 @@ public sealed class FetchPlanTests
     {
         _plan.Start();
         _plan.Manifest(10);
-        _plan.Took();
+        _plan.ChunkStaged();
 
         Assert.True(_plan.Damaged(out var again));
         Assert.Equal(Ask(1, 4), again);
-        _plan.Took();
+        _plan.ChunkStaged();
         Assert.False(_plan.Damaged(out _));
     }
 
@@ -133,9 +133,9 @@ public sealed class FetchPlanTests
 
         for (var now = roundTrip; now < 6_000; now += roundTrip)
         {
-            asked = Enumerable.Range(0, asked).Sum(_ => CountOf(plan.Took()));
+            asked = Enumerable.Range(0, asked).Sum(_ => CountOf(plan.ChunkStaged()));
             most = Math.Max(most, asked);
-            Assert.True(now % 1_000 >= roundTrip || plan.Due(out _));
+            Assert.True(now % 1_000 >= roundTrip || plan.CheckTimeout(out _));
         }
 
         Assert.InRange(most, chunks - 15, chunks);

@@ -48,10 +48,10 @@ public sealed class SnapshotFetchTests
         _fetch.Start();
         _fetch.Receive(SnapshotStep.NotYet.Instance);
 
-        Assert.Null(_fetch.Due());
-        Assert.Equal(new FetchEffect.Ask(SnapshotStep.AskManifest.Instance), _fetch.Due());
+        Assert.Null(_fetch.CheckTimeout());
+        Assert.Equal(new FetchEffect.Ask(SnapshotStep.AskManifest.Instance), _fetch.CheckTimeout());
         Assert.Equal(new FetchEffect.Fail(
-            "the source replica did not answer 1 requests, sent at intervals of 00:00:01"), _fetch.Due());
+            "the source replica did not answer 1 requests, sent at intervals of 00:00:01"), _fetch.CheckTimeout());
         Assert.Equal(new FetchEffect.Fail(
             "the source replica no longer has the snapshot"), _fetch.Receive(SnapshotStep.Gone.Instance));
     }

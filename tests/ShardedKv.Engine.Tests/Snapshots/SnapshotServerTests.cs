@@ -38,7 +38,7 @@ public sealed class SnapshotServerTests
         Assert.Empty(Answers());
     }
 
-    private void Ask(string by, SnapshotStep asked) => _server.Ask(by, new ReplicaId(2), Made, asked);
+    private void Ask(string by, SnapshotStep asked) => _server.Enqueue(by, new ReplicaId(2), Made, asked);
 
     private List<string> Answers()
     {

@@ -63,7 +63,7 @@ public sealed class KeyClaimTests
     {
         Waits(Starving);
 
-        _leader.Pass((long)KeyClaims.Lasts.TotalMilliseconds - 1);
+        _leader.Pass((long)KeyClaims.Lifetime.TotalMilliseconds - 1);
         Assert.True(Waits(Young));
         _leader.Pass(1);
         Assert.False(Waits(Young));
@@ -89,7 +89,7 @@ public sealed class KeyClaimTests
         Waits(Starving);
         Assert.False(Waits(Young));
 
-        _leader.Tick((long)KeyClaims.Lasts.TotalMilliseconds);
+        _leader.Tick((long)KeyClaims.Lifetime.TotalMilliseconds);
         Waits(Starving);
         Assert.True(Waits(Young));
     }

@@ -14,11 +14,11 @@ public sealed class UnreachedPeerTests
         var peers = new PeerTable(new NodeClock(time));
         peers.Add(new NodeName("n2"), ActorRefs.Nobody, "host2:9080");
 
-        var atFirst = peers.Isolation;
+        var atFirst = peers.IsolationWarning;
         time.Seconds = 3;
 
         Assert.Null(atFirst);
-        Assert.StartsWith("this node cannot reach n2 at host2:9080", peers.Isolation, StringComparison.Ordinal);
+        Assert.StartsWith("this node cannot reach n2 at host2:9080", peers.IsolationWarning, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -28,14 +28,14 @@ public sealed class UnreachedPeerTests
         var peers = new PeerTable(new NodeClock(time));
         peers.Add(peer, ActorRefs.Nobody, "host2:9080");
         time.Seconds = 3;
-        var before = peers.Isolation;
+        var before = peers.IsolationWarning;
 
         peers.Seen(new PeerIdentity(peer, default, null, "host2:9080", ""));
         peers.Lost(peer);
         time.Seconds = 6;
 
         Assert.Contains("sharded-kv.bootstrap.nodes", before, StringComparison.Ordinal);
-        Assert.Equal("this node cannot reach n2 at host2:9080", peers.Isolation);
+        Assert.Equal("this node cannot reach n2 at host2:9080", peers.IsolationWarning);
     }
 
     private sealed class SetTime : TimeProvider

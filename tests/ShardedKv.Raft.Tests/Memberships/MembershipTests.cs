@@ -69,13 +69,14 @@ public sealed class MembershipTests
     public void A_change_of_learners_is_one_step_and_one_of_voters_two()
     {
         var two = new Membership([One, Two]);
-        Assert.Equal(new Membership([One, Two], [], [Three]), MembershipChange.Enter(two, two.WithLearners(Three)));
+        Assert.Equal(
+            new Membership([One, Two], [], [Three]), MembershipChange.EnterJoint(two, two.WithLearners(Three)));
 
-        var joint = MembershipChange.Enter(two.WithLearners(Three), new Membership([One, Three]));
+        var joint = MembershipChange.EnterJoint(two.WithLearners(Three), new Membership([One, Three]));
         Assert.Equal(new Membership([One, Three], [One, Two], []), joint);
-        Assert.Equal(new Membership([One, Three]), MembershipChange.Leave(joint));
-        Assert.Throws<InvariantException>(() => MembershipChange.Leave(two));
-        Assert.Throws<InvariantException>(() => MembershipChange.Enter(joint, two));
+        Assert.Equal(new Membership([One, Three]), MembershipChange.LeaveJoint(joint));
+        Assert.Throws<InvariantException>(() => MembershipChange.LeaveJoint(two));
+        Assert.Throws<InvariantException>(() => MembershipChange.EnterJoint(joint, two));
     }
 
     [Fact]
@@ -83,8 +84,8 @@ public sealed class MembershipTests
     {
         var current = new Membership([One, Two]).WithLearners(Three);
 
-        Assert.Null(MembershipChange.NotReady(current, new Membership([Two, Three]), _ => true));
-        Assert.Equal(Three, MembershipChange.NotReady(current, new Membership([Two, Three]), _ => false));
-        Assert.Equal(Many, MembershipChange.NotReady(current, new Membership([One, Many]), _ => true));
+        Assert.Null(MembershipChange.FirstVoterNotReady(current, new Membership([Two, Three]), _ => true));
+        Assert.Equal(Three, MembershipChange.FirstVoterNotReady(current, new Membership([Two, Three]), _ => false));
+        Assert.Equal(Many, MembershipChange.FirstVoterNotReady(current, new Membership([One, Many]), _ => true));
     }
 }

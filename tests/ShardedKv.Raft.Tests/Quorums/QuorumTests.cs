@@ -6,15 +6,16 @@ public sealed class QuorumTests
 {
     [Theory]
     [InlineData(1, 1), InlineData(2, 2), InlineData(3, 2), InlineData(4, 3), InlineData(5, 3), InlineData(6, 4), InlineData(7, 4)]
-    public void A_quorum_is_more_than_half(int voters, int expected) => Assert.Equal(expected, Quorum.Of(voters));
+    public void A_quorum_is_more_than_half(int voters, int expected) =>
+        Assert.Equal(expected, Quorum.MajorityOf(voters));
 
     [Fact]
     public void Any_two_quorums_share_a_voter_and_no_smaller_number_has_that()
     {
         for (var voters = 1; voters <= 7; voters++)
         {
-            Assert.True(AllPairsMeet(voters, Quorum.Of(voters)));
-            Assert.False(AllPairsMeet(voters, Quorum.Of(voters) - 1));
+            Assert.True(AllPairsMeet(voters, Quorum.MajorityOf(voters)));
+            Assert.False(AllPairsMeet(voters, Quorum.MajorityOf(voters) - 1));
         }
     }
 

@@ -13,16 +13,16 @@ public sealed class ForwardedReadsTests
         var reads = Of(pendingMax: 10);
         reads.TryAdd(new ReadToken(1));
         reads.TryAdd(new ReadToken(2));
-        reads.Ask();
+        reads.MarkSent();
         reads.TryAdd(new ReadToken(3));
         Assert.Equal((101L, false), (reads.Request, reads.IsDue));
 
-        reads.Answered(Reply(101, 5), _confirmed);
+        reads.HandleReply(Reply(101, 5), _confirmed);
         Assert.Equal([new ReadState(new ReadToken(1), new LogIndex(5)), new ReadState(new ReadToken(2), new LogIndex(5))], _confirmed);
 
         Assert.True(reads.IsDue);
-        reads.Ask();
-        reads.Answered(Reply(102, 6), _confirmed);
+        reads.MarkSent();
+        reads.HandleReply(Reply(102, 6), _confirmed);
         Assert.Equal(new ReadState(new ReadToken(3), new LogIndex(6)), _confirmed[2]);
         Assert.False(reads.Any);
     }
@@ -34,7 +34,7 @@ public sealed class ForwardedReadsTests
     {
         var reads = Asked();
 
-        reads.Answered(Reply(request, 5), _confirmed);
+        reads.HandleReply(Reply(request, 5), _confirmed);
 
         Assert.Empty(_confirmed);
         Assert.True(reads.Any);
@@ -51,9 +51,9 @@ public sealed class ForwardedReadsTests
 
         Assert.True(reads.Tick());
         Assert.True(reads.IsDue);
-        reads.Ask();
+        reads.MarkSent();
         Assert.Equal((101L, false), (reads.Request, reads.IsDue));
-        reads.Answered(Reply(101, 5), _confirmed);
+        reads.HandleReply(Reply(101, 5), _confirmed);
 
         Assert.Equal([new ReadState(new ReadToken(1), new LogIndex(5))], _confirmed);
     }
@@ -69,7 +69,7 @@ public sealed class ForwardedReadsTests
         Assert.Equal([new ReadToken(1)], _failed);
         Assert.True(reads.Tick());
         reads.TryAdd(new ReadToken(2));
-        reads.Ask();
+        reads.MarkSent();
         Assert.All(Enumerable.Range(0, 4), _ => Assert.True(reads.Tick()));
     }
 
@@ -83,7 +83,7 @@ public sealed class ForwardedReadsTests
         reads.FailAll(_failed);
         Assert.Equal([new ReadToken(1), new ReadToken(2)], _failed);
         Assert.Equal((false, false), (reads.Any, reads.IsDue));
-        reads.Answered(Reply(101, 5), _confirmed);
+        reads.HandleReply(Reply(101, 5), _confirmed);
         Assert.Empty(_confirmed);
     }
 
@@ -93,7 +93,7 @@ public sealed class ForwardedReadsTests
     {
         var reads = Of(pendingMax: 2);
         reads.TryAdd(new ReadToken(1));
-        reads.Ask();
+        reads.MarkSent();
         return reads;
     }
 

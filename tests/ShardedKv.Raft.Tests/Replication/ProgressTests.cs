@@ -205,10 +205,10 @@ public sealed class ProgressTests
     public void A_follower_that_needs_a_snapshot_is_given_up_after_long_and_probed_again()
     {
         var progress = Installing();
-        progress.GiveUpLateSnapshot(100, I(11), now: 99);
+        progress.CheckSnapshotTimeout(100, I(11), now: 99);
         Assert.Equal(ProgressState.Snapshot, progress.State);
 
-        progress.GiveUpLateSnapshot(100, I(11), now: 100);
+        progress.CheckSnapshotTimeout(100, I(11), now: 100);
 
         Assert.Equal((ProgressState.Probe, I(11), false, true), (progress.State, progress.Next, progress.OfferDue, progress.MaySend(I(11))));
     }
@@ -230,7 +230,7 @@ public sealed class ProgressTests
             var ticks = 0;
             while (progress.State == ProgressState.Snapshot)
             {
-                progress.GiveUpLateSnapshot(100, I(first), ++ticks);
+                progress.CheckSnapshotTimeout(100, I(first), ++ticks);
             }
 
             return ticks;
@@ -271,14 +271,14 @@ public sealed class ProgressTests
         progress.HeartbeatSent();
 
         progress.Accepted(I(4));
-        Assert.True(progress.GapDue);
-        progress.GapAsked();
+        Assert.True(progress.GapCheckDue);
+        progress.GapCheckSent();
         progress.Accepted(I(4));
-        Assert.False(progress.GapDue);
+        Assert.False(progress.GapCheckDue);
 
         progress.HeartbeatSent();
         progress.Accepted(I(4));
-        Assert.True(progress.GapDue);
+        Assert.True(progress.GapCheckDue);
     }
 
     [Fact]
@@ -287,7 +287,7 @@ public sealed class ProgressTests
         var progress = Streaming(match: 4);
         progress.Sent(I(7), 1);
 
-        progress.GiveUp(I(1));
+        progress.ResetToProbe(I(1));
 
         Assert.Equal((ProgressState.Probe, I(5), true), (progress.State, progress.Next, progress.MaySend(I(7))));
     }

@@ -172,7 +172,7 @@ internal sealed class SimulatedRegion
     private void AcceptOverHttp(ClientCall call, TimeSpan deadline)
     {
         var (bytes, began) = (1 + _random.Next(BodyBytesMax), _world.Time.Now);
-        var patience = RequestAdmission.PatienceForMemory(deadline, isOnSpareConnection: _random.Chance(10));
+        var patience = RequestAdmission.MemoryTimeout(deadline, isOnSpareConnection: _random.Chance(10));
         _memory.Wait(MemoryUse.Small, bytes, patience, isTaken =>
         {
             if (isTaken)
@@ -239,7 +239,7 @@ internal sealed class SimulatedRegion
     private void CarryOut()
     {
         CarryOutEffects();
-        while (_router.Admission.TakeTurn(Now, out var answer))
+        while (_router.Admission.ContinueNext(Now, out var answer))
         {
             if (answer is { } unsent)
             {

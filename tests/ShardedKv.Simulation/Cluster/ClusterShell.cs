@@ -68,7 +68,7 @@ internal sealed class ClusterShell : INodeSurroundings
     public NodeSetup Setup => _setup;
 
     /// <summary>Whether the node's health says that it was drained.</summary>
-    public bool IsDrained => _core.Entry.Drained is not null;
+    public bool IsDrained => _core.Entry.DrainedReason is not null;
 
     /// <summary>Its history has stopped for another.</summary>
     public bool IsStopped => _core.Entry.Histories.IsStopped;
@@ -109,7 +109,7 @@ internal sealed class ClusterShell : INodeSurroundings
             : null;
         if (state is not null)
         {
-            _core.Entry.Recall(state);
+            _core.Entry.RestoreHistory(state);
         }
 
         foreach (var first in _setup.BootstrapNodes)
@@ -125,12 +125,12 @@ internal sealed class ClusterShell : INodeSurroundings
     public NodeHealth Health() => _core.Health();
 
     /// <summary>Announces the stop, and ends the process as soon as the product allows it.</summary>
-    public void Stop(Action<DepartureVerdict> closed) => Post(() =>
+    public void Stop(Action<ShutdownDecision> closed) => Post(() =>
     {
         _node.IsStopping = true;
-        _core.Leave();
+        _core.BeginShutdown();
         Links.GreetAll();
-        Run(_core.Direct());
+        Run(_core.Reconcile());
         After(_setup.Random.UpTo(StandDownMax), () => Close(closed));
     });
 
@@ -143,7 +143,7 @@ internal sealed class ClusterShell : INodeSurroundings
     }
 
     public void Submit(RequestId id, OperationBody operation, TimeSpan wait, Action<OperationAnswer> answered) =>
-        Ask(cluster => cluster.Ask(answer => answered((OperationAnswer)answer), id, operation, wait));
+        Ask(cluster => cluster.RequestOperation(answer => answered((OperationAnswer)answer), id, operation, wait));
 
     public void ReadState(TimeSpan wait, Action<MetaConfirmation> answered) =>
         Ask(cluster => cluster.AskState(answer => answered((MetaConfirmation)answer), wait));
@@ -176,7 +176,7 @@ internal sealed class ClusterShell : INodeSurroundings
     /// <summary>What this node tells a recovery, without the findings of its replicas.</summary>
     public NodeSurvey Survey() => new(
         _node.Identity,
-        _core.Entry.IsOver is null ? _node.Directory.Bootstrap?.Cluster : null,
+        _core.Entry.ExitReason is null ? _node.Directory.Bootstrap?.Cluster : null,
         Meta,
         [.. Links.There],
         [.. Replicas.All.Select(replica => ReplicaSurvey.Of(_node.Name, replica))]);
@@ -201,7 +201,7 @@ internal sealed class ClusterShell : INodeSurroundings
         FeatureLevel = _setup.Host.FeatureLevel,
         LevelWait = _core.Cluster.LevelWait,
         ReplicasWanted = _world.Cluster!.Settings is { GroupsAuto: true } settings ? settings.ReplicationFactor : 0,
-        Heard = [.. Links.There.Select(peer => KeyValuePair.Create(peer, _world.NodeOf(peer).Record.Address))],
+        PeerAddresses = [.. Links.There.Select(peer => KeyValuePair.Create(peer, _world.NodeOf(peer).Record.Address))],
         Replicas = [.. ReplicaRows.Of(Replicas).Select(ReplicaRows.FactsOf)],
         ShardRates = _world.Skew?.RatesAt(_node) ?? [],
     };
@@ -213,7 +213,7 @@ internal sealed class ClusterShell : INodeSurroundings
         var (call, joins) = (hello.AsCall(_node.Name), false);
         if (call is not null)
         {
-            Run(_core.TellEntry(entry => joins = entry.Called(call)));
+            Run(_core.TellEntry(entry => joins = entry.HandleCall(call)));
         }
 
         if (joins && IsRunning)
@@ -221,7 +221,7 @@ internal sealed class ClusterShell : INodeSurroundings
             Links.Connect(hello.From);
         }
 
-        if (IsRunning && Links.Hear(hello, isOpen: _core.Entry.IsOver is null || IsStopped) && !hello.IsClient)
+        if (IsRunning && Links.Hear(hello, isOpen: _core.Entry.ExitReason is null || IsStopped) && !hello.IsClient)
         {
             Run(_core.PeerSeen(hello.Identity, call));
         }
@@ -248,7 +248,7 @@ internal sealed class ClusterShell : INodeSurroundings
                 Links.Send(packet.From, new NodePacket.Report(Facts()));
                 break;
             case NodePacket.Report report:
-                _core.Heard(report.Facts);
+                _core.RecordReport(report.Facts);
                 break;
             case NodePacket.HandOver order:
                 Tell(order.Move.Group, shell => shell.HandOver(order.Move.To));
@@ -258,9 +258,9 @@ internal sealed class ClusterShell : INodeSurroundings
         }
     }
 
-    private void Close(Action<DepartureVerdict> closed)
+    private void Close(Action<ShutdownDecision> closed)
     {
-        var verdict = _core.Departure();
+        var verdict = _core.CheckShutdown();
         if (verdict.MustWait)
         {
             After(BusyInterval, () => Close(closed));
@@ -348,7 +348,7 @@ internal sealed class ClusterShell : INodeSurroundings
                 After(BusyInterval, () =>
                 {
                     _directsSoon = false;
-                    Run(_core.Direct());
+                    Run(_core.Reconcile());
                 });
                 break;
             case NodeEffect.SayGoodbye:

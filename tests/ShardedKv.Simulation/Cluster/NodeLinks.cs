@@ -79,7 +79,7 @@ internal sealed class NodeLinks(World world, SimulatedNode node, Func<HistoryVie
             Connect(peer.Name, peer.Incarnation);
         }
 
-        foreach (var peer in PeerRules.Over(meta, All, Where(link => !link.IsUp && IsSilent(link)), isDrained))
+        foreach (var peer in PeerRules.LinksToClose(meta, All, Where(link => !link.IsUp && IsSilent(link)), isDrained))
         {
             _links.Remove(peer);
         }
@@ -113,7 +113,7 @@ internal sealed class NodeLinks(World world, SimulatedNode node, Func<HistoryVie
 
         if (link is null)
         {
-            if (!isOpen || !PeerRules.Concerns(_cluster, isClient: false, hello.Identity.Cluster))
+            if (!isOpen || !PeerRules.MayLinkTo(_cluster, isClient: false, hello.Identity.Cluster))
             {
                 return false;
             }

@@ -269,10 +269,10 @@ internal sealed class RealCluster
     {
         SimulatedNode[] running = [.. _world.Nodes.Where(node => node is { IsUp: true, IsAway: false })];
         var controller = new ClusterController(running[0].Name, Settings, spreadsLeaders: true);
-        controller.Look(default, new Term(1), state, running.Select(node => node.Name));
+        controller.Observe(default, new Term(1), state, running.Select(node => node.Name));
         foreach (var node in running)
         {
-            controller.Heard(node.Cluster!.Facts());
+            controller.RecordReport(node.Cluster!.Facts());
         }
 
         var (settings, facts) = (Settings with { Holder = state.EpochHolder }, controller.Facts(state));

@@ -68,7 +68,7 @@ internal sealed class ReplicaNews(ReplicaContext context, ClusterShell node)
             context.Disk.Group, replica.Status, context.Shards?.HandOffs, replica.Copies, Sizes)
         {
             PlacementVersion = replica.PlacementVersion,
-            IsLevel = replica.HasCaughtUp,
+            IsCaughtUp = replica.HasCaughtUp,
         };
         (_reported, _reportedAt) = (report, context.World.Time.Now);
         node.Post(() =>

@@ -21,7 +21,7 @@ internal sealed class SimulatedKeeper(World world, SimulatedNode node, ClusterSh
     public void Heard(SimulatedMember member, RenewalMessage renewal)
     {
         _keeper.Links = world.Links?.MapAt(node.Number) ?? _keeper.Links;
-        _keeper.Heard(member, renewal, node.Clock.Now);
+        _keeper.ReceiveRenewal(member, renewal, node.Clock.Now);
         Read();
     }
 
@@ -56,11 +56,11 @@ internal sealed class SimulatedKeeper(World world, SimulatedNode node, ClusterSh
         List<(SimulatedMember To, RenewalAnswerMessage Answer)> answers = [];
         if (state is null)
         {
-            _keeper.Refused(number);
+            _keeper.ReadRefused(number);
         }
         else
         {
-            Propose(_keeper.Confirmed(number, state.Verdicts, leaderGap, node.Clock.Now, wall: 0, answers));
+            Propose(_keeper.ReadConfirmed(number, state.Verdicts, leaderGap, node.Clock.Now, wall: 0, answers));
         }
 
         Send(answers);

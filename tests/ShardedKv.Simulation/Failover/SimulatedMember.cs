@@ -44,7 +44,7 @@ internal sealed class SimulatedMember
         var options = new RouterOptions
         {
             AttemptTimeout = world.Scenario.AttemptTimeout,
-            Standing = () => Lease.Standing,
+            LeaseStatus = () => Lease.State,
             ParallelCommits = world.Scenario.VariesCommits && number % 2 == 0,
         };
         _router = new(options, () => new SessionId(run.NewId()), firstNumber: (long)number << NumberBits);
@@ -64,7 +64,7 @@ internal sealed class SimulatedMember
     /// <summary>Whether other members' failure detectors hear from it.</summary>
     public bool IsHeard => !IsOver && !_isPaused && !_isCutOff;
 
-    public bool HasLease => !IsOver && Lease.Standing.IsValid(_clock.Now);
+    public bool HasLease => !IsOver && Lease.State.IsValid(_clock.Now);
 
     /// <summary>Null unless the singleton is running or starting here.</summary>
     public SimulatedSingleton? Singleton { get; private set; }
@@ -88,7 +88,8 @@ internal sealed class SimulatedMember
 
     public void Ask(KvRequest request, Action<KvReply> answered) => _router.Accept(answered, request, Deadline, _clock.Now);
 
-    public void Receive(RenewalAnswerMessage answer) => Receive(() => Lease.Answered(answer, _world.Meta.LastConfiguration(), _clock.Now));
+    public void Receive(RenewalAnswerMessage answer) =>
+        Receive(() => Lease.HandleAnswer(answer, _world.Meta.LastConfiguration(), _clock.Now));
 
     public void Receive(ReplyPacket reply) => Receive(() => _router.Replied(reply.Correlation, ReplyCodec.Decode(reply.Bytes), _clock.Now));
 
@@ -134,7 +135,7 @@ internal sealed class SimulatedMember
         }
 
         step();
-        while (Lease.TryNextNews(out var news))
+        while (Lease.TryNextEvent(out var news))
         {
             _world.Trace.Line(Name, $"{news}");
             Follow(news);
@@ -143,7 +144,8 @@ internal sealed class SimulatedMember
         while (HasLease && Lease.Revocations.Next() is { } next)
         {
             _router.Accept(
-                reply => Lease.Revocations.Answered(next, reply), next.Request, WriterRevocations.Deadline, _clock.Now);
+                reply => Lease.Revocations.HandleReply(next, reply), next.Request, WriterRevocations.Deadline,
+                _clock.Now);
         }
 
         while (_router.TryNextEffect(out var effect))
@@ -160,20 +162,20 @@ internal sealed class SimulatedMember
         }
     }
 
-    private void Follow(MemberNews news)
+    private void Follow(MemberLeaseEvent news)
     {
-        if (news is MemberNews.Lapsed && _world.Links is not null)
+        if (news is MemberLeaseEvent.Lapsed && _world.Links is not null)
         {
             throw new PropertyViolation(Property.Failover, $"{Name} loses its lease, though only one link is broken");
         }
 
-        if (news is MemberNews.Declared declared)
+        if (news is MemberLeaseEvent.Declared declared)
         {
             _run.Down(declared.Verdict.Member);
         }
-        else if (news is MemberNews.Lapsed or MemberNews.Dead)
+        else if (news is MemberLeaseEvent.Lapsed or MemberLeaseEvent.Dead)
         {
-            (Singleton, IsOver) = (null, news is MemberNews.Dead);
+            (Singleton, IsOver) = (null, news is MemberLeaseEvent.Dead);
             _router.Close("the lease has run out");
         }
     }

@@ -25,7 +25,7 @@ internal sealed class FoundingNode(int number)
     public bool IsCutOff { get; set; }
 
     /// <summary>The cluster for which it serves; null if it does not.</summary>
-    public ClusterId? Serves => Entry is { IsOver: null } ? Disk.Bootstrap?.Cluster : null;
+    public ClusterId? Serves => Entry is { ExitReason: null } ? Disk.Bootstrap?.Cluster : null;
 
     public bool Reaches(FoundingNode other) => other is { Entry: not null } && other.IsCutOff == IsCutOff;
 }

@@ -151,13 +151,14 @@ internal sealed class FoundingWorld(ulong seed)
             History = ReportOf(node, peer),
         };
         var ofPeer = ReportOf(peer, node);
-        if (peer.Entry!.Called(call) && !peer.Contacts.Contains(node))
+        if (peer.Entry!.HandleCall(call) && !peer.Contacts.Contains(node))
         {
             peer.Contacts.Add(node);
         }
-        else if (!call.IsStopped && peer.Entry.Objects(call) && HasMajority(peer))
+        else if (!call.IsStopped && peer.Entry.ShouldObjectTo(call) && HasMajority(peer))
         {
-            node.Entry!.Called(new(peer.Name, peer.Serves!.Value, node.Name) { ObjectedAt = Wall, History = ofPeer });
+            node.Entry!.HandleCall(
+                new(peer.Name, peer.Serves!.Value, node.Name) { ObjectedAt = Wall, History = ofPeer });
             CarryOut(node);
         }
 
@@ -184,9 +185,9 @@ internal sealed class FoundingWorld(ulong seed)
 
     private void Follow(FoundingNode node, MetaState? state)
     {
-        if (state is not null && node.Entry!.MetaSeen(state))
+        if (state is not null && node.Entry!.CheckState(state))
         {
-            node.Entry.Follow(state);
+            node.Entry.Apply(state);
             CarryOut(node);
         }
     }

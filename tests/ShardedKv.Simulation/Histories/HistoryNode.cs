@@ -60,7 +60,7 @@ internal sealed class HistoryNode(NodeRecord record, BootstrapRecord bootstrap, 
     /// <summary>Null while no process runs.</summary>
     public ClusterEntry? Entry { get; set; }
 
-    public bool Serves => Entry is { IsOver: null };
+    public bool Serves => Entry is { ExitReason: null };
 
     public KnownHistories Known => Entry!.Histories;
 

@@ -113,7 +113,8 @@ internal sealed class HistoryWorld(ulong seed)
         if (way == 0)
         {
             // Discovery reports only other histories.
-            to.Known.Meet(new Meeting(theirs == own ? new(report.History) : report) { IsInOwnPlace = true });
+            to.Known.Meet(
+                new Meeting(theirs == own ? new(report.History) : report) { IsWhereOwnClusterIsExpected = true });
             Must(!isAccident || own.IsKept is not null || !to.Serves, $"{to} was founded by accident, and goes on");
         }
         else if (way == 1)
@@ -147,7 +148,7 @@ internal sealed class HistoryWorld(ulong seed)
     private static void Call(HistoryNode from, HistoryNode to, HistoryReport report)
     {
         var (theirs, own, cluster) = (from.History, to.History, from.SavedState.Cluster);
-        to.Entry!.Called(new ClusterCall(from.Record.Name, cluster, to.Record.Name)
+        to.Entry!.HandleCall(new ClusterCall(from.Record.Name, cluster, to.Record.Name)
         {
             Incarnation = from.Record.Incarnation,
             CalleeAddress = to.Record.Address,
@@ -172,7 +173,7 @@ internal sealed class HistoryWorld(ulong seed)
     private static void Offer(HistoryNode from, HistoryNode to)
     {
         var state = from.SavedState;
-        if (to.Entry!.MetaSeen(state) && to.Entry.Follow(state))
+        if (to.Entry!.CheckState(state) && to.Entry.Apply(state))
         {
             Must(
                 from.History == to.History || (from.History.HasReplaced(to.History) && IsMember(to, from.History)),
@@ -280,7 +281,7 @@ internal sealed class HistoryWorld(ulong seed)
                 Earlier = old.Recovery?.Lineage ?? [],
             },
         };
-        Must(first.Entry!.MetaSeen(state) && first.Entry.Follow(state), $"{first} refuses its own recovery");
+        Must(first.Entry!.CheckState(state) && first.Entry.Apply(state), $"{first} refuses its own recovery");
         var parent = first.History;
         first.SavedState = state;
         first.History = new TrueHistory(state, parent.FoundedAt, parent.IsRestored, parent);
@@ -298,8 +299,8 @@ internal sealed class HistoryWorld(ulong seed)
         var start = new HistoryStart(HistoryReport.Decode(node.SavedReport), HasReplicas: true);
         var entry = node.Entry = new ClusterEntry(
             node.Record, [First], node.Bootstrap, ClusterAges.NewId(NewId(), _now), "/data", history: start);
-        entry.Recall(node.SavedState);
-        Must(entry.MetaSeen(node.SavedState) && entry.Follow(node.SavedState), $"{node} refuses its own state");
+        entry.RestoreHistory(node.SavedState);
+        Must(entry.CheckState(node.SavedState) && entry.Apply(node.SavedState), $"{node} refuses its own state");
     }
 
     private static void Save(HistoryNode node)

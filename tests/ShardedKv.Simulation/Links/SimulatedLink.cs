@@ -5,7 +5,7 @@ using ShardedKv.Simulation.Network;
 
 namespace ShardedKv.Simulation.Links;
 
-/// <summary>One end of a link. It gives the product's <see cref="WayChoice"/> and <see cref="LinkMap"/> the inputs
+/// <summary>One end of a link. It gives the product's <see cref="RouteSelector"/> and <see cref="LinkMap"/> the inputs
 /// that LinkEnd, PeerAdmission and PeerRouting give them, in the same order.</summary>
 internal sealed class SimulatedLink(World world, LinkMesh mesh, LinkHost host, int peer)
 {
@@ -16,7 +16,7 @@ internal sealed class SimulatedLink(World world, LinkMesh mesh, LinkHost host, i
     private static readonly TimeSpan ConnectMax = TimeSpan.FromSeconds(1);
 
     private readonly LeaseMessages<Action> _leaseMessages = new();
-    private readonly WayChoice _choice = new(
+    private readonly RouteSelector _choice = new(
         mesh.NameOf(peer), HelloInterval, SilenceMax, new MonotonicTime((long)world.Time.Now.TotalMilliseconds));
 
     // Both ends of a connection hold the same object.
@@ -96,7 +96,8 @@ internal sealed class SimulatedLink(World world, LinkMesh mesh, LinkHost host, i
 
     public void Look(bool isUrgent = false)
     {
-        var step = _choice.Look(host.Map, Now, _connection is null ? null : _directHeardAt, _relayHeardAt, isUrgent);
+        var step = _choice.Evaluate(
+            host.Map, Now, _connection is null ? null : _directHeardAt, _relayHeardAt, isUrgent);
         foreach (var route in step.Probes)
         {
             var hasNews = route == (Relayed ?? Route.Direct) && host.Map.Version != _reportTold && !host.IsClient;
@@ -105,11 +106,11 @@ internal sealed class SimulatedLink(World world, LinkMesh mesh, LinkHost host, i
 
         if (step.HasSearched && !IsToClient)
         {
-            LookAfter(WayChoice.SearchPause * 1.1);
+            LookAfter(RouteSelector.SearchPause * 1.1);
         }
-        else if (step.HoldsNews)
+        else if (step.HasPendingRouteUpdate)
         {
-            LookAfter(WayChoice.NewsPause * 1.1);
+            LookAfter(RouteSelector.RouteUpdatePause * 1.1);
         }
 
         if (step.SwitchTo is { } next)
@@ -266,7 +267,7 @@ internal sealed class SimulatedLink(World world, LinkMesh mesh, LinkHost host, i
         if (_choice.Echoed(route, new MonotonicTime(echo.Stamp), Now))
         {
             _found = echo.Sender;
-            LookAfter(WayChoice.Grace * 1.1);
+            LookAfter(RouteSelector.Grace * 1.1);
         }
 
         if (_met is not null)
@@ -293,7 +294,7 @@ internal sealed class SimulatedLink(World world, LinkMesh mesh, LinkHost host, i
     {
         if (other != _met && IsUp)
         {
-            if (Now.Milliseconds - _directHeardAt.Milliseconds < WayChoice.Grace.TotalMilliseconds)
+            if (Now.Milliseconds - _directHeardAt.Milliseconds < RouteSelector.Grace.TotalMilliseconds)
             {
                 return false;
             }

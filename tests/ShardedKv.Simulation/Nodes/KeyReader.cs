@@ -74,7 +74,8 @@ internal sealed class KeyReader(ReplicaContext context)
         }
 
         using var snapshot = new PartlyResident(store, missing: _gets % 7);
-        if (context.Machine.ServeFromMemory(get, snapshot, permit.Standing.Commit, permit.LogTimeAt(now), null) is not { } reply)
+        if (context.Machine.ServeFromMemory(
+            get, snapshot, permit.Authority.Commit, permit.LogTimeAt(now), null) is not { } reply)
         {
             return false;
         }
@@ -130,7 +131,7 @@ internal sealed class KeyReader(ReplicaContext context)
         var isCalm = context.World.Scenario.Mixed is { IsCalm: true };
         AtOnceOrLater(isCalm ? TimeSpan.FromMilliseconds(50) : TimeSpan.FromSeconds(2), () =>
         {
-            if (context.Replica.MayShow(reads))
+            if (context.Replica.CheckLeaseOrRetry(reads))
             {
                 Show(reads, values, state);
             }
@@ -154,7 +155,8 @@ internal sealed class KeyReader(ReplicaContext context)
     /// <summary>Whenever the store has changed.</summary>
     public void TellWatches()
     {
-        if (context.Shards is { } shards && _watches.Ready(shards, context.Node.Clock.Now) is { IsEmpty: false } ready)
+        if (context.Shards is { } shards
+            && _watches.TakeReady(shards, context.Node.Clock.Now) is { IsEmpty: false } ready)
         {
             Serve(new ReadKeys<Caller>(ready, Lease: null));
         }
@@ -190,7 +192,7 @@ internal sealed class KeyReader(ReplicaContext context)
     {
         foreach (var (read, value) in reads.Reads.Zip(values))
         {
-            if (HeldReads<Caller>.IsNothing(read.Request, value.Reply))
+            if (HeldReads<Caller>.ShouldHold(read.Request, value.Reply))
             {
                 _watches.Hold(read.Origin, read.Request, context.Node.Clock.Now);
                 continue;

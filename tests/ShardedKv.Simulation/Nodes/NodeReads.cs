@@ -36,7 +36,7 @@ internal sealed class NodeReads(World world, SimulatedNode node, long firstRound
     {
         List<(Action Show, Action GiveUp)> unconfirmed = [];
         _rounds.Links = world.Links?.MapAt(node.Number) ?? _rounds.Links;
-        _rounds.GiveUpLate(node.Clock.Now, unconfirmed);
+        _rounds.AbandonTimedOut(node.Clock.Now, unconfirmed);
         Flush();
         unconfirmed.ForEach(read => read.GiveUp());
     }

@@ -49,7 +49,7 @@ internal sealed class ReplicaContext
             SleepsFromGroups = node.Cluster is null ? null : 0,
             LagMax = world.Scenario.Raft.AppendEntriesMax,
             HandOffs = world.Scenario.HandOffs,
-            CopyPatience = TimeSpan.FromSeconds(5),
+            CopyIdleTimeout = TimeSpan.FromSeconds(5),
             WriteHoldMax = BackupClient.HoldMaxOf(world.Scenario),
             FitsWriteHold = world.Links is not null,
         });
@@ -102,7 +102,7 @@ internal sealed class ReplicaContext
     {
         if (!IsOver)
         {
-            Replica.TimeIs(Node.Clock.Now);
+            Replica.SetTime(Node.Clock.Now);
             action();
             _carryOut();
         }

@@ -141,7 +141,7 @@ internal sealed class ReplicaShell
     /// <summary>False for the meta group, which has no <see cref="Machine"/>.</summary>
     public bool HoldsShards => _context.Shards is not null;
 
-    public (TimeSpan Time, MonotonicTime At) JournalPace => _context.Replica.JournalPace;
+    public (TimeSpan Time, MonotonicTime At) JournalPace => _context.Replica.JournalLatency;
 
     /// <summary>What the group serves and hands over, as this replica has applied it.</summary>
     public ShardGroupMachine Machine => _context.Machine;
@@ -166,7 +166,7 @@ internal sealed class ReplicaShell
 
     /// <summary>What goes with a read that this node sends now.</summary>
     public SenderTerm? SenderTerm => !IsOver && _reads.Permit is { } permit
-        ? new(new(Disk.Group, Disk.Replica, permit.Standing.Term), _context.Checks.Log(Disk.Group).Last)
+        ? new(new(Disk.Group, Disk.Replica, permit.Authority.Term), _context.Checks.Log(Disk.Group).Last)
         : null;
 
     public bool Agrees(TermCheck check) => _reads.Permit?.Agrees(Disk.Replica, check) == true;
@@ -214,8 +214,8 @@ internal sealed class ReplicaShell
     private void Locate()
     {
         var nodes = _context.Locations();
-        _context.Replica.LocatedAt(nodes);
-        _context.Replica.DisksAre(_context.World.DiskNews.Reports);
+        _context.Replica.SetLocations(nodes);
+        _context.Replica.SetDiskReports(_context.World.DiskNews.Reports);
         _witness.Told(nodes, _context.World.DiskNews.Reports);
     }
 
@@ -223,7 +223,7 @@ internal sealed class ReplicaShell
     {
         if (!_context.IsOver)
         {
-            _context.Replica.TimeIs(_context.Node.Clock.Now);
+            _context.Replica.SetTime(_context.Node.Clock.Now);
             input();
             CarryOut();
         }

@@ -51,7 +51,7 @@ internal sealed class SnapshotTransfers(ReplicaContext context, KeyReader reads)
     {
         if (packet.Step is SnapshotStep.AskManifest or SnapshotStep.AskChunks)
         {
-            _server.Ask(packet.Node, packet.By, packet.Id, packet.Step);
+            _server.Enqueue(packet.Node, packet.By, packet.Id, packet.Step);
             ServeSoon();
         }
         else if (_fetch is not null && packet.Id == _fetched!.Id && packet.By == _fetched.Source)
@@ -117,7 +117,7 @@ internal sealed class SnapshotTransfers(ReplicaContext context, KeyReader reads)
     {
         if (_fetch == fetch)
         {
-            CarryOut(fetch.Due());
+            CarryOut(fetch.CheckTimeout());
             RetryLater(fetch);
         }
     });

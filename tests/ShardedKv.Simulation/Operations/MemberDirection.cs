@@ -67,7 +67,7 @@ internal sealed class MemberDirection
         // By what is true now: the controller's own news may be seconds old.
         foreach (var node in _world.Nodes.Where(node => node is { IsUp: true, IsAway: false }))
         {
-            _controller.Heard(FactsOf(node));
+            _controller.RecordReport(FactsOf(node));
         }
 
         // A node that has just come back may lead only later: that is to be done, too.
@@ -104,7 +104,7 @@ internal sealed class MemberDirection
         }
 
         Hear();
-        if (_controller.Look(Now, _leadership, State, There))
+        if (_controller.Observe(Now, _leadership, State, There))
         {
             Ask();
         }
@@ -163,7 +163,7 @@ internal sealed class MemberDirection
         foreach (var node in Audible())
         {
             var facts = FactsOf(node);
-            _world.Time.After(_random.UpTo(ReportDelay), () => _controller.Heard(facts));
+            _world.Time.After(_random.UpTo(ReportDelay), () => _controller.RecordReport(facts));
         }
     }
 

@@ -218,7 +218,7 @@ internal sealed class Disaster(World world)
 
         static bool IsKept(SimulatedNode node, HostedReplica replica) =>
             node.Directory.Find(replica.Group)?.Replica == replica.Replica
-            || node.Meta is not { } own || ReplicaRemovals.IsOver(own, replica);
+            || node.Meta is not { } own || ReplicaRemovals.IsObsolete(own, replica);
     }
 
     private void Settle()

@@ -54,7 +54,7 @@ internal sealed class Rescuer(
         ReplicaSurvey[] replicas = [.. survey.Replicas];
         foreach (var (place, replica) in replicas.Index())
         {
-            if (node.Cluster.Replicas.Find(replica.Group) is { IsWhole: true, Actor: { } shell })
+            if (node.Cluster.Replicas.Find(replica.Group) is { IsRunningOnOwnStore: true, Actor: { } shell })
             {
                 world.Time.After(random.UpTo(SurveyMax), node.OfThisBoot(() =>
                     replicas[place] = replica with { State = shell.IsOver ? null : shell.Findings() }));

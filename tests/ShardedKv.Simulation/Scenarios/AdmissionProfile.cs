@@ -21,7 +21,7 @@ internal sealed record AdmissionProfile(
             RewritesMin = int.MaxValue,
             BytesMin = Plenty,
             BytesMax = Plenty,
-            GatheredBytesMax = Plenty,
+            CollectedBytesMax = Plenty,
         },
         HttpPercent: 0,
         ClosePercent: 0);

@@ -26,7 +26,7 @@ internal static class OverloadWorlds
                     RewritesMin = 1,
                     BytesMin = laneBytes,
                     BytesMax = 3 * laneBytes,
-                    GatheredBytesMax = random.Pick([1L, 1 << 30]),
+                    CollectedBytesMax = random.Pick([1L, 1 << 30]),
                 },
                 HttpPercent: random.Pick([0, 50, 100]),
                 ClosePercent: random.Pick([0, 0, 1])),

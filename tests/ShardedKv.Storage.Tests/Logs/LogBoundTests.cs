@@ -11,7 +11,7 @@ public sealed class LogBoundTests : LogSpec
         var second = log.AppendAsync([LogModel.Write("b", 1, [1])]);
 
         var refused = await Refused(log.AppendAsync([LogModel.Write("c", 1, [1])]));
-        log.Turn();
+        log.RunWriterOnce();
         await Task.WhenAll(first, second);
         await Append(log, "c", 1, [1]);
 
@@ -59,7 +59,7 @@ public sealed class LogBoundTests : LogSpec
         var log = Open();
         var call = log.AppendAsync([]);
 
-        log.Turn();
+        log.RunWriterOnce();
 
         await call;
     }

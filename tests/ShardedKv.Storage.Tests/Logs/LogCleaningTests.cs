@@ -103,7 +103,7 @@ public sealed class LogCleaningTests : LogSpec
             Assert.True(++n < 300);
             var append = log.AppendAsync([LogModel.Write("busy", n, Bytes(n, 1_000))]);
             var delete = log.DeleteAsync("busy", n);
-            log.Turn();
+            log.RunWriterOnce();
             await append;
             await delete;
         }
@@ -158,7 +158,7 @@ public sealed class LogCleaningTests : LogSpec
         for (var turns = 0; !settled.IsCompleted; turns++)
         {
             Assert.True(turns < 1_000, "cleaning does not end");
-            log.Turn();
+            log.RunWriterOnce();
         }
     }
 }

@@ -101,7 +101,7 @@ public sealed class LogCrashTests(ITestOutputHelper output)
                         model.Act(log);
                     }
 
-                    log.Turn();
+                    log.RunWriterOnce();
                     if (!model.Observe() && !hasCrashed && log.Status.Failure is null)
                     {
                         // As an actor does that recovers.

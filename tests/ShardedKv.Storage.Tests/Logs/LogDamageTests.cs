@@ -47,7 +47,7 @@ public sealed class LogDamageTests : LogSpec
         var log = Open();
         await Append(log, "a", 1, Bytes(1, 700));
         var torn = log.AppendAsync([LogModel.Write("a", 2, Bytes(2, 10)), LogModel.Write("new", 1, Bytes(3, 2_000))]);
-        log.Turn();
+        log.RunWriterOnce();
         await torn;
         log.Dispose();
 

@@ -27,7 +27,7 @@ public sealed class LogDurabilityTests : LogSpec
             calls.Clear();
             calls.Add(log.AppendAsync([LogModel.Write("a", n, Bytes(n, n))]));
             calls.Add(log.AppendAsync([LogModel.Write("b", n, Bytes(n, 10))]));
-            log.Turn();
+            log.RunWriterOnce();
             await Task.WhenAll(calls);
             Assert.True(syncs >= n, $"{syncs} syncs for {n} batches");
         }
@@ -42,7 +42,7 @@ public sealed class LogDurabilityTests : LogSpec
         Disk.Done.Clear();
         var calls = Enumerable.Range(1, 30).Select(n => log.AppendAsync([LogModel.Write($"a{n}", 1, Bytes(n, 20))])).ToArray();
 
-        log.Turn();
+        log.RunWriterOnce();
 
         await Task.WhenAll(calls);
         Assert.Equal([DiskStep.Write, DiskStep.Sync], Disk.Done.Select(done => done.Step));
@@ -75,7 +75,7 @@ public sealed class LogDurabilityTests : LogSpec
         Disk.Done.Clear();
         var call = log.AppendAsync([.. Enumerable.Range(1, 10).Select(n => LogModel.Write("a", n, Bytes(n, 1_000)))]);
 
-        log.Turn();
+        log.RunWriterOnce();
 
         await call;
         Assert.Equal(5, Disk.Done.Count(done => done.Step == DiskStep.Sync));

@@ -228,7 +228,7 @@ public sealed class LogFaultTests : LogSpec
         for (var isFull = false; !isFull;)
         {
             var call = log.AppendAsync([LogModel.Write("a", stored + 1, Bytes(stored, 10))]);
-            log.Turn();
+            log.RunWriterOnce();
             isFull = call.IsFaulted;
             stored += isFull ? 0 : 1;
         }

@@ -100,7 +100,7 @@ internal sealed class LogModel(Random random)
         foreach (var (id, actor) in actors)
         {
             var highest = log.HighestAsync(id);
-            log.Turn();
+            log.RunWriterOnce();
             Check(actor, await ReadAsync(log, id), await highest, $"{when}: {id}");
         }
     }

@@ -43,7 +43,7 @@ public sealed class LogShortageTests : LogSpec
         var settled = log.SettledAsync();
         while (!settled.IsCompleted)
         {
-            log.Turn();
+            log.RunWriterOnce();
         }
 
         Assert.InRange(Disk.TotalBytes, small, 2 * small);

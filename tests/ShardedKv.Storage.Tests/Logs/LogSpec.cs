@@ -34,21 +34,21 @@ public abstract class LogSpec : IDisposable
     internal static async Task Append(SegmentedLog log, string id, long first, params byte[][] payloads)
     {
         var done = log.AppendAsync([LogModel.Write(id, first, payloads)]);
-        log.Turn();
+        log.RunWriterOnce();
         await done;
     }
 
     internal static async Task Delete(SegmentedLog log, string id, long upTo)
     {
         var done = log.DeleteAsync(id, upTo);
-        log.Turn();
+        log.RunWriterOnce();
         await done;
     }
 
     internal static async Task<long> Highest(SegmentedLog log, string id)
     {
         var highest = log.HighestAsync(id);
-        log.Turn();
+        log.RunWriterOnce();
         return await highest;
     }
 
@@ -57,7 +57,7 @@ public abstract class LogSpec : IDisposable
 
     internal static async Task<LogException> Fails(SegmentedLog log, Task call)
     {
-        log.Turn();
+        log.RunWriterOnce();
         return await Assert.ThrowsAsync<LogException>(() => call);
     }
 }

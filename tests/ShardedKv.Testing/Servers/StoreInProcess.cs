@@ -151,9 +151,10 @@ public sealed class StoreInProcess : IStoreDoor, IKnowsAddresses, IAsyncDisposab
     {
         var coordinator = RequestPlans.CoordinatorOf(request, static () => new SessionId(Guid.NewGuid()), FeatureLevels.Known)!;
         var parts = new Queue<(int Place, KvRequest Asked)>(coordinator.Begin(_record.LastConfiguration(), _record.Limits.Hashing).Index());
-        while (parts.TryDequeue(out var part) || coordinator.Asks.TryDequeue(out part))
+        while (parts.TryDequeue(out var part) || coordinator.PendingParts.TryDequeue(out part))
         {
-            if (coordinator.Take(part.Place, part.Asked.IsWrite ? Write(part.Asked) : Read(part.Asked)) is { } next)
+            if (coordinator.HandleReply(
+                part.Place, part.Asked.IsWrite ? Write(part.Asked) : Read(part.Asked)) is { } next)
             {
                 parts.Enqueue((part.Place, next));
             }

@@ -91,7 +91,7 @@ internal sealed class FailoverActor(NodeName self, NodeClock clock, IActorRef re
         switch (message)
         {
             case PeerMessage { Kind: PeerMessageKind.Renewal } renewal:
-                _keeper.Heard(renewal.Peer, RenewalMessage.Parser.ParseFrom(renewal.Body.Span), clock.Now);
+                _keeper.ReceiveRenewal(renewal.Peer, RenewalMessage.Parser.ParseFrom(renewal.Body.Span), clock.Now);
                 break;
             case PeerMessage { Kind: PeerMessageKind.RenewalAnswer } answer:
                 _member?.Answered(RenewalAnswerMessage.Parser.ParseFrom(answer.Body.Span));
@@ -100,7 +100,7 @@ internal sealed class FailoverActor(NodeName self, NodeClock clock, IActorRef re
                 Confirmed(read, state);
                 break;
             case VerdictsRead refused:
-                _keeper.Refused(refused.Number);
+                _keeper.ReadRefused(refused.Number);
                 break;
             case MetaState meta:
                 Follow(meta);
@@ -171,7 +171,7 @@ internal sealed class FailoverActor(NodeName self, NodeClock clock, IActorRef re
     private void Confirmed(VerdictsRead read, MetaState state)
     {
         List<(NodeName To, RenewalAnswerMessage Answer)> answers = [];
-        Propose(_keeper.Confirmed(read.Number, state.Verdicts, read.LeaderGap, clock.Now, clock.Wall, answers));
+        Propose(_keeper.ReadConfirmed(read.Number, state.Verdicts, read.LeaderGap, clock.Now, clock.Wall, answers));
         Send(answers);
     }
 

@@ -96,7 +96,7 @@ internal sealed class MemberWork(
     {
         if (_meta is not null)
         {
-            _lease.Answered(answer, Shards, clock.Now);
+            _lease.HandleAnswer(answer, Shards, clock.Now);
             CarryOut();
         }
     }
@@ -115,8 +115,8 @@ internal sealed class MemberWork(
 
                 return true;
             case TaggedReply { Tag: Revocation revocation } tagged:
-                _lease.Revocations.Answered(revocation, tagged.Reply);
-                member.Standing = _lease.Standing;
+                _lease.Revocations.HandleReply(revocation, tagged.Reply);
+                member.Standing = _lease.State;
                 return true;
             case RegionRestarted:
                 _lease.Revocations.RouterRestarted();
@@ -142,8 +142,8 @@ internal sealed class MemberWork(
             _lease.Revocations.Add(downed.Value, Shards);
         }
 
-        var standing = member.Standing = _lease.Standing;
-        while (_lease.TryNextNews(out var news))
+        var standing = member.Standing = _lease.State;
+        while (_lease.TryNextEvent(out var news))
         {
             Tell(news);
         }
@@ -164,27 +164,27 @@ internal sealed class MemberWork(
         }
     }
 
-    private void Tell(MemberNews news)
+    private void Tell(MemberLeaseEvent news)
     {
         switch (news)
         {
-            case MemberNews.Granted:
+            case MemberLeaseEvent.Granted:
                 region.Tell(new LeaseIs(Lapse: null));
                 break;
-            case MemberNews.Lapsed:
+            case MemberLeaseEvent.Lapsed:
                 region.Tell(new LeaseIs(Lapse));
                 member.Lose(Lapse);
                 break;
-            case MemberNews.Declared declared:
+            case MemberLeaseEvent.Declared declared:
                 member.Declare(declared.Verdict.Member);
                 break;
-            case MemberNews.Leaseless leaseless:
+            case MemberLeaseEvent.Leaseless leaseless:
                 log.Warning(
                     "Member {0} has no membership lease, so its entities could outlive a failover. Check that it calls "
                     + "WithShardedKvFailover, and reaches the store",
                     leaseless.Address);
                 break;
-            case MemberNews.Dead dead:
+            case MemberLeaseEvent.Dead dead:
                 var reason = dead.Verdict is { } verdict
                     ? $"this member at {verdict}"
                     : $"this member was away for more than {VerdictRecord.VerdictsMax} verdicts, "

@@ -19,7 +19,7 @@ internal sealed class SystemMember : IExtension
     private readonly StoreComparison _stores;
     private readonly Dictionary<object, Action<string>> _holders = [];
     private readonly TaskCompletionSource<IActorRef> _actor = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private volatile MemberStanding _standing;
+    private volatile MemberLeaseState _standing;
     private volatile IReadOnlyList<FellowMember> _fellows = [];
     private volatile NodeClock? _clock;
     private volatile string? _death;
@@ -31,7 +31,7 @@ internal sealed class SystemMember : IExtension
     {
         Id = IdOf(system.Provider.DefaultAddress, RemoteSystems.UidOf(system));
         _stores = StoreComparison.Get(system);
-        _standing = new MemberLease(Id, 0, 0).Standing;
+        _standing = new MemberLease(Id, 0, 0).State;
     }
 
     /// <summary>Raised when a member has been declared dead, which may be this one.</summary>
@@ -43,7 +43,7 @@ internal sealed class SystemMember : IExtension
     /// Akka.Cluster has downed so far. It is null while no downing provider runs.</summary>
     public Func<Task>? CatchUpWithCluster { get; set; }
 
-    public MemberStanding Standing
+    public MemberLeaseState Standing
     {
         get => _standing;
         set => _standing = value;

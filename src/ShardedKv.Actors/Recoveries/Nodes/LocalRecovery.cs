@@ -40,7 +40,7 @@ internal static class LocalRecovery
         };
         return new SurveyDraft(
             survey,
-            replicas.Where(replica => replica.IsWhole)
+            replicas.Where(replica => replica.IsRunningOnOwnStore)
                 .ToImmutableDictionary(replica => replica.Group, replica => replica.Actor!));
     }
 
@@ -49,7 +49,7 @@ internal static class LocalRecovery
     {
         foreach (var halt in orders.Halts)
         {
-            if (node.Replicas.Replicas.Find(halt.Group) is { IsWhole: true } replica)
+            if (node.Replicas.Replicas.Find(halt.Group) is { IsRunningOnOwnStore: true } replica)
             {
                 replica.Actor!.Tell(halt, ActorRefs.NoSender);
             }

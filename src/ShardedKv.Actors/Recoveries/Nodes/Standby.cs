@@ -22,7 +22,7 @@ internal sealed class Standby(
     /// <summary>If only the times have changed, they are saved this often.</summary>
     private const long SaveTimesMilliseconds = 5_000;
 
-    private readonly StandbyNotes _notes = new(ContactsFile.Read(dataDirectory, self.Incarnation));
+    private readonly StandbyRecorder _notes = new(ContactsFile.Read(dataDirectory, self.Incarnation));
     private readonly Lock _writing = new();
     private MonotonicTime? _savedAt;
     private volatile StandbyRecord? _saved;
@@ -36,7 +36,7 @@ internal sealed class Standby(
         if (meta is not null && meta.IsReadOnly(self.Name) && meta.Nodes.TryGetValue(peer.Node, out var known)
             && !known.IsReadOnly && known.Incarnation == peer.Incarnation)
         {
-            _notes.Hear(peer.Node, clock.Wall, meta, replicas);
+            _notes.RecordContact(peer.Node, clock.Wall, meta, replicas);
         }
     }
 
@@ -48,7 +48,7 @@ internal sealed class Standby(
             return;
         }
 
-        _notes.Look(replicas);
+        _notes.RecordCommits(replicas);
         var (record, now) = (Record, clock.Now);
         var areTimesDue = record != _saved && now.Milliseconds - _savedAt?.Milliseconds >= SaveTimesMilliseconds;
         if (areTimesDue || !ReferenceEquals(record.Commits, _saved?.Commits))
@@ -70,7 +70,7 @@ internal sealed class Standby(
     /// <returns>What the node says of itself from now on. Its peers have been told if that has changed.</returns>
     public PeerIdentity Follow(MetaState meta, PeerIdentity identity, PeerTable peers)
     {
-        _notes.Follow(meta);
+        _notes.ForgetRemoved(meta);
         if (!identity.IsReadOnly || !Registration.IsPromoted(meta, self))
         {
             return identity;

@@ -22,9 +22,9 @@ internal sealed class BalanceDirector(BalanceSettings settings, bool movesLeader
     /// <inheritdoc cref="Balancer.IsWatching"/>
     public bool IsWatching => balancer.IsWatching;
 
-    /// <inheritdoc cref="ShardRates.Look"/>
-    public void Hear(MonotonicTime now, MetaState state, IEnumerable<NodeFacts> reports) =>
-        rates.Look(now, state.LastConfiguration(), reports);
+    /// <inheritdoc cref="ShardRates.Update"/>
+    public void RecordReports(MonotonicTime now, MetaState state, IEnumerable<NodeFacts> reports) =>
+        rates.Update(now, state.LastConfiguration(), reports);
 
     /// <summary>Returns the nodes' load and size, or null while the feature level is too low or
     /// <see cref="ClusterWeights.Of"/> has no result.</summary>

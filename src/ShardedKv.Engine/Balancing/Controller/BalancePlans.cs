@@ -66,7 +66,7 @@ internal sealed class BalancePlans(
             var shards = Pick(source.Shards, shard => shard.Bytes, wanted, gap, room);
             if (shards.Sum(shard => shard.Bytes) >= settings.BytesMin / 4)
             {
-                return Move(shards, target, BalanceWords.OfSize(size));
+                return Move(shards, target, BalanceMessages.OfSize(size));
             }
         }
 
@@ -79,7 +79,7 @@ internal sealed class BalancePlans(
         var first = shards.Take(ShardsMax)
             .TakeWhile((shard, place) => (bytes += shard.Bytes) <= BytesMax || place == 0);
         ImmutableArray<ShardId> ids = [.. first.Select(shard => shard.Shard).Order()];
-        return new(ids, target.Group, $"Moving {BalanceWords.Of(ids)} to {target.Group}, because {why}.");
+        return new(ids, target.Group, $"Moving {BalanceMessages.Of(ids)} to {target.Group}, because {why}.");
     }
 
     private BalanceMove.OfLeader? LeaderForLoad()
@@ -94,7 +94,7 @@ internal sealed class BalancePlans(
             select new BalanceMove.OfLeader(
                 led,
                 replica,
-                $"Moving the leader of {led.Group} to {replica.Node}, because {BalanceWords.OfLoad(Load)}.");
+                $"Moving the leader of {led.Group} to {replica.Node}, because {BalanceMessages.OfLoad(Load)}.");
         return moves.FirstOrDefault();
     }
 
@@ -112,7 +112,9 @@ internal sealed class BalancePlans(
         var wanted = Math.Min((top - low) / 2, Math.Max(Load.Mean - low, 1.25 * LoadGainMin));
         var candidates = cluster.Groups.Where(group => group.Leader == Load.Top).SelectMany(group => group.Shards);
         var shards = Pick(candidates, shard => shard.Rate, wanted, top - low - LoadGainMin, rateMax: double.MaxValue);
-        return shards.Sum(shard => shard.Rate) >= LoadGainMin ? Move(shards, target, BalanceWords.OfLoad(Load)) : null;
+        return shards.Sum(shard => shard.Rate) >= LoadGainMin
+            ? Move(shards, target, BalanceMessages.OfLoad(Load))
+            : null;
     }
 
     /// <summary>Picks the heaviest shards that together come near the wanted weight, so that few have to

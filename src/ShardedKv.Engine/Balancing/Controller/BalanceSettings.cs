@@ -9,7 +9,7 @@ namespace ShardedKv.Engine.Balancing;
 internal sealed record BalanceSettings(double Threshold, TimeSpan Pause, double RequestsMin, long BytesMin)
 {
     /// <summary>A leader or a shard that was moved is not moved again for this long.</summary>
-    public TimeSpan Stay { get; init; } = TimeSpan.FromMinutes(10);
+    public TimeSpan Cooldown { get; init; } = TimeSpan.FromMinutes(10);
 
     /// <summary>Once moves have begun, they go on until no node is further above the average than this. The gap to
     /// <see cref="Threshold"/> keeps noise from starting them again.</summary>

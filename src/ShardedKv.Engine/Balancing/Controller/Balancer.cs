@@ -67,8 +67,8 @@ internal sealed class Balancer(BalanceSettings settings, bool movesLeaders)
 
         var (rates, bytes) = (cluster.Load, cluster.Size);
         var isQuiet = rates.Total < settings.RequestsMin;
-        load.Look(now, !isQuiet && rates.Exceeds(load.IsDue ? settings.Goal : settings.Threshold));
-        size.Look(now, bytes.Exceeds(size.IsDue ? settings.Goal : settings.Threshold)
+        load.Update(now, !isQuiet && rates.Exceeds(load.IsDue ? settings.Goal : settings.Threshold));
+        size.Update(now, bytes.Exceeds(size.IsDue ? settings.Goal : settings.Threshold)
             && bytes[bytes.Top] - bytes.Mean >= settings.BytesMin / (size.IsDue ? 2 : 1));
         var plans = new BalancePlans(
             cluster,
@@ -78,10 +78,10 @@ internal sealed class Balancer(BalanceSettings settings, bool movesLeaders)
         var (forLoad, forSize) = (load.IsCounting ? plans.ForLoad() : null, size.IsCounting ? plans.ForSize() : null);
         var move = (load.IsDue ? forLoad : null) ?? (size.IsDue ? forSize : null);
         State = move?.Reason
-            ?? (forLoad is not null ? $"Waiting to see whether this lasts: {BalanceWords.OfLoad(rates)}."
-            : forSize is not null ? $"Waiting to see whether this lasts: {BalanceWords.OfSize(bytes)}."
-            : load.IsCounting && rates.Exceeds(settings.Threshold) ? NothingHelps(BalanceWords.OfLoad(rates))
-            : size.IsCounting && bytes.Exceeds(settings.Threshold) ? NothingHelps(BalanceWords.OfSize(bytes))
+            ?? (forLoad is not null ? $"Waiting to see whether this lasts: {BalanceMessages.OfLoad(rates)}."
+            : forSize is not null ? $"Waiting to see whether this lasts: {BalanceMessages.OfSize(bytes)}."
+            : load.IsCounting && rates.Exceeds(settings.Threshold) ? NothingHelps(BalanceMessages.OfLoad(rates))
+            : size.IsCounting && bytes.Exceeds(settings.Threshold) ? NothingHelps(BalanceMessages.OfSize(bytes))
             : isQuiet ? "The data is balanced, and the load is too low to need balancing."
             : "The load and the data are balanced.");
         load.EndUnless(forLoad is not null);
@@ -98,7 +98,7 @@ internal sealed class Balancer(BalanceSettings settings, bool movesLeaders)
         now.Milliseconds - since?.Milliseconds < time.TotalMilliseconds;
 
     private bool HasMoved<T>(Dictionary<T, MonotonicTime> moved, T item, MonotonicTime now)
-        where T : notnull => moved.TryGetValue(item, out var at) && IsWithin(settings.Stay, at, now);
+        where T : notnull => moved.TryGetValue(item, out var at) && IsWithin(settings.Cooldown, at, now);
 
     private void Remember(BalanceMove? move, MonotonicTime now)
     {
@@ -124,7 +124,7 @@ internal sealed class Balancer(BalanceSettings settings, bool movesLeaders)
 
         public bool IsDue { get; private set; }
 
-        public void Look(MonotonicTime now, bool isUneven)
+        public void Update(MonotonicTime now, bool isUneven)
         {
             since = isUneven ? since ?? now : null;
             IsDue = isUneven && !IsWithin(pause, since, now);

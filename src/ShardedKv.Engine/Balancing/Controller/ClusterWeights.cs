@@ -82,7 +82,7 @@ internal sealed class ClusterWeights
         foreach (var placement in nodes.Balanced)
         {
             if (!facts.Members.TryGetValue(placement.Group, out var fact)
-                || placement.Find(fact.Leader) is not { } leader || new PlacedGroup(placement, fact).IsUnderWay)
+                || placement.Find(fact.Leader) is not { } leader || new PlacedGroup(placement, fact).IsChanging)
             {
                 return null;
             }

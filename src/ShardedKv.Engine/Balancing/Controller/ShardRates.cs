@@ -14,14 +14,14 @@ internal sealed class ShardRates
     private const double MemoryMilliseconds = 8_000;
 
     private readonly Dictionary<ShardId, double> rates = [];
-    private MonotonicTime? lookedAt;
+    private MonotonicTime? updatedAt;
 
     public double Of(ShardId shard) => rates.GetValueOrDefault(shard);
 
     /// <summary>Updates the averages. Requests that are not reported for a particular shard are spread evenly over all
     /// shards.</summary>
     /// <param name="reports">The newest report of each reachable node.</param>
-    public void Look(MonotonicTime now, Configuration shards, IEnumerable<NodeFacts> reports)
+    public void Update(MonotonicTime now, Configuration shards, IEnumerable<NodeFacts> reports)
     {
         var (reported, others) = (new Dictionary<ShardId, double>(), 0.0);
         foreach (var report in reports)
@@ -33,10 +33,10 @@ internal sealed class ShardRates
             }
         }
 
-        var weight = lookedAt is { } then
+        var weight = updatedAt is { } then
             ? 1 - Math.Exp((then.Milliseconds - now.Milliseconds) / MemoryMilliseconds)
             : 1;
-        lookedAt = now;
+        updatedAt = now;
         foreach (var shard in shards.Shards.Select(assignment => assignment.Shard))
         {
             var rate = reported.GetValueOrDefault(shard) + (others / shards.Shards.Length);

@@ -46,7 +46,7 @@ internal static class BatchWrites
     /// then undo the earlier ones.</summary>
     /// <param name="replies">Receives the replies of the operations that were applied.</param>
     /// <returns>The key and the reply of the rejected operation, or null if none was rejected.</returns>
-    public static (Key Key, StoredReply Why)? Do(
+    public static (Key Key, StoredReply Why)? ApplyUntilRejected(
         List<RequestView> operations,
         List<StoredReply> replies,
         ShardGeneration shard,

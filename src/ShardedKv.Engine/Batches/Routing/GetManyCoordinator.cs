@@ -12,47 +12,47 @@ internal sealed class GetManyCoordinator(GetMany whole) : ManyKeysCoordinator(wh
     private const int ShardBytesMin = 64 * 1024;
     private const int ShardBytesMax = 1024 * 1024;
 
-    private static readonly Rejected NoRoom = new(
+    private static readonly Rejected ReplyFull = new(
         RejectReason.BatchBounds,
         $"the reply has reached its limit of {GetMany.ReadBytesMax} bytes of values; "
         + "read the remaining keys in another request");
 
-    private int room = GetMany.ReadBytesMax;
+    private int remainingBytes = GetMany.ReadBytesMax;
     private bool isFull;
     private KvReply? tokenRefusal;
 
     public override KvReply? Answer => tokenRefusal ?? base.Answer;
 
-    protected override KvReply? Full => isFull ? NoRoom : null;
+    protected override KvReply? OverflowReply => isFull ? ReplyFull : null;
 
-    public override KvRequest? Take(int part, KvReply reply)
+    public override KvRequest? HandleReply(int part, KvReply reply)
     {
         // A session token from another cluster fails the whole request. Client nodes could not decode this reason in
         // the reply for a single key.
         tokenRefusal ??= reply is Rejected { Reason: RejectReason.OtherCluster } ? reply : null;
-        return tokenRefusal is null ? base.Take(part, reply) : null;
+        return tokenRefusal is null ? base.HandleReply(part, reply) : null;
     }
 
     protected override Key KeyAt(int place) => whole.Keys[place];
 
     protected override KvRequest Next(ShardKeys keys, int shardCount)
     {
-        keys.Asked = Math.Min(keys.Places.Length, keys.Answered + Batch.OperationsMax);
+        keys.Asked = Math.Min(keys.Indexes.Length, keys.Answered + Batch.OperationsMax);
         return new GetShardKeys(
-            [.. keys.Places[keys.Answered..keys.Asked].Select(KeyAt)],
+            [.. keys.Indexes[keys.Answered..keys.Asked].Select(KeyAt)],
             whole.Tier.ForShard(keys.Shard),
             Math.Clamp(GetMany.ReadBytesMax / shardCount, ShardBytesMin, ShardBytesMax));
     }
 
-    protected override KvReply Judge(KvReply reply)
+    protected override KvReply LimitReply(KvReply reply)
     {
         if (reply is not Found { Value.Length: var length })
         {
             return reply;
         }
 
-        isFull |= length > room;
-        room -= isFull ? 0 : length;
-        return isFull ? NoRoom : reply;
+        isFull |= length > remainingBytes;
+        remainingBytes -= isFull ? 0 : length;
+        return isFull ? ReplyFull : reply;
     }
 }

@@ -31,19 +31,21 @@ internal abstract class ManyKeysCoordinator : Coordinator
 
     /// <summary>Whether a single reply of one shard covered all keys, so that they were read from one
     /// snapshot.</summary>
-    public bool IsOfOneMoment => shards is [{ Requests: 1 }];
+    public bool IsFromOneSnapshot => shards is [{ Requests: 1 }];
 
     /// <summary>Whether any key of a read has no definite result, for example because its shard did not
     /// answer.</summary>
     public bool HasFailed => replies.Any(reply => reply is not (Found or NotFound or Rejected));
 
     /// <summary>Whether some keys were locked by transactions, and nothing else has failed.</summary>
-    public bool IsHeldUp => HasFailed && replies.All(reply => reply is Found or NotFound or Rejected or KeyLocked);
+    public bool IsBlockedByLocks =>
+        HasFailed && replies.All(reply => reply is Found or NotFound or Rejected or KeyLocked);
 
     /// <summary>Whether no key has changed since the earlier read <paramref name="before"/>. Keys that could not be
     /// read are ignored. A key that was absent both times may have existed in between, so it counts as unchanged only
     /// if its shard's revision is unchanged.</summary>
-    public bool IsAs(ManyKeysCoordinator before) => replies.Zip(before.replies).Index().All(both => both.Item switch
+    public bool IsUnchangedSince(ManyKeysCoordinator before) =>
+        replies.Zip(before.replies).Index().All(both => both.Item switch
     {
         (Found now, Found then) => now.Revision == then.Revision,
         (NotFound, NotFound) => marks[both.Index] is { } mark && mark == before.marks[both.Index],
@@ -59,7 +61,7 @@ internal abstract class ManyKeysCoordinator : Coordinator
         return [.. shards.Select(keys => Next(keys, shards.Length))];
     }
 
-    public override KvRequest? Take(int part, KvReply reply)
+    public override KvRequest? HandleReply(int part, KvReply reply)
     {
         var keys = shards[part];
         seen = seen.With(reply.Mark);
@@ -72,34 +74,34 @@ internal abstract class ManyKeysCoordinator : Coordinator
         keys.Requests++;
         foreach (var one in told)
         {
-            marks[keys.Places[keys.Answered]] = reply.Mark?.Revision;
-            Answered(keys.Places[keys.Answered++], Judge(one));
+            marks[keys.Indexes[keys.Answered]] = reply.Mark?.Revision;
+            Answered(keys.Indexes[keys.Answered++], LimitReply(one));
         }
 
         if (told.IsEmpty)
         {
             while (keys.Answered < keys.Asked)
             {
-                Answered(keys.Places[keys.Answered++], reply);
+                Answered(keys.Indexes[keys.Answered++], reply);
             }
         }
 
-        var refusal = told.IsEmpty ? NotAsked(reply) : Full;
-        if (refusal is null && keys.Answered < keys.Places.Length)
+        var refusal = told.IsEmpty ? NotAsked(reply) : OverflowReply;
+        if (refusal is null && keys.Answered < keys.Indexes.Length)
         {
             return Next(keys, shards.Length);
         }
 
-        while (keys.Answered < keys.Places.Length)
+        while (keys.Answered < keys.Indexes.Length)
         {
-            Answered(keys.Places[keys.Answered++], refusal!);
+            Answered(keys.Indexes[keys.Answered++], refusal!);
         }
 
         return null;
     }
 
     /// <summary>The reply for all remaining keys once the whole reply is full. It is null until then.</summary>
-    protected virtual KvReply? Full => null;
+    protected virtual KvReply? OverflowReply => null;
 
     protected abstract Key KeyAt(int place);
 
@@ -109,7 +111,7 @@ internal abstract class ManyKeysCoordinator : Coordinator
     protected abstract KvRequest Next(ShardKeys keys, int shardCount);
 
     /// <summary>Lets a subclass replace the reply for one key, for example to enforce a size limit.</summary>
-    protected virtual KvReply Judge(KvReply reply) => reply;
+    protected virtual KvReply LimitReply(KvReply reply) => reply;
 
     /// <summary>Returns the reply for keys that were never sent because an earlier request to their shard
     /// failed.</summary>
@@ -130,7 +132,7 @@ internal abstract class ManyKeysCoordinator : Coordinator
     {
         public ShardId Shard => shard;
 
-        public int[] Places => places;
+        public int[] Indexes => places;
 
         /// <summary>How many of these keys have a reply.</summary>
         public int Answered { get; set; }

@@ -21,9 +21,9 @@ internal sealed class PutManyCoordinator(PutMany whole) : ManyKeysCoordinator(wh
     {
         var puts = ImmutableArray.CreateBuilder<KvRequest>();
         var bytes = 0;
-        for (keys.Asked = keys.Answered; keys.Asked < keys.Places.Length && puts.Count < BatchPutsMax; keys.Asked++)
+        for (keys.Asked = keys.Answered; keys.Asked < keys.Indexes.Length && puts.Count < BatchPutsMax; keys.Asked++)
         {
-            var put = whole.Puts[keys.Places[keys.Asked]];
+            var put = whole.Puts[keys.Indexes[keys.Asked]];
             bytes += BatchCodec.SizeOfOne(put);
             if (puts.Count > 0 && bytes > BatchBytesMax)
             {

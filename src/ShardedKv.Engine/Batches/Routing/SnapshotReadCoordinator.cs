@@ -21,12 +21,12 @@ internal sealed class SnapshotReadCoordinator(GetMany whole, Func<SessionId> new
     /// finds the key changed, and the next read would wait again, whereas a transaction waits only once.</summary>
     private const int AttemptsWhileLocked = 4;
 
-    private static readonly Unavailable NoMoment = new(
+    private static readonly Unavailable NoSnapshot = new(
         "a consistent snapshot of the keys could not be read: they keep changing, or a shard did not answer in time");
 
     private Configuration configuration = Configuration.Empty;
     private KeyHashing hashing;
-    private Coordinator asks = new GetManyCoordinator(whole);
+    private Coordinator inner = new GetManyCoordinator(whole);
     private GetManyCoordinator? before;
     private int reads = 1;
     private bool isTooLarge;
@@ -37,29 +37,30 @@ internal sealed class SnapshotReadCoordinator(GetMany whole, Func<SessionId> new
     public override KvReply? Answer => answer;
 
     public override int? LockedAttemptsMax =>
-        asks is GetManyCoordinator && !isTooLarge ? AttemptsWhileLocked : asks.LockedAttemptsMax;
+        inner is GetManyCoordinator && !isTooLarge ? AttemptsWhileLocked : inner.LockedAttemptsMax;
 
     public override IReadOnlyList<KvRequest> Begin(Configuration configuration, KeyHashing hashing)
     {
         (this.configuration, this.hashing) = (configuration, hashing);
-        return asks.Begin(configuration, hashing);
+        return inner.Begin(configuration, hashing);
     }
 
-    public override KvRequest? Take(int part, KvReply reply)
+    public override KvRequest? HandleReply(int part, KvReply reply)
     {
-        var next = Delegate(asks, part, reply);
-        if (asks.Answer is null)
+        var next = Delegate(inner, part, reply);
+        if (inner.Answer is null)
         {
             return next;
         }
 
-        switch (asks.Answer)
+        switch (inner.Answer)
         {
-            case ManyAnswered when asks is GetManyCoordinator { IsHeldUp: true } && !isTooLarge:
-            case OutcomeUnknown when asks is TwoPhaseCommit { HasLostReplies: true }:
+            case ManyAnswered when inner is GetManyCoordinator { IsBlockedByLocks: true } && !isTooLarge:
+            case OutcomeUnknown when inner is TwoPhaseCommit { HasLostReplies: true }:
                 Ask(Transaction());
                 break;
-            case ManyAnswered when asks is GetManyCoordinator read && !read.IsOfOneMoment && !read.HasFailed && !(before is not null && read.IsAs(before)):
+            case ManyAnswered when inner is GetManyCoordinator read && !read.IsFromOneSnapshot && !read.HasFailed
+                && !(before is not null && read.IsUnchangedSince(before)):
                 before = read;
                 Ask(++reads <= ReadsMax ? new GetManyCoordinator(whole) : Transaction());
                 break;
@@ -79,7 +80,7 @@ internal sealed class SnapshotReadCoordinator(GetMany whole, Func<SessionId> new
                 // are too large is passed on.
                 KvReply why = refusal is TransactionRefused { Why: { Reason: RejectReason.BatchBounds } bounds }
                     ? bounds with { Mark = null }
-                    : NoMoment;
+                    : NoSnapshot;
                 answer = new ManyAnswered([.. whole.Keys.Select(_ => why)]);
                 break;
         }
@@ -92,11 +93,11 @@ internal sealed class SnapshotReadCoordinator(GetMany whole, Func<SessionId> new
 
     private void Ask(Coordinator next)
     {
-        asks = next;
-        (asks.Links, asks.TimeAllowed) = (Links, TimeAllowed);
-        foreach (var (place, part) in asks.Begin(configuration, hashing).Index())
+        inner = next;
+        (inner.Links, inner.TimeAllowed) = (Links, TimeAllowed);
+        foreach (var (place, part) in inner.Begin(configuration, hashing).Index())
         {
-            Asks.Enqueue((place, part));
+            PendingParts.Enqueue((place, part));
         }
     }
 }

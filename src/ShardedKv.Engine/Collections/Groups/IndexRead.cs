@@ -18,7 +18,7 @@ internal sealed class IndexRead(Scan scan, LookupRange lookup, int bytesMax, par
 {
     /// <summary>A reply ends after it has skipped about this many index rows of shards that the lookup does not
     /// read.</summary>
-    private const int PassedMax = 20_000;
+    private const int SkippedRowsMax = 20_000;
 
     private readonly byte[] _start = IndexRows.StartOf(lookup.Keys.Name.Span);
     private readonly Key _values = lookup.Keys.Value([]);
@@ -127,7 +127,7 @@ internal sealed class IndexRead(Scan scan, LookupRange lookup, int bytesMax, par
             {
                 // The next page begins after an index position, whatever the shard. So this page must not end while a
                 // served shard's row at the same position is still to come.
-                if (++passed >= PassedMax && !IsBeforeServedRow(key))
+                if (++passed >= SkippedRowsMax && !IsBeforeServedRow(key))
                 {
                     return Ended(LookupKeyOf(key.Span));
                 }

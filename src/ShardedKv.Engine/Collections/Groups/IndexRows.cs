@@ -65,7 +65,7 @@ internal static class IndexRows
             if (!after.Contains(entry))
             {
                 var gone = KeyOf(name, entry, id, owner);
-                scope.Know(gone, Row);
+                scope.CacheExistingRow(gone, Row);
                 scope.Batch.Delete(gone);
             }
         }

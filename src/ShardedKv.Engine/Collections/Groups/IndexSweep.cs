@@ -71,7 +71,7 @@ internal sealed class IndexSweep(IStoreSnapshot snapshot)
             if (!owners.Contains(IndexOwner.OfRow(key.Span)))
             {
                 var gone = key.ToArray();
-                scope.Know(gone, row);
+                scope.CacheExistingRow(gone, row);
                 scope.Batch.Delete(gone);
             }
         }

@@ -24,7 +24,7 @@ internal sealed class FenceCoordinator(Key name, ReadOnlyMemory<byte> version) :
         return [.. shards.Select(shard => new Put(Key.Of(VersionFence.KeyIn(shard.Range, name.Span)), version))];
     }
 
-    public override KvRequest? Take(int part, KvReply reply)
+    public override KvRequest? HandleReply(int part, KvReply reply)
     {
         (_missing, _answer) = (_missing - 1, _answer is null or Done ? reply : _answer);
         return null;

@@ -15,7 +15,7 @@ internal static class CutCodec
     {
         Cut = Ids.Write(step.Cut),
         Phase = (uint)step.Phase,
-        Place = step.Place.Value,
+        Place = step.Route.Value,
         At = step.At.Value,
         Decisions = { step.Decisions.Select(Write) },
     }.ToByteArray();

@@ -27,8 +27,8 @@ internal enum CutPhase
 }
 
 /// <summary>The request that asks one group's leader to perform one step of a cut.</summary>
-/// <param name="Place">A routing key in one of the group's shards, by which the request reaches the group.</param>
-internal sealed record CutStep(Guid Cut, CutPhase Phase, RoutingKey Place) : ShardQuery(default(Key))
+/// <param name="Route">A routing key in one of the group's shards, by which the request reaches the group.</param>
+internal sealed record CutStep(Guid Cut, CutPhase Phase, RoutingKey Route) : ShardQuery(default(Key))
 {
     /// <summary>For <see cref="CutPhase.Check"/>: the newest entry in the snapshot.</summary>
     public LogIndex At { get; init; }
@@ -41,7 +41,7 @@ internal sealed record CutStep(Guid Cut, CutPhase Phase, RoutingKey Place) : Sha
 
     internal override ReadTier? ReadAt => ReadTier.Linearizable;
 
-    internal override RoutingKey PlaceBy(KeyHashing hashing) => Place;
+    internal override RoutingKey PlaceBy(KeyHashing hashing) => Route;
 }
 
 /// <summary>A transaction that had committed at the instant of a cut, together with one shard that had not confirmed

@@ -51,7 +51,7 @@ internal sealed class CutPins<TStore>(GroupId group, ReplicaId replica, Func<TSt
         var pinned = _pins.Find(one => one.Cut == step.Cut);
         switch (step.Phase)
         {
-            case CutPhase.Probe when HasRoom(now):
+            case CutPhase.Probe when HasCapacity(now):
                 using (var store = pin())
                 {
                     return AnswerOf(store);
@@ -66,10 +66,10 @@ internal sealed class CutPins<TStore>(GroupId group, ReplicaId replica, Func<TSt
                     ? AnswerOf(store) with { Decisions = decisions }
                     : CutAnswer.Failed;
             case CutPhase.Keep when pinned is not null && pinned.Store.Snapshot.Applied.Index == step.At
-                && (pinned.IsValid || HasRoom(now)):
+                && (pinned.IsValid || HasCapacity(now)):
                 if (!pinned.IsValid)
                 {
-                    MakeRoom(isValid: true);
+                    EvictIfFull(isValid: true);
                     pinned.Decisions = step.Decisions;
                     pinned.Until = now.Milliseconds + IdleMillisecondsMax;
                 }
@@ -119,7 +119,7 @@ internal sealed class CutPins<TStore>(GroupId group, ReplicaId replica, Func<TSt
 
     private Pinned Add(Guid cut, MonotonicTime now)
     {
-        MakeRoom(isValid: false);
+        EvictIfFull(isValid: false);
         var store = pin();
         try
         {
@@ -133,11 +133,11 @@ internal sealed class CutPins<TStore>(GroupId group, ReplicaId replica, Func<TSt
         }
     }
 
-    private bool HasRoom(MonotonicTime now) =>
+    private bool HasCapacity(MonotonicTime now) =>
         _pins.Count(one => one.IsValid
             && one.Until - now.Milliseconds > IdleMillisecondsMax - InUseMilliseconds) < CutsMax;
 
-    private void MakeRoom(bool isValid)
+    private void EvictIfFull(bool isValid)
     {
         if (_pins.FindAll(one => one.IsValid == isValid) is { Count: >= CutsMax } full)
         {

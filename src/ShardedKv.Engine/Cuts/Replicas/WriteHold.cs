@@ -12,8 +12,9 @@ namespace ShardedKv.Engine.Cuts;
 /// <para>The hold only makes it likely that the cut succeeds. It is not logged, and may end at any time, because a cut
 /// is valid only if the check finds the log unchanged. At most one cut holds writes at a time, and never for longer
 /// than <see cref="HoldMax"/>.</para>
-/// <para><c>GroupReplica</c> owns this object and makes all calls: <see cref="Ask"/> for each step, <see cref="Look"/>
-/// when the commit index may have advanced, <see cref="TimeIs"/> as time passes, and <see cref="Close"/> before it
+/// <para><c>GroupReplica</c> owns this object and makes all calls: <see cref="HandleStep"/> for each step,
+/// <see cref="StartPinIfCommitted"/>
+/// when the commit index may have advanced, <see cref="Tick"/> as time passes, and <see cref="Close"/> before it
 /// stops.</para>
 /// </remarks>
 internal sealed class WriteHold<TOrigin>(
@@ -26,10 +27,10 @@ internal sealed class WriteHold<TOrigin>(
 
     /// <summary>After a hold, writes run for this many times the hold's duration before another hold may
     /// begin.</summary>
-    private const int RestFactor = 4;
+    private const int CooldownFactor = 4;
 
     private (Guid Cut, long Since)? _hold;
-    private long _restUntil = long.MinValue;
+    private long _cooldownUntil = long.MinValue;
 
     /// <summary>A pin that waits until the whole log is committed.</summary>
     private CutRead<TOrigin>? _pin;
@@ -37,7 +38,7 @@ internal sealed class WriteHold<TOrigin>(
     /// <summary>The number of requests that wait here, which is 0 or 1.</summary>
     public int Waiting => _pin is null ? 0 : 1;
 
-    public LinkMap Links { get; set; } = FittedWaits.Unmeasured;
+    public LinkMap Links { get; set; } = AdaptiveTimeouts.Unmeasured;
 
     /// <summary>The longest time for which writes are held. If any write is logged after that, the cut fails.</summary>
     private TimeSpan HoldMax =>
@@ -45,10 +46,10 @@ internal sealed class WriteHold<TOrigin>(
 
     /// <summary>Handles a step of a cut, by either refusing it or turning it into a linearizable read of the replica's
     /// state.</summary>
-    public void Ask(TOrigin origin, CutStep step, MonotonicTime now)
+    public void HandleStep(TOrigin origin, CutStep step, MonotonicTime now)
     {
         var read = new CutRead<TOrigin>(origin, step);
-        var isFree = _hold is null && now.Milliseconds >= _restUntil;
+        var isFree = _hold is null && now.Milliseconds >= _cooldownUntil;
         switch (step.Phase)
         {
             case CutPhase.Probe when life.Leads && !isFree:
@@ -83,7 +84,7 @@ internal sealed class WriteHold<TOrigin>(
 
     /// <summary>Starts the waiting pin's read once the whole log is committed or leadership is lost. Call it after
     /// anything that may have committed an entry.</summary>
-    public void Look(MonotonicTime now)
+    public void StartPinIfCommitted(MonotonicTime now)
     {
         if (_pin is { } pin && life.Status is var status && (!life.Leads || status.Commit == status.LastLog.Index))
         {
@@ -93,7 +94,7 @@ internal sealed class WriteHold<TOrigin>(
     }
 
     /// <summary>Ends a hold that has timed out.</summary>
-    public void TimeIs(MonotonicTime now)
+    public void Tick(MonotonicTime now)
     {
         if (_hold is var (cut, since) && now.Milliseconds - since >= HoldMax.TotalMilliseconds)
         {
@@ -118,8 +119,9 @@ internal sealed class WriteHold<TOrigin>(
         {
             Close();
             _hold = null;
-            _restUntil =
-                now.Milliseconds + (RestFactor * Math.Min(now.Milliseconds - since, (long)HoldMax.TotalMilliseconds));
+            _cooldownUntil =
+                now.Milliseconds
+                    + (CooldownFactor * Math.Min(now.Milliseconds - since, (long)HoldMax.TotalMilliseconds));
             life.HoldCommands(false);
         }
     }

@@ -23,7 +23,7 @@ internal sealed class CutCoordinator(Guid cut) : Coordinator
 
     private Configuration _configuration = Configuration.Empty;
     private KeyHashing _hashing;
-    private RoutingKey[] _places = [];
+    private RoutingKey[] _routes = [];
     private CutAnswer[] _answers = [];
     private CutPhase _phase = CutPhase.Probe;
     private int _missing;
@@ -36,13 +36,13 @@ internal sealed class CutCoordinator(Guid cut) : Coordinator
     public override IReadOnlyList<KvRequest> Begin(Configuration configuration, KeyHashing hashing)
     {
         (_configuration, _hashing) = (configuration, hashing);
-        _places = [.. configuration.Shards.DistinctBy(shard => shard.Group).Select(shard =>
+        _routes = [.. configuration.Shards.DistinctBy(shard => shard.Group).Select(shard =>
             new RoutingKey((uint)shard.Range.First))];
-        _answers = new CutAnswer[_missing = _places.Length];
-        return [.. _places.Select(place => new CutStep(cut, CutPhase.Probe, place))];
+        _answers = new CutAnswer[_missing = _routes.Length];
+        return [.. _routes.Select(place => new CutStep(cut, CutPhase.Probe, place))];
     }
 
-    public override KvRequest? Take(int part, KvReply reply)
+    public override KvRequest? HandleReply(int part, KvReply reply)
     {
         if (reply is not CutAnswer { HasFailed: false } answer
             || (_phase > CutPhase.Pin
@@ -80,13 +80,14 @@ internal sealed class CutCoordinator(Guid cut) : Coordinator
             return;
         }
 
-        (_phase, _missing) = (_phase + 1, _places.Length);
+        (_phase, _missing) = (_phase + 1, _routes.Length);
         var decisions = _answers.SelectMany(answer => answer.Decisions)
             .ToLookup(decision => _configuration.Find(RoutingKey.Of(decision.Waiting.Span, _hashing))!.Shard);
         foreach (var (part, answer) in _answers.Index())
         {
             ImmutableArray<CutDecision> own = [.. answer.Shards.SelectMany(shard => decisions[shard])];
-            Asks.Enqueue((part, new CutStep(cut, _phase, _places[part]) { At = answer.Applied, Decisions = own }));
+            PendingParts.Enqueue(
+                (part, new CutStep(cut, _phase, _routes[part]) { At = answer.Applied, Decisions = own }));
         }
     }
 
@@ -106,7 +107,7 @@ internal sealed class CutCoordinator(Guid cut) : Coordinator
     {
         if (_result is null && _phase > CutPhase.Probe)
         {
-            Leave(_places.Select(place => new CutStep(cut, CutPhase.Drop, place)));
+            QueueCleanUps(_routes.Select(place => new CutStep(cut, CutPhase.Drop, place)));
         }
 
         _result ??= failure;

@@ -14,7 +14,7 @@ internal sealed class DepartedNodes
 
     private readonly Queue<DrainedNode> departed = [];
 
-    public void Follow(MetaState? before, MetaState after)
+    public void Update(MetaState? before, MetaState after)
     {
         foreach (var node in before?.Nodes.Values.Where(node => !after.Nodes.ContainsKey(node.Name)) ?? [])
         {

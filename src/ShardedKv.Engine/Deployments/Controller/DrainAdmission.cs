@@ -18,7 +18,7 @@ internal sealed class DrainAdmission(MetaState? atFirst)
     public IReadOnlyDictionary<RequestId, string> Impossible { get; private set; } =
         new Dictionary<RequestId, string>();
 
-    public void Look(MetaState meta, IEnumerable<NodeName> down)
+    public void Check(MetaState meta, IEnumerable<NodeName> down)
     {
         var asked = Asked(meta);
         admitted.IntersectWith(asked);

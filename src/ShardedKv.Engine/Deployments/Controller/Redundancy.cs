@@ -33,7 +33,7 @@ internal static class Redundancy
         int wanted,
         Func<GroupId, IReadOnlyCollection<ReplicaId>?>? votersOf = null)
     {
-        var running = view.There.Append(self).Where(node => !view.Stopping.Contains(node)).ToHashSet();
+        var running = view.Reachable.Append(self).Where(node => !view.Stopping.Contains(node)).ToHashSet();
         return Describe(meta, running, placement =>
         {
             var size = placement.Staying.Count();

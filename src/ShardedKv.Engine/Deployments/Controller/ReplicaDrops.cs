@@ -15,27 +15,27 @@ internal sealed class ReplicaDrops(MetaState state, DirectorSettings settings, C
     public DropReplica? Next(PlacedGroup[] groups) => state.FeatureLevel < FeatureLevels.Deployments ? null : groups
         .Where(group => group.Fact is not null)
         .Select(group => group.IsShrinking ? GiveUpVote(group.Placement)
-            : group.IsUnderWay ? TakeBack(group) ?? StopGrowing(group)
+            : group.IsChanging ? CancelReplacement(group) ?? StopGrowing(group)
             : GiveUpVote(group.Placement) ?? Shrink(group.Placement))
         .FirstOrDefault(drop => drop is not null);
 
     /// <summary>
     /// Cancels a replacement whose new node was lost before its replica could vote. The old replica stays.
     /// </summary>
-    private DropReplica? TakeBack(PlacedGroup group)
+    private DropReplica? CancelReplacement(PlacedGroup group)
     {
         // The meta group need not wait for a drained replica's successor, because it can shrink instead.
         var canShrink = group.Placement.Group == MetaState.MetaGroup
             && group.Placement.Replicas.Any(replica => replica.IsLeaving && loads.IsDraining(replica.Node))
             && group.Placement.Staying.Count() > DrainRules.ReplicasNeeded(state, group.Placement);
-        var coming = group.Placement.Staying.FirstOrDefault(replica => group.IsComing(replica)
-            && (loads.IsLost(replica) || (canShrink && loads.MissesItsCopy(replica.Node))
+        var coming = group.Placement.Staying.FirstOrDefault(replica => group.IsJoining(replica)
+            && (loads.IsLost(replica) || (canShrink && loads.IsTooLongGoneForCopy(replica.Node))
                 || (loads.IsDraining(replica.Node) && !IsUp(replica))));
 
         // After a recovery, a read-only node may be handing a group over. It must not keep its vote.
         // The meta group also takes back a drained replica that is down, because only then can it shrink without it.
         var kept = group.Placement.Replicas.FirstOrDefault(replica =>
-            replica.IsLeaving && !group.IsComing(replica) && !state.IsReadOnly(replica.Node)
+            replica.IsLeaving && !group.IsJoining(replica) && !state.IsReadOnly(replica.Node)
             && (IsUp(replica) || (group.Placement.Group == MetaState.MetaGroup && loads.IsDraining(replica.Node))));
         return coming is null || kept is null ? null : Drop(group.Placement, coming, kept);
     }
@@ -45,7 +45,7 @@ internal sealed class ReplicaDrops(MetaState state, DirectorSettings settings, C
     {
         var placement = group.Placement;
         var coming = placement.Replicas.FirstOrDefault(
-            replica => group.IsComing(replica) && loads.IsDraining(replica.Node) && !IsUp(replica));
+            replica => group.IsJoining(replica) && loads.IsDraining(replica.Node) && !IsUp(replica));
         return coming is not null && !placement.Replicas.Any(replica => replica.IsLeaving)
             && (placement.Replicas.Length > DrainRules.ReplicasNeeded(state, placement)
                 || ScaleIn.Next(state, placement, IsUp, facts.Stopping.Contains) == coming)

@@ -13,7 +13,7 @@ internal sealed class Retirements(MetaProposals proposals, Func<RequestId> newRe
 {
     private const int RepeatMilliseconds = 250;
 
-    private readonly MetaTurns turns = new();
+    private readonly MetaNodeRotation targets = new();
     private MonotonicTime? proposedAt;
 
     /// <summary>Builds the drain that retires a node.</summary>
@@ -36,7 +36,8 @@ internal sealed class Retirements(MetaProposals proposals, Func<RequestId> newRe
             if (DrainOf(node, cause, meta) is { } drain)
             {
                 proposedAt = view.Now;
-                proposals.Propose(new SubmitOperation(newRequest(), drain), view.Local, turns.Next(meta, view.There));
+                proposals.Propose(
+                    new SubmitOperation(newRequest(), drain), view.Local, targets.Next(meta, view.Reachable));
             }
         }
     }

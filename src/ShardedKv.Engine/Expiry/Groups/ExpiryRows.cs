@@ -13,7 +13,7 @@ namespace ShardedKv.Engine.Expiry;
 /// <remarks>
 /// Every write of such a value or lock must go through this class, or the index becomes wrong. The thread that applies
 /// log entries calls <see cref="Put"/> and <see cref="Delete"/>, and then <see cref="Flush"/> at the end of each entry.
-/// <see cref="Over"/> may be called from any thread.
+/// <see cref="ExpiredBy"/> may be called from any thread.
 /// <para>The index is derived from the values alone. A copy of a shard therefore omits it, rebuilds it at the target,
 /// and has the same hash.</para>
 /// <para>Each write reads the row that it replaces, to delete that row's index entry. A shard without expiring keys
@@ -63,7 +63,7 @@ internal sealed class ExpiryRows(byte[] prefix, byte[]? start = null)
     /// miss a key that is written concurrently.
     /// </summary>
     /// <param name="time">The shard's time.</param>
-    public IEnumerable<Key> Over(LogTime time, IStoreSnapshot snapshot)
+    public IEnumerable<Key> ExpiredBy(LogTime time, IStoreSnapshot snapshot)
     {
         // The scan starts at the first live row. While keys are being removed, thousands of tombstones precede that
         // row, and every scan would otherwise step over them one by one.
@@ -78,7 +78,7 @@ internal sealed class ExpiryRows(byte[] prefix, byte[]? start = null)
     /// <param name="row">The row, in the format of <see cref="ValueRow"/>.</param>
     public void Put(byte[] stored, byte[] row, ApplyScope scope)
     {
-        Forget(stored, scope);
+        RemoveIndexRow(stored, scope);
         if (ValueRow.ExpiryOf(row) is { } time)
         {
             var added = StoreKeys.Expiry(prefix, time, StoreKeys.KeyOf(stored).Span);
@@ -91,7 +91,7 @@ internal sealed class ExpiryRows(byte[] prefix, byte[]? start = null)
 
     public void Delete(byte[] stored, ApplyScope scope)
     {
-        Forget(stored, scope);
+        RemoveIndexRow(stored, scope);
         scope.Batch.Delete(stored);
     }
 
@@ -104,24 +104,24 @@ internal sealed class ExpiryRows(byte[] prefix, byte[]? start = null)
         if (isFirstGone)
         {
             isFirstGone = false;
-            start = FirstLeft(start!, scope);
+            start = FindFirstRemaining(start!, scope);
         }
     }
 
-    private void Forget(byte[] stored, ApplyScope scope)
+    private void RemoveIndexRow(byte[] stored, ApplyScope scope)
     {
         if (start is { } first && scope.TryGet(stored, out var old) && ValueRow.ExpiryOf(old) is { } time)
         {
             var gone = StoreKeys.Expiry(prefix, time, StoreKeys.KeyOf(stored).Span);
             isFirstGone |= gone.AsSpan().SequenceCompareTo(first) <= 0;
-            scope.Know(gone, Row);
+            scope.CacheExistingRow(gone, Row);
             scope.Batch.Delete(gone);
         }
     }
 
     /// <summary>Finds the first index row that remains after the batch, or null if none does.</summary>
     /// <param name="from">A key before which no index row remains.</param>
-    private byte[]? FirstLeft(byte[] from, ApplyScope scope)
+    private byte[]? FindFirstRemaining(byte[] from, ApplyScope scope)
     {
         byte[]? first = null;
         foreach (var (key, _) in scope.Before.Scan(from, StoreKeys.EndOf(prefix)))

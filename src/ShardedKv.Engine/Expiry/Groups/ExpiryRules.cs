@@ -101,7 +101,7 @@ internal static class ExpiryRules
             foreach (var shard in state.Serving)
             {
                 var before = shard.Revision;
-                if (LockRules.Settle(key.Memory, shard, shard.TimeAt(state.LogTime), scope))
+                if (LockRules.ExpireIfDue(key.Memory, shard, shard.TimeAt(state.LogTime), scope))
                 {
                     state.ShardGenerations.Touch(shard);
                     passed.AddRange(Enumerable.Repeat(shard.Shard, (int)(shard.Revision.Value - before.Value)));
@@ -140,8 +140,9 @@ internal static class ExpiryRules
             var time = now.After(shard.TimeOffset);
 
             // Naming a locked key would remove nothing, and the leader would log the same command again at once.
-            var values = shard.Expiring.Over(time, snapshot).Where(key => !LockedKeys.Contains(shard, key, snapshot));
-            foreach (var key in values.Concat(shard.ExpiringLocks.Over(time, snapshot)))
+            var values = shard.Expiring.ExpiredBy(time, snapshot)
+                .Where(key => !LockedKeys.Contains(shard, key, snapshot));
+            foreach (var key in values.Concat(shard.ExpiringLocks.ExpiredBy(time, snapshot)))
             {
                 bytes += key.Memory.Length;
                 if (keys.Count > 0

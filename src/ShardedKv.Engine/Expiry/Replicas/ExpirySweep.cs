@@ -11,9 +11,10 @@ namespace ShardedKv.Engine.Expiry;
 /// </summary>
 /// <remarks>
 /// <c>GroupReplica</c> owns the sweep and makes all calls. A cycle begins when <see cref="Tick"/> or <see cref="Next"/>
-/// returns a <see cref="FindExpired"/>. <see cref="Found"/> reports the search's result, and <see cref="Committed"/>
-/// and <see cref="Applied"/>, or else <see cref="Lost"/>, follow for the proposal. At most one batch of keys is in
-/// progress at a time.
+/// returns a <see cref="FindExpired"/>. <see cref="SearchEnded"/> reports the search's result, and
+/// <see cref="Committed"/>
+/// and <see cref="Applied"/>, or else <see cref="ProposalFailed"/>, follow for the proposal. At most one batch of keys
+/// is in progress at a time.
 /// <para>Clients' writes wait behind a batch. Its duration depends on the sizes of the values, which are not known in
 /// advance, and on the machine's load. The first batch is therefore small, and the next one is doubled or halved
 /// according to how long the last one took. On a busy machine even small batches are slow, and clients could add keys
@@ -42,14 +43,14 @@ internal sealed class ExpirySweep
     public static readonly TimeSpan LateAfter = TimeSpan.FromMilliseconds(200);
 
     private bool isLate;
-    private bool isLooking;
+    private bool isSearching;
     private ProposalTag? proposed;
     private LogIndex applied;
     private LogIndex awaited;
     private MonotonicTime committed;
     private int keys = KeysMin;
 
-    private bool IsUnderWay => isLooking || proposed is not null || applied < awaited;
+    private bool IsInProgress => isSearching || proposed is not null || applied < awaited;
 
     /// <param name="first">The earliest expiry time as of the last applied entry, or null if no key expires.</param>
     /// <returns>The search to start, or null if none is due or none can start now.</returns>
@@ -61,7 +62,7 @@ internal sealed class ExpirySweep
             return Next(leads, now);
         }
 
-        keys = IsUnderWay ? keys : KeysMin;
+        keys = IsInProgress ? keys : KeysMin;
         return null;
     }
 
@@ -71,23 +72,23 @@ internal sealed class ExpirySweep
     /// <returns>Null if this replica does not lead, a batch is in progress, or the log time is unknown.</returns>
     public FindExpired? Next(bool leads, LogTime? now)
     {
-        if (!leads || IsUnderWay || now is not { } time)
+        if (!leads || IsInProgress || now is not { } time)
         {
             return null;
         }
 
-        isLooking = true;
+        isSearching = true;
         return new FindExpired(time, keys);
     }
 
     /// <summary>Call when a search has ended.</summary>
     /// <param name="removal">The tag of the proposed removal, or null if nothing was proposed.</param>
-    public void Found(ProposalTag? removal) => (isLooking, proposed) = (false, removal);
+    public void SearchEnded(ProposalTag? removal) => (isSearching, proposed) = (false, removal);
 
     /// <summary>
     /// Call when a proposal has failed or its outcome is unknown. The next search finds what is left.
     /// </summary>
-    public void Lost(ProposalTag tag) => proposed = proposed == tag ? null : proposed;
+    public void ProposalFailed(ProposalTag tag) => proposed = proposed == tag ? null : proposed;
 
     /// <summary>Call when an entry is committed and about to be applied.</summary>
     public void Committed(ImmutableArray<ProposalTag> tags, LogIndex index, MonotonicTime now)

@@ -24,16 +24,16 @@ internal sealed class CutOffMembers
             && now.Milliseconds - since.Milliseconds < RefusalMillisecondsMax;
 
     /// <summary>Stops refusing a member once it has been declared dead, so that its next renewal tells it so.</summary>
-    public void Follow(VerdictRecord record) =>
-        refused = refused is var (member, _) && record.On(member) is null ? refused : null;
+    public void ApplyVerdicts(VerdictRecord record) =>
+        refused = refused is var (member, _) && record.VerdictOn(member) is null ? refused : null;
 
     /// <summary>
     /// Records the broken links that these renewals report, and chooses a member if a link has been broken for
-    /// <see cref="FailoverTimes.CutOffHearing"/>.
+    /// <see cref="FailoverTimes.CutOffReportWindow"/>.
     /// </summary>
     /// <param name="isHolder">Whether a member is renewing its lease.</param>
     /// <param name="isReadOnly">Whether a member is on a read-only node. Such members are evicted first.</param>
-    public void Hear(
+    public void RecordReports(
         List<RenewalMessage> granted, Func<MemberId, bool> isHolder, Func<MemberId, bool> isReadOnly, MonotonicTime now)
     {
         foreach (var renewal in granted)
@@ -47,7 +47,7 @@ internal sealed class CutOffMembers
 
         foreach (var (link, reports) in broken)
         {
-            if (now.Milliseconds - reports.Last.Milliseconds > FailoverTimes.Fresh || !isHolder(link.From)
+            if (now.Milliseconds - reports.Last.Milliseconds > FailoverTimes.RenewalFreshFor || !isHolder(link.From)
                 || !isHolder(link.To))
             {
                 broken.Remove(link);
@@ -56,7 +56,7 @@ internal sealed class CutOffMembers
 
         if (!(refused is var (member, _) && IsRefused(member, now))
             && broken.Values.Any(
-                reports => now.Milliseconds - reports.First.Milliseconds >= FailoverTimes.CutOffHearing))
+                reports => now.Milliseconds - reports.First.Milliseconds >= FailoverTimes.CutOffReportWindow))
         {
             var ends = broken.Keys.SelectMany(link => new[] { link.From, link.To }).CountBy(end => end);
             refused = (ends.MaxBy(end => (isReadOnly(end.Key), end.Value, end.Key.Value)).Key, now);

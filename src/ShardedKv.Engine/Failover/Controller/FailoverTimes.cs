@@ -11,7 +11,7 @@ internal static class FailoverTimes
     public const long RenewalInterval = 200;
 
     /// <summary>The keeper lists a member as a lease holder for this long after its last renewal.</summary>
-    public const long Fresh = 3 * RenewalInterval;
+    public const long RenewalFreshFor = 3 * RenewalInterval;
 
     /// <summary>
     /// The longest gap between two confirmed reads of the keeper. After a longer gap the keeper may have been paused or
@@ -32,7 +32,7 @@ internal static class FailoverTimes
     public const long Leniency = 30_000;
 
     /// <summary>How long the keeper collects reports of broken links before it chooses a member to evict.</summary>
-    public const long CutOffHearing = 2_000;
+    public const long CutOffReportWindow = 2_000;
 
     /// <summary>
     /// Returns how much of the time without a leader counts toward a member's timeout. The member always keeps two

@@ -19,9 +19,10 @@ namespace ShardedKv.Engine.Failover;
 /// <para>Every change is a compare-and-swap on the record's version, so a deposed keeper's verdict has no effect. The
 /// keeper has no list of members. It declares a member dead only if another member names it as a suspect.</para>
 /// <para><c>FailoverActor</c> makes all calls, so the class needs no locks. It passes each renewal to
-/// <see cref="Heard"/>, starts the read that <see cref="BeginRead"/> asks for, and reports the result to
-/// <see cref="Confirmed"/> or <see cref="Refused"/>. After an election it calls <see cref="Elected"/>, and passes
-/// committed records to <see cref="Committed"/>. The successor's write then replaces its first read, so members are
+/// <see cref="ReceiveRenewal"/>, starts the read that <see cref="BeginRead"/> asks for, and reports the result to
+/// <see cref="ReadConfirmed"/> or <see cref="ReadRefused"/>. After an election it calls <see cref="Elected"/>, and
+/// passes committed records to <see cref="Committed"/>. The successor's write then replaces its first read, so members
+/// are
 /// answered one round trip after the election.</para>
 /// </remarks>
 /// <param name="self">The keeper's ID, which is random for each process.</param>
@@ -30,7 +31,7 @@ internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest
     /// <summary>The most members that a keeper tracks at a time. Further members get no lease.</summary>
     public const int MembersMax = 4_096;
 
-    private readonly Dictionary<MemberId, Arrived> heard = [];
+    private readonly Dictionary<MemberId, Arrived> lastRenewals = [];
     private readonly CutOffMembers cutOff = new();
 
     // The newest renewal of each member waits here for the next read, and moves to "reading" when that read begins.
@@ -50,21 +51,21 @@ internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest
     // The renewals that had arrived when this keeper proposed itself after an election.
     private (long Version, List<Arrived> Renewals)? takeOver;
 
-    public LinkMap Links { get; set; } = FittedWaits.Unmeasured;
+    public LinkMap Links { get; set; } = AdaptiveTimeouts.Unmeasured;
 
     private long GapMax => Links.Fit(FailoverTimes.KeeperGapMax, FailoverTimes.KeeperGapRoundTrips);
 
-    public void Heard(TSender sender, RenewalMessage renewal, MonotonicTime now)
+    public void ReceiveRenewal(TSender sender, RenewalMessage renewal, MonotonicTime now)
     {
         var member = MemberId.Read(renewal.Member);
-        if (heard.Count >= MembersMax && !heard.ContainsKey(member))
+        if (lastRenewals.Count >= MembersMax && !lastRenewals.ContainsKey(member))
         {
-            Forget(now);
+            ForgetExpired(now);
         }
 
-        if (!cutOff.IsRefused(member, now) && (heard.Count < MembersMax || heard.ContainsKey(member)))
+        if (!cutOff.IsRefused(member, now) && (lastRenewals.Count < MembersMax || lastRenewals.ContainsKey(member)))
         {
-            heard[member] = new Arrived(sender, renewal, now);
+            lastRenewals[member] = new Arrived(sender, renewal, now);
             waiting[member] = (sender, renewal);
         }
     }
@@ -77,7 +78,7 @@ internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest
     /// <returns>A command to propose; null if there is none.</returns>
     public ReplaceVerdicts? Elected(VerdictRecord known, MonotonicTime now)
     {
-        var recent = heard.Where(last => IsFresh(last.Key, now) && !cutOff.IsRefused(last.Key, now)).ToList();
+        var recent = lastRenewals.Where(last => IsFresh(last.Key, now) && !cutOff.IsRefused(last.Key, now)).ToList();
         recent.ForEach(last => waiting[last.Key] = (last.Value.Sender, last.Value.Renewal));
 
         // An earlier proposal of the same version could have been committed before these renewals arrived.
@@ -128,7 +129,7 @@ internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest
     }
 
     /// <summary>Call when a read was refused, because this node does not lead the meta group.</summary>
-    public void Refused(long number)
+    public void ReadRefused(long number)
     {
         if (read?.Number == number)
         {
@@ -144,7 +145,7 @@ internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest
     /// <param name="wall">The wall-clock time, in milliseconds since 1970.</param>
     /// <param name="answers">Gets what is to be sent to the members.</param>
     /// <returns>A command to propose; null if there is none.</returns>
-    public ReplaceVerdicts? Confirmed(
+    public ReplaceVerdicts? ReadConfirmed(
         long number, VerdictRecord record, long leaderGap, MonotonicTime now, long wall,
         List<(TSender To, RenewalAnswerMessage Answer)> answers)
     {
@@ -171,13 +172,13 @@ internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest
         }
 
         confirmedAt = now;
-        cutOff.Follow(record);
+        cutOff.ApplyVerdicts(record);
         List<HolderMessage> holders = [.. Holders(now)];
         List<RenewalMessage> granted = [];
         foreach (var (member, (sender, renewal)) in renewals)
         {
             // A member whose death has been proposed gets no answer, because that proposal may still be committed.
-            if (record.On(member) is not null || proposed?.Next.On(member) is null)
+            if (record.VerdictOn(member) is not null || proposed?.Next.VerdictOn(member) is null)
             {
                 var answer = Answer(member, renewal, record, holders);
                 answers.Add((sender, answer));
@@ -188,8 +189,9 @@ internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest
             }
         }
 
-        cutOff.Hear(granted, member => IsFresh(member, now) && record.On(member) is null, IsOnReadOnlyNode, now);
-        return proposed ??= Change(record, granted, now, wall);
+        cutOff.RecordReports(
+            granted, member => IsFresh(member, now) && record.VerdictOn(member) is null, IsOnReadOnlyNode, now);
+        return proposed ??= NextChange(record, granted, now, wall);
     }
 
     private ReplaceVerdicts TakeOver(VerdictRecord record)
@@ -203,7 +205,7 @@ internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest
     {
         var answer =
             new RenewalAnswerMessage { Member = renewal.Member, Number = renewal.Number, SentAtMs = renewal.SentAtMs };
-        if (record.On(member) is { } verdict)
+        if (record.VerdictOn(member) is { } verdict)
         {
             answer.IsDead = true;
             answer.Verdicts.Add(verdict.ToMessage());
@@ -224,14 +226,15 @@ internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest
         return answer;
     }
 
-    private ReplaceVerdicts? Change(VerdictRecord record, List<RenewalMessage> granted, MonotonicTime now, long wall)
+    private ReplaceVerdicts? NextChange(
+        VerdictRecord record, List<RenewalMessage> granted, MonotonicTime now, long wall)
     {
         var verdicts = record.Latest;
         foreach (var suspect in granted.SelectMany(renewal => renewal.Suspects))
         {
             var member = MemberId.Read(suspect.Member);
             var (heardAt, timeout) =
-                heard.TryGetValue(member, out var last) ? (last.At, last.Timeout) : (since, suspect.TimeoutMs);
+                lastRenewals.TryGetValue(member, out var last) ? (last.At, last.Timeout) : (since, suspect.TimeoutMs);
             var countedFrom = since.Milliseconds - FailoverTimes.CountedOfGap(gapBeforeSince, timeout);
             var silence = now.Milliseconds - Math.Max(heardAt.Milliseconds, countedFrom);
 
@@ -251,24 +254,25 @@ internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest
             new VerdictRecord(record.Version + 1, self, settled, [.. verdicts.TakeLast(VerdictRecord.VerdictsMax)]));
     }
 
-    private IEnumerable<HolderMessage> Holders(MonotonicTime now) => heard
+    private IEnumerable<HolderMessage> Holders(MonotonicTime now) => lastRenewals
         .Where(member => IsFresh(member.Key, now))
         .Select(member => new HolderMessage { Member = member.Key.Write(), TimeoutMs = member.Value.Timeout });
 
     private bool IsOnReadOnlyNode(MemberId member) =>
-        heard.TryGetValue(member, out var last) && last.Sender is NodeName node && Links.ReadOnly.Contains(node);
+        lastRenewals.TryGetValue(member, out var last) && last.Sender is NodeName node && Links.ReadOnly.Contains(node);
 
     private bool IsFresh(MemberId member, MonotonicTime now) =>
-        heard.TryGetValue(member, out var last) && now.Milliseconds - last.At.Milliseconds <= FailoverTimes.Fresh;
+        lastRenewals.TryGetValue(member, out var last)
+            && now.Milliseconds - last.At.Milliseconds <= FailoverTimes.RenewalFreshFor;
 
     /// <summary>Forgets the members whose leases have long run out.</summary>
-    private void Forget(MonotonicTime now)
+    private void ForgetExpired(MonotonicTime now)
     {
-        foreach (var (member, last) in heard)
+        foreach (var (member, last) in lastRenewals)
         {
             if (now.Milliseconds - last.At.Milliseconds > FailoverTimes.TimeoutMax)
             {
-                heard.Remove(member);
+                lastRenewals.Remove(member);
             }
         }
     }

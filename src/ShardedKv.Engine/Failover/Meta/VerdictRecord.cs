@@ -26,7 +26,7 @@ internal sealed record VerdictRecord(long Version, Guid Keeper, long Settled, Im
         ? None
         : new(message.Version, Ids.Read(message.Keeper), message.Settled, [.. message.Latest.Select(Verdict.Of)]);
 
-    public Verdict? On(MemberId member) => Latest.FirstOrDefault(verdict => verdict.Member == member);
+    public Verdict? VerdictOn(MemberId member) => Latest.FirstOrDefault(verdict => verdict.Member == member);
 
     /// <returns>Null before the first change, so that the stored state stays as older versions write it.</returns>
     public VerdictsMessage? ToMessage() => Version == 0 ? null : new()

@@ -13,7 +13,7 @@ namespace ShardedKv.Engine.Failover;
 /// member always stops first. An expired lease can be renewed unless the member has been declared dead. Each expiry
 /// starts a new writer generation and revokes the writes of the old one.
 /// <para>The failover actor makes all calls, through <c>MemberWork</c>. After <see cref="Tick"/> or
-/// <see cref="Answered"/> it publishes <see cref="Standing"/>, handles the events from <see cref="TryNextNews"/>, and
+/// <see cref="HandleAnswer"/> it publishes <see cref="State"/>, handles the events from <see cref="TryNextEvent"/>, and
 /// sends the requests of <see cref="Revocations"/>.</para>
 /// </remarks>
 /// <param name="timeout">The lease timeout, in milliseconds.</param>
@@ -21,7 +21,7 @@ namespace ShardedKv.Engine.Failover;
 /// milliseconds.</param>
 internal sealed class MemberLease(MemberId self, long timeout, long unreachableAfter)
 {
-    private readonly Queue<MemberNews> news = [];
+    private readonly Queue<MemberLeaseEvent> events = [];
     private readonly List<Verdict> unsettled = [];
     private MonotonicTime? validUntil;
     private MonotonicTime? lapsedAt;
@@ -34,7 +34,7 @@ internal sealed class MemberLease(MemberId self, long timeout, long unreachableA
     /// <summary>
     /// The current state of the lease. The caller must publish it before it handles any queued event.
     /// </summary>
-    public MemberStanding Standing => new(self.Writer(generation), validUntil, Revocations.Unrevoked);
+    public MemberLeaseState State => new(self.Writer(generation), validUntil, Revocations.Unrevoked);
 
     /// <summary>The number of the last renewal.</summary>
     public long Sent { get; private set; }
@@ -43,9 +43,9 @@ internal sealed class MemberLease(MemberId self, long timeout, long unreachableA
     /// </summary>
     public long Granted { get; private set; }
 
-    private MemberSuspects Suspects => field ??= new(unreachableAfter, news);
+    private MemberSuspects Suspects => field ??= new(unreachableAfter, events);
 
-    public bool TryNextNews([NotNullWhen(true)] out MemberNews? next) => news.TryDequeue(out next);
+    public bool TryNextEvent([NotNullWhen(true)] out MemberLeaseEvent? next) => events.TryDequeue(out next);
 
     /// <summary>Builds the next renewal to send to the keeper.</summary>
     /// <returns>Null if this member is dead.</returns>
@@ -65,7 +65,7 @@ internal sealed class MemberLease(MemberId self, long timeout, long unreachableA
             SentAtMs = now.Milliseconds,
             TimeoutMs = timeout,
             Settled = unsettled is [var oldest, ..] ? oldest.Number - 1 : known ?? 0,
-            Suspects = { Suspects.Among(fellows, isLenient, now) },
+            Suspects = { Suspects.SelectSuspects(fellows, isLenient, now) },
         };
         if (known is { } newest)
         {
@@ -75,7 +75,7 @@ internal sealed class MemberLease(MemberId self, long timeout, long unreachableA
         return renewal;
     }
 
-    /// <summary>Checks whether the lease has expired. Call it often. <see cref="Answered"/> calls it too.</summary>
+    /// <summary>Checks whether the lease has expired. Call it often. <see cref="HandleAnswer"/> calls it too.</summary>
     public void Tick(Configuration configuration, MonotonicTime now)
     {
         if (now >= validUntil)
@@ -84,13 +84,13 @@ internal sealed class MemberLease(MemberId self, long timeout, long unreachableA
             // in flight.
             Revocations.Add(self.Writer(generation++), configuration);
             validUntil = null;
-            news.Enqueue(new MemberNews.Lapsed());
+            events.Enqueue(new MemberLeaseEvent.Lapsed());
         }
 
         lapsedAt = validUntil is null && known is not null ? now : lapsedAt;
     }
 
-    public void Answered(RenewalAnswerMessage answer, Configuration configuration, MonotonicTime now)
+    public void HandleAnswer(RenewalAnswerMessage answer, Configuration configuration, MonotonicTime now)
     {
         Tick(configuration, now);
         if (isDead || MemberId.Read(answer.Member) != self || answer.Number <= Granted)
@@ -101,7 +101,7 @@ internal sealed class MemberLease(MemberId self, long timeout, long unreachableA
         if (answer.IsDead)
         {
             (isDead, validUntil) = (true, null);
-            news.Enqueue(new MemberNews.Dead(answer.Verdicts is [var own] ? Verdict.Of(own) : null));
+            events.Enqueue(new MemberLeaseEvent.Dead(answer.Verdicts is [var own] ? Verdict.Of(own) : null));
             return;
         }
 
@@ -113,7 +113,7 @@ internal sealed class MemberLease(MemberId self, long timeout, long unreachableA
 
         if (validUntil is null)
         {
-            news.Enqueue(new MemberNews.Granted());
+            events.Enqueue(new MemberLeaseEvent.Granted());
         }
 
         foreach (var verdict in answer.Verdicts.Select(Verdict.Of).Where(verdict => !(verdict.Number <= known)))
@@ -124,10 +124,10 @@ internal sealed class MemberLease(MemberId self, long timeout, long unreachableA
                 unsettled.Add(verdict);
             }
 
-            news.Enqueue(new MemberNews.Declared(verdict));
+            events.Enqueue(new MemberLeaseEvent.Declared(verdict));
         }
 
-        Suspects.HoldersAre(answer.Holders);
+        Suspects.SetHolders(answer.Holders);
         (validUntil, known, Granted) = (until, answer.Newest, answer.Number);
     }
 }

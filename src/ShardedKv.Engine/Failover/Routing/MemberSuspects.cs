@@ -13,7 +13,7 @@ internal readonly record struct FellowMember(MemberId Id, string Address, bool I
 /// </summary>
 /// <param name="unreachableAfter">How long a member must be unreachable before it is reported as cut off, in
 /// milliseconds.</param>
-internal sealed class MemberSuspects(long unreachableAfter, Queue<MemberNews> news)
+internal sealed class MemberSuspects(long unreachableAfter, Queue<MemberLeaseEvent> news)
 {
     /// <summary>Another member should have obtained a lease within this many of our renewals, about a minute.</summary>
     private const int LeaselessRenewalsMax = 300;
@@ -21,12 +21,12 @@ internal sealed class MemberSuspects(long unreachableAfter, Queue<MemberNews> ne
     private Dictionary<MemberId, (long? Timeout, MonotonicTime? UnreachableSince, int Leaseless)> known = [];
     private Dictionary<MemberId, long> holders = [];
 
-    public void HoldersAre(IEnumerable<HolderMessage> renewing) =>
+    public void SetHolders(IEnumerable<HolderMessage> renewing) =>
         holders = renewing.ToDictionary(holder => MemberId.Read(holder.Member), holder => holder.TimeoutMs);
 
     /// <summary>Returns the suspects for the next renewal.</summary>
     /// <param name="isLenient">Whether this member has no lease, or recently had none.</param>
-    public List<SuspectMessage> Among(IReadOnlyList<FellowMember> fellows, bool isLenient, MonotonicTime now)
+    public List<SuspectMessage> SelectSuspects(IReadOnlyList<FellowMember> fellows, bool isLenient, MonotonicTime now)
     {
         var (before, suspects) = (known, new List<SuspectMessage>());
         known = [];
@@ -37,7 +37,7 @@ internal sealed class MemberSuspects(long unreachableAfter, Queue<MemberNews> ne
             unreachableSince = isReachable ? null : unreachableSince ?? now;
             if (timeout is null && isReachable && !isLenient && ++leaseless == LeaselessRenewalsMax)
             {
-                news.Enqueue(new MemberNews.Leaseless(address));
+                news.Enqueue(new MemberLeaseEvent.Leaseless(address));
             }
 
             known[id] = (timeout, unreachableSince, leaseless);

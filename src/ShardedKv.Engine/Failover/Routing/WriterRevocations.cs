@@ -32,7 +32,7 @@ internal sealed class WriterRevocations
     private Dictionary<ShardId, Key> keys = [];
     private int restarts;
 
-    /// <inheritdoc cref="MemberStanding.Unrevoked"/>
+    /// <inheritdoc cref="MemberLeaseState.Unrevoked"/>
     public ImmutableHashSet<ShardId> Unrevoked { get; private set; } = [];
 
     public bool IsPending(Guid writer) => shardsLeft.ContainsKey(writer);
@@ -58,7 +58,7 @@ internal sealed class WriterRevocations
         }
     }
 
-    /// <returns>A request whose reply has to be passed to <see cref="Answered"/>; null if none is to be sent now.
+    /// <returns>A request whose reply has to be passed to <see cref="HandleReply"/>; null if none is to be sent now.
     /// </returns>
     public Revocation? Next() => due.TryDequeue(out var shard)
         ? new(new(keys[shard], new LockHolder(writers[shard].Peek())) { RevokesWriter = true }, shard, restarts)
@@ -75,7 +75,7 @@ internal sealed class WriterRevocations
         }
     }
 
-    public void Answered(Revocation revocation, KvReply reply)
+    public void HandleReply(Revocation revocation, KvReply reply)
     {
         if (revocation.Restarts != restarts)
         {

@@ -32,11 +32,11 @@ internal sealed record LockRow(long Token, LogTime Due)
     public bool IsRevoked { get; init; }
 
     /// <summary>The queue of waiters, in order of arrival.</summary>
-    public ImmutableList<LockWaiter> Line { get; init; } = [];
+    public ImmutableList<LockWaiter> Waiters { get; init; } = [];
 
     public byte[] Encode()
     {
-        var waiters = Line.ConvertAll(waiter => waiter.Encode());
+        var waiters = Waiters.ConvertAll(waiter => waiter.Encode());
         var bytes = new byte[(Holder is null ? 0 : WireWriter.SizeOfMessage(16))
             + waiters.Sum(waiter => WireWriter.SizeOfMessage(waiter.Length))
             + LockNote.SizeOf(Note)
@@ -93,7 +93,7 @@ internal sealed record LockRow(long Token, LogTime Due)
             Holder = holder,
             Note = note,
             IsRevoked = isRevoked,
-            Line = line.ToImmutable(),
+            Waiters = line.ToImmutable(),
         };
     }
 }

@@ -24,14 +24,14 @@ namespace ShardedKv.Engine.Locks;
 internal static class LockRules
 {
     /// <summary>How long a shard remembers the token of a lock that belongs to another shard.</summary>
-    private static readonly TimeSpan Remembered = TimeSpan.FromDays(1);
+    private static readonly TimeSpan ForeignTokenLifetime = TimeSpan.FromDays(1);
 
     /// <summary>Applies a request that acquires, renews, releases, revokes or breaks a lock.</summary>
     /// <param name="time">The shard's time.</param>
     public static StoredReply Apply(in RequestView request, ShardGeneration shard, LogTime time, ApplyScope scope)
     {
         var stored = StoreKeys.Value(shard.LocksPrefix, request.Key.Span);
-        var row = Current(stored, shard, time, scope);
+        var row = LoadCurrent(stored, shard, time, scope);
         if (request.Kind is RequestKind.RevokeLock or RequestKind.BreakLock)
         {
             return Break(request, row, stored, shard, time, scope);
@@ -39,7 +39,7 @@ internal static class LockRules
 
         var holder = LockCodec.ReadHolder(request.Value);
         var note = request.Label is { } label ? new LockNote(label, time) : null;
-        var place = row?.Line.FindIndex(waiter => waiter.Holder == holder) ?? -1;
+        var place = row?.Waiters.FindIndex(waiter => waiter.Holder == holder) ?? -1;
         var lasts = TimeSpan.FromMilliseconds(request.ExpiresAfter);
         switch (request.Kind)
         {
@@ -47,25 +47,26 @@ internal static class LockRules
                 when row?.Holder == holder && !row.IsRevoked:
                 return Held(Keep(row with { Due = time.After(request.ExpiresAfter) }));
             case RequestKind.AcquireLock or RequestKind.TryLock when row is null:
-                return Held(Keep(Given(holder, lasts, stored, shard, time, scope) with { Note = note }));
+                return Held(Keep(NewGrant(holder, lasts, stored, shard, time, scope) with { Note = note }));
             case RequestKind.TryLock:
-                return StoredReply.LockTaken(TokenOf(row!), row!.Line.Count + 1, row.Due.Since(time));
-            case RequestKind.AcquireLock when place < 0 && row!.Line.Count >= AcquireLock.WaitersMax:
+                return StoredReply.LockTaken(TokenOf(row!), row!.Waiters.Count + 1, row.Due.Since(time));
+            case RequestKind.AcquireLock when place < 0 && row!.Waiters.Count >= AcquireLock.WaitersMax:
                 return StoredReply.Rejected(RejectReason.LockLine);
             case RequestKind.AcquireLock:
                 var waiter = new LockWaiter(holder, lasts, time.After((long)AcquireLock.PlaceLasts.TotalMilliseconds))
                 {
-                    Note = place < 0 ? note : row!.Line[place].Note,
+                    Note = place < 0 ? note : row!.Waiters[place].Note,
                 };
-                Keep(row! with { Line = place < 0 ? row.Line.Add(waiter) : row.Line.SetItem(place, waiter) });
+                Keep(row! with { Waiters = place < 0 ? row.Waiters.Add(waiter) : row.Waiters.SetItem(place, waiter) });
                 return StoredReply.LockTaken(
-                    TokenOf(row!), (place < 0 ? row!.Line.Count : place) + 1, row!.Due.Since(time));
+                    TokenOf(row!), (place < 0 ? row!.Waiters.Count : place) + 1, row!.Due.Since(time));
             case RequestKind.ReleaseLock when row?.Holder == holder:
                 // The holder of a revoked lock can also be in its queue.
-                Pass(place < 0 ? row : row with { Line = row.Line.RemoveAt(place) }, stored, shard, time, scope);
+                GrantToNextWaiter(
+                    place < 0 ? row : row with { Waiters = row.Waiters.RemoveAt(place) }, stored, shard, time, scope);
                 return new StoredReply(ReplyKind.LockReleased, 0);
             case RequestKind.ReleaseLock when place >= 0:
-                Keep(row! with { Line = row.Line.RemoveAt(place) });
+                Keep(row! with { Waiters = row.Waiters.RemoveAt(place) });
                 return new StoredReply(ReplyKind.LockReleased, 0);
             default:
                 return new StoredReply(ReplyKind.LockLost, 0);
@@ -94,7 +95,7 @@ internal static class LockRules
     /// accepts any token that is at least the highest that it has seen, and remembers it.
     /// </summary>
     /// <param name="time">The shard's time.</param>
-    public static bool IsLate(
+    public static bool IsStale(
         LockToken holding, ShardGeneration shard, LogTime time, KeyHashing hashing, ApplyScope scope)
     {
         var stored = StoreKeys.Value(shard.LocksPrefix, holding.Lock.Span);
@@ -110,10 +111,11 @@ internal static class LockRules
         }
 
         // The row is refreshed only after half of its lifetime, so that it is not rewritten by every request.
-        if (known is null || known.Token < holding.Number || known.Due.Since(time) < Remembered / 2)
+        if (known is null || known.Token < holding.Number || known.Due.Since(time) < ForeignTokenLifetime / 2)
         {
             shard.Locks.Put(
-                stored, new LockRow(holding.Number, time.After((long)Remembered.TotalMilliseconds)).Encode(), scope);
+                stored, new LockRow(holding.Number, time.After((long)ForeignTokenLifetime.TotalMilliseconds)).Encode(),
+                scope);
         }
 
         return false;
@@ -121,7 +123,7 @@ internal static class LockRules
 
     /// <summary>If the lock's row has expired, passes the lock to the next waiter or deletes the row.</summary>
     /// <returns>False if the row is missing or has not expired. Nothing is changed then.</returns>
-    public static bool Settle(ReadOnlyMemory<byte> name, ShardGeneration shard, LogTime time, ApplyScope scope)
+    public static bool ExpireIfDue(ReadOnlyMemory<byte> name, ShardGeneration shard, LogTime time, ApplyScope scope)
     {
         if (!(shard.Locks.First <= time))
         {
@@ -130,7 +132,7 @@ internal static class LockRules
 
         var stored = StoreKeys.Value(shard.LocksPrefix, name.Span);
         var isDue = scope.TryGet(stored, out var row) && ValueRow.ExpiryOf(row) <= time;
-        Current(stored, shard, time, scope);
+        LoadCurrent(stored, shard, time, scope);
         return isDue;
     }
 
@@ -150,11 +152,13 @@ internal static class LockRules
         var (token, left) = (new LockToken(name, known.Token), known.Due.Since(LogTime.Max(logged, now)));
         if (waiter is not { } turn)
         {
-            return holder.Owner == owner ? new LockHeld(token, left) : new LockTaken(token, known.Line.Count + 1, left);
+            return holder.Owner == owner
+                ? new LockHeld(token, left)
+                : new LockTaken(token, known.Waiters.Count + 1, left);
         }
 
         return holder == turn && !known.IsRevoked ? new LockHeld(token, left)
-            : known.Line.FindIndex(other => other.Holder == turn) is var place and >= 0
+            : known.Waiters.FindIndex(other => other.Holder == turn) is var place and >= 0
                 ? new LockTaken(token, place + 1, left)
             : new LockLost();
     }
@@ -169,13 +173,13 @@ internal static class LockRules
 
         if (request.Kind == RequestKind.BreakLock)
         {
-            Pass(row, stored, shard, time, scope);
+            GrantToNextWaiter(row, stored, shard, time, scope);
             return new StoredReply(ReplyKind.LockReleased, 0);
         }
 
         shard.Locks.Put(stored, (row with { IsRevoked = true }).Encode(), scope);
         var token = new LockToken(Key.Of(KeyOf(stored)), row.Token);
-        return StoredReply.LockTaken(token, row.Line.Count + 1, row.Due.Since(time));
+        return StoredReply.LockTaken(token, row.Waiters.Count + 1, row.Due.Since(time));
     }
 
     /// <summary>
@@ -183,7 +187,7 @@ internal static class LockRules
     /// out.
     /// </summary>
     /// <returns>Null if nobody holds the lock.</returns>
-    private static LockRow? Current(byte[] stored, ShardGeneration shard, LogTime time, ApplyScope scope)
+    private static LockRow? LoadCurrent(byte[] stored, ShardGeneration shard, LogTime time, ApplyScope scope)
     {
         if (!scope.TryGet(stored, out var bytes))
         {
@@ -193,19 +197,20 @@ internal static class LockRules
         var row = LockRow.Decode(bytes);
         if (row.Due <= time)
         {
-            return Pass(row, stored, shard, time, scope);
+            return GrantToNextWaiter(row, stored, shard, time, scope);
         }
 
-        return row.Holder is null ? null : row with { Line = row.Line.RemoveAll(waiter => waiter.Until <= time) };
+        return row.Holder is null ? null : row with { Waiters = row.Waiters.RemoveAll(waiter => waiter.Until <= time) };
     }
 
     /// <summary>
     /// Grants the lock to the first waiter that has not expired, or deletes its row if there is none.
     /// </summary>
     /// <returns>The new row, or null if the row was deleted.</returns>
-    private static LockRow? Pass(LockRow row, byte[] stored, ShardGeneration shard, LogTime time, ApplyScope scope)
+    private static LockRow? GrantToNextWaiter(
+        LockRow row, byte[] stored, ShardGeneration shard, LogTime time, ApplyScope scope)
     {
-        var line = row.Line.RemoveAll(waiter => waiter.Until <= time);
+        var line = row.Waiters.RemoveAll(waiter => waiter.Until <= time);
         if (line is not [var next, ..])
         {
             shard.Locks.Delete(stored, scope);
@@ -215,19 +220,19 @@ internal static class LockRules
         // The first grant is short, so that a waiter that has died does not block the lock for long. A live waiter asks
         // again, and then gets the full TTL that it requested.
         var lasts = next.For < AcquireLock.PlaceLasts ? next.For : AcquireLock.PlaceLasts;
-        var passed = Given(next.Holder, lasts, stored, shard, time, scope) with
+        var passed = NewGrant(next.Holder, lasts, stored, shard, time, scope) with
         {
-            Line = line.RemoveAt(0),
+            Waiters = line.RemoveAt(0),
             Note = next.Note is { } note ? note with { Since = time } : null,
         };
         shard.Locks.Put(stored, passed.Encode(), scope);
-        scope.Passed.Add((Key.Of(KeyOf(stored)), next.Holder));
+        scope.GrantedLocks.Add((Key.Of(KeyOf(stored)), next.Holder));
         return passed;
     }
 
-    private static LockRow Given(
+    private static LockRow NewGrant(
         LockHolder holder, TimeSpan lasts, byte[] stored, ShardGeneration shard, LogTime time, ApplyScope scope) =>
-        new(shard.TakeLockToken(StoreKeys.KeyOf(stored)), time.After((long)lasts.TotalMilliseconds))
+        new(shard.AllocateLockToken(StoreKeys.KeyOf(stored)), time.After((long)lasts.TotalMilliseconds))
             { Holder = holder };
 
     /// <summary>Returns a copy of the lock's name, because the stored key may be a buffer of the batch.</summary>

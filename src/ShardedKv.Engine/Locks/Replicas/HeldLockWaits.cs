@@ -18,7 +18,7 @@ internal sealed class HeldLockWaits<TOrigin>
     /// How long grants and held requests are kept. It is longer than a request can be in flight, and longer than a
     /// waiter leaves its request with one replica.
     /// </summary>
-    private static readonly TimeSpan Kept = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Retention = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<(Key Lock, LockHolder Holder), (KeyRead<TOrigin> Read, MonotonicTime At)> held = [];
     private readonly Dictionary<(Key Lock, LockHolder Holder), MonotonicTime> passed = [];
@@ -32,9 +32,9 @@ internal sealed class HeldLockWaits<TOrigin>
     /// Moves the requests that should be read again to <paramref name="ready"/>. <see cref="HeldReads{TOrigin}"/> calls
     /// it after each entry and each hold.
     /// </summary>
-    public void Take(ShardGroupMachine machine, MonotonicTime now, ICollection<KeyRead<TOrigin>> ready)
+    public void CollectReady(ShardGroupMachine machine, MonotonicTime now, ICollection<KeyRead<TOrigin>> ready)
     {
-        foreach (var turn in machine.TakePassedLocks())
+        foreach (var turn in machine.TakeGrantedLocks())
         {
             passed[turn] = now;
         }
@@ -67,7 +67,7 @@ internal sealed class HeldLockWaits<TOrigin>
             ready.Add(waits.Read);
         }
 
-        if (now.Milliseconds - cleared.Milliseconds > Kept.TotalMilliseconds)
+        if (now.Milliseconds - cleared.Milliseconds > Retention.TotalMilliseconds)
         {
             cleared = now;
             Forget(passed, at => at, now);
@@ -79,7 +79,7 @@ internal sealed class HeldLockWaits<TOrigin>
         Dictionary<(Key Lock, LockHolder Holder), T> known, Func<T, MonotonicTime> at, MonotonicTime now)
     {
         foreach (var (turn, _) in known.Where(
-            one => now.Milliseconds - at(one.Value).Milliseconds > Kept.TotalMilliseconds).ToList())
+            one => now.Milliseconds - at(one.Value).Milliseconds > Retention.TotalMilliseconds).ToList())
         {
             known.Remove(turn);
         }

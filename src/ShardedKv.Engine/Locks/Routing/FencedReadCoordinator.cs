@@ -20,7 +20,7 @@ internal sealed class FencedReadCoordinator(Get whole) : Coordinator
     public override IReadOnlyList<KvRequest> Begin(Configuration configuration, KeyHashing hashing) =>
         [new Batch([new Get(whole.Key)]) { Holding = whole.Holding }];
 
-    public override KvRequest? Take(int part, KvReply reply)
+    public override KvRequest? HandleReply(int part, KvReply reply)
     {
         answer = reply is BatchDone { Replies: [var read] } ? read with { Mark = reply.Mark } : reply;
         return null;

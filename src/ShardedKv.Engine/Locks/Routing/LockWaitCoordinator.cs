@@ -14,9 +14,9 @@ internal sealed class LockWaitCoordinator(AcquireLock whole) : Coordinator
     /// <summary>
     /// The keep-alive interval. It is short enough for a waiter to stay in the queue if one message is lost.
     /// </summary>
-    private static readonly TimeSpan AskAgain = AcquireLock.PlaceLasts / 3;
+    private static readonly TimeSpan KeepAliveInterval = AcquireLock.PlaceLasts / 3;
 
-    private readonly AwaitLock turn = new(whole.Key, whole.Holder);
+    private readonly AwaitLock awaitLock = new(whole.Key, whole.Holder);
     private LockTaken? taken;
     private bool isWaiting;
     private KvReply? answer;
@@ -25,17 +25,17 @@ internal sealed class LockWaitCoordinator(AcquireLock whole) : Coordinator
 
     public override KvReply? Answer => answer;
 
-    public override TimeSpan? StepTimeout => isWaiting ? AskAgain : null;
+    public override TimeSpan? StepTimeout => isWaiting ? KeepAliveInterval : null;
 
     public override IReadOnlyList<KvRequest> Begin(Configuration configuration, KeyHashing hashing) => [whole];
 
-    public override KvRequest? Take(int part, KvReply reply)
+    public override KvRequest? HandleReply(int part, KvReply reply)
     {
         if (reply is LockTaken other && !isWaiting)
         {
             taken = other;
             isWaiting = true;
-            return turn;
+            return awaitLock;
         }
 
         // Repeating the request keeps the waiter in the queue. It also extends a lock that was granted from the queue,

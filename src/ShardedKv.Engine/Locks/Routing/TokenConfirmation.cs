@@ -11,11 +11,11 @@ namespace ShardedKv.Engine.Locks;
 internal static class TokenConfirmation
 {
     /// <summary>Returns the read that is sent to the lock's own shard.</summary>
-    public static GetLock Question(LockToken token) => new(token.Lock);
+    public static GetLock QueryFor(LockToken token) => new(token.Lock);
 
     /// <summary>Decides from the reply of the lock's shard whether the token is the current one.</summary>
     /// <returns>Null if the lock's shard did not answer.</returns>
-    public static TokenCheck? Verdict(LockToken token, KvReply answer) => answer switch
+    public static TokenCheck? CheckResult(LockToken token, KvReply answer) => answer switch
     {
         LockTaken taken when taken.By.Number == token.Number => TokenCheck.Trusted,
         { MaySendAgain: true } => null,

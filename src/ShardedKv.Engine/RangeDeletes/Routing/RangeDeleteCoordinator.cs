@@ -40,7 +40,7 @@ internal sealed class RangeDeleteCoordinator(DeleteRange whole) : Coordinator
         return [.. _shards.Take(_started).Select(shard => List(shard, null))];
     }
 
-    public override KvRequest? Take(int part, KvReply reply)
+    public override KvRequest? HandleReply(int part, KvReply reply)
     {
         var shard = _shards[part];
         _seen = _seen.With(reply.Mark);
@@ -73,7 +73,7 @@ internal sealed class RangeDeleteCoordinator(DeleteRange whole) : Coordinator
         // A rejection does not stop other shards, so that a retry ends with the same count.
         if (_failure is null && _started < _shards.Length)
         {
-            Asks.Enqueue((_started, List(_shards[_started++], null)));
+            PendingParts.Enqueue((_started, List(_shards[_started++], null)));
         }
         else
         {

@@ -19,7 +19,7 @@ internal static class RecoveryRules
                 HaltedBy = Math.Max(halt.Recovery, mark.HaltedBy + 1),
                 IsRolledBack = mark.IsRolledBack || halt.IsRolledBack,
             };
-            state.Take(state.Applied, halted, index, scope.Batch);
+            state.SetConfiguration(state.Applied, halted, index, scope.Batch);
         }
 
         return new RecoveryStepApplied();
@@ -56,7 +56,8 @@ internal static class RecoveryRules
             state.ShardGenerations.Touch(generation);
         }
 
-        state.Take(resume.Next, new RecoveryMark(resume.Recovery, resume.Recovery, false), index, scope.Batch);
+        state.SetConfiguration(
+            resume.Next, new RecoveryMark(resume.Recovery, resume.Recovery, false), index, scope.Batch);
         return new RecoveryStepApplied();
     }
 }

@@ -43,7 +43,7 @@ internal static class UnfinishedCopies
         return copy;
     }
 
-    private static Revision HighestRevision(ShardGeneration copy, ReadRows store)
+    private static Revision HighestRevision(ShardGeneration copy, CachingSnapshot store)
     {
         var highest = default(Revision);
         foreach (var (_, row) in store.Scan(copy.ValuePrefix, StoreKeys.EndOf(copy.ValuePrefix)))
@@ -56,7 +56,7 @@ internal static class UnfinishedCopies
 
     /// <summary>Estimates the shard's time as the latest time at which one of its sessions was opened. Sessions are
     /// copied before values. Continuing from that time makes keys and locks expire late rather than early.</summary>
-    private static LogTime? NewestTime(ShardGeneration copy, ReadRows store)
+    private static LogTime? NewestTime(ShardGeneration copy, CachingSnapshot store)
     {
         var prefix = StoreKeys.SessionPrefix(KeyspaceId.Default, copy.Shard, copy.Generation);
         LogTime? newest = null;

@@ -43,7 +43,7 @@ internal sealed record ReplicaSurvey(
 {
     public static ReplicaSurvey Of<TActor>(NodeName node, LocalReplica<TActor> replica)
         where TActor : class =>
-        new(node, replica.Group, replica.Replica, replica.Hosted.Initial, replica.Withdrawn is not null, null);
+        new(node, replica.Group, replica.Replica, replica.Hosted.Initial, replica.WithdrawalReason is not null, null);
 }
 
 /// <summary>Describes the log and the store of a running replica.</summary>

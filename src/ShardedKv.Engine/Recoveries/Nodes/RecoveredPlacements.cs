@@ -47,7 +47,7 @@ internal sealed class RecoveredPlacements(Survivors survivors)
     /// way.</summary>
     private ImmutableArray<ReplicaPlacement> Rebuilt(SurvivingGroup group)
     {
-        var (source, voters) = (PlaceOf(group.Leader!), survivors.Voters);
+        var (source, voters) = (PlacementOf(group.Leader!), survivors.Voters);
         return voters.Contains(source.Node)
             ? [source]
             : [NewOn(voters[group.Id.Value % voters.Length]), source with { IsLeaving = true }];
@@ -71,7 +71,7 @@ internal sealed class RecoveredPlacements(Survivors survivors)
         var replicas = members.Members
             .Except(placed.Concat(readOnly).Select(replica => replica.Replica))
             .Where(member => allVote || members.HasVoter(member) || HostOf(member) is not null)
-            .Select(member => HostOf(member) is { } hosted ? PlaceOf(hosted) : Unknown(member))
+            .Select(member => HostOf(member) is { } hosted ? PlacementOf(hosted) : Unknown(member))
             .ToList();
         var hasNewer = replicas.Select(replica => replica.Node).ToHashSet();
         replicas.InsertRange(0, placed.Select(Recalled).Select(Corrected).OfType<ReplicaPlacement>());
@@ -101,7 +101,7 @@ internal sealed class RecoveredPlacements(Survivors survivors)
     private long VersionOf(GroupId group) =>
         (survivors.Meta.Placements.GetValueOrDefault(group)?.Version ?? 0) + NumberGap;
 
-    private ReplicaPlacement PlaceOf(ReplicaSurvey hosted) =>
+    private ReplicaPlacement PlacementOf(ReplicaSurvey hosted) =>
         new(hosted.Replica, hosted.Node, incarnations[hosted.Node]);
 
     private ReplicaPlacement NewOn(NodeName node) => new(new ReplicaId(NextReplica++), node, incarnations[node]);

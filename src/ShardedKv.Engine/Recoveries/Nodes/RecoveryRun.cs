@@ -24,14 +24,14 @@ internal sealed class RecoveryRun
 {
     private readonly RecoveryPlan confirmed;
     private readonly long number;
-    private RecoveryPlan done;
+    private RecoveryPlan currentPlan;
 
     /// <param name="plan">The plan that has just been made from <paramref name="survivors"/>.</param>
     /// <param name="confirmed">The plan that the operator has confirmed.</param>
     /// <param name="salt">A random number, so that concurrent runs have different numbers.</param>
     public RecoveryRun(Survivors survivors, RecoveryPlan plan, RecoveryPlan confirmed, ushort salt)
     {
-        (done, this.confirmed) = (plan, confirmed);
+        (currentPlan, this.confirmed) = (plan, confirmed);
         number = RecoveryRecord.NumberAfter(survivors.NewestRecovery, salt);
     }
 
@@ -45,10 +45,11 @@ internal sealed class RecoveryRun
     /// <param name="surveys">The surveys of one round, which must have begun after the previous round ended.</param>
     public ImmutableArray<RecoveryOrders> Next(IEnumerable<NodeSurvey> surveys)
     {
-        var survivors = Survivors.Of(done.Cluster, surveys.Where(survey => done.Survivors.Contains(survey.Node.Name)));
+        var survivors = Survivors.Of(
+            currentPlan.Cluster, surveys.Where(survey => currentPlan.Survivors.Contains(survey.Node.Name)));
 
         // The recovered cluster may have drained a survivor already.
-        var silent = done.Survivors.Except(survivors?.Names ?? [])
+        var silent = currentPlan.Survivors.Except(survivors?.Names ?? [])
             .Where(node => survivors?.Meta.Recovery?.Number != number || survivors.Meta.Nodes.ContainsKey(node))
             .ToList();
 
@@ -73,7 +74,7 @@ internal sealed class RecoveryRun
             return End(new RecoveryAnswer.Unfinished("another recovery has run at the same time, and was faster"));
         }
 
-        return survivors.Meta.Recovery?.Number == number ? Spread(survivors) : Halt(survivors);
+        return survivors.Meta.Recovery?.Number == number ? DistributeState(survivors) : Halt(survivors);
     }
 
     /// <summary>Whether the group lacks a majority and none of its replicas is still starting. A starting replica may
@@ -89,7 +90,7 @@ internal sealed class RecoveryRun
             return Publish(survivors);
         }
 
-        if (open.Find(group => NeedsTakeOver(group) && done.RebuiltGroups.All(one => one.Group != group.Id))
+        if (open.Find(group => NeedsTakeOver(group) && currentPlan.RebuiltGroups.All(one => one.Group != group.Id))
             is { } lost)
         {
             return End(new RecoveryAnswer.Unfinished($"{lost.Id} has no majority, which the plan did not say"));
@@ -120,13 +121,13 @@ internal sealed class RecoveryRun
     private ImmutableArray<RecoveryOrders> Publish(Survivors survivors)
     {
         var fates = ShardFates.Of(survivors);
-        done = done with
+        currentPlan = currentPlan with
         {
             ShardsAtRisk = [.. fates.Where(fate => fate.IsAtRisk).Select(fate => fate.Shard)],
             EmptyShards = [.. fates.Where(fate => fate.Group is null).Select(fate => fate.Shard)],
             IncompleteShards = [.. fates.Where(fate => fate.IsIncomplete).Select(fate => fate.Shard)],
         };
-        if (RecoveryPlanner.Excess(done, confirmed) is { } excess)
+        if (RecoveryPlanner.Excess(currentPlan, confirmed) is { } excess)
         {
             return End(new RecoveryAnswer.Unfinished(excess));
         }
@@ -137,7 +138,7 @@ internal sealed class RecoveryRun
             : End(new RecoveryAnswer.Unfinished("no replica of a data group is left"));
     }
 
-    private ImmutableArray<RecoveryOrders> Spread(Survivors survivors)
+    private ImmutableArray<RecoveryOrders> DistributeState(Survivors survivors)
     {
         var meta = survivors.Meta;
         var behind = survivors.Nodes.Where(node => RecoveryRecord.IsLater(meta, node.Meta))
@@ -153,7 +154,7 @@ internal sealed class RecoveryRun
                 [.. behind.Select(node => new RecoveryOrders(node, [], meta))])
             : halted.Count > 0 ? Wait($"{string.Join(", ", halted)} to resume", [])
             : meta.Version == meta.Recovery!.Version ? Wait("the new meta group to start", [])
-            : End(new RecoveryAnswer.Recovered(done with
+            : End(new RecoveryAnswer.Recovered(currentPlan with
             {
                 ShardsAtRisk = meta.Recovery.ShardsAtRisk,
             }));

@@ -21,7 +21,7 @@ internal sealed class Survivors
         // A replica that the newest state has removed is about to be deleted.
         var replicas = nodes.SelectMany(node => node.Replicas)
             .Where(replica =>
-                !ReplicaRemovals.IsOver(meta, new HostedReplica(replica.Group, replica.Replica, replica.Founders)))
+                !ReplicaRemovals.IsObsolete(meta, new HostedReplica(replica.Group, replica.Replica, replica.Founders)))
             .ToLookup(replica => replica.Group);
         MetaGroup = new SurvivingGroup(MetaState.MetaGroup, replicas[MetaState.MetaGroup], IsReadOnly);
         DataGroups = meta.Placements.Keys.Union(replicas.Select(group => group.Key))

@@ -32,7 +32,7 @@ internal sealed class GroupRecovery(GroupId group, ReplicaLife life, Action<Read
         !mark.IsHalted && mark.ResumedBy <= (cluster?.Recovery?.Number ?? 0);
 
     /// <summary>Updates <see cref="KnownCommit"/> from an incoming Raft message.</summary>
-    public void Hear(Message message)
+    public void ObserveCommit(Message message)
     {
         var commit = message switch
         {

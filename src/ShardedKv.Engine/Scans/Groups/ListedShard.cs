@@ -14,5 +14,5 @@ internal sealed record ListedShard(OwnedShard Owned, Revision Revision, LogTime 
     public bool HasLocks { get; init; }
 
     /// <summary>Whether the scan has skipped an expired key of this shard.</summary>
-    public bool Hides { get; set; }
+    public bool HasSkippedExpired { get; set; }
 }

@@ -28,7 +28,7 @@ internal static class ShardInspection
         var rows = ImmutableArray.CreateBuilder<ScannedRow>();
         var (examined, examinedBytes, shownBytes) = (0, 0L, 0L);
         now = LogTime.Max(logged, now);
-        foreach (var (stored, row) in ShardScan.Stored(scan, prefix, snapshot))
+        foreach (var (stored, row) in ShardScan.StoredRows(scan, prefix, snapshot))
         {
             var (name, expiry) = (stored[prefix.Length..], ValueRow.ExpiryOf(row));
             var summary = expiry <= logged ? null
@@ -69,7 +69,7 @@ internal static class ShardInspection
             return null;
         }
 
-        var line = row.Line.RemoveAll(waiter => waiter.Until <= now);
+        var line = row.Waiters.RemoveAll(waiter => waiter.Until <= now);
         LockClient[] waiters = [.. line.Take(ListedLock.WaitersMax).Select(waiter => ClientOf(waiter.Note, now))];
         return new ListedLock(ClientOf(row.Note, now), row.IsRevoked, line.Count, waiters).Encode();
     }

@@ -19,7 +19,7 @@ internal static class ShardScan
 
     /// <summary>The most expired keys that one request skips for each of its shards. After thousands of keys have
     /// expired together, a page can therefore be empty although more pages follow.</summary>
-    public const int HiddenMax = 4_096;
+    public const int ExpiredSkippedMax = 4_096;
 
     /// <summary>A merge reads some rows of each shard that it does not return. So rows of this size or larger are read
     /// in full only when they are returned. Shorter rows cost less to copy than to look up.</summary>
@@ -31,13 +31,14 @@ internal static class ShardScan
     /// <returns>A page whose <see cref="Scanned.Next"/> is set if a limit has ended it. Its mark is that of the first
     /// shard that has one, and a page of several shards has all marks in <see cref="Scanned.Seen"/>.</returns>
     public static Scanned Read(ScanShard request, ListedShard[] shards, IStoreSnapshot snapshot) =>
-        Marked(request, shards, Page(request, shards, snapshot));
+        WithMarks(request, shards, Page(request, shards, snapshot));
 
     /// <summary>Adds the revisions at which the shards were read.</summary>
-    public static Scanned Marked(ScanShard request, ListedShard[] shards, Scanned page)
+    public static Scanned WithMarks(ScanShard request, ListedShard[] shards, Scanned page)
     {
         var seen = SessionToken.FromMarks(
-            shards.Select(shard => new ShardMark(shard.Owned.Shard, Seen(request.Scan, shard.Revision, shard.Hides))),
+            shards.Select(shard => new ShardMark(
+                shard.Owned.Shard, MarkRevision(request.Scan, shard.Revision, shard.HasSkippedExpired))),
             cluster: null);
         return page with
         {
@@ -50,7 +51,7 @@ internal static class ShardScan
     /// <remarks>A watch can resume after the mark, so the mark is normally the revision that was read: the next
     /// revision may be a write of any key. Only a session scan that has hidden expired keys gets the next revision, as
     /// a get does, so that no replica shows those keys to the session again (<see cref="ExpiryRules"/>).</remarks>
-    private static Revision Seen(Scan scan, Revision shown, bool hides) =>
+    private static Revision MarkRevision(Scan scan, Revision shown, bool hides) =>
         hides && scan.Tier is ReadTier.SessionTier ? shown.Next() : shown;
 
     /// <summary>Whether a transaction has locked a key of the range.</summary>
@@ -61,18 +62,19 @@ internal static class ShardScan
     }
 
     /// <summary>Returns the complete stored rows in the range of an ascending scan.</summary>
-    public static IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> Stored(
+    public static IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> StoredRows(
         Scan scan, byte[] prefix, IStoreSnapshot snapshot)
     {
         var (first, end) = Bounds(scan, prefix);
         return first.AsSpan().SequenceCompareTo(end) >= 0
             ? []
-            : Shown(scan, prefix, first, end).SelectMany(range => snapshot.Scan(range.First, range.End));
+            : VisibleRanges(scan, prefix, first, end).SelectMany(range => snapshot.Scan(range.First, range.End));
     }
 
     /// <summary>Returns the ranges to read, in the scan's order. They leave out the store's reserved keys, unless the
     /// scan begins among them.</summary>
-    private static IEnumerable<(byte[] First, byte[] End)> Shown(Scan scan, byte[] prefix, byte[] first, byte[] end)
+    private static IEnumerable<(byte[] First, byte[] End)> VisibleRanges(
+        Scan scan, byte[] prefix, byte[] first, byte[] end)
     {
         if (scan.Range.From is { } from && ReservedKeys.Contains(from.Span))
         {
@@ -99,8 +101,8 @@ internal static class ShardScan
             var expiry = ValueRow.ExpiryOf(row);
             if (expiry <= shard.Time)
             {
-                shard.Hides = true;
-                if (++hidden == Math.Min(CountMax, HiddenMax * shards.Length))
+                shard.HasSkippedExpired = true;
+                if (++hidden == Math.Min(CountMax, ExpiredSkippedMax * shards.Length))
                 {
                     return new Scanned(rows.DrainToImmutable(), count, key);
                 }
@@ -179,7 +181,7 @@ internal static class ShardScan
             var (first, end) = Bounds(scan, prefix);
             return first.AsSpan().SequenceCompareTo(end) >= 0
                 ? []
-                : Shown(scan, prefix, first, end).SelectMany(range => IListsRows.List(
+                : VisibleRanges(scan, prefix, first, end).SelectMany(range => IListsRows.List(
                     snapshot, new StoreRange(range.First, range.End), scan.Descending, rowBytesMax, rowsExpected));
         }
     }

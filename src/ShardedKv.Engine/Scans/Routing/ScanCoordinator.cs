@@ -34,7 +34,7 @@ internal sealed class ScanCoordinator(Scan scan, int level) : Coordinator
 
     private readonly Comparison<Key> order =
         scan.Descending ? static (a, b) => b.CompareTo(a) : static (a, b) => a.CompareTo(b);
-    private readonly List<ShardAssignment[]> asked = [];
+    private readonly List<ShardAssignment[]> shardsOfParts = [];
     private readonly List<Scanned?> parts = [];
     private readonly List<ShardMark> marks = [];
     private readonly LookupRange? lookup = LookupRange.Of(scan);
@@ -44,7 +44,7 @@ internal sealed class ScanCoordinator(Scan scan, int level) : Coordinator
     private readonly List<ScannedRow> uncovered = [];
     private int shardCount;
     private long count;
-    private long held;
+    private long heldBytes;
     private int missing;
     private KvReply? failed;
     private ClusterId? cluster;
@@ -64,9 +64,9 @@ internal sealed class ScanCoordinator(Scan scan, int level) : Coordinator
         return [.. together.Select(some => AddPart(some, scan.After))];
     }
 
-    public override KvRequest? Take(int part, KvReply reply)
+    public override KvRequest? HandleReply(int part, KvReply reply)
     {
-        if (reply is WrongShard && asked[part].Length > 1)
+        if (reply is WrongShard && shardsOfParts[part].Length > 1)
         {
             parts[part] = new Scanned([], 0, null);
             AskEachShard(part, scan.After);
@@ -89,8 +89,8 @@ internal sealed class ScanCoordinator(Scan scan, int level) : Coordinator
         }
 
         count += shown.Count;
-        held += shown.Rows.Sum(BytesOf);
-        if (held > Scan.HeldBytesMax)
+        heldBytes += shown.Rows.Sum(BytesOf);
+        if (heldBytes > Scan.HeldBytesMax)
         {
             DropRowsBeyondAnswer();
         }
@@ -101,9 +101,9 @@ internal sealed class ScanCoordinator(Scan scan, int level) : Coordinator
             return null;
         }
 
-        if (asked[part].Length == 1)
+        if (shardsOfParts[part].Length == 1)
         {
-            return RequestFor(asked[part], next);
+            return RequestFor(shardsOfParts[part], next);
         }
 
         // A large count continues with one request for each shard, so that the shards count in parallel.
@@ -125,16 +125,16 @@ internal sealed class ScanCoordinator(Scan scan, int level) : Coordinator
     private void AskEachShard(int part, Key? after)
     {
         missing--;
-        foreach (var shard in asked[part])
+        foreach (var shard in shardsOfParts[part])
         {
             var place = parts.Count;
-            Asks.Enqueue((place, AddPart([shard], after)));
+            PendingParts.Enqueue((place, AddPart([shard], after)));
         }
     }
 
     private ScanShard AddPart(ShardAssignment[] shards, Key? after)
     {
-        asked.Add(shards);
+        shardsOfParts.Add(shards);
         parts.Add(null);
         missing++;
         return RequestFor(shards, after);
@@ -164,13 +164,13 @@ internal sealed class ScanCoordinator(Scan scan, int level) : Coordinator
     /// page.</summary>
     private void DropRowsBeyondAnswer()
     {
-        held = 0;
+        heldBytes = 0;
         Key last = default;
         var rows = parts.OfType<Scanned>().SelectMany(part => part.Rows);
         foreach (var row in rows.OrderBy(row => row.Key, Comparer<Key>.Create(order))
-            .TakeWhile(_ => held < Scan.BytesMax))
+            .TakeWhile(_ => heldBytes < Scan.BytesMax))
         {
-            (held, last) = (held + BytesOf(row), row.Key);
+            (heldBytes, last) = (heldBytes + BytesOf(row), row.Key);
         }
 
         for (var part = 0; part < parts.Count; part++)

@@ -92,7 +92,7 @@ internal static class TransactionCodec
     {
         try
         {
-            var step = WithRoom(value);
+            var step = CreateWithCapacity(value);
             long kind = 0, decision = 0;
             Guid id = default, digest = default;
             var reader = new WireReader(value);
@@ -207,7 +207,7 @@ internal static class TransactionCodec
 
     /// <summary>Creates an empty view whose lists have the capacity for the step. The elements are large, so growing
     /// the lists would be most of what a replica allocates for a transaction.</summary>
-    private static StepView WithRoom(ReadOnlyMemory<byte> value)
+    private static StepView CreateWithCapacity(ReadOnlyMemory<byte> value)
     {
         int compares = 0, then = 0, otherwise = 0;
         var reader = new WireReader(value);

@@ -44,7 +44,7 @@ internal sealed class TransactionRows(byte[] preparedPrefix, byte[] lockPrefix, 
 {
     /// <summary>How long a shard waits for a coordinator's next step before the transaction is due for
     /// recovery.</summary>
-    public const long PatienceMilliseconds = 2_000;
+    public const long RecoveryTimeoutMilliseconds = 2_000;
 
     private const int AbortLifetimes = 4;
 
@@ -180,7 +180,7 @@ internal sealed class TransactionRows(byte[] preparedPrefix, byte[] lockPrefix, 
 
     /// <summary>Returns the time after which the part's coordinator is presumed to have failed.</summary>
     public static LogTime DueOf(Guid transaction, PreparedPart part) =>
-        part.Time.After(PatienceMilliseconds + PatientAttempt.ExtraMillisecondsOf(transaction));
+        part.Time.After(RecoveryTimeoutMilliseconds + ExtendedAttemptId.ExtraMillisecondsOf(transaction));
 
     /// <summary>Returns the time at which a decision needs cleanup. An abort is kept for as long as a late commit could
     /// arrive.</summary>
@@ -192,7 +192,7 @@ internal sealed class TransactionRows(byte[] preparedPrefix, byte[] lockPrefix, 
         decision.Time.After(
             decision.Decision == Decision.Abort
                 ? AbortLifetimes * (long)limits.SessionLifetime.TotalMilliseconds
-                : PatienceMilliseconds);
+                : RecoveryTimeoutMilliseconds);
 
     private static void Put(byte[] key, byte[] row, bool isNew, ApplyScope scope)
     {

@@ -24,11 +24,12 @@ namespace ShardedKv.Engine.Transactions;
 /// </remarks>
 internal static class TransactionWrites
 {
-    /// <summary>The most transactions that one call of <see cref="Find"/> returns. Later calls find the rest.</summary>
+    /// <summary>The most transactions that one call of <see cref="FindUnfinished"/> returns. Later calls find the
+    /// rest.</summary>
     private const int FoundMax = 256;
 
     /// <summary>Whether the request must wait because another transaction has locked one of its keys.</summary>
-    public static bool IsHeldUp(in RequestView request, ShardGeneration shard)
+    public static bool IsBlockedByLock(in RequestView request, ShardGeneration shard)
     {
         var transactions = shard.Transactions;
         if (!transactions.HasLocks)
@@ -106,7 +107,7 @@ internal static class TransactionWrites
         if (decision is Decision.Then or Decision.Else)
         {
             var operations = decision == Decision.Then ? prepared.Then : prepared.Else;
-            refused = Do(operations, replies, shard, time, limits, scope, isDecided: true);
+            refused = ApplyAtomically(operations, replies, shard, time, limits, scope, isDecided: true);
         }
 
         // The operations passed their trial run, so they are refused only if a restore has overwritten a key since.
@@ -131,7 +132,8 @@ internal static class TransactionWrites
         }
 
         var replies = new List<StoredReply>();
-        if (Do(decision == Decision.Then ? step.Then : step.Else, replies, shard, time, limits, scope) is { } refused)
+        if (ApplyAtomically(
+            decision == Decision.Then ? step.Then : step.Else, replies, shard, time, limits, scope) is { } refused)
         {
             return decision == Decision.Then
                 ? compared with { Decision = Decision.Abort, ThenRefused = refused }
@@ -166,7 +168,7 @@ internal static class TransactionWrites
 
         var compared = Compare(step, shard, time, scope);
         var (then, otherwise) =
-            (Try(step.Then, shard, time, limits, scope), Try(step.Else, shard, time, limits, scope));
+            (TrialRun(step.Then, shard, time, limits, scope), TrialRun(step.Else, shard, time, limits, scope));
         shard.Transactions.Prepare(step, bytes.Span, time, scope);
         return compared with { ThenRefused = then, ElseRefused = otherwise };
     }
@@ -237,7 +239,7 @@ internal static class TransactionWrites
     /// <summary>Finds the prepared parts and decisions of these shards that are overdue, so that a region can finish
     /// them.</summary>
     /// <param name="now">The group's log time.</param>
-    public static List<UnfinishedTransaction> Find(
+    public static List<UnfinishedTransaction> FindUnfinished(
         ImmutableArray<OwnedShard> shards, StoreLimits limits, LogTime now, IStoreSnapshot snapshot)
     {
         var found = new List<UnfinishedTransaction>();
@@ -290,7 +292,7 @@ internal static class TransactionWrites
             if (!KeyRules.Holds(compare.Condition, isThere, row, scope.Level))
             {
                 var key = Key.Of(compare.Key.ToArray());
-                return new StepResult(Decision.None) { Conflict = key, ConflictPlace = step.IsAttempt ? place : null };
+                return new StepResult(Decision.None) { Conflict = key, ConflictIndex = step.IsAttempt ? place : null };
             }
         }
 
@@ -299,7 +301,7 @@ internal static class TransactionWrites
 
     /// <summary>Makes a trial run of the operations, and leaves the shard unchanged.</summary>
     /// <returns>The key and the reply of the first operation that would be refused, or null if none would.</returns>
-    private static (Key Key, StoredReply Why)? Try(
+    private static (Key Key, StoredReply Why)? TrialRun(
         List<RequestView> operations, ShardGeneration shard, LogTime time, StoreLimits limits, ApplyScope scope)
     {
         if (operations.Count == 0)
@@ -308,14 +310,14 @@ internal static class TransactionWrites
         }
 
         var before = shard.Save();
-        var refused = BatchWrites.Do(operations, [], shard, time, limits, new ApplyScope(scope));
+        var refused = BatchWrites.ApplyUntilRejected(operations, [], shard, time, limits, new ApplyScope(scope));
         shard.Undo(before);
         return refused;
     }
 
     /// <summary>Applies all of the operations, or none if one is refused.</summary>
     /// <returns>The key and the reply of the refused operation, or null if all were applied.</returns>
-    private static (Key Key, StoredReply Why)? Do(
+    private static (Key Key, StoredReply Why)? ApplyAtomically(
         List<RequestView> operations,
         List<StoredReply> replies,
         ShardGeneration shard,
@@ -326,14 +328,14 @@ internal static class TransactionWrites
     {
         var before = shard.Save();
         var tried = new ApplyScope(scope) { IsDecided = isDecided };
-        if (BatchWrites.Do(operations, replies, shard, time, limits, tried) is { } refused)
+        if (BatchWrites.ApplyUntilRejected(operations, replies, shard, time, limits, tried) is { } refused)
         {
             shard.Undo(before);
             replies.Clear();
             return refused;
         }
 
-        tried.Keep();
+        tried.MergeIntoParent();
         return null;
     }
 }

@@ -24,11 +24,11 @@ internal sealed class KeyClaims
     public const int CloseMilliseconds = 500;
 
     /// <summary>A claim expires after this time unless it is renewed, because its caller may have crashed.</summary>
-    public static readonly TimeSpan Lasts = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(1);
 
     /// <summary>Over distant links a claim lasts this many round trips, which covers several reads and a
     /// commit.</summary>
-    private const int LastsRoundTrips = 16;
+    private const int LifetimeRoundTrips = 16;
 
     private readonly Dictionary<Key, List<Claim>> _claims = [];
     private int _bytes;
@@ -45,7 +45,7 @@ internal sealed class KeyClaims
         {
             // The key is copied, because a slice would keep a whole network frame in memory.
             var line = _claims.GetValueOrDefault(key) ?? (_claims[Key.Of(key.Memory.ToArray())] = []);
-            var ends = now.Milliseconds + (long)links.Fit(Lasts, LastsRoundTrips).TotalMilliseconds;
+            var ends = now.Milliseconds + (long)links.Fit(Lifetime, LifetimeRoundTrips).TotalMilliseconds;
             line.Add(new Claim(turn.Call, began, ends));
             _bytes += BytesOf(key);
         }

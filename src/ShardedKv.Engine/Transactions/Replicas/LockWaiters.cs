@@ -43,7 +43,7 @@ internal sealed class LockWaiters<TOrigin>
     private readonly Dictionary<TOrigin, Waiter> waiters = [];
     private readonly List<Waiter> reserving = [];
 
-    public LinkMap Links { get; set; } = FittedWaits.Unmeasured;
+    public LinkMap Links { get; set; } = AdaptiveTimeouts.Unmeasured;
 
     public bool IsEmpty => waiters.Count == 0;
 
@@ -60,7 +60,7 @@ internal sealed class LockWaiters<TOrigin>
 
         if (waiter is not null)
         {
-            (waiter.Last, waiter.IsUnderWay, waiter.Entry) = (now, false, null);
+            (waiter.LastRefusedAt, waiter.IsInFlight, waiter.Entry) = (now, false, null);
         }
 
         return waiter;
@@ -81,7 +81,8 @@ internal sealed class LockWaiters<TOrigin>
     /// <summary>Whether a request that began to wait before <paramref name="since"/> has reserved one of the keys.
     /// </summary>
     public bool AreReserved(Key[] keys, MonotonicTime since, MonotonicTime now) =>
-        reserving.Exists(waiter => waiter.First < since && waiter.Reserves(Links, now) && keys.Any(waiter.Reserved!));
+        reserving.Exists(
+            waiter => waiter.FirstRefusedAt < since && waiter.Reserves(Links, now) && keys.Any(waiter.Reserved!));
 
     /// <summary>Records that these keys are being unlocked.</summary>
     public void Freed(IReadOnlyCollection<Key> keys) =>
@@ -93,7 +94,7 @@ internal sealed class LockWaiters<TOrigin>
     {
         foreach (var origin in HasReservations ? origins : [])
         {
-            if (origin is not null && Find(origin) is { IsUnderWay: true } waiter)
+            if (origin is not null && Find(origin) is { IsInFlight: true } waiter)
             {
                 waiter.Entry = index;
             }
@@ -115,7 +116,7 @@ internal sealed class LockWaiters<TOrigin>
         var forgottenAfter = Links.Fit(ForgottenAfter, ForgottenRoundTrips);
         foreach (var waiter in waiters.Values)
         {
-            if (now.Milliseconds - waiter.Last.Milliseconds >= forgottenAfter.TotalMilliseconds)
+            if (now.Milliseconds - waiter.LastRefusedAt.Milliseconds >= forgottenAfter.TotalMilliseconds)
             {
                 Forget(waiter);
             }
@@ -134,13 +135,13 @@ internal sealed class LockWaiters<TOrigin>
     {
         public TOrigin Origin => origin;
 
-        public MonotonicTime First => first;
+        public MonotonicTime FirstRefusedAt => first;
 
         /// <summary>When the request was last refused.</summary>
-        public MonotonicTime Last { get; set; }
+        public MonotonicTime LastRefusedAt { get; set; }
 
         /// <summary>Whether an attempt of the write is being held back or is in the log.</summary>
-        public bool IsUnderWay { get; set; }
+        public bool IsInFlight { get; set; }
 
         /// <summary>The committed entry that contains the current attempt, or null if it has not been
         /// committed.</summary>
@@ -158,20 +159,21 @@ internal sealed class LockWaiters<TOrigin>
         public bool WasKeyFreed { get; set; }
 
         /// <summary>The time from the previous refusal to the arrival of the latest attempt.</summary>
-        private TimeSpan Away { get; set; }
+        private TimeSpan RetryInterval { get; set; }
 
         /// <summary>Records that a retry has arrived. A node does not know its round-trip time to a client node, so it
         /// measures this interval to make the reservation last until the next retry.</summary>
-        public void Returned(MonotonicTime now) => Away = TimeSpan.FromMilliseconds(
-            Math.Min(now.Milliseconds - Last.Milliseconds, FittedWaits.RoundTripMax.TotalMilliseconds));
+        public void RecordRetry(MonotonicTime now) => RetryInterval = TimeSpan.FromMilliseconds(
+            Math.Min(now.Milliseconds - LastRefusedAt.Milliseconds, AdaptiveTimeouts.RoundTripMax.TotalMilliseconds));
 
         public bool Starves(MonotonicTime now) => Waited(now) >= StarvesAfter;
 
         public bool Reserves(LinkMap links, MonotonicTime now)
         {
-            var reservedFor = links.Fit(Away < ReservedFor ? ReservedFor : Away + ReservedFor, ReservedRoundTrips);
+            var reservedFor = links.Fit(
+                RetryInterval < ReservedFor ? ReservedFor : RetryInterval + ReservedFor, ReservedRoundTrips);
             var stuck = links.Fit(StuckAfter, StuckRoundTrips);
-            return (IsUnderWay || now.Milliseconds - Last.Milliseconds < reservedFor.TotalMilliseconds)
+            return (IsInFlight || now.Milliseconds - LastRefusedAt.Milliseconds < reservedFor.TotalMilliseconds)
                 && (Waited(now) < StarvesAfter + stuck || now.Milliseconds / (long)stuck.TotalMilliseconds % 2 == 0);
         }
 

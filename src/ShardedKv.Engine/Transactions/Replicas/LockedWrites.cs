@@ -26,19 +26,19 @@ internal sealed class LockedWrites<TOrigin>(
 {
     /// <summary>A write is held back at most this long, because its key may have been unlocked just before it
     /// arrived.</summary>
-    private static readonly TimeSpan UsualKeptMax = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan DefaultHoldTimeout = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The limit over distant links. The transaction that holds the key needs about three round trips to
     /// decide and to send the step that unlocks it.</summary>
-    private const int KeptRoundTrips = 4;
+    private const int HoldRoundTrips = 4;
 
     private readonly LockWaiters<TOrigin> waiters = new();
 
     // The writes that are held back, the longest waiter first.
-    private readonly List<Kept> kept = [];
+    private readonly List<HeldAttempt> held = [];
 
     /// <summary>The number of writes that are held back.</summary>
-    public int Count => kept.Count;
+    public int Count => held.Count;
 
     public LinkMap Links
     {
@@ -46,7 +46,7 @@ internal sealed class LockedWrites<TOrigin>(
         set => waiters.Links = value;
     }
 
-    private TimeSpan KeptMax => Links.Fit(UsualKeptMax, KeptRoundTrips);
+    private TimeSpan HoldTimeout => Links.Fit(DefaultHoldTimeout, HoldRoundTrips);
 
     /// <summary>Call when applying an entry has refused a write because a key is locked.</summary>
     public void Refused(TOrigin origin, MonotonicTime now) => waiters.Refused(origin, now);
@@ -55,7 +55,7 @@ internal sealed class LockedWrites<TOrigin>(
     /// because it can ignore the locks of later transactions (<see cref="RetriedRead"/>).</summary>
     public void ReadAgain(TOrigin origin, ShardQuery read, KeyHashing hashing, MonotonicTime now)
     {
-        waiters.Find(origin)?.Returned(now);
+        waiters.Find(origin)?.RecordRetry(now);
         if (!read.Type.IsOperation
             && waiters.Refused(origin, now) is { Reserved: null } waiter && waiter.Starves(now)
             && read.KeysToReserve(hashing) is { } keys)
@@ -65,12 +65,12 @@ internal sealed class LockedWrites<TOrigin>(
     }
 
     /// <summary>Accepts a write. Each write is submitted or refused exactly once, either now or within
-    /// <see cref="KeptMax"/> plus one tick.</summary>
+    /// <see cref="HoldTimeout"/> plus one tick.</summary>
     public void Write(TOrigin origin, ReadOnlyMemory<byte> command, MonotonicTime now)
     {
         var waiter = waiters.IsEmpty ? null : waiters.Find(origin);
-        var starves = waiter?.Starves(now) == true && kept.Count < LockWaiters<TOrigin>.WaitersMax;
-        if ((!starves && kept.Count == 0 && !waiters.HasReservations) || RequestOf(command) is not { } request)
+        var starves = waiter?.Starves(now) == true && held.Count < LockWaiters<TOrigin>.WaitersMax;
+        if ((!starves && held.Count == 0 && !waiters.HasReservations) || RequestOf(command) is not { } request)
         {
             submit(origin, command);
             return;
@@ -80,18 +80,18 @@ internal sealed class LockedWrites<TOrigin>(
         var locks = step?.Kind == StepKind.Prepare;
         if (starves)
         {
-            Keep(new Kept(waiter!, command, KeysOf(request), locks, now), now);
+            Hold(new HeldAttempt(waiter!, command, KeysOf(request), locks, now), now);
         }
-        else if (locks && waiters.AreReserved(KeysOf(request), waiter?.First ?? now, now))
+        else if (locks && waiters.AreReserved(KeysOf(request), waiter?.FirstRefusedAt ?? now, now))
         {
-            TurnAway(origin, now);
+            RefuseAsLocked(origin, now);
         }
         else
         {
             submit(origin, command);
             if (step is { Kind: StepKind.Resolve })
             {
-                Freed([.. step.Keys.Select(Key.Of)], now);
+                SubmitUnblocked([.. step.Keys.Select(Key.Of)], now);
             }
         }
     }
@@ -104,15 +104,15 @@ internal sealed class LockedWrites<TOrigin>(
     {
         if (waiters.HasReservations)
         {
-            waiters.Applied(index).ForEach(write => Freed([.. write.LeavesFree], now));
+            waiters.Applied(index).ForEach(write => SubmitUnblocked([.. write.LeavesFree], now));
         }
     }
 
     public void Tick(MonotonicTime now)
     {
-        if (!waiters.IsEmpty || kept.Count > 0)
+        if (!waiters.IsEmpty || held.Count > 0)
         {
-            Submit(write => HasPassed(KeptMax, write.At, now), now);
+            Submit(write => HasPassed(HoldTimeout, write.At, now), now);
             waiters.Tick(now);
         }
     }
@@ -131,18 +131,18 @@ internal sealed class LockedWrites<TOrigin>(
     private static Key[] KeysOf(in RequestView request) =>
         [.. LoggedFootprint.KeysOf(request).Select(Key.Of).Distinct()];
 
-    private void Keep(Kept write, MonotonicTime now)
+    private void Hold(HeldAttempt write, MonotonicTime now)
     {
         var waiter = write.Waiter;
-        waiter.Returned(now);
-        waiter.IsUnderWay = true;
+        waiter.RecordRetry(now);
+        waiter.IsInFlight = true;
         if (write.Keys.Length > 1)
         {
             waiters.Reserve(waiter, write.Keys.ToHashSet().Contains);
             waiter.LeavesFree = write.Locks ? [] : write.Keys;
         }
 
-        kept.Insert(kept.FindLastIndex(other => other.Waiter.First <= waiter.First) + 1, write);
+        held.Insert(held.FindLastIndex(other => other.Waiter.FirstRefusedAt <= waiter.FirstRefusedAt) + 1, write);
         if (waiter.WasKeyFreed && !MustYield(write, now))
         {
             // No younger transaction can have locked that key again, so there may be nothing left to wait for.
@@ -152,7 +152,7 @@ internal sealed class LockedWrites<TOrigin>(
 
     /// <summary>Submits the held writes that wait for these unlocked keys. A write stays held if a prepare that is
     /// submitted before it would lock one of its keys again.</summary>
-    private void Freed(HashSet<Key> free, MonotonicTime now)
+    private void SubmitUnblocked(HashSet<Key> free, MonotonicTime now)
     {
         waiters.Freed(free);
         HashSet<Key> locked = [];
@@ -166,10 +166,10 @@ internal sealed class LockedWrites<TOrigin>(
             now);
     }
 
-    private bool MustYield(Kept write, MonotonicTime now) =>
-        write.Locks && waiters.AreReserved(write.Keys, write.Waiter.First, now);
+    private bool MustYield(HeldAttempt write, MonotonicTime now) =>
+        write.Locks && waiters.AreReserved(write.Keys, write.Waiter.FirstRefusedAt, now);
 
-    private void TurnAway(TOrigin origin, MonotonicTime now)
+    private void RefuseAsLocked(TOrigin origin, MonotonicTime now)
     {
         waiters.Refused(origin, now);
         refuse(origin, KeyLocked.Instance);
@@ -178,7 +178,7 @@ internal sealed class LockedWrites<TOrigin>(
     /// <summary>Submits the selected held writes, but refuses a prepare whose keys an older request has
     /// reserved.</summary>
     /// <param name="goes">Selects the writes. It is called once for each, the longest waiter first.</param>
-    private void Submit(Predicate<Kept> goes, MonotonicTime now) => kept.RemoveAll(write =>
+    private void Submit(Predicate<HeldAttempt> goes, MonotonicTime now) => held.RemoveAll(write =>
     {
         if (!goes(write))
         {
@@ -187,7 +187,7 @@ internal sealed class LockedWrites<TOrigin>(
 
         if (MustYield(write, now))
         {
-            TurnAway(write.Waiter.Origin, now);
+            RefuseAsLocked(write.Waiter.Origin, now);
         }
         else
         {
@@ -201,6 +201,6 @@ internal sealed class LockedWrites<TOrigin>(
     /// <summary>An attempt of a write that is being held back.</summary>
     /// <param name="Locks">Whether the write is a prepare, which leaves its keys locked.</param>
     /// <param name="At">When this attempt arrived.</param>
-    private sealed record Kept(
+    private sealed record HeldAttempt(
         LockWaiters<TOrigin>.Waiter Waiter, ReadOnlyMemory<byte> Command, Key[] Keys, bool Locks, MonotonicTime At);
 }

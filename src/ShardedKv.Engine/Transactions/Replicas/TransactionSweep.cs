@@ -12,8 +12,8 @@ internal sealed class TransactionSweep
 {
     /// <summary>How many round trips a transaction may take before it is recovered. Locking shards in order takes two
     /// round trips for each, and a transaction that is aborted sooner has to start over. One with many shards asks for
-    /// more time (<see cref="PatientAttempt"/>).</summary>
-    private const int PatienceRoundTrips = 32;
+    /// more time (<see cref="ExtendedAttemptId"/>).</summary>
+    private const int TimeoutRoundTrips = 32;
 
     private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(8);
@@ -24,7 +24,8 @@ internal sealed class TransactionSweep
     /// <summary>Returns how many more milliseconds the leader waits, on these links, after a shard considers a
     /// transaction overdue.</summary>
     public static long DelayOn(LinkMap links) =>
-        links.Fit(TransactionRows.PatienceMilliseconds, PatienceRoundTrips) - TransactionRows.PatienceMilliseconds;
+        links.Fit(TransactionRows.RecoveryTimeoutMilliseconds,
+            TimeoutRoundTrips) - TransactionRows.RecoveryTimeoutMilliseconds;
 
     /// <param name="first">The log time at which the oldest unfinished transaction became due.</param>
     /// <returns>True if the caller must search now.</returns>

@@ -58,7 +58,7 @@ internal sealed class ConditionalPutsCoordinator(Transaction transaction) : Coor
     public override IReadOnlyList<KvRequest> Begin(Configuration configuration, KeyHashing hashing) =>
         [ConditionalPuts.Of(transaction)];
 
-    public override KvRequest? Take(int part, KvReply reply)
+    public override KvRequest? HandleReply(int part, KvReply reply)
     {
         _answer = reply switch
         {

@@ -43,7 +43,7 @@ internal sealed class LegacyTransactionCoordinator : TwoPhaseCommit
 
     protected override IReadOnlyList<KvRequest> FirstSteps() => [Next()];
 
-    protected override KvRequest? TakeBeforeDecision(int part, KvReply reply)
+    protected override KvRequest? HandleBeforeDecision(int part, KvReply reply)
     {
         if (lockLost is not null)
         {
@@ -91,14 +91,15 @@ internal sealed class LegacyTransactionCoordinator : TwoPhaseCommit
         return Next();
     }
 
-    private TransactionStep Next() => Named(
-        IsDeciding ? Commit(Findings(Participants.Select(part => part.Result))) : Prepare(Parts[prepared]), Attempt);
+    private TransactionStep Next() => WithStepId(
+        IsDeciding ? Commit(CombineResults(Participants.Select(part => part.Result))) : Prepare(Parts[prepared]),
+        Attempt);
 
     /// <summary>Builds the step that checks whether a newer coordinator committed the transaction while its fencing
     /// token was valid. That coordinator would have used the ID of this attempt's commit, which this attempt will never
     /// send.</summary>
     private TransactionStep AskWhetherIdIsUsed() =>
-        Named(new TransactionStep(Decider.Key, StepKind.Commit, Attempt), Attempt) with { Kind = StepKind.Ask };
+        WithStepId(new TransactionStep(Decider.Key, StepKind.Commit, Attempt), Attempt) with { Kind = StepKind.Ask };
 
     /// <summary>Builds the step that checks whether the attempt had been aborted before its commit arrived.</summary>
     /// <remarks>The commit's reply is the same for an earlier abort as for a participant's refusal, but after an
@@ -115,7 +116,7 @@ internal sealed class LegacyTransactionCoordinator : TwoPhaseCommit
 
     private TransactionStep? Decided(StepResult commit)
     {
-        var found = Findings(Parts.Select(part => part.Result));
+        var found = CombineResults(Parts.Select(part => part.Result));
         if (commit.Decision != Decision.Abort)
         {
             Committed(commit with { Conflict = found.Conflict });
@@ -148,7 +149,7 @@ internal sealed class LegacyTransactionCoordinator : TwoPhaseCommit
             releasing = prepared;
             foreach (var (place, part) in Participants.Index())
             {
-                Asks.Enqueue((place, Resolve(part, Decision.Abort)));
+                PendingParts.Enqueue((place, Resolve(part, Decision.Abort)));
             }
         }
     }

@@ -44,11 +44,11 @@ internal sealed class LockingPlan(int participants, LinkMap links, TimeSpan time
     public Guid AttemptId(Guid unique, int steps)
     {
         var extra = (steps - UsualSteps) * step;
-        return PatientAttempt.IdFor(unique, extra < timeAllowed ? extra : timeAllowed);
+        return ExtendedAttemptId.IdFor(unique, extra < timeAllowed ? extra : timeAllowed);
     }
 
     /// <summary>Adds gates after an attempt has prepared only these parts, and has found the others locked.</summary>
-    public void PreparedOnly(ImmutableSortedSet<int> prepared)
+    public void AddGates(ImmutableSortedSet<int> prepared)
     {
         var all = Enumerable.Range(0, participants);
         Gates = Gates.Union(++failures switch

@@ -58,7 +58,7 @@ internal sealed class ParallelCommit(
         Outcome = new StepResult(found.Conflict is null ? Decision.Then : Decision.Else)
         {
             Conflict = found.Conflict,
-            ConflictPlace = found.ConflictPlace,
+            ConflictIndex = found.ConflictIndex,
         };
 
         // A retry asks for a part's results with a plain Resolve, which must count as the same request.
@@ -81,7 +81,7 @@ internal sealed class ParallelCommit(
 
     /// <summary>Handles one shard's reply to its commit.</summary>
     /// <returns>Whether all shards have now replied.</returns>
-    public bool Take(TransactionPart part, KvReply reply)
+    public bool HandleReply(TransactionPart part, KvReply reply)
     {
         if (reply is not StepDone done)
         {
@@ -99,5 +99,5 @@ internal sealed class ParallelCommit(
 
     private ReservedId? ReservedBy(TransactionPart part) => part == parts[^1] ? reserved : null;
 
-    private TransactionStep Named(TransactionStep step) => TransactionPart.Named(step, attempt, transaction);
+    private TransactionStep Named(TransactionStep step) => TransactionPart.WithStepId(step, attempt, transaction);
 }

@@ -33,8 +33,10 @@ namespace ShardedKv.Engine.Transactions;
 /// attempts. Asking the deciding shard first whether the transaction is a retry would cost every transaction with an ID
 /// an extra round.</para>
 /// <para>This class does no I/O and is not thread-safe. The region's <c>CoordinatorRunner</c> calls <see cref="Begin"/>
-/// once, sends the steps, and passes each reply to <see cref="TwoPhaseCommit.Take"/> until <see cref="Answer"/> is set.
-/// Further steps are returned from that method or queued in <c>Asks</c>, and steps that nobody waits for are queued in
+/// once, sends the steps, and passes each reply to <see cref="TwoPhaseCommit.HandleReply"/> until <see cref="Answer"/>
+/// is set. Further steps are returned from that method or queued in <c>PendingParts</c>, and steps that nobody waits
+/// for are
+/// queued in
 /// <c>CleanUps</c>.</para>
 /// </remarks>
 internal sealed class TransactionCoordinator(Transaction transaction, Func<SessionId> newId)
@@ -42,11 +44,11 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
 {
     /// <summary>The part number of the step that claims the request ID in an ordered attempt. If that step is answered
     /// last, the later steps inherit its number.</summary>
-    private const int ClaimPlace = 1;
+    private const int ClaimPartNumber = 1;
 
     /// <summary>The ID from which the commit's request ID is derived. It is the same for all retries of a transaction
     /// that has a request ID.</summary>
-    private readonly Guid name = FirstId(transaction, newId);
+    private readonly Guid baseId = FirstId(transaction, newId);
     private (Configuration Configuration, KeyHashing Hashing) cluster = (Configuration.Empty, default);
     private CoordinatorState state = new NotBegun();
 
@@ -76,8 +78,8 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
     /// <summary>The request ID of the commit. <see cref="LegacyTransactionCoordinator"/> commits its first attempt
     /// under the same ID, so the two coordinators never both apply one transaction. It is null if <see cref="digest"/>
     /// is null.</summary>
-    private ReservedId? OwnId =>
-        field ??= digest is { } own ? new(SessionStamp.StepId(name, (int)StepKind.Commit), own.Value) : null;
+    private ReservedId? CommitRequestId =>
+        field ??= digest is { } own ? new(SessionStamp.StepId(baseId, (int)StepKind.Commit), own.Value) : null;
 
     private LockingPlan Plan => field ??= new(ParticipantCount, Links, TimeAllowed);
 
@@ -92,8 +94,8 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
         if (Parts.Count == 1)
         {
             // A transaction in one shard is one ordinary write, whose bytes are the same at every feature level.
-            (Attempt, state) = (name, new Deciding(Prepared: 0, IsLockLost: false));
-            return [Named(Commit(Findings()), name)];
+            (Attempt, state) = (baseId, new Deciding(Prepared: 0, IsLockLost: false));
+            return [WithStepId(Commit(CombineResults()), baseId)];
         }
 
         digest = Transaction.Id is null ? null : SessionStamp.DigestOf(Transaction);
@@ -108,14 +110,14 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
         if (MayPrepareInParallel && (Parts.Count > 2 || inTwoRounds || Transaction.GivesWay)
             && Transaction.Holding is null)
         {
-            (Attempt, GivesWay) = (newId().Value, Transaction.GivesWay);
-            var commit = inTwoRounds ? new ParallelCommit(Transaction, Parts, Attempt, OwnId) : null;
+            (Attempt, FailsFastOnLock) = (newId().Value, Transaction.GivesWay);
+            var commit = inTwoRounds ? new ParallelCommit(Transaction, Parts, Attempt, CommitRequestId) : null;
             List<KvRequest> steps = commit is null
                 ? [.. Participants.Select(part => Prepare(part) with { IsAttempt = true })]
                 : [.. Parts.Select(commit.Prepare)];
 
             // A transaction with GivesWay has a new random ID, which no other transaction can have used.
-            steps.AddRange(claims && !GivesWay ? [Claim()] : []);
+            steps.AddRange(claims && !FailsFastOnLock ? [Claim()] : []);
             state = new PreparingInParallel([.. Enumerable.Range(0, steps.Count)], []) { Commit = commit };
             return steps;
         }
@@ -124,16 +126,16 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
         return claims ? [first, Claim()] : [first];
     }
 
-    protected override KvRequest? TakeBeforeDecision(int part, KvReply reply) => state switch
+    protected override KvRequest? HandleBeforeDecision(int part, KvReply reply) => state switch
     {
-        PreparingGates gates => TakeGate(gates, reply),
-        PreparingInParallel parallel => TakeParallel(parallel, part, reply),
-        CommittingInParallel(var commit) => commit.Take(Parts[part], reply) ? EndCommits(commit) : null,
-        Releasing releasing => TakeRelease(releasing, part, reply),
-        PreparingInOrder ordered => TakeOrdered(ordered, part, reply),
-        AwaitingClaim awaiting => TakeLateClaim(awaiting, reply),
-        Deciding deciding when reply is StepDone done => Decided(deciding, Decider.Read(done)),
-        Deciding when GivesWay && reply is KeyLocked =>
+        PreparingGates gates => HandleGateReply(gates, reply),
+        PreparingInParallel parallel => HandleParallelReply(parallel, part, reply),
+        CommittingInParallel(var commit) => commit.HandleReply(Parts[part], reply) ? EndCommits(commit) : null,
+        Releasing releasing => HandleReleaseReply(releasing, part, reply),
+        PreparingInOrder ordered => HandleOrderedReply(ordered, part, reply),
+        AwaitingClaim awaiting => HandleLateClaimReply(awaiting, reply),
+        Deciding deciding when reply is StepDone done => HandleDecision(deciding, Decider.Read(done)),
+        Deciding when FailsFastOnLock && reply is KeyLocked =>
             BeginReleases([.. Enumerable.Range(0, ParticipantCount)], isLockLost: false),
         Deciding deciding => CommitFailed(deciding, reply),
         RetryingAsLegacy(var legacy) => Delegate(legacy, part, reply),
@@ -143,7 +145,7 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
     protected override TransactionStep Apply(TransactionPart part) =>
         state is CommittingInParallel(var commit) ? commit.Apply(part) : base.Apply(part);
 
-    private TransactionStep? TakeGate(PreparingGates gates, KvReply reply)
+    private TransactionStep? HandleGateReply(PreparingGates gates, KvReply reply)
     {
         var gate = Plan.Gates[gates.Prepared.Count];
         if (IsFailure(reply))
@@ -168,14 +170,15 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
         var others = Enumerable.Range(0, ParticipantCount + (owesClaim ? 1 : 0)).Except(prepared).ToList();
         foreach (var place in others)
         {
-            Asks.Enqueue((place, place < ParticipantCount ? Prepare(Parts[place]) with { IsAttempt = true } : Claim()));
+            PendingParts.Enqueue(
+                (place, place < ParticipantCount ? Prepare(Parts[place]) with { IsAttempt = true } : Claim()));
         }
 
         (state, owesClaim) = (new PreparingInParallel([.. others], prepared), false);
-        return others.Count == 0 ? Decide(ParticipantCount, isLockLost: false) : null;
+        return others.Count == 0 ? BeginDecision(ParticipantCount, isLockLost: false) : null;
     }
 
-    private TransactionStep? TakeParallel(PreparingInParallel parallel, int part, KvReply reply)
+    private TransactionStep? HandleParallelReply(PreparingInParallel parallel, int part, KvReply reply)
     {
         var (unanswered, prepared) = (parallel.Unanswered.Remove(part), parallel.Prepared);
         var prepares = parallel.Commit is null ? ParticipantCount : Parts.Count;
@@ -190,7 +193,7 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
 
         // A shard also declines a prepare if it cannot store another request ID. The sender must then get that reason
         // instead of a conflict, so the transaction continues.
-        GivesWay &= reply is not StepDone { Number: (long)Decision.Abort };
+        FailsFastOnLock &= reply is not StepDone { Number: (long)Decision.Abort };
         if (isPrepare && reply is StepDone { Number: (long)Decision.None } done)
         {
             Parts[part].Result = Parts[part].Read(done);
@@ -203,7 +206,7 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
             return null;
         }
 
-        if (GivesWay && (prepared.Count < prepares || Parts.Exists(one => one.Result?.Conflict is not null)))
+        if (FailsFastOnLock && (prepared.Count < prepares || Parts.Exists(one => one.Result?.Conflict is not null)))
         {
             return BeginReleases(prepared, isLockLost: false);
         }
@@ -216,27 +219,27 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
         // If only the last shard is not prepared, an ordinary commit can wait for its locks, or recognize a retry.
         if (prepared.Count == ParticipantCount && prepared.Max < ParticipantCount)
         {
-            return Decide(ParticipantCount, isLockLost);
+            return BeginDecision(ParticipantCount, isLockLost);
         }
 
-        Plan.PreparedOnly(prepared);
+        Plan.AddGates(prepared);
         return BeginReleases(prepared, isLockLost);
     }
 
     private TransactionStep? BeginCommits(ParallelCommit commit, ImmutableSortedSet<int> prepared)
     {
-        var found = Findings(Parts.Select(part => part.Result));
+        var found = CombineResults(Parts.Select(part => part.Result));
         if (RefusalIn(found) is not null)
         {
             // Start over with an ordinary commit, because only that stores a refusal for retries. This case is rare.
-            GivesWay = false;
+            FailsFastOnLock = false;
             return BeginReleases(prepared, isLockLost: false);
         }
 
         state = new CommittingInParallel(commit);
         foreach (var step in commit.Commits(found).Index())
         {
-            Asks.Enqueue(step);
+            PendingParts.Enqueue(step);
         }
 
         return null;
@@ -258,7 +261,7 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
         }
 
         Result = Failure(commit.Failure, mayCommit: true);
-        Leave(commit.Recoveries);
+        QueueCleanUps(commit.Recoveries);
         return null;
     }
 
@@ -266,13 +269,13 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
     {
         foreach (var place in prepared)
         {
-            Asks.Enqueue((place, Resolve(Parts[place], Decision.Abort)));
+            PendingParts.Enqueue((place, Resolve(Parts[place], Decision.Abort)));
         }
 
         return AwaitReleases(new Releasing(prepared, isLockLost));
     }
 
-    private TransactionStep? TakeRelease(Releasing releasing, int part, KvReply reply)
+    private TransactionStep? HandleReleaseReply(Releasing releasing, int part, KvReply reply)
     {
         if (reply is StepDone)
         {
@@ -292,19 +295,19 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
             return null;
         }
 
-        if (GivesWay)
+        if (FailsFastOnLock)
         {
             Result = new TransactionDone(Transaction.If[0].Key, []);
             return null;
         }
 
-        return releasing.IsLockLost ? Decide(prepared: 0, isLockLost: true) : NewAttempt();
+        return releasing.IsLockLost ? BeginDecision(prepared: 0, isLockLost: true) : NewAttempt();
     }
 
-    private TransactionStep? TakeOrdered(PreparingInOrder ordered, int part, KvReply reply)
+    private TransactionStep? HandleOrderedReply(PreparingInOrder ordered, int part, KvReply reply)
     {
         var (prepared, isClaiming, isLockLost) = ordered;
-        var isClaim = isClaiming && part == ClaimPlace;
+        var isClaim = isClaiming && part == ClaimPartNumber;
         if (IsFailure(reply))
         {
             Fail(reply, Enumerable.Range(0, prepared), isClaim || reply is OutcomeUnknown ? [prepared] : []);
@@ -333,10 +336,10 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
             return null;
         }
 
-        return Decide(prepared, isLockLost);
+        return BeginDecision(prepared, isLockLost);
     }
 
-    private TransactionStep? TakeLateClaim(AwaitingClaim awaiting, KvReply reply)
+    private TransactionStep? HandleLateClaimReply(AwaitingClaim awaiting, KvReply reply)
     {
         if (IsFailure(reply))
         {
@@ -344,7 +347,7 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
             return null;
         }
 
-        return Decide(awaiting.Prepared, awaiting.IsLockLost || reply is not StepDone);
+        return BeginDecision(awaiting.Prepared, awaiting.IsLockLost || reply is not StepDone);
     }
 
     /// <summary>Whether this reply ends the transaction. A refused fencing token does not end one that has a request
@@ -361,12 +364,12 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
     {
         Result = Failure(reply, mayCommit: false);
         Release(locked.Select(place => Parts[place]));
-        Leave(uncertain.Select(place => Resolve(Parts[place], Decision.Abort) with { IsAttempt = true }));
+        QueueCleanUps(uncertain.Select(place => Resolve(Parts[place], Decision.Abort) with { IsAttempt = true }));
     }
 
     private TransactionStep NewAttempt(bool isClaiming = false, bool isLockLost = false)
     {
-        GivesWay = false;
+        FailsFastOnLock = false;
         if (Plan.UsesGates && !isLockLost)
         {
             return NewGatedAttempt();
@@ -397,33 +400,34 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
     /// <summary>Builds the step that claims the request ID at the shard of the transaction's first key. A request ID
     /// belongs to a write's first key, so that shard must refuse a different transaction with the same ID, even if
     /// another shard decides it. The step changes no keys, and runs concurrently with the prepares.</summary>
-    private TransactionStep Claim() => UnderOwnId(new TransactionStep(Transaction.Key, StepKind.Ask, Attempt));
+    private TransactionStep Claim() => WithCommitRequestId(new TransactionStep(Transaction.Key, StepKind.Ask, Attempt));
 
     /// <summary>Builds the commit for the deciding shard. If the fencing token was refused, the step only asks for an
     /// abort, which still returns the stored reply of an earlier attempt that committed.</summary>
-    private TransactionStep Decide(int prepared, bool isLockLost)
+    private TransactionStep BeginDecision(int prepared, bool isLockLost)
     {
         state = new Deciding(prepared, isLockLost);
         if (isLockLost)
         {
-            return UnderOwnId(new TransactionStep(Decider.Key, StepKind.Commit, Attempt) { Decision = Decision.Abort });
+            return WithCommitRequestId(
+                new TransactionStep(Decider.Key, StepKind.Commit, Attempt) { Decision = Decision.Abort });
         }
 
-        var found = Findings(Participants.Select(part => part.Result));
-        return UnderOwnId(Commit(found) with { Found = found.Encode() });
+        var found = CombineResults(Participants.Select(part => part.Result));
+        return WithCommitRequestId(Commit(found) with { Found = found.Encode() });
     }
 
-    private TransactionStep UnderOwnId(TransactionStep step) => step with
+    private TransactionStep WithCommitRequestId(TransactionStep step) => step with
     {
         IsAttempt = true,
-        Id = OwnId?.Id,
+        Id = CommitRequestId?.Id,
         Number = Transaction.Number,
         TransactionDigest = digest?.Value,
     };
 
     /// <summary>Handles the deciding shard's result. If it names an earlier attempt, this transaction is a retry: the
     /// current attempt is abandoned, and the earlier one's outcome is used.</summary>
-    private TransactionStep? Decided(Deciding deciding, StepResult commit)
+    private TransactionStep? HandleDecision(Deciding deciding, StepResult commit)
     {
         if (Parts.Count > 1 && commit.Attempt is null)
         {
@@ -439,7 +443,7 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
             Attempt = commit.Attempt!.Value;
         }
 
-        var found = Findings(commit.Found, commit);
+        var found = CombineResults(commit.Found, commit);
         if (commit.Decision != Decision.Abort)
         {
             Committed(commit with { Conflict = found.Conflict });
@@ -458,7 +462,7 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
         {
             // This may be a retry from before the cluster's feature level rose. If it is not, the legacy coordinator is
             // refused too.
-            var legacy = new LegacyTransactionCoordinator(Transaction, name) { IsFallback = true };
+            var legacy = new LegacyTransactionCoordinator(Transaction, baseId) { IsFallback = true };
             state = new RetryingAsLegacy(legacy);
             return legacy.Begin(cluster.Configuration, cluster.Hashing)[0];
         }

@@ -30,7 +30,7 @@ internal sealed class TransactionPart(Transaction transaction, Key key)
     public bool HasDecided { get; private set; }
 
     /// <summary>Whether another node has resolved the part, and the shard has not kept the results.</summary>
-    public bool IsLost => IsResolved && !Result!.IsCommit;
+    public bool HasLostResults => IsResolved && !Result!.IsCommit;
 
     /// <returns>One part for each shard that the transaction involves, in shard order.</returns>
     public static IEnumerable<TransactionPart> Split(
@@ -61,14 +61,14 @@ internal sealed class TransactionPart(Transaction transaction, Key key)
     public void Decided(StepResult result) => (Result, IsResolved, HasDecided) = (result, true, true);
 
     /// <summary>Returns the indexes of the part's operations in one branch of the transaction.</summary>
-    public IReadOnlyList<int> PlacesIn(Decision branch) => branch == Decision.Then ? then : otherwise;
+    public IReadOnlyList<int> IndexesIn(Decision branch) => branch == Decision.Then ? then : otherwise;
 
     /// <summary>Decodes the shard's reply, and converts the index of its failed comparison to an index in the whole
     /// transaction.</summary>
     public StepResult Read(StepDone answer)
     {
         var result = StepResult.Of(answer);
-        return result.ConflictPlace is { } place ? result with { ConflictPlace = compares[place] } : result;
+        return result.ConflictIndex is { } place ? result with { ConflictIndex = compares[place] } : result;
     }
 
     /// <summary>The step that applies or drops the prepared part.</summary>
@@ -78,7 +78,7 @@ internal sealed class TransactionPart(Transaction transaction, Key key)
     /// <summary>Gives the step an id if the transaction has one, so that the shard keeps its answer for a retry.
     /// </summary>
     /// <param name="id">The step's id is derived from it.</param>
-    public static TransactionStep Named(TransactionStep step, Guid id, Transaction transaction) =>
+    public static TransactionStep WithStepId(TransactionStep step, Guid id, Transaction transaction) =>
         transaction.Id is null
             ? step
             : step with { Id = SessionStamp.StepId(id, (int)step.Kind), Number = transaction.Number };

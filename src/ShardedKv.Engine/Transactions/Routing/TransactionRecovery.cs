@@ -42,7 +42,7 @@ internal sealed class TransactionRecovery(UnfinishedTransaction left, int level)
         return questions;
     }
 
-    public override KvRequest? Take(int part, KvReply reply)
+    public override KvRequest? HandleReply(int part, KvReply reply)
     {
         TransactionStep? asked = null;
         if (part == resolver)

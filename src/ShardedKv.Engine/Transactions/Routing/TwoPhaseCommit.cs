@@ -13,7 +13,7 @@ namespace ShardedKv.Engine.Transactions;
 /// decides, and then the others apply their parts. <see cref="TransactionWrites"/> has the shards' side of this
 /// protocol.</summary>
 /// <remarks>This class splits the transaction into parts and handles everything after the decision. A subclass supplies
-/// <see cref="FirstSteps"/>, and gets each reply in <see cref="TakeBeforeDecision"/> until it calls
+/// <see cref="FirstSteps"/>, and gets each reply in <see cref="HandleBeforeDecision"/> until it calls
 /// <see cref="Committed"/> or <see cref="ApplyTheRest"/>, or sets <see cref="Result"/>.</remarks>
 internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
 {
@@ -28,7 +28,7 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
 
     /// <summary>Whether the transaction was applied and all shards have answered, but one of them no longer knows the
     /// results of its operations.</summary>
-    public virtual bool HasLostReplies => unresolved == 0 && Parts.Exists(part => part.IsLost);
+    public virtual bool HasLostReplies => unresolved == 0 && Parts.Exists(part => part.HasLostResults);
 
     protected Transaction Transaction => transaction;
 
@@ -66,15 +66,15 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
         return FirstSteps();
     }
 
-    public override KvRequest? Take(int part, KvReply reply)
+    public override KvRequest? HandleReply(int part, KvReply reply)
     {
         seen = seen.With(reply.Mark);
         if (unresolved == 0)
         {
-            return TakeBeforeDecision(part, reply);
+            return HandleBeforeDecision(part, reply);
         }
 
-        TakeResolved(Parts[part], reply);
+        HandleResolveReply(Parts[part], reply);
         return null;
     }
 
@@ -85,19 +85,19 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
 
     protected abstract IReadOnlyList<KvRequest> FirstSteps();
 
-    /// <inheritdoc cref="Take"/>
-    protected abstract KvRequest? TakeBeforeDecision(int part, KvReply reply);
+    /// <inheritdoc cref="HandleReply"/>
+    protected abstract KvRequest? HandleBeforeDecision(int part, KvReply reply);
 
     /// <summary>Combines the results of several parts into the transaction's first failed comparison, and a refused
     /// operation for each branch that has one.</summary>
-    protected StepResult Findings(params IEnumerable<StepResult?> results)
+    protected StepResult CombineResults(params IEnumerable<StepResult?> results)
     {
         List<StepResult> known = [.. results.OfType<StepResult>()];
-        var conflict = known.Min(result => result.ConflictPlace ?? FirstComparisonOf(result.Conflict));
+        var conflict = known.Min(result => result.ConflictIndex ?? FirstComparisonOf(result.Conflict));
         return new StepResult(Decision.None)
         {
             Conflict = conflict is { } place ? transaction.If[place].Key : null,
-            ConflictPlace = conflict,
+            ConflictIndex = conflict,
             ThenRefused = known.Find(result => result.ThenRefused is not null)?.ThenRefused,
             ElseRefused = known.Find(result => result.ElseRefused is not null)?.ElseRefused,
         };
@@ -117,20 +117,21 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
 
     protected TransactionStep Resolve(TransactionPart part, Decision decision) => part.Resolve(decision, Attempt);
 
-    protected TransactionStep Named(TransactionStep step, Guid id) => TransactionPart.Named(step, id, transaction);
+    protected TransactionStep WithStepId(TransactionStep step, Guid id) =>
+        TransactionPart.WithStepId(step, id, transaction);
 
     /// <summary>The step that applies a part after another shard has committed.</summary>
-    protected virtual TransactionStep Apply(TransactionPart part) => Named(Resolve(part, decided), Attempt);
+    protected virtual TransactionStep Apply(TransactionPart part) => WithStepId(Resolve(part, decided), Attempt);
 
     /// <summary>Unlocks the keys of these parts in the background. Call it only for an attempt that can no longer
     /// commit.</summary>
     protected void Release(IEnumerable<TransactionPart> parts) =>
-        Leave(parts.Select(part => Resolve(part, Decision.Abort)));
+        QueueCleanUps(parts.Select(part => Resolve(part, Decision.Abort)));
 
     /// <summary>Finishes these parts in the background after asking the deciding shard, which aborts the attempt unless
     /// it has committed. Call it for an attempt whose commit may still be in flight.</summary>
     protected void Settle(IEnumerable<TransactionPart> parts) =>
-        Leave(parts.Select(part => new UnfinishedTransaction(part.Key, Attempt, [Decider.Key], part.Keys)));
+        QueueCleanUps(parts.Select(part => new UnfinishedTransaction(part.Key, Attempt, [Decider.Key], part.Keys)));
 
     /// <returns>The refusal, or null if no operation of the chosen branch was refused.</returns>
     protected static TransactionRefused? RefusalIn(StepResult found) =>
@@ -168,7 +169,7 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
         foreach (var (place, part) in Parts.Index().Where(one => !one.Item.IsResolved))
         {
             unresolved++;
-            Asks.Enqueue((place, Apply(part)));
+            PendingParts.Enqueue((place, Apply(part)));
         }
 
         if (unresolved == 0)
@@ -184,14 +185,14 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
     private int? FirstComparisonOf(Key? key) =>
         key is null ? null : transaction.If.TakeWhile(compare => compare.Key != key).Count();
 
-    private void TakeResolved(TransactionPart part, KvReply reply)
+    private void HandleResolveReply(TransactionPart part, KvReply reply)
     {
         if (reply is not StepDone done)
         {
             Result = new OutcomeUnknown("the transaction was applied, but a shard did not return its results in time");
 
             // Otherwise their keys would stay locked until the shards finish the transaction by themselves.
-            Leave(Parts.Where(left => !left.IsResolved).Select(Apply));
+            QueueCleanUps(Parts.Where(left => !left.IsResolved).Select(Apply));
             return;
         }
 
@@ -214,7 +215,7 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
     {
         if (Parts.Count > 1)
         {
-            Leave(Parts.Where(part => part.HasDecided).Select(Confirm));
+            QueueCleanUps(Parts.Where(part => part.HasDecided).Select(Confirm));
         }
 
         if (HasLostReplies)
@@ -235,7 +236,7 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
                 return;
             }
 
-            foreach (var (place, stored) in part.PlacesIn(decided).Zip(part.Result.Replies))
+            foreach (var (place, stored) in part.IndexesIn(decided).Zip(part.Result.Replies))
             {
                 replies[place] = stored.ToReply();
             }

@@ -21,7 +21,7 @@ internal sealed record StepResult(Decision Decision)
     /// <summary>The index of the failed comparison, because a key can be compared more than once. A shard sets it only
     /// for a step with <see cref="TransactionStep.IsAttempt"/>, as an index into its part. A coordinator converts it to
     /// an index into the whole transaction.</summary>
-    public int? ConflictPlace { get; init; }
+    public int? ConflictIndex { get; init; }
 
     /// <summary>The first operation of the <c>Then</c> branch that was refused, or null if none was.</summary>
     public (Key Key, StoredReply Why)? ThenRefused { get; init; }
@@ -58,7 +58,7 @@ internal sealed record StepResult(Decision Decision)
         var bytes = new byte[WireWriter.SizeOfBytes(conflict.Length) + WireWriter.SizeOfBytes(then.Length)
             + WireWriter.SizeOfBytes(otherwise.Length) + WireWriter.SizeOfBytes(replies.Length)
             + (Attempt is null ? 0 : WireWriter.SizeOfMessage(16)) + WireWriter.SizeOfBytes(FoundBytes.Length)
-            + WireWriter.SizeOfNumber(ConflictPlace + 1 ?? 0)];
+            + WireWriter.SizeOfNumber(ConflictIndex + 1 ?? 0)];
         var writer = new WireWriter(bytes);
         writer.Bytes(1, conflict);
         writer.Bytes(2, then);
@@ -70,7 +70,7 @@ internal sealed record StepResult(Decision Decision)
         }
 
         writer.Bytes(6, FoundBytes.Span);
-        writer.Number(7, ConflictPlace + 1 ?? 0);
+        writer.Number(7, ConflictIndex + 1 ?? 0);
         return bytes;
     }
 
@@ -87,7 +87,7 @@ internal sealed record StepResult(Decision Decision)
             ThenRefused = then.IsEmpty ? null : DecodeRefusal(then),
             ElseRefused = otherwise.IsEmpty ? null : DecodeRefusal(otherwise),
             Replies = [.. BatchCodec.Items(replies).Select(item => KeptReply.Decode(item).Reply)],
-            ConflictPlace = place,
+            ConflictIndex = place,
             Attempt = attempt,
             FoundBytes = found,
         };

@@ -97,7 +97,7 @@ internal static class ChangesCodec
         foreach (var change in changes)
         {
             writer.Message(1, SizeOf(change));
-            Write(ref writer, Kept(change));
+            Write(ref writer, ToShardChange(change));
             writer.Number(4, change.At.Revision.Value);
             writer.Number(5, change.At.Shard.Value);
         }
@@ -124,10 +124,10 @@ internal static class ChangesCodec
         return changes.DrainToImmutable();
     }
 
-    private static ShardChange Kept(in KeyChange change) => new(change.Kind, change.Key.Memory, change.Value);
+    private static ShardChange ToShardChange(in KeyChange change) => new(change.Kind, change.Key.Memory, change.Value);
 
     private static int SizeOf(in KeyChange change) =>
-        SizeOf(Kept(change)) + WireWriter.SizeOfNumber(change.At.Revision.Value)
+        SizeOf(ToShardChange(change)) + WireWriter.SizeOfNumber(change.At.Revision.Value)
             + WireWriter.SizeOfNumber(change.At.Shard.Value);
 
     private static long KindOf(in ShardChange change) =>

@@ -15,7 +15,7 @@ internal static class ShardWatch
     /// <param name="newest">The shard's revision in the snapshot.</param>
     /// <param name="isKept">Whether the shard keeps its changes.</param>
     public static KvReply Probe(OwnedShard shard, Revision newest, bool isKept) =>
-        isKept ? Told([], shard.Shard, newest) : new Compacted();
+        isKept ? ReplyWith([], shard.Shard, newest) : new Compacted();
 
     /// <summary>Reads the changes after the poll's position, up to the limits of one reply.</summary>
     /// <param name="newest">The shard's revision in the snapshot.</param>
@@ -29,7 +29,7 @@ internal static class ShardWatch
         var bytes = 0;
         if (told >= newest)
         {
-            return Told([], shard.Shard, told);
+            return ReplyWith([], shard.Shard, told);
         }
 
         foreach (var (_, row) in snapshot.Scan(
@@ -45,7 +45,7 @@ internal static class ShardWatch
             {
                 if (changes.Count == Watch.ChangesMax || bytes >= Watch.BytesMax)
                 {
-                    return Told(changes, shard.Shard, told);
+                    return ReplyWith(changes, shard.Shard, told);
                 }
 
                 told = told.Next();
@@ -55,7 +55,7 @@ internal static class ShardWatch
                 if (change.Kind != ChangesCodec.LockGiven && isShown && watch.Range.Contains(key))
                 {
                     var value = change is { Kind: ChangeKind.Put, Value: null }
-                        ? StillThere(key, told, shard, snapshot)
+                        ? ValueIfUnchanged(key, told, shard, snapshot)
                         : change.Value;
                     changes.Add(new KeyChange(change.Kind, key, value, new ShardMark(shard.Shard, told)));
                     bytes += key.Memory.Length + value.GetValueOrDefault().Length;
@@ -63,7 +63,7 @@ internal static class ShardWatch
             }
         }
 
-        return told == from.Of(shard.Shard) ? new Compacted() : Told(changes, shard.Shard, told);
+        return told == from.Of(shard.Shard) ? new Compacted() : ReplyWith(changes, shard.Shard, told);
     }
 
     /// <summary>Starts or renews a shard's change history. The reply carries the shard's current revision.</summary>
@@ -80,12 +80,12 @@ internal static class ShardWatch
         return new Watched([], SessionToken.Empty).At(shard.Shard, shard.Revision);
     }
 
-    private static Watched Told(IEnumerable<KeyChange> changes, ShardId shard, Revision upTo) =>
+    private static Watched ReplyWith(IEnumerable<KeyChange> changes, ShardId shard, Revision upTo) =>
         new([.. changes], SessionToken.Empty) { Mark = KvReply.MarkOf(shard, upTo) };
 
     /// <summary>Reads a value that the history has left out from the key's current row.</summary>
     /// <returns>Null if the key has been overwritten or deleted since that revision.</returns>
-    private static ReadOnlyMemory<byte>? StillThere(
+    private static ReadOnlyMemory<byte>? ValueIfUnchanged(
         Key key, Revision revision, OwnedShard shard, IStoreSnapshot snapshot) =>
         snapshot.TryGet(StoreKeys.Value(shard.ValuePrefix, key.Span), out var row)
             && ValueRow.RevisionOf(row) == revision

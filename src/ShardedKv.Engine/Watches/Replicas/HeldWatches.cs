@@ -14,7 +14,7 @@ internal sealed class HeldWatches<TOrigin>
     /// </summary>
     private const int HeldMax = 65_536;
 
-    private static readonly TimeSpan Forgotten = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Retention = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<TOrigin, (PollChanges Watch, MonotonicTime At)> held = [];
 
@@ -32,7 +32,7 @@ internal sealed class HeldWatches<TOrigin>
     /// Moves the polls that now have an answer to <paramref name="ready"/>, and drops those that were abandoned.
     /// <see cref="HeldReads{TOrigin}"/> calls it after each entry and each hold.
     /// </summary>
-    public void Take(ShardGroupMachine machine, MonotonicTime now, ICollection<KeyRead<TOrigin>> ready)
+    public void CollectReady(ShardGroupMachine machine, MonotonicTime now, ICollection<KeyRead<TOrigin>> ready)
     {
         foreach (var (origin, (watch, at)) in held)
         {
@@ -41,7 +41,7 @@ internal sealed class HeldWatches<TOrigin>
                 held.Remove(origin);
                 ready.Add(new KeyRead<TOrigin>(origin, watch));
             }
-            else if (now.Milliseconds - at.Milliseconds > Forgotten.TotalMilliseconds)
+            else if (now.Milliseconds - at.Milliseconds > Retention.TotalMilliseconds)
             {
                 held.Remove(origin);
             }

@@ -44,7 +44,7 @@ internal sealed class FeedContact
     public void ProbeEnded(Revision? newest) => (_awaited, _isProbeOut) = (newest, false);
 
     /// <summary>Call when the leader has answered. The timeout for fetching its changes starts now.</summary>
-    public void Heard(MonotonicTime now) => _waitingSince = now;
+    public void LeaderAnswered(MonotonicTime now) => _waitingSince = now;
 
     /// <summary>
     /// Call when a poll has been answered. If the feed is still behind, its timeout restarts.

@@ -17,7 +17,7 @@ internal sealed class MissedChanges<TWatcher>(
     Func<TWatcher, bool> isWaiting,
     Action<TWatcher, KvReply, MonotonicTime> take)
 {
-    public const int AskedMax = 8;
+    public const int InFlightMax = 8;
 
     /// <summary>
     /// After this time a poll no longer counts toward the limit, so that an unreachable shard does not delay the
@@ -27,8 +27,8 @@ internal sealed class MissedChanges<TWatcher>(
 
     private readonly Dictionary<PollChanges, List<TWatcher>> _watchers = [];
     private readonly Queue<PollChanges> _queued = new();
-    private readonly List<(PollChanges Question, long At)> _asked = [];
-    private bool _isAsking;
+    private readonly List<(PollChanges Question, long At)> _inFlight = [];
+    private bool _isSending;
 
     public void Add(TWatcher watcher, PollChanges question, MonotonicTime now)
     {
@@ -39,29 +39,29 @@ internal sealed class MissedChanges<TWatcher>(
         }
 
         watchers.Add(watcher);
-        AskMore(now);
+        SendQueued(now);
     }
 
     public void Tick(MonotonicTime now)
     {
-        _asked.RemoveAll(asked => now.Milliseconds - asked.At >= CountedMilliseconds);
-        AskMore(now);
+        _inFlight.RemoveAll(asked => now.Milliseconds - asked.At >= CountedMilliseconds);
+        SendQueued(now);
     }
 
-    private void AskMore(MonotonicTime now)
+    private void SendQueued(MonotonicTime now)
     {
         // This method can be re-entered: a poll may be answered synchronously, and its watchers then add the next one.
-        if (_isAsking)
+        if (_isSending)
         {
             return;
         }
 
-        _isAsking = true;
-        while (_asked.Count < AskedMax && _queued.TryDequeue(out var question))
+        _isSending = true;
+        while (_inFlight.Count < InFlightMax && _queued.TryDequeue(out var question))
         {
             if (_watchers[question].Any(isWaiting))
             {
-                _asked.Add((question, now.Milliseconds));
+                _inFlight.Add((question, now.Milliseconds));
                 ask(question, (reply, at) => Replied(question, reply, at), now);
             }
             else
@@ -70,18 +70,18 @@ internal sealed class MissedChanges<TWatcher>(
             }
         }
 
-        _isAsking = false;
+        _isSending = false;
     }
 
     private void Replied(PollChanges question, KvReply reply, MonotonicTime now)
     {
-        _asked.RemoveAll(asked => ReferenceEquals(asked.Question, question));
+        _inFlight.RemoveAll(asked => ReferenceEquals(asked.Question, question));
         _watchers.Remove(question, out var watchers);
         foreach (var watcher in watchers!.Where(isWaiting))
         {
             take(watcher, reply, now);
         }
 
-        AskMore(now);
+        SendQueued(now);
     }
 }

@@ -40,7 +40,7 @@ internal sealed class ShardFeed(ShardAssignment shard, Revision from, int shards
     public ShardId Shard => shard.Shard;
 
     /// <summary>The poll for the changes after <see cref="Tip"/>.</summary>
-    public PollChanges Question =>
+    public PollChanges NextPoll =>
         new(KeyRange.All, shard.Range, SessionToken.Empty.With(KvReply.MarkOf(Shard, Tip))) { WantsPersistence = true };
 
     /// <summary>The request that asks the leader for the shard's revision.</summary>
@@ -52,7 +52,7 @@ internal sealed class ShardFeed(ShardAssignment shard, Revision from, int shards
     public Queue<Action<MonotonicTime>> WhenConfirmed { get; } = [];
 
     /// <summary>Callbacks that run when the shard next reports its revision, or turns out to be unreachable.</summary>
-    public Queue<Action<MonotonicTime>> WhenHeard { get; } = [];
+    public Queue<Action<MonotonicTime>> WhenRevisionKnown { get; } = [];
 
     /// <summary>The highest revision that the shard itself has named. <see cref="Tip"/> can be higher, because a feed
     /// begins at its first client's token.</summary>
@@ -88,7 +88,7 @@ internal sealed class ShardFeed(ShardAssignment shard, Revision from, int shards
     public Action<long>? RepeatProbe { get; set; }
 
     /// <summary>When the outstanding poll was last sent.</summary>
-    public MonotonicTime AskedAt { get; set; }
+    public MonotonicTime PolledAt { get; set; }
 
     /// <summary>When a client last watched the shard.</summary>
     public MonotonicTime WantedAt { get; set; }
@@ -99,12 +99,12 @@ internal sealed class ShardFeed(ShardAssignment shard, Revision from, int shards
     /// <summary>
     /// Whether polling is paused. It resumes when a client arrives, or a probe finds the feed behind.
     /// </summary>
-    public bool IsResting { get; set; }
+    public bool IsPaused { get; set; }
 
     /// <summary>Adds a poll's changes to the cache, evicts the oldest ones, and advances <see cref="Tip"/>.</summary>
-    /// <param name="told">The reply to <see cref="Question"/>.</param>
+    /// <param name="told">The reply to <see cref="NextPoll"/>.</param>
     /// <returns>The changes that are new.</returns>
-    public ImmutableArray<KeyChange> Take(Watched told, ClusterId cluster)
+    public ImmutableArray<KeyChange> Append(Watched told, ClusterId cluster)
     {
         ImmutableArray<KeyChange> news = [.. InCluster(told.Changes.Where(change => change.Revision > Tip), cluster)];
         foreach (var change in news)

@@ -17,7 +17,7 @@ namespace ShardedKv.Engine.Watches;
 /// and has its change history renewed every hour.
 /// </summary>
 /// <remarks>
-/// <see cref="WatchTable{TClient}"/> owns this object. It calls <see cref="Configure"/> and <see cref="Follow"/> for
+/// <see cref="WatchTable{TClient}"/> owns this object. It calls <see cref="Configure"/> and <see cref="Subscribe"/> for
 /// each new watch, and <see cref="Tick"/> for each feed. A feed is dropped when no client has wanted it for
 /// <see cref="SilenceMax"/>. Replies to the polls and probes of a dropped or replaced feed are ignored.
 /// <para>A journal's index watches its shards permanently, but collects their changes only a few times a second.
@@ -80,7 +80,7 @@ internal sealed class ShardFeeds<TClient>(
     public bool IsCurrent(ShardFeed feed, MonotonicTime now) =>
         feed.Contact.IsConfirmedWithin(ProbeInterval + SilenceMax, now);
 
-    /// <summary>Applies the cluster's current metadata. Call it before <see cref="Follow"/>.</summary>
+    /// <summary>Applies the cluster's current metadata. Call it before <see cref="Subscribe"/>.</summary>
     public void Configure(MetaState meta)
     {
         Cluster = meta.Cluster;
@@ -100,7 +100,7 @@ internal sealed class ShardFeeds<TClient>(
     /// Returns the shard's feed, and resumes it if it is paused. If there is none, it starts one after the revision
     /// <paramref name="seen"/>.
     /// </summary>
-    public ShardFeed Follow(ShardAssignment shard, Revision seen, MonotonicTime now)
+    public ShardFeed Subscribe(ShardAssignment shard, Revision seen, MonotonicTime now)
     {
         if (!_feeds.TryGetValue(shard.Shard, out var feed))
         {
@@ -108,11 +108,11 @@ internal sealed class ShardFeeds<TClient>(
             feed.RenewAt = _renewals.Remove(shard.Shard, out var due) ? due : feed.RenewAt;
             _feeds.Add(shard.Shard, feed);
             RenewWhenDue(feed, now);
-            AskForChanges(feed, now);
+            Poll(feed, now);
         }
-        else if (feed.IsResting)
+        else if (feed.IsPaused)
         {
-            AskForChanges(feed, now);
+            Poll(feed, now);
         }
 
         feed.WantedAt = now;
@@ -143,7 +143,7 @@ internal sealed class ShardFeeds<TClient>(
             RepeatProbeWhenDue(feed, now);
             if (IsSilent(feed, now))
             {
-                Run(feed.WhenHeard, now);
+                Run(feed.WhenRevisionKnown, now);
             }
         }
     }
@@ -156,7 +156,7 @@ internal sealed class ShardFeeds<TClient>(
         {
             var sent = new SentProbe(++Probes, feed.Tip);
             feed.Contact.ProbeSent(now);
-            var probe = Ask(feed, feed.Probe, (_, reply, at) => TakeProbe(feed, sent, reply, at), now);
+            var probe = SendRequest(feed, feed.Probe, (_, reply, at) => HandleProbeReply(feed, sent, reply, at), now);
             feed.RepeatProbe = sentBefore =>
                 probe.WakeAt = probe.InFlight && probe.SentAt <= sentBefore ? 0 : probe.WakeAt;
         }
@@ -173,7 +173,7 @@ internal sealed class ShardFeeds<TClient>(
         {
             if (feed.Assignment.Shard == shard && feed.Contact.HasWaited(ProbeInterval, now))
             {
-                feed.Contact.Heard(now);
+                feed.Contact.LeaderAnswered(now);
                 feed.RepeatProbe?.Invoke(now.Milliseconds);
             }
         }
@@ -181,24 +181,24 @@ internal sealed class ShardFeeds<TClient>(
 
     public void Clear() => _feeds.Clear();
 
-    private void AskForChanges(ShardFeed feed, MonotonicTime now)
+    private void Poll(ShardFeed feed, MonotonicTime now)
     {
-        feed.IsResting = false;
-        var question = Ask(feed, feed.Question, TakeChanges, now);
-        (feed.AskedAt, feed.Resend) = (now, () => question.WakeAt = 0);
+        feed.IsPaused = false;
+        var question = SendRequest(feed, feed.NextPoll, HandleChanges, now);
+        (feed.PolledAt, feed.Resend) = (now, () => question.WakeAt = 0);
     }
 
-    private void TakeChanges(ShardFeed feed, KvReply reply, MonotonicTime now)
+    private void HandleChanges(ShardFeed feed, KvReply reply, MonotonicTime now)
     {
         if (reply is Watched told)
         {
             // Watches that were held back for the shard's revision join the feed first, so that they get these changes.
             if (told.Mark is { } mark && mark.Revision > feed.Tip)
             {
-                Hear(feed, mark.Revision, now);
+                RecordRevision(feed, mark.Revision, now);
             }
 
-            var news = feed.Take(told, Cluster);
+            var news = feed.Append(told, Cluster);
             feed.Contact.Advanced(now);
             if (!news.IsEmpty)
             {
@@ -214,14 +214,14 @@ internal sealed class ShardFeeds<TClient>(
             return;
         }
 
-        feed.IsResting = MayRest(feed, now);
-        if (!feed.IsResting)
+        feed.IsPaused = MayPause(feed, now);
+        if (!feed.IsPaused)
         {
-            AskForChanges(feed, now);
+            Poll(feed, now);
         }
     }
 
-    private bool MayRest(ShardFeed feed, MonotonicTime now)
+    private bool MayPause(ShardFeed feed, MonotonicTime now)
     {
         var hasOrdinaryClients = now.Milliseconds - (long)SilenceMax.TotalMilliseconds < feed.OrdinaryUntil;
         return !hasOrdinaryClients && !feed.Contact.IsBehind && !isAwaited(feed.Shard);
@@ -230,9 +230,9 @@ internal sealed class ShardFeeds<TClient>(
     private void ResendWhenStuck(ShardFeed feed, MonotonicTime now)
     {
         if (feed.Contact.IsBehind
-            && now.Milliseconds - feed.AskedAt.Milliseconds >= caller.Links.Fit(ResendMilliseconds, ResendRoundTrips))
+            && now.Milliseconds - feed.PolledAt.Milliseconds >= caller.Links.Fit(ResendMilliseconds, ResendRoundTrips))
         {
-            feed.AskedAt = now;
+            feed.PolledAt = now;
             feed.Resend?.Invoke();
         }
     }
@@ -256,11 +256,11 @@ internal sealed class ShardFeeds<TClient>(
         }
     }
 
-    private void TakeProbe(ShardFeed feed, SentProbe sent, KvReply reply, MonotonicTime now)
+    private void HandleProbeReply(ShardFeed feed, SentProbe sent, KvReply reply, MonotonicTime now)
     {
         if (reply is Watched)
         {
-            TakeRevision(feed, sent, reply.Mark?.Revision ?? default, now);
+            HandleRevision(feed, sent, reply.Mark?.Revision ?? default, now);
         }
         else if (reply is Compacted && feed.IsRenewalRefused)
         {
@@ -268,7 +268,7 @@ internal sealed class ShardFeeds<TClient>(
             feed.LastProbe = (sent.Number, HasRevision: false);
             feed.Contact.ProbeEnded(feed.Tip);
             Confirm(feed, now);
-            Run(feed.WhenHeard, now);
+            Run(feed.WhenRevisionKnown, now);
         }
         else
         {
@@ -280,14 +280,14 @@ internal sealed class ShardFeeds<TClient>(
         }
     }
 
-    private void TakeRevision(ShardFeed feed, SentProbe sent, Revision newest, MonotonicTime now)
+    private void HandleRevision(ShardFeed feed, SentProbe sent, Revision newest, MonotonicTime now)
     {
         if (newest < sent.Tip)
         {
             // The first client's token was ahead of the shard, or the shard's data was replaced by an older copy. The
             // feed would receive nothing until the shard reached that revision, so it is replaced.
             _feeds.Remove(feed.Shard);
-            var next = Follow(feed.Assignment, newest, now);
+            var next = Subscribe(feed.Assignment, newest, now);
             (next.Reached, next.LastProbe) = (newest, (sent.Number, true));
             ended(feed, null, now);
             return;
@@ -295,19 +295,19 @@ internal sealed class ShardFeeds<TClient>(
 
         feed.LastProbe = (sent.Number, HasRevision: true);
         feed.Contact.ProbeEnded(newest);
-        feed.Contact.Heard(now);
+        feed.Contact.LeaderAnswered(now);
         Confirm(feed, now);
-        Hear(feed, newest, now);
-        if (feed is { IsResting: true, Contact.IsBehind: true })
+        RecordRevision(feed, newest, now);
+        if (feed is { IsPaused: true, Contact.IsBehind: true })
         {
-            AskForChanges(feed, now);
+            Poll(feed, now);
         }
     }
 
-    private static void Hear(ShardFeed feed, Revision reached, MonotonicTime now)
+    private static void RecordRevision(ShardFeed feed, Revision reached, MonotonicTime now)
     {
         feed.Reached = reached > feed.Reached ? reached : feed.Reached;
-        Run(feed.WhenHeard, now);
+        Run(feed.WhenRevisionKnown, now);
     }
 
     private static void Confirm(ShardFeed feed, MonotonicTime now)
@@ -350,7 +350,7 @@ internal sealed class ShardFeeds<TClient>(
 
             if (_feeds.TryGetValue(shard, out var current))
             {
-                TakeRenewal(current, reply, at);
+                HandleRenewalReply(current, reply, at);
             }
             else if (reply is Watched)
             {
@@ -359,7 +359,7 @@ internal sealed class ShardFeeds<TClient>(
         }
     }
 
-    private void TakeRenewal(ShardFeed feed, KvReply reply, MonotonicTime now)
+    private void HandleRenewalReply(ShardFeed feed, KvReply reply, MonotonicTime now)
     {
         feed.IsRenewalRefused = reply is not Watched;
         feed.RenewAt = now.Milliseconds + (feed.IsRenewalRefused ? RenewalRetryMilliseconds : RenewalMilliseconds);
@@ -369,7 +369,7 @@ internal sealed class ShardFeeds<TClient>(
         }
     }
 
-    private PendingRequest<TClient> Ask(
+    private PendingRequest<TClient> SendRequest(
         ShardFeed feed, KvRequest request, Action<ShardFeed, KvReply, MonotonicTime> take, MonotonicTime now)
     {
         return caller.Call(request, now.Milliseconds + RequestMillisecondsMax, TakeWhileFollowed, now);

@@ -58,7 +58,7 @@ internal sealed class WaitingWatch<TClient>(PendingRequest<TClient> request, Imm
     public bool IsHeldBack { get; set; }
 
     /// <summary>Returns a copy of the watch in the state that it had on arrival.</summary>
-    public WaitingWatch<TClient> Anew() => new(Request, shards) { AskedAt = AskedAt, ProbesBefore = ProbesBefore };
+    public WaitingWatch<TClient> ResetCopy() => new(Request, shards) { AskedAt = AskedAt, ProbesBefore = ProbesBefore };
 
     /// <summary>Whether the client has yet to be told of this change.</summary>
     public bool Wants(KeyChange change) =>

@@ -26,7 +26,7 @@ internal sealed class WatchStartCoordinator(Watch watch) : Coordinator
         return parts;
     }
 
-    public override KvRequest? Take(int part, KvReply reply)
+    public override KvRequest? HandleReply(int part, KvReply reply)
     {
         if (reply is Compacted)
         {

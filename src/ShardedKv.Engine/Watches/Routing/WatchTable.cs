@@ -57,12 +57,12 @@ internal sealed class WatchTable<TClient>
     {
         (_options, _answer) = (options, answer);
         _caller = caller;
-        _feeds = new ShardFeeds<TClient>(options, caller, _waiting.AnyOf, TellChanges, FeedEnded);
+        _feeds = new ShardFeeds<TClient>(options, caller, _waiting.AnyOf, DeliverChanges, FeedEnded);
         _missed = new(
             (question, take, now) =>
                 caller.Call(question, now.Milliseconds + (long)_feeds.SilenceMax.TotalMilliseconds, take, now),
             behind => _waiting.Contains(behind.Watch),
-            (behind, reply, now) => TakeMissed(behind.Watch, behind.Shard, reply, now));
+            (behind, reply, now) => HandleMissed(behind.Watch, behind.Shard, reply, now));
     }
 
     public int Count => _waiting.Count;
@@ -138,13 +138,13 @@ internal sealed class WatchTable<TClient>
 
     private void Accept(WaitingWatch<TClient> watch, MonotonicTime now)
     {
-        var feeds = watch.Shards.Select(shard => _feeds.Follow(shard, watch.From.Of(shard.Shard), now)).ToArray();
+        var feeds = watch.Shards.Select(shard => _feeds.Subscribe(shard, watch.From.Of(shard.Shard), now)).ToArray();
         foreach (var feed in watch.WantsPersistence ? [] : feeds)
         {
             feed.OrdinaryUntil = Math.Max(feed.OrdinaryUntil, watch.Request.Deadline);
         }
 
-        if (!TryPassToken(watch, feeds, now))
+        if (!TryValidateToken(watch, feeds, now))
         {
             return;
         }
@@ -180,13 +180,13 @@ internal sealed class WatchTable<TClient>
 
         foreach (var shard in watch.Behind.Keys.Order())
         {
-            AskFor(watch, shard, now);
+            FetchMissed(watch, shard, now);
         }
     }
 
     /// <summary>Checks that the watch's token is not ahead of any shard.</summary>
     /// <returns>False if the watch was rejected, or is held back until a shard reports its revision.</returns>
-    private bool TryPassToken(WaitingWatch<TClient> watch, ShardFeed[] feeds, MonotonicTime now)
+    private bool TryValidateToken(WaitingWatch<TClient> watch, ShardFeed[] feeds, MonotonicTime now)
     {
         ShardFeed? awaited = null;
         foreach (var feed in feeds)
@@ -216,23 +216,23 @@ internal sealed class WatchTable<TClient>
 
         watch.IsHeldBack = true;
         _waiting.Add(watch);
-        awaited.WhenHeard.Enqueue(at =>
+        awaited.WhenRevisionKnown.Enqueue(at =>
         {
             if (_waiting.Contains(watch))
             {
-                AcceptAnew(watch, at);
+                AcceptAgain(watch, at);
             }
         });
         return false;
     }
 
-    private void AcceptAnew(WaitingWatch<TClient> watch, MonotonicTime now)
+    private void AcceptAgain(WaitingWatch<TClient> watch, MonotonicTime now)
     {
         _waiting.Remove(watch);
-        Accept(watch.Anew(), now);
+        Accept(watch.ResetCopy(), now);
     }
 
-    private void TellChanges(ImmutableArray<KeyChange> news)
+    private void DeliverChanges(ImmutableArray<KeyChange> news)
     {
         // Many clients of the same keys have the same token. They share one answer, which is then encoded once.
         (WaitingWatch<TClient> Watch, Watched Answer)? shared = null;
@@ -269,13 +269,13 @@ internal sealed class WatchTable<TClient>
             }
             else
             {
-                AcceptAnew(watch, now);
+                AcceptAgain(watch, now);
             }
         }
     }
 
     /// <summary>Asks the shard for what this client has missed.</summary>
-    private void AskFor(WaitingWatch<TClient> watch, ShardId shard, MonotonicTime now)
+    private void FetchMissed(WaitingWatch<TClient> watch, ShardId shard, MonotonicTime now)
     {
         var from = SessionToken.Empty.With(KvReply.MarkOf(shard, watch.Behind[shard]));
         var question = new PollChanges(watch.Range, _feeds[shard].Assignment.Range, from)
@@ -286,7 +286,7 @@ internal sealed class WatchTable<TClient>
         _missed.Add((watch, shard), question, now);
     }
 
-    private void TakeMissed(WaitingWatch<TClient> watch, ShardId shard, KvReply reply, MonotonicTime now)
+    private void HandleMissed(WaitingWatch<TClient> watch, ShardId shard, KvReply reply, MonotonicTime now)
     {
         if (reply is not Watched told)
         {
@@ -301,7 +301,7 @@ internal sealed class WatchTable<TClient>
         }
         else if (position < _feeds[shard].Since)
         {
-            AskFor(watch, shard, now);
+            FetchMissed(watch, shard, now);
         }
         else
         {

@@ -11,7 +11,7 @@ internal sealed class DiskLogFile(SafeFileHandle handle) : ILogFile
     public long Length => RandomAccess.GetLength(handle);
 
     /// <summary>Whether it is certain that no directory lists the file any more.</summary>
-    public bool HasNoName => OperatingSystem.IsLinux() && HardLinks.CountOf(handle) == 0;
+    public bool IsUnlinked => OperatingSystem.IsLinux() && HardLinks.CountOf(handle) == 0;
 
     public int Read(long offset, Span<byte> into)
     {

@@ -50,7 +50,7 @@ internal sealed class DiskLogFiles(string directory) : ILogFiles
         }
 
         // A file that has another name, such as in a copy made of hard links, must not be shortened.
-        if (file is { HasNoName: true })
+        if (file is { IsUnlinked: true })
         {
             deleted.Add(file);
         }
@@ -68,7 +68,7 @@ internal sealed class DiskLogFiles(string directory) : ILogFiles
         File.OpenHandle(PathOf(name), FileMode.Open, writable ? FileAccess.ReadWrite : FileAccess.Read, Shared)));
 
     /// <returns>Null if the file cannot be opened, or on a system that does not support
-    /// <see cref="DiskLogFile.HasNoName"/>.</returns>
+    /// <see cref="DiskLogFile.IsUnlinked"/>.</returns>
     private DiskLogFile? TryOpen(string name)
     {
         try

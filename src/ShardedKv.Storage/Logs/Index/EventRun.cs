@@ -6,23 +6,23 @@ namespace ShardedKv.Storage.Logs.Index;
 /// </summary>
 internal sealed class EventRun
 {
-    private EventPlace[] places;
+    private EventLocation[] locations;
     private int start;
 
-    public EventRun(long segment, long first, EventPlace place)
+    public EventRun(long segment, long first, EventLocation place)
     {
         Segment = segment;
         First = first;
-        places = [place];
+        locations = [place];
         Count = 1;
     }
 
-    private EventRun(long segment, long first, EventPlace[] places)
+    private EventRun(long segment, long first, EventLocation[] locations)
     {
         Segment = segment;
         First = first;
-        this.places = places;
-        Count = places.Length;
+        this.locations = locations;
+        Count = locations.Length;
     }
 
     public long Segment { get; }
@@ -33,35 +33,35 @@ internal sealed class EventRun
 
     public int Count { get; private set; }
 
-    public EventPlace this[long sequence] => places[start + (int)(sequence - First)];
+    public EventLocation this[long sequence] => locations[start + (int)(sequence - First)];
 
-    public bool GoesOn(long segment, long sequence) => segment == Segment && sequence == End;
+    public bool IsContinuedBy(long segment, long sequence) => segment == Segment && sequence == End;
 
-    public void Add(EventPlace place)
+    public void Add(EventLocation place)
     {
-        if (start + Count == places.Length)
+        if (start + Count == locations.Length)
         {
             // If more than half of the array is unused at the front, shifting the elements is cheaper than growing it.
-            var grown = start > Count ? places : new EventPlace[Math.Max(4, Count * 2)];
-            Array.Copy(places, start, grown, 0, Count);
-            (places, start) = (grown, 0);
+            var grown = start > Count ? locations : new EventLocation[Math.Max(4, Count * 2)];
+            Array.Copy(locations, start, grown, 0, Count);
+            (locations, start) = (grown, 0);
         }
 
-        places[start + Count++] = place;
+        locations[start + Count++] = place;
     }
 
-    public EventPlace RemoveFirst()
+    public EventLocation RemoveFirst()
     {
         Count--;
         First++;
-        return places[start++];
+        return locations[start++];
     }
 
     /// <summary>Removes the events from <paramref name="sequence"/> on, and returns them as a new run.</summary>
     public EventRun SplitAt(long sequence)
     {
         var kept = (int)(sequence - First);
-        var rest = new EventRun(Segment, sequence, places[(start + kept)..(start + Count)]);
+        var rest = new EventRun(Segment, sequence, locations[(start + kept)..(start + Count)]);
         Count = kept;
         return rest;
     }

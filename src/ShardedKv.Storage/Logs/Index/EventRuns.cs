@@ -6,9 +6,9 @@ internal sealed class EventRuns
     private readonly List<EventRun> runs = [];
 
     /// <summary>Adds an event whose sequence number is greater than all others.</summary>
-    public void Append(long sequence, long segment, EventPlace place)
+    public void Append(long sequence, long segment, EventLocation place)
     {
-        if (runs.Count > 0 && runs[^1].GoesOn(segment, sequence))
+        if (runs.Count > 0 && runs[^1].IsContinuedBy(segment, sequence))
         {
             runs[^1].Add(place);
         }
@@ -21,7 +21,7 @@ internal sealed class EventRuns
     /// <summary>Records a new location for an event. An unknown event is inserted in order.</summary>
     /// <param name="former">The event's previous location, if the result is true.</param>
     /// <returns>Whether the event was known.</returns>
-    public bool Move(long sequence, long segment, EventPlace place, out EventAt former)
+    public bool Move(long sequence, long segment, EventLocation place, out EventAt former)
     {
         former = default;
         var at = IndexOf(sequence);
@@ -41,7 +41,7 @@ internal sealed class EventRuns
             }
         }
 
-        if (at > 0 && runs[at - 1].GoesOn(segment, sequence))
+        if (at > 0 && runs[at - 1].IsContinuedBy(segment, sequence))
         {
             runs[at - 1].Add(place);
         }

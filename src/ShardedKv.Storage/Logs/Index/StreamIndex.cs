@@ -105,7 +105,7 @@ internal sealed class StreamIndex
     }
 
     /// <summary>Updates the index with records that are on disk, in the order in which they were written.</summary>
-    public void Apply(long segment, IEnumerable<Placed> records)
+    public void Apply(long segment, IEnumerable<LocatedRecord> records)
     {
         lock (gate)
         {
@@ -147,29 +147,29 @@ internal sealed class StreamIndex
         }
     }
 
-    private void Apply(long segment, Placed record)
+    private void Apply(long segment, LocatedRecord record)
     {
         var stream = record.Stream;
         switch (record.Kind)
         {
             case RecordKind.Event:
-                stream.Events.Append(record.Sequence, segment, record.Place);
+                stream.Events.Append(record.Sequence, segment, record.Location);
                 stream.Highest = record.Sequence;
-                Add(segment, record.Place.Length);
+                Add(segment, record.Location.Length);
                 break;
             case RecordKind.Copy:
-                if (stream.Events.Move(record.Sequence, segment, record.Place, out var former))
+                if (stream.Events.Move(record.Sequence, segment, record.Location, out var former))
                 {
-                    Add(former.Segment, -former.Place.Length);
+                    Add(former.Segment, -former.Location.Length);
                 }
 
                 stream.Highest = Math.Max(stream.Highest, record.Sequence);
-                Add(segment, record.Place.Length);
+                Add(segment, record.Location.Length);
                 break;
             case RecordKind.State:
                 while (stream.Events.TryRemoveFirst(record.Sequence, out var removed))
                 {
-                    Add(removed.Segment, -removed.Place.Length);
+                    Add(removed.Segment, -removed.Location.Length);
                 }
 
                 stream.Deleted = record.Sequence;
@@ -179,8 +179,8 @@ internal sealed class StreamIndex
                     Add(stream.StateSegment, -stream.StateBytes);
                 }
 
-                (stream.StateSegment, stream.StateBytes) = (segment, record.Place.Length);
-                Add(segment, record.Place.Length);
+                (stream.StateSegment, stream.StateBytes) = (segment, record.Location.Length);
+                Add(segment, record.Location.Length);
                 break;
             default:
                 throw new InvalidOperationException($"a record of kind {record.Kind} cannot be indexed");

@@ -10,7 +10,7 @@ internal static class EventReader
     /// <exception cref="LogException">The record is damaged, or is not that event.</exception>
     public static ReadOnlySpan<byte> Check(ReadOnlySpan<byte> bytes, EventAt at, string path)
     {
-        var fault = RecordFrame.Read(bytes, at.Segment, at.Place.Offset, out var record);
+        var fault = RecordFrame.Read(bytes, at.Segment, at.Location.Offset, out var record);
         if (fault is null
             && (record.Kind is not (RecordKind.Event or RecordKind.Copy) || record.Sequence != at.Sequence))
         {
@@ -19,6 +19,6 @@ internal static class EventReader
 
         return fault is null
             ? RecordFrame.Payload(bytes, record)
-            : throw LogException.Damaged(path, at.Place.Offset, $"event {at.Sequence}", fault);
+            : throw LogException.Damaged(path, at.Location.Offset, $"event {at.Sequence}", fault);
     }
 }

@@ -61,7 +61,7 @@ internal sealed class LogReplay(ILogFiles files, StreamIndex index) : IDisposabl
             return false;
         }
 
-        var (count, bytes) = PeerConnections(page, given);
+        var (count, bytes) = CoalesceReads(page, given);
         if (buffer.Length < bytes)
         {
             buffer = GC.AllocateUninitializedArray<byte>(Math.Max(bytes, 64 * 1024));
@@ -71,7 +71,7 @@ internal sealed class LogReplay(ILogFiles files, StreamIndex index) : IDisposabl
         int read;
         try
         {
-            read = file!.Read(first.Place.Offset, buffer.AsSpan(0, bytes));
+            read = file!.Read(first.Location.Offset, buffer.AsSpan(0, bytes));
         }
         catch (IOException failure)
         {
@@ -87,10 +87,10 @@ internal sealed class LogReplay(ILogFiles files, StreamIndex index) : IDisposabl
         for (var i = 0; i < count; i++)
         {
             var at = page[given];
-            var start = Math.Min(read, (int)(at.Place.Offset - first.Place.Offset));
+            var start = Math.Min(read, (int)(at.Location.Offset - first.Location.Offset));
             reader(
                 at.Sequence,
-                EventReader.Check(buffer.AsSpan(start, Math.Min(at.Place.Length, read - start)), at, path));
+                EventReader.Check(buffer.AsSpan(start, Math.Min(at.Location.Length, read - start)), at, path));
             given++;
         }
 
@@ -98,19 +98,19 @@ internal sealed class LogReplay(ILogFiles files, StreamIndex index) : IDisposabl
     }
 
     /// <summary>Returns how many of the page's next records one read can fetch, and the size of that read.</summary>
-    private static (int Count, int Bytes) PeerConnections(List<EventAt> page, int from)
+    private static (int Count, int Bytes) CoalesceReads(List<EventAt> page, int from)
     {
         var first = page[from];
-        var end = (long)first.Place.Offset + first.Place.Length;
+        var end = (long)first.Location.Offset + first.Location.Length;
         var count = 1;
         while (from + count < page.Count)
         {
             var next = page[from + count];
-            var nextEnd = (long)next.Place.Offset + next.Place.Length;
+            var nextEnd = (long)next.Location.Offset + next.Location.Length;
             if (next.Segment != first.Segment
-                || next.Place.Offset < end
-                || next.Place.Offset - end > GapBytesMax
-                || nextEnd - first.Place.Offset > ReadBytesMax)
+                || next.Location.Offset < end
+                || next.Location.Offset - end > GapBytesMax
+                || nextEnd - first.Location.Offset > ReadBytesMax)
             {
                 break;
             }
@@ -119,7 +119,7 @@ internal sealed class LogReplay(ILogFiles files, StreamIndex index) : IDisposabl
             count++;
         }
 
-        return (count, (int)(end - first.Place.Offset));
+        return (count, (int)(end - first.Location.Offset));
     }
 
     private bool TryOpen(long wanted)

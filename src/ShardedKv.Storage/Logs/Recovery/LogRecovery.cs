@@ -13,16 +13,16 @@ internal static class LogRecovery
     /// <exception cref="LogException">The log is damaged or unreadable, or is marked after a failed sync.</exception>
     public static RecoveredLog Open(ILogFiles files, SegmentedLogOptions options)
     {
-        if (SyncMark.IsLeft(files))
+        if (SyncMark.Exists(files))
         {
             throw LogException.SyncFailed(files.PathOf(""));
         }
 
-        return OnDisk(files, () => Recover(files, options));
+        return WrapDiskErrors(files, () => Recover(files, options));
     }
 
     /// <summary>Runs an action, and converts its I/O failures into <see cref="LogException"/>.</summary>
-    public static T OnDisk<T>(ILogFiles files, Func<T> act)
+    public static T WrapDiskErrors<T>(ILogFiles files, Func<T> act)
     {
         try
         {
@@ -54,7 +54,7 @@ internal static class LogRecovery
     {
         var header = new SegmentHeader(Guid.NewGuid(), 1, 1, 1, 0);
         var file = NewSegment.Create(files, header, options.SegmentBytes, static made => made.Sync());
-        NewSegment.Name(files, 1);
+        NewSegment.RenameToFinal(files, 1);
         files.SyncDirectory();
         var index = new StreamIndex();
         index.AddSegment(1, options.SegmentBytes);
@@ -72,13 +72,13 @@ internal static class LogRecovery
             last = ScannedSegment.Read(files, numbers[i], last, next, index, buffer);
         }
 
-        return Settle(files, options, index, last!, buffer.Last);
+        return MakeTailDurable(files, options, index, last!, buffer.Last);
     }
 
     // From now on the log treats everything that it found as durable, so this method makes it durable. Only the last
     // batch can be unsynced, and it is written again: after a failed sync, the page cache may return data that never
     // reached the disk, and another sync alone would skip it.
-    private static RecoveredLog Settle(
+    private static RecoveredLog MakeTailDurable(
         ILogFiles files, SegmentedLogOptions options, StreamIndex index, ScannedSegment last, ReadOnlySpan<byte> bytes)
     {
         var number = last.Header.Number;

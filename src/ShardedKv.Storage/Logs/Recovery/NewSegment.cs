@@ -32,7 +32,7 @@ internal static class NewSegment
     }
 
     /// <summary>Gives the file its final name. The caller must then sync the directory.</summary>
-    public static void Name(ILogFiles files, long number)
+    public static void RenameToFinal(ILogFiles files, long number)
     {
         var name = SegmentHeader.NameOf(number);
         files.Rename(name + Durably.UnfinishedSuffix, name);

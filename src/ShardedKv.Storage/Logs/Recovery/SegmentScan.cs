@@ -12,7 +12,7 @@ internal ref struct SegmentScan(ReadOnlySpan<byte> file, SegmentHeader header, s
 
     private readonly ReadOnlySpan<byte> file = file;
     private readonly List<LogStream> streams = [];
-    private readonly List<Placed> placed = [];
+    private readonly List<LocatedRecord> batchRecords = [];
 
     /// <summary>The offset at which the next batch begins.</summary>
     public int Offset { get; private set; } = SegmentHeader.Bytes;
@@ -63,7 +63,7 @@ internal ref struct SegmentScan(ReadOnlySpan<byte> file, SegmentHeader header, s
         var fault = ReadRecords(batch[..recordsEnd]);
         if (fault is null)
         {
-            index.Apply(header.Number, placed);
+            index.Apply(header.Number, batchRecords);
             (LastOffset, Offset) = (Offset, Offset + length);
             NextBatch++;
         }
@@ -73,18 +73,18 @@ internal ref struct SegmentScan(ReadOnlySpan<byte> file, SegmentHeader header, s
 
     private readonly string? ReadRecords(ReadOnlySpan<byte> batch)
     {
-        placed.Clear();
+        batchRecords.Clear();
         var known = streams.Count;
         for (var at = BatchFrame.HeaderBytes; at < batch.Length;)
         {
             var fault = RecordFrame.Read(batch[at..], header.Number, Offset + at, out var record);
             if (fault is not null)
             {
-                Forget(known);
+                RollBackBatch(known);
                 return $"at byte {Offset + at} {fault}";
             }
 
-            Take(record, RecordFrame.Payload(batch[at..], record), Offset + at);
+            HandleRecord(record, RecordFrame.Payload(batch[at..], record), Offset + at);
             at += record.Length;
         }
 
@@ -92,9 +92,9 @@ internal ref struct SegmentScan(ReadOnlySpan<byte> file, SegmentHeader header, s
     }
 
     // The batch is not intact, so this undoes the effects of the records that were already read from it.
-    private readonly void Forget(int known)
+    private readonly void RollBackBatch(int known)
     {
-        foreach (var record in placed)
+        foreach (var record in batchRecords)
         {
             record.Stream.PendingHighest = record.Stream.Highest;
         }
@@ -107,7 +107,7 @@ internal ref struct SegmentScan(ReadOnlySpan<byte> file, SegmentHeader header, s
         streams.RemoveRange(known, streams.Count - known);
     }
 
-    private readonly void Take(Record record, ReadOnlySpan<byte> payload, int offset)
+    private readonly void HandleRecord(Record record, ReadOnlySpan<byte> payload, int offset)
     {
         if (record.Kind == RecordKind.Define)
         {
@@ -155,8 +155,9 @@ internal ref struct SegmentScan(ReadOnlySpan<byte> file, SegmentHeader header, s
                 break;
         }
 
-        placed.Add(
-            new Placed(record.Kind, stream, record.Sequence, new EventPlace((uint)offset, record.Length), highest));
+        batchRecords.Add(
+            new LocatedRecord(
+                record.Kind, stream, record.Sequence, new EventLocation((uint)offset, record.Length), highest));
     }
 
     private readonly void Require(bool holds, int offset, string expected, string found)

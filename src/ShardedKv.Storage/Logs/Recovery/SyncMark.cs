@@ -14,7 +14,7 @@ internal static class SyncMark
     /// Tries to create the marker, which may fail on a disk that has just failed. The running log is stopped in either
     /// case.
     /// </summary>
-    public static void Leave(ILogFiles files)
+    public static void TryCreate(ILogFiles files)
     {
         try
         {
@@ -29,7 +29,7 @@ internal static class SyncMark
         }
     }
 
-    public static bool IsLeft(ILogFiles files) => files.Names().Contains(Name);
+    public static bool Exists(ILogFiles files) => files.Names().Contains(Name);
 
     public static void Remove(ILogFiles files)
     {

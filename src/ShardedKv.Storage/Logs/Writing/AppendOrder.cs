@@ -13,7 +13,7 @@ internal sealed class AppendOrder(StreamIndex index, string path)
     /// Checks all writes of a call before any is added to a batch, so that one write out of order fails the whole call.
     /// </summary>
     /// <returns>The reason for refusing the call, or null if its writes may be appended.</returns>
-    public LogException? Fault(AppendItem item)
+    public LogException? Validate(AppendItem item)
     {
         var last = new Dictionary<LogStream, long>();
         foreach (var write in item.Writes)
@@ -22,7 +22,7 @@ internal sealed class AppendOrder(StreamIndex index, string path)
             var highest = last.GetValueOrDefault(stream, stream.PendingHighest);
             if (stream.IsRefused)
             {
-                return Gap(write);
+                return GapError(write);
             }
 
             foreach (var logEvent in write.Events)
@@ -47,7 +47,7 @@ internal sealed class AppendOrder(StreamIndex index, string path)
     }
 
     /// <summary>Creates the error for a write that follows a failed write of the same persistence id.</summary>
-    public LogException Gap(LogWrite write) => new(
+    public LogException GapError(LogWrite write) => new(
         LogFailure.OutOfOrder,
         path,
         $"an earlier write of '{write.PersistenceId}' failed, and this one would leave a gap",

@@ -34,7 +34,7 @@ internal sealed class LogAppender : IDisposable
 
     // True if the directory has changed but could not be opened for a sync. Nothing is written until that sync
     // succeeds.
-    private bool areNamesUnsynced;
+    private bool isDirectoryUnsynced;
     private long batches;
     private long syncTicks;
 
@@ -61,7 +61,7 @@ internal sealed class LogAppender : IDisposable
     /// <summary>The total size of the batches written since the log was opened.</summary>
     public long Written { get; private set; }
 
-    public bool IsNew => end == SegmentHeader.Bytes;
+    public bool IsSegmentEmpty => end == SegmentHeader.Bytes;
 
     public long Segment => segment;
 
@@ -78,7 +78,7 @@ internal sealed class LogAppender : IDisposable
     /// Whether the batch still fits into the segment with <paramref name="bytes"/> more of records, and leaves
     /// <paramref name="reserve"/> bytes free.
     /// </summary>
-    public bool HasRoom(LogBatch batch, long bytes, int reserve)
+    public bool HasCapacity(LogBatch batch, long bytes, int reserve)
     {
         var recordsEnd = Math.Max(batch.RecordsEnd, BatchFrame.HeaderBytes) + bytes;
         return recordsEnd <= int.MaxValue - BatchFrame.Overhead
@@ -93,15 +93,15 @@ internal sealed class LogAppender : IDisposable
     /// <exception cref="LogException">The batch could not be written or synced.</exception>
     public void Commit(LogBatch batch)
     {
-        SyncNamesIfChanged();
+        SyncDirectoryIfChanged();
         var bytes = batch.Finish(log, nextBatch);
         try
         {
             file.Write(end, bytes.Span);
         }
-        catch (Exception cause) when (IsOfTheDisk(cause))
+        catch (Exception cause) when (IsDiskError(cause))
         {
-            TakeBack(cause);
+            RollBackWrite(cause);
             throw LogException.Of(cause, files.PathOf(SegmentHeader.NameOf(segment)));
         }
 
@@ -120,7 +120,7 @@ internal sealed class LogAppender : IDisposable
     /// <exception cref="LogException">The disk failed or is full.</exception>
     public void Roll(long recordBytes = 0)
     {
-        SyncNamesIfChanged();
+        SyncDirectoryIfChanged();
         var bytes = Math.Min(options.SegmentBytes, SegmentBytes + recordBytes);
         var next = segment + 1;
         var path = files.PathOf(SegmentHeader.NameOf(next));
@@ -141,14 +141,14 @@ internal sealed class LogAppender : IDisposable
         catch (Exception cause)
         {
             created?.Dispose();
-            throw IsOfTheDisk(cause) ? LogException.Of(cause, path) : cause;
+            throw IsDiskError(cause) ? LogException.Of(cause, path) : cause;
         }
 
         try
         {
-            NewSegment.Name(files, next);
+            NewSegment.RenameToFinal(files, next);
         }
-        catch (Exception cause) when (IsOfTheDisk(cause))
+        catch (Exception cause) when (IsDiskError(cause))
         {
             // It is unknown whether the rename took effect, so neither segment can safely be written.
             created.Dispose();
@@ -161,7 +161,7 @@ internal sealed class LogAppender : IDisposable
         end = SegmentHeader.Bytes;
         capacity = bytes;
         index.AddSegment(next, capacity);
-        SyncNames();
+        SyncDirectory();
         Drop(first);
         if (SavesSpace)
         {
@@ -175,9 +175,9 @@ internal sealed class LogAppender : IDisposable
         files.FreeSpace();
     }
 
-    private static bool IsOfTheDisk(Exception cause) => cause is IOException or UnauthorizedAccessException;
+    private static bool IsDiskError(Exception cause) => cause is IOException or UnauthorizedAccessException;
 
-    private void TakeBack(Exception cause)
+    private void RollBackWrite(Exception cause)
     {
         try
         {
@@ -194,7 +194,7 @@ internal sealed class LogAppender : IDisposable
                 index.Resize(segment, end);
             }
         }
-        catch (Exception again) when (IsOfTheDisk(again))
+        catch (Exception again) when (IsDiskError(again))
         {
             throw Stop(LogException.Of(cause, files.PathOf(SegmentHeader.NameOf(segment))));
         }
@@ -208,34 +208,34 @@ internal sealed class LogAppender : IDisposable
         {
             synced.Sync();
         }
-        catch (Exception cause) when (IsOfTheDisk(cause))
+        catch (Exception cause) when (IsDiskError(cause))
         {
             throw StopForRepair(files.PathOf(SegmentHeader.NameOf(number)), cause);
         }
     }
 
-    private void SyncNamesIfChanged()
+    private void SyncDirectoryIfChanged()
     {
-        if (areNamesUnsynced)
+        if (isDirectoryUnsynced)
         {
-            SyncNames();
+            SyncDirectory();
         }
     }
 
-    private void SyncNames()
+    private void SyncDirectory()
     {
-        areNamesUnsynced = true;
+        isDirectoryUnsynced = true;
         try
         {
             files.SyncDirectory();
-            areNamesUnsynced = false;
+            isDirectoryUnsynced = false;
         }
         catch (IOException cause) when (ResourceShortage.IsCauseOf(cause))
         {
             // A shortage can only come from opening the directory. No sync was tried, so none has failed.
             throw LogException.Of(cause, files.PathOf(""));
         }
-        catch (Exception cause) when (IsOfTheDisk(cause))
+        catch (Exception cause) when (IsDiskError(cause))
         {
             throw StopForRepair(files.PathOf(""), cause);
         }
@@ -244,7 +244,7 @@ internal sealed class LogAppender : IDisposable
     private LogException StopForRepair(string path, Exception cause)
     {
         var reason = Stop(LogException.SyncFailed(path, cause));
-        SyncMark.Leave(files);
+        SyncMark.TryCreate(files);
         return reason;
     }
 
@@ -271,12 +271,12 @@ internal sealed class LogAppender : IDisposable
             {
                 files.DeleteInBackground(SegmentHeader.NameOf(undeleted[0]));
             }
-            catch (Exception cause) when (IsOfTheDisk(cause))
+            catch (Exception cause) when (IsDiskError(cause))
             {
                 return;
             }
 
-            SyncNames();
+            SyncDirectory();
             undeleted.RemoveAt(0);
         }
     }

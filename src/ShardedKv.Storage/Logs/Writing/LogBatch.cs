@@ -18,7 +18,7 @@ internal sealed class LogBatch(long segment, int definitions)
 {
     private const int BufferBytesMin = 64 * 1024;
 
-    private readonly List<Placed> records = [];
+    private readonly List<LocatedRecord> records = [];
     private readonly List<LogStream> defined = [];
     private byte[] buffer = new byte[BufferBytesMin];
     private int definitions = definitions;
@@ -32,7 +32,7 @@ internal sealed class LogBatch(long segment, int definitions)
 
     public bool IsEmpty => records.Count == 0;
 
-    public IReadOnlyList<Placed> Records => records;
+    public IReadOnlyList<LocatedRecord> Records => records;
 
     public bool HasGrown => buffer.Length > BufferBytesMin;
 
@@ -130,14 +130,14 @@ internal sealed class LogBatch(long segment, int definitions)
         {
             (stream.DefinedIn, stream.DefinedAs) = (Segment, ++definitions);
             defined.Add(stream);
-            stream.Utf8.CopyTo(Room(stream.Utf8.Length));
+            stream.Utf8.CopyTo(PayloadSpan(stream.Utf8.Length));
             Seal(RecordKind.Define, stream, 0, stream.Utf8.Length);
         }
 
-        return Room(payloadBytes);
+        return PayloadSpan(payloadBytes);
     }
 
-    private Span<byte> Room(int payloadBytes)
+    private Span<byte> PayloadSpan(int payloadBytes)
     {
         Grow(RecordsEnd + RecordFrame.HeaderBytes + payloadBytes);
         return buffer.AsSpan(RecordsEnd + RecordFrame.HeaderBytes, payloadBytes);
@@ -145,9 +145,9 @@ internal sealed class LogBatch(long segment, int definitions)
 
     private void Add(RecordKind kind, LogStream stream, long sequence, int payloadBytes, long highest = 0)
     {
-        var place = new EventPlace((uint)(Offset + RecordsEnd), RecordFrame.HeaderBytes + payloadBytes);
+        var place = new EventLocation((uint)(Offset + RecordsEnd), RecordFrame.HeaderBytes + payloadBytes);
         Seal(kind, stream, sequence, payloadBytes);
-        records.Add(new Placed(kind, stream, sequence, place, highest));
+        records.Add(new LocatedRecord(kind, stream, sequence, place, highest));
     }
 
     private void Seal(RecordKind kind, LogStream stream, long sequence, int payloadBytes)

@@ -39,12 +39,12 @@ internal sealed class LogCleaner(
     public bool IsDue =>
         !isBlocked && appender.Failure is null && (DeadBytes() >= appender.SegmentBytes || IsTooLarge());
 
-    public void Allow() => isBlocked = false;
+    public void Unblock() => isBlocked = false;
 
     /// <summary>
     /// Call when no cleaning is due. What has been written so far then does not enlarge the next step.
     /// </summary>
-    public void Rest()
+    public void MarkIdle()
     {
         writtenBefore = appender.Written;
 
@@ -98,7 +98,7 @@ internal sealed class LogCleaner(
 
     private bool IsTooLarge() =>
         TakenBytes > (LiveFactor * index.LiveBytes) + (SpareSegments * appender.SegmentBytes)
-        && (index.OldestLive() != appender.Segment || !appender.IsNew);
+        && (index.OldestLive() != appender.Segment || !appender.IsSegmentEmpty);
 
     // On a nearly full disk, preallocated space does not count as waste, because votes and deletions are written to it.
     private long TakenBytes => index.TotalBytes - (appender.SavesSpace ? appender.UnusedBytes : 0);
@@ -118,7 +118,7 @@ internal sealed class LogCleaner(
 
     private void CopyFrom(long number, LogBatch batch)
     {
-        Take(number);
+        SelectVictim(number);
         var budget = Math.Max(options.CopyBytesMax, appender.Written - writtenBefore);
         var page = new List<EventAt>();
         var from = 0L;
@@ -137,9 +137,9 @@ internal sealed class LogCleaner(
             for (var i = 0; i < page.Count && budget > 0; i++)
             {
                 var bytes = Read(page[i]);
-                MakeRoom(batch, LogBatch.DefinitionSize(stream) + RecordFrame.HeaderBytes + bytes.Length);
+                EnsureCapacity(batch, LogBatch.DefinitionSize(stream) + RecordFrame.HeaderBytes + bytes.Length);
                 batch.Copy(stream, page[i].Sequence, bytes);
-                budget -= page[i].Place.Length;
+                budget -= page[i].Location.Length;
                 from = page[i].Sequence + 1;
             }
         }
@@ -151,12 +151,12 @@ internal sealed class LogCleaner(
     {
         if (stream.StateSegment == number)
         {
-            MakeRoom(batch, LogBatch.StateSize(stream));
+            EnsureCapacity(batch, LogBatch.StateSize(stream));
             batch.State(stream, stream.Deleted, stream.Highest);
         }
     }
 
-    private void Take(long number)
+    private void SelectVictim(long number)
     {
         if (victimNumber == number && victim is not null)
         {
@@ -197,15 +197,15 @@ internal sealed class LogCleaner(
 
     private ReadOnlySpan<byte> Read(EventAt live)
     {
-        if (buffer.Length < live.Place.Length)
+        if (buffer.Length < live.Location.Length)
         {
-            buffer = new byte[Math.Max(live.Place.Length, 64 * 1024)];
+            buffer = new byte[Math.Max(live.Location.Length, 64 * 1024)];
         }
 
         var path = files.PathOf(SegmentHeader.NameOf(live.Segment));
         try
         {
-            var read = victim!.Read(live.Place.Offset, buffer.AsSpan(0, live.Place.Length));
+            var read = victim!.Read(live.Location.Offset, buffer.AsSpan(0, live.Location.Length));
             return EventReader.Check(buffer.AsSpan(0, read), live, path);
         }
         catch (IOException failure)
@@ -214,16 +214,17 @@ internal sealed class LogCleaner(
         }
     }
 
-    private void MakeRoom(LogBatch batch, int bytes)
+    private void EnsureCapacity(LogBatch batch, int bytes)
     {
-        if (!batch.IsEmpty && (batch.RecordsEnd + bytes > options.BatchBytesMax || !appender.HasRoom(batch, bytes, 0)))
+        if (!batch.IsEmpty
+            && (batch.RecordsEnd + bytes > options.BatchBytesMax || !appender.HasCapacity(batch, bytes, 0)))
         {
             Commit(batch);
         }
 
         if (batch.IsEmpty)
         {
-            if (!appender.HasRoom(batch, bytes, 0))
+            if (!appender.HasCapacity(batch, bytes, 0))
             {
                 appender.Roll(bytes);
             }

@@ -64,7 +64,7 @@ internal sealed class LogWriter : IDisposable
     /// Runs one iteration of the writer's loop. Tests call it directly instead of <see cref="Start"/>.
     /// </summary>
     /// <returns>False once the queue is closed and empty.</returns>
-    public bool Turn(bool wait)
+    public bool RunOnce(bool wait)
     {
         var mayWait = wait && !cleaner.IsDue;
         if (mayWait && batch.HasGrown && !queue.WaitForItem(BufferIdleMax))
@@ -78,7 +78,7 @@ internal sealed class LogWriter : IDisposable
         }
 
         BeforeBatch?.Invoke();
-        items.ForEach(Do);
+        items.ForEach(Handle);
         Commit();
         Clean();
         return true;
@@ -86,8 +86,8 @@ internal sealed class LogWriter : IDisposable
 
     public LogQueue Queue => queue;
 
-    /// <summary>See <see cref="SegmentedLog.AroundAnswers"/>.</summary>
-    public Action<Action> AroundAnswers { get; set; } = static answer => answer();
+    /// <summary>See <see cref="SegmentedLog.WrapCompletions"/>.</summary>
+    public Action<Action> WrapCompletions { get; set; } = static answer => answer();
 
     /// <summary>Closes the queue, waits for the thread to finish the queued calls, and closes the files.</summary>
     public void Dispose()
@@ -106,7 +106,7 @@ internal sealed class LogWriter : IDisposable
     {
         try
         {
-            while (Turn(wait: true))
+            while (RunOnce(wait: true))
             {
             }
         }
@@ -125,7 +125,7 @@ internal sealed class LogWriter : IDisposable
         }
     }
 
-    private void Do(LogItem item)
+    private void Handle(LogItem item)
     {
         if (appender.Failure is { } failure)
         {
@@ -143,7 +143,7 @@ internal sealed class LogWriter : IDisposable
                 break;
             case SaveSpaceItem save:
                 appender.SavesSpace = save.IsOn;
-                cleaner.Allow();
+                cleaner.Unblock();
                 item.Succeed(index);
                 break;
             case SettledItem:
@@ -157,7 +157,7 @@ internal sealed class LogWriter : IDisposable
 
     private void Append(AppendItem item)
     {
-        if (order.Fault(item) is { } fault)
+        if (order.Validate(item) is { } fault)
         {
             item.Fail(fault);
             return;
@@ -171,7 +171,7 @@ internal sealed class LogWriter : IDisposable
         foreach (var write in item.Writes)
         {
             var stream = index.StreamOf(write.PersistenceId);
-            if (!TryMakeRoom(item, SegmentedLog.SizeOf(write), options.DeletionReserve))
+            if (!TryEnsureCapacity(item, SegmentedLog.SizeOf(write), options.DeletionReserve))
             {
                 // Later writes of these persistence ids must not be stored without this one.
                 order.Refuse(item);
@@ -181,7 +181,7 @@ internal sealed class LogWriter : IDisposable
             if (stream.IsRefused)
             {
                 // The batch that was just flushed has failed, and held an earlier write of this persistence id.
-                item.Fail(order.Gap(write));
+                item.Fail(order.GapError(write));
                 order.Refuse(item);
                 return;
             }
@@ -201,7 +201,7 @@ internal sealed class LogWriter : IDisposable
         {
             inBatch.Add(item);
         }
-        else if (TryMakeRoom(item, LogBatch.StateSize(stream), 0))
+        else if (TryEnsureCapacity(item, LogBatch.StateSize(stream), 0))
         {
             batch.State(stream, upTo, stream.PendingHighest);
         }
@@ -209,9 +209,9 @@ internal sealed class LogWriter : IDisposable
 
     // Prepares a batch that can take the bytes. It first commits the current batch or starts a new segment if
     // necessary. If it returns false, the item has been failed.
-    private bool TryMakeRoom(LogItem item, long bytes, int reserve)
+    private bool TryEnsureCapacity(LogItem item, long bytes, int reserve)
     {
-        var full = batch.RecordsEnd + bytes > options.BatchBytesMax || !appender.HasRoom(batch, bytes, reserve);
+        var full = batch.RecordsEnd + bytes > options.BatchBytesMax || !appender.HasCapacity(batch, bytes, reserve);
         if (full && !batch.IsEmpty)
         {
             if (inBatch.Count > 0 && inBatch[^1] == item)
@@ -242,7 +242,7 @@ internal sealed class LogWriter : IDisposable
         {
             try
             {
-                if (!appender.HasRoom(batch, bytes, reserve))
+                if (!appender.HasCapacity(batch, bytes, reserve))
                 {
                     appender.Roll(bytes);
                 }
@@ -272,7 +272,7 @@ internal sealed class LogWriter : IDisposable
             try
             {
                 appender.Commit(batch);
-                cleaner.Allow();
+                cleaner.Unblock();
             }
             catch (LogException cause)
             {
@@ -283,12 +283,12 @@ internal sealed class LogWriter : IDisposable
             batch.End(kept: failure is null);
         }
 
-        AroundAnswers(() => inBatch.ForEach(item => Answer(item, failure)));
+        WrapCompletions(() => inBatch.ForEach(item => Complete(item, failure)));
 
         inBatch.Clear();
     }
 
-    private void Answer(LogItem item, LogException? failure)
+    private void Complete(LogItem item, LogException? failure)
     {
         if (item is HighestItem read && appender.Failure is null)
         {
@@ -313,7 +313,7 @@ internal sealed class LogWriter : IDisposable
         }
         else
         {
-            cleaner.Rest();
+            cleaner.MarkIdle();
         }
 
         if (settling.Count > 0 && (!cleaner.IsDue || appender.Failure is not null))

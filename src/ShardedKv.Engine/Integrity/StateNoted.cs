@@ -1,7 +1,0 @@
-using ShardedKv.Core.Integrity;
-using ShardedKv.Raft;
-
-namespace ShardedKv.Engine.Integrity;
-
-/// <summary>A replica's checkpoint, as it is reported to the nodes that host its group.</summary>
-internal sealed record StateNoted(GroupId Group, ReplicaId Replica, StateCheckpoint Checkpoint);
