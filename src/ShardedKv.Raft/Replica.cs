@@ -518,7 +518,7 @@ public sealed class Replica
         {
             Invariant.Holds(
                 _state.Leader is not null && _state.Leader != _state.Self,
-                "only a replica that follows another leader sends read requests");
+                "only a replica that follows another leader probes it");
             _state.LeaderProbe.MarkSent();
             _state.Outbox.SendNow.Add(
                 new RequestPreVote(_state.Log.Last) { From = _state.Self, To = _state.Leader.Value, Term = _state.Term });

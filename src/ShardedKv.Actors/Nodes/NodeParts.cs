@@ -196,7 +196,8 @@ internal sealed class NodeParts : IDisposable
         Founding.HandleHello(speaks.Hello);
         if (!Histories.Refuses(speaks.Hello))
         {
-            // The other nodes of a history that has stopped learn of it through their links.
+            // A node that has stopped in favor of another history of the cluster still accepts links, so that its peers
+            // learn that they must stop too.
             var isOpen = IsOpen || (Core.Entry.Histories.IsStopped && !Core.IsClosed);
             Connections.AcceptConnection(speaks, Self, Replicas.Hosted(), isOpen);
         }

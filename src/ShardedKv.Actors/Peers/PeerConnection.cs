@@ -76,8 +76,7 @@ internal sealed class PeerConnection(LinkPipe pipe, bool isOwn, PeerSettings set
 
     /// <summary>Writes the protocol's opening and starts reading. Call it once.</summary>
     /// <param name="greeter">Gets the first <see cref="HelloReceived"/>. It also gets
-    /// <see cref="PeerConnectionClosed"/>
-    /// if no link admits the connection.</param>
+    /// <see cref="PeerConnectionClosed"/> if no link admits the connection.</param>
     /// <param name="hello">The hello to send if this node dialed, or null for an inbound connection.</param>
     public void Begin(IActorRef greeter, PeerWire.Hello? hello)
     {

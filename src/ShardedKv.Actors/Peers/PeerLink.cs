@@ -14,8 +14,8 @@ namespace ShardedKv.Actors.Peers;
 /// The actor only dispatches messages to the components in <see cref="LinkEnd"/>. <see cref="PeerAdmission"/> checks
 /// the peer's hellos, <see cref="PeerTransports"/> holds the transports, <see cref="PeerRouting"/> chooses between the
 /// direct path and relays, and <see cref="PeerSender"/> batches outgoing messages. These components are not
-/// thread-safe, and
-/// run only inside this actor. Batches that arrive on a connection bypass the actor (<see cref="Delivery"/>).
+/// thread-safe, and run only inside this actor. Batches that arrive on a connection bypass the actor
+/// (<see cref="Delivery"/>).
 /// <para>Delivery is not guaranteed. Messages are dropped when a queue is full or the link goes down, and their senders
 /// must retry.</para>
 /// </remarks>

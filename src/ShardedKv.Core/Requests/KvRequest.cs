@@ -57,13 +57,14 @@ public abstract record KvRequest
     /// <summary>True if the request can change keys or locks, and false if it only reads.</summary>
     public abstract bool IsWrite { get; }
 
-    /// <summary>How new what is shown must be; null: it is no read.</summary>
+    /// <summary>The consistency tier of this read, or null if the request is not a read.</summary>
     internal virtual ReadTier? ReadAt => null;
 
     /// <summary>The same read at another tier. Other requests return themselves.</summary>
     internal virtual KvRequest WithTier(ReadTier tier) => this;
 
-    /// <summary>Null unless this is a get that belongs to an update.</summary>
+    /// <summary>Identifies the read-modify-write call that this get belongs to, so that the leader can serve the
+    /// oldest call first. It is null for other requests.</summary>
     internal virtual ReadTurn? Turn => null;
 
     /// <summary>The same get with another <see cref="Turn"/>. Other requests return themselves.</summary>
@@ -72,7 +73,8 @@ public abstract record KvRequest
     /// <summary>The store sends this write for its own purposes, and no application has asked for it.</summary>
     internal virtual bool IsInternalWrite => false;
 
-    /// <summary>A replica may keep it until there is something to tell.</summary>
+    /// <summary>True for a long poll, which a replica may leave unanswered until a change occurs or a lock is
+    /// granted.</summary>
     internal virtual bool MayBeHeld => false;
 
     /// <summary>A replica needs as long for it as for a scan, so reads of single keys must not wait behind it.
@@ -82,7 +84,8 @@ public abstract record KvRequest
     /// <summary>The same read without the parts of its session token that concern other shards.</summary>
     internal virtual KvRequest ForShard(ShardId shard) => this;
 
-    /// <summary>The same request with a prefix before all of its keys. It need not be valid.</summary>
+    /// <summary>The same request with a prefix before all of its keys. The request need not have been validated.
+    /// </summary>
     /// <exception cref="KeyBoundsException">A key would be too long.</exception>
     internal virtual KvRequest WithPrefix(KeyPrefix prefix) => this with { Key = prefix.Add(Key) };
 
@@ -93,7 +96,7 @@ public abstract record KvRequest
     /// <summary>The same request for another holder, if it is one that names a lock's holder.</summary>
     internal virtual KvRequest WithHolder(LockHolder holder) => this;
 
-    /// <summary>Decides the shard.</summary>
+    /// <summary>The hash that decides the request's shard.</summary>
     internal virtual RoutingKey PlaceBy(KeyHashing hashing) => RoutingKey.Of(Key.Span, hashing);
 
     internal abstract RequestType Type { get; }
@@ -118,7 +121,8 @@ public abstract record KvRequest
         _ => throw new InvalidOperationException($"{GetType().Name} does not declare its footprint."),
     };
 
-    /// <summary>Roughly the memory that it takes beside its key, operands and parts. It need not be valid.</summary>
+    /// <summary>Roughly the memory that it takes beside its key, operands and parts. The request need not have been
+    /// validated.</summary>
     internal virtual long OtherBytes => 0;
 
     /// <summary>The most that the shards' replies take before they are merged into the answer.</summary>
@@ -173,7 +177,8 @@ public abstract record KvWrite : KvRequest
     /// </remarks>
     public RequestId? Id { get; init; }
 
-    /// <summary>With an <see cref="Id"/>, of a client that numbers its writes; null: of any other.</summary>
+    /// <summary>The write's number in its client's sequence, which lets a shard discard the replies that the client has
+    /// received. It accompanies an <see cref="Id"/>, and is null if the client does not number its writes.</summary>
     internal WriteNumber? Number { get; init; }
 
     public sealed override bool IsWrite => true;

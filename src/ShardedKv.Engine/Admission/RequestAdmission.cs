@@ -45,7 +45,8 @@ internal static class RequestAdmission
 /// returns false. It also calls <see cref="Tick"/> periodically. The class does no I/O and is not thread-safe.</para>
 /// <para>A request that <see cref="Accept"/> takes gets one reply: as an effect of the router, or as an
 /// <see cref="UnsentAnswer{TClient}"/> if it ends in a queue. Until then it holds its memory, its position in its
-/// sender's order and its share of a lane.</para>
+/// sender's order and its share of a lane. A lane is one of a group's queues, and limits how many requests are in the
+/// router at once.</para>
 /// </remarks>
 internal sealed class RequestAdmission<TClient>(
     RouterOptions options,
@@ -164,7 +165,8 @@ internal sealed class RequestAdmission<TClient>(
         if ((table.Count >= options.RequestsMax && request is not Restore { IsOfStart: true })
             || !table.TryBeginJob(request))
         {
-            // Step 8. It is refused if the router is full, counting the parts of requests, or runs the same job.
+            // Step 8. It is refused if the router is full, counting the parts of requests. A request to finish an
+            // abandoned transaction is also refused while the same one is running.
             outbox.Answer(pending, _busy);
         }
         else if (FaultOf(request) is { } fault)

@@ -21,9 +21,8 @@ namespace ShardedKv.Engine.Bootstrap;
 /// <see cref="DrainedReason"/> are each set at most once, and stay set until the process exits.</para>
 /// <para>The owner first calls <see cref="RestoreHistory"/> if the disk has a saved state. It then passes in hellos,
 /// bootstrap records and states as they arrive. A state from another node goes through <see cref="CheckState"/>, is
-/// saved, and
-/// then goes to <see cref="Apply"/>. After the constructor and after each input, the owner performs the effects from
-/// <see cref="TryNextEffect"/> in order, and answers a <see cref="PersistBootstrap"/> with
+/// saved, and then goes to <see cref="Apply"/>. After the constructor and after each input, the owner performs the
+/// effects from <see cref="TryNextEffect"/> in order, and answers a <see cref="PersistBootstrap"/> with
 /// <see cref="Persisted"/>.</para>
 /// <para>The class does no I/O and is not thread-safe. The node actor drives it through <c>NodeCore</c>.</para>
 /// </remarks>

@@ -297,8 +297,7 @@ internal sealed class DiscoveryBootstrap
 
     /// <summary>
     /// Finishes with a list that was decided earlier, once enough of its nodes have answered or
-    /// <see cref="RediscoveryTimeout"/>
-    /// has passed. Their addresses may have changed since.
+    /// <see cref="RediscoveryTimeout"/> has passed. Their addresses may have changed since.
     /// </summary>
     private void ResolveAddresses(MonotonicTime now)
     {

@@ -17,8 +17,7 @@ namespace ShardedKv.Engine.Controller;
 /// <para><see cref="ClusterNode{TAsker}"/> owns it, and calls it from one thread at a time. While the node leads g0,
 /// each round is a call to <see cref="Observe"/>, then to <see cref="RecordReport"/> with the node's own report if
 /// reports are due, and then to <see cref="Next"/>. Other nodes' reports arrive through <see cref="RecordReport"/> at
-/// any
-/// time.</para>
+/// any time.</para>
 /// <para>Reports and absences belong to one term of g0, and are discarded when the term changes. Everything that must
 /// outlast a controller is stored in g0, so the next controller continues where this one stopped.</para>
 /// <para>A singleton of Akka.Cluster.Tools was rejected. It would add a second election, which after a crash waits for

@@ -6,7 +6,8 @@ namespace ShardedKv.Engine.Controller;
 
 /// <summary>Rewords the meta group's reasons for refusing an operation before an operator sees them.</summary>
 /// <remarks>The meta group stores its refusals, and replicas of all versions must store the same bytes. So its own
-/// texts never change.</remarks>
+/// texts never change. The reworded ones may: they are sent to the caller, or the leader puts them into a command.
+/// </remarks>
 internal static class RefusalWording
 {
     private static readonly (string Stored, string Shown)[] Phrases =

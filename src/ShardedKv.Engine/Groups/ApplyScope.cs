@@ -24,8 +24,7 @@ internal sealed class ApplyScope : IDisposable
         (before, Batch) = (new CachingSnapshot(snapshot), new StoreBatch(snapshot.Applied));
 
     /// <summary>Creates a nested scope, whose writes reach <paramref name="parent"/> only if
-    /// <see cref="MergeIntoParent"/> is
-    /// called.</summary>
+    /// <see cref="MergeIntoParent"/> is called.</summary>
     public ApplyScope(ApplyScope parent) => (this.parent, Batch) = (parent, new StoreBatch(parent.Batch.Applied));
 
     public StoreBatch Batch { get; }

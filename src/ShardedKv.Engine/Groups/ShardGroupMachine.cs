@@ -260,8 +260,8 @@ public sealed class ShardGroupMachine : IGroupMachine
         };
 
     /// <summary>Returns the shards that the group serves at the snapshot's position.</summary>
-    /// <remarks>A view is published before its entry's batch is written, so the cached view is never older than the
-    /// snapshot. If it is newer, the view is loaded from the snapshot instead.</remarks>
+    /// <remarks>The cached view changes while an entry is applied, before its batch is written. So it is never older
+    /// than the snapshot. If it is newer, the view is loaded from the snapshot instead.</remarks>
     private Ownership OwnershipAt(IStoreSnapshot snapshot)
     {
         var view = state.Ownership;

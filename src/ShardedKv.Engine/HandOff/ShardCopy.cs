@@ -10,10 +10,10 @@ namespace ShardedKv.Engine.HandOff;
 /// answers.</summary>
 /// <remarks>
 /// <para>Only the <see cref="HandOffDriver"/> of the group's leader calls it. <see cref="StartAttempt"/> starts an
-/// attempt,
-/// <see cref="Answered"/> turns the source's answers into queued pieces, <see cref="Advance"/> proposes them, and
-/// <see cref="Reconcile"/> and <see cref="Replied"/> report that they have been applied. When the source has sent its
-/// manifest and the group has applied the move, <see cref="StartAttempt"/> proposes the <see cref="Install"/>.</para>
+/// attempt, <see cref="Answered"/> turns the source's answers into queued pieces, <see cref="Advance"/> proposes them,
+/// and <see cref="Reconcile"/> and <see cref="Replied"/> report that they have been applied. When the source has sent
+/// its manifest and the group has applied the move, <see cref="StartAttempt"/> proposes the
+/// <see cref="Install"/>.</para>
 /// <para>The only durable progress is the replicated cursor, from which a new leader resumes. Queued pieces can
 /// therefore be dropped at any time. A piece is queued only if it continues from <see cref="Tip"/>, and the group
 /// applies it only at the cursor that it expects.</para>

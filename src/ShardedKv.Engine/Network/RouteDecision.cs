@@ -5,8 +5,7 @@ namespace ShardedKv.Engine.Network;
 internal sealed record RouteDecision(IReadOnlyList<Route> Probes)
 {
     /// <summary>The route to switch to, or null to keep the current one. The link calls
-    /// <see cref="RouteSelector.Use"/>,
-    /// and tells the peer if the route is relayed.</summary>
+    /// <see cref="RouteSelector.Use"/>, and tells the peer if the route is relayed.</summary>
     public Route? SwitchTo { get; init; }
 
     /// <summary>Whether to close the direct connection and dial again, because it is dead while a relay carries the

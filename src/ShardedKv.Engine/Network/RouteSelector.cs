@@ -12,8 +12,7 @@ namespace ShardedKv.Engine.Network;
 /// fails.</para>
 /// <para>The link's <c>PeerRouting</c> owns it, and it is not thread-safe. The owner calls <see cref="Evaluate"/>,
 /// carries out the returned <see cref="RouteDecision"/>, and reports each echo to <see cref="Echoed"/>. A step only
-/// recommends
-/// a switch. The route in use changes in <see cref="Use"/> and <see cref="Reset"/>.</para>
+/// recommends a switch. The route in use changes in <see cref="Use"/> and <see cref="Reset"/>.</para>
 /// </remarks>
 /// <param name="interval">The longest time between two calls to <see cref="Evaluate"/>. It is also called when
 /// <see cref="LinkMap.RoutesVersion"/> changes.</param>
@@ -148,8 +147,7 @@ internal sealed class RouteSelector(NodeName peer, TimeSpan interval, TimeSpan s
 
     /// <summary>Records the echo of a probe.</summary>
     /// <returns>True if the echo has revealed another working route. The caller must then call <see cref="Evaluate"/>
-    /// after
-    /// <see cref="Grace"/>.</returns>
+    /// after <see cref="Grace"/>.</returns>
     public bool Echoed(Route route, MonotonicTime stamp, MonotonicTime now)
     {
         var way = route.IsDirect ? _direct : route == Relayed ? _relayed : null;

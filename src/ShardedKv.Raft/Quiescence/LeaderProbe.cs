@@ -4,7 +4,8 @@ namespace ShardedKv.Raft.Quiescence;
 /// <remarks>
 /// A sleeping leader sends no heartbeats, so its silence proves nothing. A follower that wakes for any reason other
 /// than a message from its leader must therefore ask. It repeats the probe at each heartbeat interval until it hears
-/// from the leader, learns of another one, or reaches its election timeout.
+/// from the leader, learns of another one, or reaches its election timeout. A read-only learner also probes after it
+/// has missed two heartbeats.
 /// </remarks>
 internal sealed class LeaderProbe(int repeatTicks)
 {

@@ -10,7 +10,8 @@ namespace ShardedKv.Engine.Batches;
 /// <summary>Reads keys of several shards as a consistent snapshot.</summary>
 /// <remarks>The keys are read repeatedly until two consecutive reads agree, which proves that all keys had these values
 /// at one moment between the reads. If the keys keep changing or stay locked, a transaction reads them instead, and its
-/// locks keep writers out.</remarks>
+/// locks keep writers out. If a shard does not answer, its keys get a failure, and the other keys are returned without
+/// the snapshot guarantee.</remarks>
 internal sealed class SnapshotReadCoordinator(GetMany whole, Func<SessionId> newId, int level) : Coordinator
 {
     /// <summary>After this many reads a transaction takes over. Reads are tried first because a transaction writes to

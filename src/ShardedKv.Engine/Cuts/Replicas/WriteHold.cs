@@ -13,9 +13,8 @@ namespace ShardedKv.Engine.Cuts;
 /// is valid only if the check finds the log unchanged. At most one cut holds writes at a time, and never for longer
 /// than <see cref="HoldMax"/>.</para>
 /// <para><c>GroupReplica</c> owns this object and makes all calls: <see cref="HandleStep"/> for each step,
-/// <see cref="StartPinIfCommitted"/>
-/// when the commit index may have advanced, <see cref="Tick"/> as time passes, and <see cref="Close"/> before it
-/// stops.</para>
+/// <see cref="StartPinIfCommitted"/> when the commit index may have advanced, <see cref="Tick"/> as time passes, and
+/// <see cref="Close"/> before it stops.</para>
 /// </remarks>
 internal sealed class WriteHold<TOrigin>(
     ReplicaLife life, ClientRequests<TOrigin> requests, GroupReplicaOptions options)

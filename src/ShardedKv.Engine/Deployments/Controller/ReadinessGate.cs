@@ -20,8 +20,8 @@ namespace ShardedKv.Engine.Deployments;
 /// <para>The store cannot tell whether an absent node is restarting or has gone for good, but it can see a successor. A
 /// node that joins while another is absent therefore asks the meta group to retire the absent node.</para>
 /// <para><see cref="ClusterNode{TAsker}"/> owns the instance. It passes the nodes' reports to
-/// <see cref="RecordReport"/>, and
-/// calls <see cref="Check"/> on each of its steps. The class does no I/O and is not thread-safe.</para>
+/// <see cref="RecordReport"/>, and calls <see cref="Check"/> on each of its steps. The class does no I/O and is not
+/// thread-safe.</para>
 /// </remarks>
 internal sealed class ReadinessGate(
     NodeRecord self,

@@ -12,9 +12,8 @@ namespace ShardedKv.Engine.Expiry;
 /// <remarks>
 /// <c>GroupReplica</c> owns the sweep and makes all calls. A cycle begins when <see cref="Tick"/> or <see cref="Next"/>
 /// returns a <see cref="FindExpired"/>. <see cref="SearchEnded"/> reports the search's result, and
-/// <see cref="Committed"/>
-/// and <see cref="Applied"/>, or else <see cref="ProposalFailed"/>, follow for the proposal. At most one batch of keys
-/// is in progress at a time.
+/// <see cref="Committed"/> and <see cref="Applied"/>, or else <see cref="ProposalFailed"/>, follow for the proposal. At
+/// most one batch of keys is in progress at a time.
 /// <para>Clients' writes wait behind a batch. Its duration depends on the sizes of the values, which are not known in
 /// advance, and on the machine's load. The first batch is therefore small, and the next one is doubled or halved
 /// according to how long the last one took. On a busy machine even small batches are slow, and clients could add keys

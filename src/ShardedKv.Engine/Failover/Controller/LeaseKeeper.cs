@@ -22,8 +22,7 @@ namespace ShardedKv.Engine.Failover;
 /// <see cref="ReceiveRenewal"/>, starts the read that <see cref="BeginRead"/> asks for, and reports the result to
 /// <see cref="ReadConfirmed"/> or <see cref="ReadRefused"/>. After an election it calls <see cref="Elected"/>, and
 /// passes committed records to <see cref="Committed"/>. The successor's write then replaces its first read, so members
-/// are
-/// answered one round trip after the election.</para>
+/// are answered one round trip after the election.</para>
 /// </remarks>
 /// <param name="self">The keeper's ID, which is random for each process.</param>
 internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest)

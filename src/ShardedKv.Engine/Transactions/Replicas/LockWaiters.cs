@@ -9,7 +9,8 @@ namespace ShardedKv.Engine.Transactions;
 /// keys that those requests reserve.</summary>
 /// <remarks>A request for several keys needs all of them unlocked at once, which may never happen by chance. So after a
 /// long wait it reserves them: younger transactions cannot lock them, and the older ones finish. This cannot deadlock,
-/// because the request waits only for transactions that have already passed its shard.</remarks>
+/// because the request waits only for transactions that already hold their locks in this shard, and those wait only in
+/// later shards.</remarks>
 internal sealed class LockWaiters<TOrigin>
     where TOrigin : notnull
 {
@@ -150,8 +151,8 @@ internal sealed class LockWaiters<TOrigin>
         /// <summary>Tests whether the request reserves a key. It is null if the request reserves none.</summary>
         public Func<Key, bool>? Reserved { get; set; }
 
-        /// <summary>The keys that are unlocked after the write. A prepare has none, because it locks its
-        /// keys.</summary>
+        /// <summary>The keys that other waiters may use once this write has been applied. It is empty for a prepare,
+        /// which keeps its keys locked.</summary>
         public Key[] LeavesFree { get; set; } = [];
 
         /// <summary>Whether one of the reserved keys was unlocked since the last attempt was submitted to the

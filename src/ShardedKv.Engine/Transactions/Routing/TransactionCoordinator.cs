@@ -35,15 +35,14 @@ namespace ShardedKv.Engine.Transactions;
 /// <para>This class does no I/O and is not thread-safe. The region's <c>CoordinatorRunner</c> calls <see cref="Begin"/>
 /// once, sends the steps, and passes each reply to <see cref="TwoPhaseCommit.HandleReply"/> until <see cref="Answer"/>
 /// is set. Further steps are returned from that method or queued in <c>PendingParts</c>, and steps that nobody waits
-/// for are
-/// queued in
-/// <c>CleanUps</c>.</para>
+/// for are queued in <c>CleanUps</c>.</para>
 /// </remarks>
 internal sealed class TransactionCoordinator(Transaction transaction, Func<SessionId> newId)
     : TwoPhaseCommit(transaction)
 {
-    /// <summary>The part number of the step that claims the request ID in an ordered attempt. If that step is answered
-    /// last, the later steps inherit its number.</summary>
+    /// <summary>The part number of the step that claims the request ID in an ordered attempt. The runner sends a
+    /// returned step under the number of the reply that caused it, so if the claim is answered last, the commit has
+    /// this number too.</summary>
     private const int ClaimPartNumber = 1;
 
     /// <summary>The ID from which the commit's request ID is derived. It is the same for all retries of a transaction
@@ -116,7 +115,8 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
                 ? [.. Participants.Select(part => Prepare(part) with { IsAttempt = true })]
                 : [.. Parts.Select(commit.Prepare)];
 
-            // A transaction with GivesWay has a new random ID, which no other transaction can have used.
+            // A transaction that fails fast reports a conflict instead of waiting for a lock. Its ID is new and random,
+            // so it needs no claim.
             steps.AddRange(claims && !FailsFastOnLock ? [Claim()] : []);
             state = new PreparingInParallel([.. Enumerable.Range(0, steps.Count)], []) { Commit = commit };
             return steps;

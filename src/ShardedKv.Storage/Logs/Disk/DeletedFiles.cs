@@ -14,7 +14,8 @@ internal sealed class DeletedFiles(TimeSpan pause)
     private readonly Queue<ILogFile> open = [];
     private bool isFreeing;
 
-    /// <param name="file">A writable file that has already been deleted. This class disposes of it.</param>
+    /// <param name="file">A writable file that has already been deleted. It must have no other hard link, because
+    /// this class truncates it. This class also disposes of it.</param>
     public void Add(ILogFile file)
     {
         lock (open)
