@@ -35,8 +35,8 @@ internal sealed class Outbox(PeerSettings settings, RepliesInTransit? replies = 
     private const int MessageOverhead = 256;
     private const int EntryOverhead = 16;
 
-    // After this many batches without a waiting bulk item, one bulk item is sent anyway. Otherwise a link that is
-    // always full would starve a transfer.
+    // After a waiting bulk item has been left out of this many batches in a row, one is sent anyway. Otherwise a link
+    // that is always full would starve a transfer.
     private const int PassedOverMax = 8;
 
     private readonly RepliesInTransit _replies = replies ?? NodeMemory.Default().Replies;
@@ -187,8 +187,7 @@ internal sealed class Outbox(PeerSettings settings, RepliesInTransit? replies = 
         return requests;
     }
 
-    /// <summary>Estimates the encoded size of a message.</summary>
-    /// <returns>About as many as it takes.</returns>
+    /// <summary>Estimates the encoded size of a message in bytes.</summary>
     private static int BytesOf(Message message)
     {
         var bytes = MessageOverhead;

@@ -33,7 +33,8 @@ namespace ShardedKv.Actors.Regions;
 /// due.</para>
 /// <para>The first partition receives the node's metadata and the links' replies, and forwards them to the other
 /// partitions. It also maintains the node's fence, and the routes of <see cref="DirectReads"/>. Requests that an actor
-/// sends with Tell stay in the first partition, which keeps them in order.</para>
+/// sends with Tell stay in the first partition, which keeps them in order. A request sent with Ask has no order to
+/// keep, so it may be passed to another partition.</para>
 /// </remarks>
 internal sealed class RegionActor : UntypedActor, IWithTimers
 {

@@ -131,7 +131,7 @@ public abstract record KvRequest
     /// <summary>A feature level that this very request needs beyond that of its type; 0 if there is none.</summary>
     internal virtual int NeededLevel => 0;
 
-    /// <summary>The request without what is only safe the first time that it is sent.</summary>
+    /// <summary>The request to use for a resend. It lacks the options that are safe only on the first send.</summary>
     internal virtual KvRequest ForResend() => this;
 
     private protected static ImmutableArray<T> WithPrefix<T>(ImmutableArray<T> parts, KeyPrefix prefix)

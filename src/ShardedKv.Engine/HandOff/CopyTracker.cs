@@ -68,8 +68,8 @@ internal sealed class CopyTracker(HandOffOptions options)
         var lag = pulled.At.Value - (pulled.IsEnd ? pulled.Until : pulled.Since).Value;
 
         // A round that leaves entries behind may have ended at its limit of log bytes, even if few entries were for
-        // this shard. Counting those bytes lets this copy delay the plan on behalf of other copies from the same source
-        // that are still waiting to run.
+        // this shard. The estimate counts those bytes, so this copy is not caught up while much of the source's log
+        // remains. That delays the planned configuration, and gives time to the source's copies that have yet to run.
         var logBytes = Math.Max(roundBytes, HandOffBounds.LogBytesMax);
         var entryBytes = logBytes / Math.Max(1, pulled.Until.Value - pulled.Since.Value);
         IsCaughtUp = lag <= options.CloseEntriesMax && (pulled.IsEnd ? lag * entryBytes <= CloseBytesMax : IsCaughtUp);

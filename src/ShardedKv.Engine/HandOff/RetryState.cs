@@ -10,9 +10,9 @@ internal sealed class RetryState(HandOffOptions options, RemoteGroup group)
 {
     private const int DoublingsMax = 16;
 
-    /// <summary>An idle connection needs several round trips for one piece. An attempt may therefore last this many
-    /// times the measured round-trip time if that is longer than its timeout, but never more than this many
-    /// timeouts.</summary>
+    /// <summary>Fetching one piece of a shard can take several round trips if the connection has been idle. An attempt
+    /// may therefore last this many times the measured round-trip time if that is longer than its timeout, but never
+    /// more than this many timeouts.</summary>
     private const int RoundTripsAllowed = 6;
 
     private MonotonicTime? deadline;

@@ -17,12 +17,14 @@ namespace ShardedKv.Engine.Transactions;
 /// <para>The transaction has one part for each shard. The last part belongs to the deciding shard, and the others are
 /// the participants. A transaction with a single part is one ordinary write. Otherwise an attempt prepares the
 /// participants, which locks their keys, and then sends the commit to the deciding shard. <see cref="TwoPhaseCommit"/>
-/// handles everything after the decision.</para>
+/// handles everything after the decision. A <see cref="ParallelCommit"/> is the exception: all shards, including the
+/// last, prepare at once and then commit at once, and the first to commit decides the transaction.</para>
 /// <para>An attempt locks in one of three modes. In parallel, it prepares all participants at once without waiting for
 /// locks, and may be a <see cref="ParallelCommit"/>. In order, it prepares one shard at a time and waits for locks.
-/// With gates, it waits in order at a few shards and then prepares the rest at once (<see cref="LockingPlan"/>). A
-/// parallel attempt that finds a participant's key locked releases its locks and falls back to a slower mode. That is
-/// why all transitions of <see cref="CoordinatorState"/> are in this one class.</para>
+/// With gates, it waits only at its first shard and at those that earlier attempts found locked. It prepares these in
+/// order, and then the rest at once without waiting (<see cref="LockingPlan"/>). A parallel attempt that finds a
+/// participant's key locked releases its locks and falls back to a slower mode. That is why all transitions of
+/// <see cref="CoordinatorState"/> are in this one class.</para>
 /// <para>Two invariants hold. First, an attempt waits for a lock only while it holds none in a later shard, so
 /// transactions cannot deadlock. Second, once a commit has been sent, the locks are released without applying the parts
 /// only if the attempt is known not to have committed. While the outcome is unknown, <see cref="TransactionRecovery"/>
@@ -115,8 +117,8 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
                 ? [.. Participants.Select(part => Prepare(part) with { IsAttempt = true })]
                 : [.. Parts.Select(commit.Prepare)];
 
-            // A transaction that fails fast reports a conflict instead of waiting for a lock. Its ID is new and random,
-            // so it needs no claim.
+            // A transaction that fails fast reports a conflict instead of waiting for a lock. The store generates its
+            // request ID, so no other transaction can have that ID, and it needs no claim.
             steps.AddRange(claims && !FailsFastOnLock ? [Claim()] : []);
             state = new PreparingInParallel([.. Enumerable.Range(0, steps.Count)], []) { Commit = commit };
             return steps;

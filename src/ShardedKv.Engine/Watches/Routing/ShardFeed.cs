@@ -73,7 +73,8 @@ internal sealed class ShardFeed(ShardAssignment shard, Revision from, int shards
     /// <summary>When watchers may next be sent a new token before their deadlines.</summary>
     public long NextTokensAt { get; set; }
 
-    /// <summary>When to renew the shard's change history next. Null while a renewal is in flight.</summary>
+    /// <summary>When to send the next <c>KeepChanges</c>, which tells the shard to go on keeping its change history.
+    /// Null while a renewal is in flight.</summary>
     public long? RenewAt { get; set; } = long.MinValue;
 
     /// <summary>
@@ -93,7 +94,8 @@ internal sealed class ShardFeed(ShardAssignment shard, Revision from, int shards
     /// <summary>When a client last watched the shard.</summary>
     public MonotonicTime WantedAt { get; set; }
 
-    /// <summary>The latest deadline of any watch whose keys do not belong to Akka.Persistence.</summary>
+    /// <summary>The latest deadline of any watch whose keys do not belong to Akka.Persistence. Polling goes on for a
+    /// while after it, whereas a feed that only Akka.Persistence watches may pause when nobody waits for it.</summary>
     public long OrdinaryUntil { get; set; } = long.MinValue;
 
     /// <summary>
