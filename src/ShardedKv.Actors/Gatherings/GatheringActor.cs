@@ -196,14 +196,18 @@ internal sealed class GatheringActor(
 
         var from = new FirstNode(member.From, answer.Identity.Incarnation, answer.Identity.Address);
         var greeting = new DiscoveryBootstrapMessage.Greeting(
-            options.Total, [from], IsAnswer: true) { IsFormed = true };
+            options.Total, [from], IsAnswer: true)
+        { IsFormed = true };
         _gathering.Handle(from, greeting, clock.Now);
         CarryOut();
     }
 
     private DiscoveryBootstrapRecord Kept() =>
-        directory.Bootstrap is { } cluster ? DiscoveryBootstrapRecord.None with { Decided = [.. cluster.Members.Select(
-            member => new FirstNode(member.Name, member.Incarnation, member.Address))] }
+        directory.Bootstrap is { } cluster ? DiscoveryBootstrapRecord.None with
+        {
+            Decided = [.. cluster.Members.Select(
+            member => new FirstNode(member.Name, member.Incarnation, member.Address))]
+        }
         : directory.LoadGathering() is { } text ? GatheringWire.DecodeRecord(text)
         : DiscoveryBootstrapRecord.None;
 

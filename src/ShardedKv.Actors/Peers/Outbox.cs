@@ -236,7 +236,8 @@ internal sealed class Outbox(PeerSettings settings, RepliesInTransit? replies = 
                 MessageCodec.Write(raft.Message, _encoded);
                 var item = new RaftItem
                 {
-                    Group = (uint)raft.Group.Value, Message = UnsafeByteOperations.UnsafeWrap(_encoded.Take())
+                    Group = (uint)raft.Group.Value,
+                    Message = UnsafeByteOperations.UnsafeWrap(_encoded.Take())
                 };
                 foreach (var entry in raft.Traced)
                 {

@@ -16,8 +16,11 @@ internal static class StoreFailures
         StoreException { Failure: StoreFailure.Corrupt } => LifeEnd.StoreDamaged,
         StoreException { Failure: StoreFailure.UnknownFormat } or CoreFormatException => LifeEnd.StoreUnknown,
         _ when ResourceShortage.IsCauseOf(cause) => LifeEnd.ResourceShortage,
-        StoreException { Failure: StoreFailure.DiskFull or StoreFailure.InputOutput or StoreFailure.Inaccessible
-            or StoreFailure.InUse } => LifeEnd.StoreRefused,
+        StoreException
+        {
+            Failure: StoreFailure.DiskFull or StoreFailure.InputOutput or StoreFailure.Inaccessible
+            or StoreFailure.InUse
+        } => LifeEnd.StoreRefused,
         _ => LifeEnd.Broken,
     };
 

@@ -47,9 +47,9 @@ public static class ControllerDirector
         return facts.HadEpoch
             ? null
             : new AcquireEpoch(StepId.Of(state, settings, "epoch", state.Epoch), settings.Holder)
-        {
-            Expected = state.FeatureLevel < FeatureLevels.HandOff ? null : state.Epoch,
-        };
+            {
+                Expected = state.FeatureLevel < FeatureLevels.HandOff ? null : state.Epoch,
+            };
     }
 
     /// <summary>Returns the highest feature level that all nodes support, and that all voting nodes agree to.</summary>

@@ -133,13 +133,13 @@ internal static class KeyRules
     /// <param name="row">The key's row. It is used only if <paramref name="present"/> is true.</param>
     public static bool Holds(
         in ConditionView condition, bool present, ReadOnlyMemory<byte> row, int level) => condition.Kind switch
-    {
-        ConditionKind.Absent => !present,
-        ConditionKind.Present => present,
-        ConditionKind.Revision => present && ValueRow.RevisionOf(row).Value == condition.Revision,
-        ConditionKind.Value => present && HasValue(ValueRow.ValueOf(row), condition.Value.Span, level),
-        _ => throw new ArgumentOutOfRangeException(nameof(condition), condition.Kind, "not a condition"),
-    };
+        {
+            ConditionKind.Absent => !present,
+            ConditionKind.Present => present,
+            ConditionKind.Revision => present && ValueRow.RevisionOf(row).Value == condition.Revision,
+            ConditionKind.Value => present && HasValue(ValueRow.ValueOf(row), condition.Value.Span, level),
+            _ => throw new ArgumentOutOfRangeException(nameof(condition), condition.Kind, "not a condition"),
+        };
 
     private static bool HasValue(ReadOnlyMemory<byte> stored, ReadOnlySpan<byte> expected, int level) =>
         stored.Span.SequenceEqual(expected)

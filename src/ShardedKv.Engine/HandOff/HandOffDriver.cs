@@ -82,7 +82,8 @@ public sealed class HandOffDriver
             {
                 var staged = new StagingShard(key.Shard, key.Number, from, cursor);
                 copy = new ShardCopy(options, staged, RemoteGroupOf(from), effects,
-                    now) { MayProbe = MeasuresDistance };
+                    now)
+                { MayProbe = MeasuresDistance };
                 copies.Add(key, copy);
             }
 

@@ -24,7 +24,7 @@ internal static class ConfigurationChanges
         }
 
         var message = new ConfigurationMessage
-            { Number = configuration.Number.Value, Epoch = configuration.Epoch, Changes = true };
+        { Number = configuration.Number.Value, Epoch = configuration.Epoch, Changes = true };
         for (var i = 0; i < before.Shards.Length; i++)
         {
             var shard = configuration.Shards[i];

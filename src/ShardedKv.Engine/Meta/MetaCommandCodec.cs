@@ -115,7 +115,7 @@ public static class MetaCommandCodec
                 break;
             case RaiseLevel raise:
                 message.RaiseLevel = new RaiseLevelMessage
-                    { Epoch = raise.Epoch, FeatureLevel = Messages.WriteLevel(raise.FeatureLevel) };
+                { Epoch = raise.Epoch, FeatureLevel = Messages.WriteLevel(raise.FeatureLevel) };
                 break;
             default:
                 throw new ArgumentOutOfRangeException(nameof(command), command, "unknown meta command type");

@@ -47,7 +47,7 @@ internal sealed class RememberedRequests
         replies.Add(request, reply);
         Count++;
         var row = new MetaRequestRow
-            { Format = 1, RequestId = Ids.Write(request.Value), Reply = MetaReplyCodec.Write(reply) };
+        { Format = 1, RequestId = Ids.Write(request.Value), Reply = MetaReplyCodec.Write(reply) };
         batch.Put(StoreKeys.MetaRequest(slot), row.ToByteArray());
     }
 }

@@ -25,8 +25,11 @@ internal static class FinalReply
         KeyLocked when request is { MayBeApplied: false, ParentRequest.Coordinator.FailsFastOnLock: true } => reply,
 
         // An earlier attempt may have been applied and its reply lost, and the session that could tell is gone.
-        Rejected { Reason: RejectReason.SessionExpired or RejectReason.SessionWindow
-            or RejectReason.SessionInFuture } refused when request.MayBeApplied =>
+        Rejected
+        {
+            Reason: RejectReason.SessionExpired or RejectReason.SessionWindow
+            or RejectReason.SessionInFuture
+        } refused when request.MayBeApplied =>
             new OutcomeUnknown($"an earlier attempt may have been applied, and now {refused.Detail}"),
         _ => reply.MaySendAgain ? null : reply,
     };

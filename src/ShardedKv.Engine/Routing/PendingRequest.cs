@@ -136,11 +136,11 @@ public sealed class PendingRequest<TClient>
     /// shard has applied it under the present time, and that none will apply a copy that is still in transit.</summary>
     internal bool MayReopenSession(KvReply reply) =>
         reply is Rejected { ShardTime: not null } refused && refused.Reason switch
-    {
-        RejectReason.SessionInFuture => OpenedAt == SessionStamp.Unknown || Number is not null,
-        RejectReason.SessionExpired => Number is not null && !MayBeApplied,
-        _ => false,
-    };
+        {
+            RejectReason.SessionInFuture => OpenedAt == SessionStamp.Unknown || Number is not null,
+            RejectReason.SessionExpired => Number is not null && !MayBeApplied,
+            _ => false,
+        };
 
     /// <summary>Whether the last attempt was held back by <see cref="MemberLeaseState.MayUse"/>.</summary>
     internal bool WaitsForLease { get; set; }

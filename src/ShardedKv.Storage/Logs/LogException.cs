@@ -39,10 +39,10 @@ public sealed class LogException : Exception
         "The log was left unchanged. Run 'skv repair' to see what else is damaged. Then remove this node from the "
         + "cluster and let it join with an empty directory, to copy the data from the other replicas",
         inner)
-    {
-        Offset = offset,
-        Expected = expected,
-    };
+        {
+            Offset = offset,
+            Expected = expected,
+        };
 
     internal static LogException SyncFailed(string path, Exception? inner = null) => new(
         LogFailure.SyncFailed,

@@ -233,7 +233,7 @@ internal static class LockRules
     private static LockRow NewGrant(
         LockHolder holder, TimeSpan lasts, byte[] stored, ShardGeneration shard, LogTime time, ApplyScope scope) =>
         new(shard.AllocateLockToken(StoreKeys.KeyOf(stored)), time.After((long)lasts.TotalMilliseconds))
-            { Holder = holder };
+        { Holder = holder };
 
     /// <summary>Returns a copy of the lock's name, because the stored key may be a buffer of the batch.</summary>
     private static byte[] KeyOf(byte[] stored) => StoreKeys.KeyOf(stored).ToArray();
