@@ -210,6 +210,23 @@ public sealed class BackupScenarioTests
     }
 
     [Fact]
+    public void Retention_keeps_an_expired_point_for_as_long_as_it_is_read()
+    {
+        var held = Take();
+        using (var reader = NewSource())
+        {
+            reader.Read(held.Id, null, false, default);
+            _world.Run(3 * Policy.KeepFor);
+
+            Assert.Contains(held, _world.Ledger.Present);
+        }
+
+        _world.Run(Policy.KeepFor);
+
+        Assert.DoesNotContain(held, _world.Ledger.Present);
+    }
+
+    [Fact]
     public async Task A_restore_into_an_empty_cluster_records_its_source_before_the_first_row()
     {
         var point = Take();
