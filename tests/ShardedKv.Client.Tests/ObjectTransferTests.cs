@@ -44,7 +44,7 @@ public sealed class ObjectTransferTests : IAsyncLifetime
         Assert.Equal(Bytes, await got.Content.ReadAsByteArrayAsync());
         Assert.Equal(done.Headers.ETag, got.Headers.ETag);
         Assert.Equal(put.Headers.GetValues("Repr-Digest"), got.Headers.GetValues("Repr-Digest"));
-        Assert.StartsWith("35", got.Headers.GetValues("Expires-In").Single(), StringComparison.Ordinal);
+        Assert.Matches(@"^(35\d{5}|3600000)ms$", got.Headers.GetValues("Expires-In").Single());
         using var head = await _http.SendAsync(new HttpRequestMessage(HttpMethod.Head, "v1/kv/disk.img"));
         Assert.Equal((Bytes.Length, 0), (head.Content.Headers.ContentLength, (await head.Content.ReadAsByteArrayAsync()).Length));
         using var same = new HttpRequestMessage(HttpMethod.Get, "v1/kv/disk.img");
