@@ -209,8 +209,7 @@ internal sealed class ProjectionCalls(
         {
             stops.Add(new()
             {
-                Error = Array.Find(slices, slice => slice.Details.StartsWith(error!, StringComparison.Ordinal))?.Details
-                    ?? error!,
+                Error = Array.Find(slices, slice => slice.DetailedError == error)?.Details ?? error!,
                 Event = failed is null ? null : await EventAtAsync(failed).ConfigureAwait(false),
             });
         }

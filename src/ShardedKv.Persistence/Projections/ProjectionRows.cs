@@ -170,7 +170,8 @@ internal sealed record ProjectionRows(StoreCalls Store, ProjectionKeys Keys)
         var found = await Store.GetAsync(key).ConfigureAwait(false);
         if (SliceIn(found) is var stored && stored.Offset == noted.Offset && stored.Error != noted.Error)
         {
-            var stuck = new SliceRow(stored) { Error = noted.Error, Details = noted.Details, Failed = noted.Failed };
+            var stuck = new SliceRow(stored) { Error = noted.Error, Failed = noted.Failed };
+            (stuck.Details, stuck.DetailedError) = (noted.Details, noted.DetailedError);
             Compare[] unchanged = [Unchanged(read), StoreCalls.Unchanged(key, found?.Revision)];
             await Store.CommitAsync(unchanged, [new Put(key, stuck.ToByteArray())]).ConfigureAwait(false);
         }

@@ -82,6 +82,7 @@ internal sealed class SliceRunner(HeldSlice slice, JournalKeys journal, ILogging
             var details = $"{error}\n\n{failure.InnerException ?? failure}";
             var stuck = new SliceRow { Offset = writer.Offset, Error = error, Failed = writer.Failed };
             stuck.Details = details[..Math.Min(details.Length, DetailsLengthMax)];
+            stuck.DetailedError = error;
             await _rows.NoteErrorAsync(stored, slice.Number, stuck).ConfigureAwait(false);
             throw;
         }
