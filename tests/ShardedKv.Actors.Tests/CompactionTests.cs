@@ -75,6 +75,9 @@ public sealed class CompactionTests
             Assert.StartsWith(last > 30 ? "under " : "", Text(reply), StringComparison.Ordinal);
         }
 
+        // An entry that followed the last write may not have been committed yet during the first wait. A follower that
+        // stopped before it had heard of that commit would lack the entry.
+        await CaughtUpAsync(cluster, 0, 1, 2);
         await cluster.StopAllAsync();
 
         Assert.StartsWith("store-", Path.GetFileName(ReplicaDisk.StoreOf(cluster, 2)), StringComparison.Ordinal);
