@@ -9,8 +9,6 @@ internal static class JsonChanges
 {
     private const int NamedMax = 12;
 
-    private const string AnyString = "a string";
-
     private static readonly JsonDocumentOptions Options = new() { MaxDepth = 256 };
 
     /// <returns>Why the bytes are not JSON; null if they are.</returns>
@@ -50,8 +48,10 @@ internal static class JsonChanges
         }
 
         var named = path.Length == 0 ? "the value" : QuotedText.Excerpt(path);
+
+        // Any string may follow one that has no special form.
         var changesType = TypeOf(old) is { } type && TypeOf(next) != type
-            && !(type == AnyString && next?.ValueKind == JsonValueKind.String);
+            && !(IsPlainString(old) && next?.ValueKind == JsonValueKind.String);
         return old is { } was && next is { } now && JsonElement.DeepEquals(was, now) ? [] :
         [
             changesType
@@ -67,13 +67,17 @@ internal static class JsonChanges
     private static string Shown(JsonElement? json) =>
         json is { } there ? QuotedText.Excerpt(there.GetRawText()) : "absent";
 
+    private static bool IsPlainString(JsonElement? json) =>
+        json is { ValueKind: JsonValueKind.String } text && !text.TryGetDateTimeOffset(out _)
+            && !text.TryGetGuid(out _);
+
     private static string? TypeOf(JsonElement? json) => json?.ValueKind switch
     {
         JsonValueKind.Object => "an object",
         JsonValueKind.Array => "a list",
         JsonValueKind.String when json.Value.TryGetDateTimeOffset(out _) => "a date",
         JsonValueKind.String when json.Value.TryGetGuid(out _) => "a GUID",
-        JsonValueKind.String => AnyString,
+        JsonValueKind.String => "a string",
         JsonValueKind.Number => "a number",
         JsonValueKind.True or JsonValueKind.False => "a bool",
         _ => null,
