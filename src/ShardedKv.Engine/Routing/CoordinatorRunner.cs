@@ -19,10 +19,8 @@ internal sealed class CoordinatorRunner<TClient>(
     private int _scans;
 
     /// <returns>Null if one shard answers the request in one step.</returns>
-    public Coordinator? CoordinatorOf(KvRequest request) =>
-        RequestPlans.ShortcutOf(request, routes)
-        ?? RequestPlans.CoordinatorOf(
-            request, newId, routes.Meta.FeatureLevel, options.CommitsInParallel(caller.Links));
+    public Coordinator? CoordinatorOf(KvRequest request) => RequestPlans.CoordinatorOf(
+        request, newId, routes.Meta.FeatureLevel, options.CommitsInParallel(caller.Links));
 
     public bool HasCapacityFor(Coordinator coordinator) =>
         !coordinator.IsScan || _scans < options.ScansMaxOver(routes.Configuration.Shards.Length);

@@ -32,12 +32,6 @@ internal static class RequestPlans
         ? BatchRules.Refusal(batch, routes.Configuration, routes.ShardOf(batch), routes.Meta.Limits.Hashing)
         : null;
 
-    /// <returns>Null unless the request is a transaction that a simpler command can do.</returns>
-    public static Coordinator? ShortcutOf(KvRequest request, RoutingView routes) =>
-        request is Transaction transaction && ConditionalPutsCoordinator.CanSend(transaction, routes)
-            ? new ConditionalPutsCoordinator(transaction)
-            : null;
-
     /// <param name="newId">Generates identifiers that are unique in the cluster.</param>
     /// <param name="level">The cluster's feature level.</param>
     /// <param name="inTwoRounds">As <see cref="TransactionCoordinator.MayCommitInParallel"/>.</param>

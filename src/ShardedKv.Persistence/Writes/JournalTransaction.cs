@@ -7,8 +7,7 @@ using ShardedKv.Persistence.Formats;
 namespace ShardedKv.Persistence.Writes;
 
 /// <summary>Builds a transaction that stores events and announces them in a partition's outbox.</summary>
-/// <remarks>Unless it has a blob, it only compares and puts keys of one shard. A region sends such a transaction as a
-/// shorter command, so any other kind of operation here would slow every write down.</remarks>
+/// <remarks>Unless it has a blob, all its keys are in one shard, so it takes a single log entry.</remarks>
 /// <param name="writes">How many writes are expected.</param>
 internal sealed class JournalTransaction(PartitionKeys partition, int writes = 1)
 {

@@ -3,12 +3,15 @@ using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Tests.Groups;
 using ShardedKv.Engine.Transactions;
 
 namespace ShardedKv.Engine.Tests.Routing;
 
-/// <summary>A transaction that only compares and puts keys of one shard is logged as a shorter command.</summary>
+/// <summary>An earlier release logs a transaction that only compares and puts keys of one shard as a shorter command.
+/// </summary>
 public sealed class ConditionalPutsTests
 {
     /// <summary>These bytes are in logs, and must never change.</summary>
@@ -25,7 +28,7 @@ public sealed class ConditionalPutsTests
     [Fact]
     public void The_stored_command_keeps_its_bytes()
     {
-        var command = ConditionalPuts.Of(new Transaction(
+        var command = CommandOf(new Transaction(
             [
                 new(A, new IfAbsent()), new(B, GroupUnderTest.IfRevision(7)), new(C, GroupUnderTest.IfValue("x")),
                 new(Key.FromText("d"), new IfPresent()),
@@ -38,51 +41,22 @@ public sealed class ConditionalPutsTests
     }
 
     [Theory]
-    [InlineData(FeatureLevels.FewerSteps, typeof(ConditionalPuts))]
-    [InlineData(FeatureLevels.FewerSteps - 1, typeof(TransactionStep))]
-    public void The_command_waits_for_its_feature_level(int level, Type sent)
-    {
-        Assert.IsType(sent, FirstSent(new BankBench(shards: 1, level: level), Appending));
-    }
-
-    [Fact]
-    public void A_transaction_that_needs_more_is_sent_as_a_transaction()
-    {
-        Transaction[] others =
-        [
-            Appending with { Id = RequestId.FromText("id") },
-            Appending with { Holding = new LockToken(C, 1) },
-            Appending with { Else = [Put(C, "3")] },
-            Appending with { Then = [] },
-            Appending with { Then = [Put(A, "1"), new Delete(B)] },
-            Appending with { Then = [new Overwrite(A, default)] },
-            Appending with { Then = [new CompareAndSet(A, new IfAbsent(), default)] },
-            Appending with { Then = [Put(A, "1") with { ExpiresAfter = TimeSpan.FromSeconds(1) }] },
-        ];
-        var apart = BankBench.KeysOfShards(2);
-
-        Assert.All(others, other => Assert.IsType<TransactionStep>(FirstSent(new BankBench(shards: 1), other)));
-        Assert.IsType<TransactionStep>(
-            FirstSent(new BankBench(), new([new(apart[0], new IfAbsent())], [Put(apart[1], "1")], [])));
-    }
-
-    [Theory]
     [InlineData(1), InlineData(2), InlineData(3)]
     public void Replies_revisions_and_values_are_those_of_a_transaction_also_among_expired_keys(int seed)
     {
         var random = new Random(seed);
-        BankBench[] benches = [new(shards: 1), new(shards: 1, level: FeatureLevels.FewerSteps - 1)];
+        BankBench[] benches = [new(shards: 1), new(shards: 1)];
         for (var step = 0; step < 300; step++)
         {
             KvRequest request = random.Next(3) == 0
                 ? AnyPut() with { ExpiresAfter = TimeSpan.FromMilliseconds(15) }
                 : new Transaction([.. Some(0, () => new Compare(AnyKey(), AnyCondition()))], [.. Some(1, AnyPut)], []);
 
-            var (shorter, general) = (benches[0].Do(request), benches[1].Do(request));
+            var shorter = benches[0].Do(request is Transaction transaction ? CommandOf(transaction) : request);
+            var general = benches[1].Do(request);
 
-            Assert.Equal(general, shorter);
-            Assert.Equal((general as TransactionDone)?.Seen, (shorter as TransactionDone)?.Seen);
-            Assert.Equal(Contents(benches[1].Group), Contents(benches[0].Group));
+            Assert.Equal(OutcomeOf(general), OutcomeOf(shorter));
+            Assert.All([A, B, C], key => Assert.Equal(benches[1].Group.Get($"{key}"), benches[0].Group.Get($"{key}")));
             Array.ForEach(benches, bench => bench.Pass(10));
         }
 
@@ -112,14 +86,14 @@ public sealed class ConditionalPutsTests
         bench.Ask("locker", new Transaction([], [Put(keys[0], "locker"), Put(keys[1], "locker")], []));
         bench.Settle();
 
-        bench.Ask("appender", new Transaction([], [Put(free, "appender"), Put(keys[0], "appender")], []));
+        bench.Ask("appender", CommandOf(new([], [Put(free, "appender"), Put(keys[0], "appender")], [])));
         bench.Run(20);
         var whileLocked = bench.AnswerTo("appender");
         bench.IsDelayed = _ => false;
         bench.Run(1_000);
 
         Assert.Null(whileLocked);
-        Assert.IsType<TransactionDone>(bench.AnswerTo("appender"));
+        Assert.IsType<Done>(bench.AnswerTo("appender"));
         Assert.Equal("appender"u8.ToArray(), Assert.IsType<Found>(bench.Do(new Get(keys[0]))).Value.ToArray());
     }
 
@@ -127,7 +101,7 @@ public sealed class ConditionalPutsTests
     public void A_copy_of_the_command_gets_the_first_answer_also_after_a_restart()
     {
         var group = GroupUnderTest.Serving(shards: 1);
-        var command = GroupUnderTest.Of(1, ConditionalPuts.Of(Appending));
+        var command = GroupUnderTest.Of(1, CommandOf(Appending));
 
         var first = group.Apply(command);
         group.Reopen();
@@ -145,10 +119,10 @@ public sealed class ConditionalPutsTests
         var group = GroupUnderTest.Serving(new StoreLimits { ValueBytesMax = 1024 }, shards: 8);
         ConditionalPuts[] commands =
         [
-            ConditionalPuts.Of(new([], [Put(own, "1"), Put(foreign, "2")], [])),
-            ConditionalPuts.Of(new([], [Put(own, "1"), new Put(own, new byte[1025])], [])),
-            ConditionalPuts.Of(new([], [Put(own, "1"), Put(default, "2")], [])),
-            ConditionalPuts.Of(new([new(own, new IfAbsent())], [], [])),
+            CommandOf(new([], [Put(own, "1"), Put(foreign, "2")], [])),
+            CommandOf(new([], [Put(own, "1"), new Put(own, new byte[1025])], [])),
+            CommandOf(new([], [Put(own, "1"), Put(default, "2")], [])),
+            CommandOf(new([new(own, new IfAbsent())], [], [])),
             new(own, new byte[] { 0x0A, 0x7F }),
         ];
 
@@ -165,11 +139,35 @@ public sealed class ConditionalPutsTests
 
     private static Put Put(Key key, string value) => new(key, Encoding.UTF8.GetBytes(value));
 
-    private static string Contents(GroupUnderTest group) => $"{group.Text("a")} {group.Text("b")} {group.Text("c")}";
-
-    private static KvRequest FirstSent(BankBench bench, Transaction transaction)
+    /// <returns>The key whose comparison has failed, or else the reply to the last put.</returns>
+    private static object OutcomeOf(KvReply reply) => reply switch
     {
-        bench.Ask("client", transaction);
-        return bench.UnderWay.First();
+        TransactionDone done => (object?)done.Conflict ?? done.Replies[^1],
+        StepDone done when StepResult.Of(done) is var result => (object?)result.Conflict ?? result.Replies[^1].ToReply(),
+        _ => reply,
+    };
+
+    /// <summary>Encodes a transaction's comparisons and puts as the release 779c931f does.</summary>
+    private static ConditionalPuts CommandOf(Transaction transaction)
+    {
+        PutsPart[] parts =
+        [
+            .. transaction.If.Select(test => new PutsPart(test.Key.Memory, default, ConditionView.Of(test.Condition))),
+            .. transaction.Then.Select(put => new PutsPart(put.Key.Memory, put.Operands.Value, default)),
+        ];
+        var bytes = new byte[parts.Sum(part => WireWriter.SizeOfMessage(SizeOf(part)))];
+        var writer = new WireWriter(bytes);
+        foreach (var part in parts)
+        {
+            writer.Message(1, SizeOf(part));
+            writer.Bytes(2, part.Key.Span);
+            writer.Bytes(3, part.Value.Span);
+            part.Condition.Write(ref writer);
+        }
+
+        return new ConditionalPuts(Key.Of(parts[0].Key), bytes);
+
+        static int SizeOf(PutsPart part) =>
+            WireWriter.SizeOfBytes(part.Key.Length) + WireWriter.SizeOfBytes(part.Value.Length) + part.Condition.Size;
     }
 }

@@ -46,7 +46,7 @@ internal sealed class RequestGenerator
             (2, () => _identified.Count > 0 ? _random.Pick(_identified) : new Get(NextKey())),
             (options.Inspects ? 1 : 0, NextInspection),
             (options.FavoursWeakReads ? 20 : 0, NextWeakRead),
-            (4, NextConditionalPuts),
+            (4, NextJournalWrite),
         ];
         var favour = new Random(plan.WeightSeed);
         _kinds = [.. kinds.Select(kind => (kind.Weight * favour.Pick([1, 3, 9]), kind.Draw))];
@@ -119,8 +119,8 @@ internal sealed class RequestGenerator
             _operations.Next(compares.Length > 0 && _random.Percent(40) ? _random.Pick(compares).Key : NextKey());
     }
 
-    /// <summary>A transaction like those of a journal, for which the store has a command of its own.</summary>
-    private Transaction NextConditionalPuts()
+    /// <summary>A transaction like those of a journal, which only compare and put keys of one shard.</summary>
+    private Transaction NextJournalWrite()
     {
         var shard = _options.ShardOf(NextKey());
         Key[] keys = [.. _plan.Keys.Where(key => _options.ShardOf(key) == shard)];

@@ -111,11 +111,6 @@ internal sealed class AtMostOnceCheck(ReferenceStore reference, Configuration co
             _locks.Applied(command.Request, reply, _asked.TryGetValue(id, out var sent) ? sent : now, now);
             _done.Add(id, (index, reply));
         }
-        else if (command.Request is ConditionalPuts puts && reply is Done or StepDone)
-        {
-            _transactions.Applied(puts, reply, configuration.Find(puts.Key.RoutingKey)!.Shard, index, now);
-            _done.Add(id, (index, reply));
-        }
         else if (reply is StepDone step)
         {
             _transactions.Applied((KvWrite)command.Request, step, configuration.Find(command.Request.Key.RoutingKey)!.Shard, index, now);

@@ -69,31 +69,6 @@ internal sealed class TransactionCheck(ReferenceStore reference)
         }
     }
 
-    /// <summary>The command must do what the transaction with the same comparisons and puts does.</summary>
-    /// <param name="reply">A <see cref="Done"/> or a <see cref="StepDone"/>.</param>
-    public void Applied(ConditionalPuts request, KvReply reply, ShardId shard, LogIndex index, TimeSpan now)
-    {
-        var parts = ConditionalPuts.Read(request.Encoded)!.ToLookup(part => part.IsComparison);
-        var transaction = new Transaction(
-            [.. parts[true].Select(part => new Compare(Key.Of(part.Key), part.Condition.ToCondition()))],
-            [.. parts[false].Select(part => new Put(Key.Of(part.Key), part.Value))],
-            []);
-        var done = reply as StepDone ?? Consecutive((Done)reply, transaction.Then.Length);
-
-        // Whether a key has expired is only known from the reply.
-        if (!transaction.If.Any(compare => reference.Expires(compare.Key, long.MaxValue)))
-        {
-            var expected = transaction.If.Where(compare => !Holds(compare)).Select(Key? (compare) => compare.Key);
-            if (StepResult.Of(done).Conflict is var conflict && conflict != expected.FirstOrDefault())
-            {
-                throw new PropertyViolation(
-                    Property.Transaction, $"{transaction} is answered with the conflict '{conflict}' at {index}");
-            }
-        }
-
-        Applied(transaction, done, shard, index, now);
-    }
-
     /// <returns>False if the transaction has committed before.</returns>
     private bool Decides(TransactionStep step, StepResult result, ShardId shard)
     {
@@ -106,19 +81,6 @@ internal sealed class TransactionCheck(ReferenceStore reference)
         _committed.Add((step.Transaction, shard));
         return _decided.TryAdd(step.Transaction, result.Decision);
     }
-
-    private static StepDone Consecutive(Done last, int count)
-    {
-        var replies = Enumerable.Range(1 - count, count)
-            .Select(distance => StoredReply.Done(new Revision(last.Revision.Value + distance)));
-        var result = new StepResult(Decision.Then) { Replies = [.. replies] };
-        return new StepDone((long)result.Decision, result.Encode()) { Mark = last.Mark };
-    }
-
-    private bool Holds(Compare compare) => ReferenceStore.Holds(
-        compare.Condition,
-        reference.Value(compare.Key, long.MaxValue),
-        reference.RevisionBefore(compare.Key, long.MaxValue));
 
     private void Do(TransactionStep step, StepResult result, ShardMark? mark, ShardId shard, LogIndex index, TimeSpan now)
     {

@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
@@ -13,12 +12,12 @@ internal readonly record struct PutsPart(ReadOnlyMemory<byte> Key, ReadOnlyMemor
     public bool IsComparison => Condition.Kind != ConditionKind.None;
 }
 
-/// <summary>Puts keys of one shard if all comparisons hold. This is how a journal appends events.</summary>
+/// <summary>Puts keys of one shard if all comparisons hold, as a transaction with these comparisons and puts does.
+/// </summary>
 /// <remarks>
 /// <para>
-/// It does what a transaction with these comparisons and puts does. But a put cannot fail once the sizes have been
-/// checked, so a replica needs no trial run that it could undo, and keeps one revision for retries instead of a reply
-/// for each put.
+/// The release 779c931f sends and logs the journal's transactions in this form, so every later version must apply it.
+/// Today's nodes send the transaction itself, which is no slower.
 /// </para>
 /// <para>
 /// The reply is <see cref="Done"/> with the last put's revision if the puts got consecutive revisions. Otherwise it is
@@ -39,23 +38,6 @@ internal sealed record ConditionalPuts(Key Key, ReadOnlyMemory<byte> Encoded) : 
 
     internal override IEnumerable<Touch> OwnFootprint => (Read(Encoded) ?? [])
         .Select(part => Touch.OfKey(Key.Of(part.Key), part.IsComparison ? Access.Read : Access.Write));
-
-    /// <param name="transaction">A transaction that has only comparisons, and puts without a time to live.</param>
-    public static ConditionalPuts Of(Transaction transaction)
-    {
-        var parts = new List<PutsPart>(transaction.If.Length + transaction.Then.Length);
-        foreach (var compare in transaction.If)
-        {
-            parts.Add(new PutsPart(compare.Key.Memory, default, ConditionView.Of(compare.Condition)));
-        }
-
-        foreach (var put in transaction.Then)
-        {
-            parts.Add(new PutsPart(put.Key.Memory, put.Operands.Value, default));
-        }
-
-        return new ConditionalPuts(Key.Of(parts[0].Key), Encode(CollectionsMarshal.AsSpan(parts)));
-    }
 
     /// <returns>The parts as slices of the bytes, or null if the bytes are malformed.</returns>
     public static List<PutsPart>? Read(ReadOnlyMemory<byte> bytes)
@@ -81,30 +63,6 @@ internal sealed record ConditionalPuts(Key Key, ReadOnlyMemory<byte> Encoded) : 
         other is not null && base.Equals(other) && Encoded.Span.SequenceEqual(other.Encoded.Span);
 
     public override int GetHashCode() => HashCode.Combine(base.GetHashCode(), Encoded.Length);
-
-    private static byte[] Encode(ReadOnlySpan<PutsPart> parts)
-    {
-        var size = 0;
-        foreach (ref readonly var part in parts)
-        {
-            size += WireWriter.SizeOfMessage(SizeOf(part));
-        }
-
-        var bytes = GC.AllocateUninitializedArray<byte>(size);
-        var writer = new WireWriter(bytes);
-        foreach (ref readonly var part in parts)
-        {
-            writer.Message(PartsField, SizeOf(part));
-            writer.Bytes(KeyField, part.Key.Span);
-            writer.Bytes(ValueField, part.Value.Span);
-            part.Condition.Write(ref writer);
-        }
-
-        return bytes;
-    }
-
-    private static int SizeOf(in PutsPart part) =>
-        WireWriter.SizeOfBytes(part.Key.Length) + WireWriter.SizeOfBytes(part.Value.Length) + part.Condition.Size;
 
     private static int CountOf(ReadOnlyMemory<byte> bytes)
     {
