@@ -131,6 +131,7 @@ internal static class EmbeddedLoad
         "typed-get" => LoadOrders.RunAsync(
             order, key => store.GetAsync<byte[]>(Texts[key]), value => value is not null, IsFailure),
         "transfer" => LoadOrders.RunAsync(order, _ => TransferAsync(store), _ => true, IsFailure),
+        "audit" => LoadOrders.RunAsync(order, _ => AuditAsync(store), _ => true, IsFailure),
         "check-balances" => CheckBalancesAsync(store),
         _ => throw new ArgumentException($"There is no operation '{order.Operation}'.", nameof(order)),
     };
@@ -152,6 +153,19 @@ internal static class EmbeddedLoad
             return left;
         });
     }
+
+    /// <summary>A wide transaction, which conflicts with every transfer.</summary>
+    private static Task<int> AuditAsync(IKvStore store) => store.TransactAsync(async transaction =>
+    {
+        var total = 0;
+        for (var number = 0; number < Accounts; number++)
+        {
+            total += await transaction.GetAsync<int>(Account(number));
+        }
+
+        transaction.Put("total", total);
+        return total;
+    });
 
     private static async Task<LoadResult> CheckBalancesAsync(IKvStore store)
     {

@@ -41,6 +41,14 @@ internal sealed class EmbeddedNodes(LoadProcess[] nodes) : IDisposable
         },
         CostsAsync);
 
+    /// <summary>Measures one caller in the first process, while all others run <paramref name="rivals"/> in the other
+    /// two.</summary>
+    public Contender AsOneAmong(string name, string operation, string rivals) => new(
+        name,
+        async (callers, time) => (await Task.WhenAll(nodes.Select((node, place) => node.RunAsync(
+            place == 0 ? new(operation, 1, time) : new(rivals, callers / (nodes.Length - 1), time)))))[0],
+        CostsAsync);
+
     public void Dispose() => Stop(nodes);
 
     /// <summary>Kills them, because a node that stops in order would wait for the others.</summary>
