@@ -24,6 +24,7 @@ internal static class EmbeddedLoad
     private const int Accounts = 8;
 
     private static readonly TimeSpan StartTimeMax = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan AuditTime = TimeSpan.FromMilliseconds(20);
     private static readonly byte[] Value = LoadOrders.NewValue();
     private static readonly string[] Texts = [.. Enumerable.Range(0, LoadOrders.Keys).Select(LoadOrders.KeyOf)];
     private static readonly Key[] Keys = [.. Texts.Select(text => Key.FromText(text))];
@@ -154,7 +155,7 @@ internal static class EmbeddedLoad
         });
     }
 
-    /// <summary>A wide transaction, which conflicts with every transfer.</summary>
+    /// <summary>A wide and slow transaction, which conflicts with every transfer that commits meanwhile.</summary>
     private static Task<int> AuditAsync(IKvStore store) => store.TransactAsync(async transaction =>
     {
         var total = 0;
@@ -163,6 +164,7 @@ internal static class EmbeddedLoad
             total += await transaction.GetAsync<int>(Account(number));
         }
 
+        await Task.Delay(AuditTime);
         transaction.Put("total", total);
         return total;
     });

@@ -110,7 +110,7 @@ internal sealed class EmbeddedParts(PeersOptions options, TestFolder folder, Rou
             .MeasureAsync([16], [new("TransactAsync on 8 accounts", builds)], []);
         var auditors = ours.As((name, nodes) => nodes.AsOneAmong(name, "audit", "transfer"));
         await (rounds with { Time = TransferTimeFactor * rounds.Time, WarmUp = TimeSpan.Zero })
-            .MeasureAsync([16], [new("One transaction over all 8 accounts beside those", auditors)], []);
+            .MeasureAsync([16], [new("A transaction of 20 ms over all 8 accounts beside those", auditors)], []);
         await ours.ForEachAsync(nodes => nodes.First.DoAsync("check-balances"));
         rounds.Findings.Add(new Finding(
             "The slowest transfer of 16 callers on 8 accounts, s",
