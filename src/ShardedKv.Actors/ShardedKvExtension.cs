@@ -110,7 +110,7 @@ public sealed class ShardedKvExtension : IExtension
             var region = Region = regions.First;
             Operator = new NodeOperator(
                 this, new ClusterRecovery(settings.Node, calls, Logging.GetLogger(system, typeof(ClusterRecovery))),
-                BackupWork = new NodeBackups(this, calls));
+                BackupWork = new NodeBackups(this, calls, Logging.GetLogger(system, typeof(NodeBackups))));
             var found = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             NodesFound = search is null ? Task.CompletedTask : found.Task;
             _node = search is { } gathering

@@ -69,13 +69,14 @@ public sealed class ConsoleTests(BackedUpCluster console)
         {
             var answer = await route.FetchAsync();
             var status = JsonNode.Parse(await answer.TextAsync())!;
-            status["shards"]![5]!["bytes"] = 100 << 20;
             status["shards"]![5]!["copy"] = JsonNode.Parse("""{"from":1,"to":2,"number":9,"isAnnounced":true,"rows":7,"bytes":41943040,"isClose":false}""");
+            status["shards"]![5]!["copy"]!["totalBytes"] = 100 << 20;
+            status["shards"]![5]!["copy"]!["progress"] = "40 MiB of 100 MiB, about 6 s left";
             await route.FulfillAsync(new() { Response = answer, Body = status.ToJsonString() });
         });
 
         var way = page.Page.GetByRole(AriaRole.Region, new() { Name = "Moving shards" });
-        await Expect(way).ToContainTextAsync("40 MiB of about 100 MiB copied");
+        await Expect(way).ToContainTextAsync("Copied 40 MiB of 100 MiB, about 6 s left");
         await Expect(way.GetByRole(AriaRole.Progressbar)).ToHaveAttributeAsync("value", "0.4");
         await page.Page.UnrouteAllAsync(new() { Behavior = UnrouteBehavior.IgnoreErrors });
     }

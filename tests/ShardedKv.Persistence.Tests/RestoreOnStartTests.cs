@@ -203,7 +203,7 @@ public sealed class RestoreOnStartTests : IAsyncLifetime, IDisposable
         Start($"{On}, {Spread}", 1, nodes: 3);
         Start($"{On}, {Spread}", 2, nodes: 3);
         var full = Start($"{On}, {Spread}, disk.free-bytes-min = 1000000GiB", 3, nodes: 3);
-        await ReasonAsync(full.Store, @"\(restoring: [1-9]\d?% of 101 rows\)");
+        await ReasonAsync(full.Store, @"\(restoring: [1-9]\d? of 101 rows\)");
         await StopAsync();
         Assert.Empty(Directory.GetFiles(Target, "hold.*", SearchOption.AllDirectories));
         File.Move(_folder.Sub("newer"), manifest);

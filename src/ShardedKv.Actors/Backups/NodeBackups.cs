@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Akka.Event;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Backups;
 using ShardedKv.Backups.Restoring;
@@ -15,10 +16,11 @@ namespace ShardedKv.Actors.Backups;
 internal sealed class NodeBackups
 {
     private readonly ShardedKvExtension _node;
+    private readonly ILoggingAdapter _log;
 
-    public NodeBackups(ShardedKvExtension node, NodeCalls calls)
+    public NodeBackups(ShardedKvExtension node, NodeCalls calls, ILoggingAdapter log)
     {
-        (_node, Cluster) = (node, new NodeCluster(node, calls));
+        (_node, _log, Cluster) = (node, log, new NodeCluster(node, calls));
         _ = new ExportCalls(node, calls);
         RelayedExports = new RelayedExports(Cluster, calls);
     }
@@ -80,7 +82,8 @@ internal sealed class NodeBackups
         var (source, warnings) = (Open(options.From), ImmutableArray<string>.Empty);
         try
         {
-            var job = new RestoreJob(source, options, Progress.Unseen, warning =>
+            var progress = new RestoreProgress(_log, TimeProvider.System);
+            var job = new RestoreJob(source, options, progress.ShowAsync, warning =>
             {
                 warnings = warnings.Add(warning);
                 return Task.CompletedTask;

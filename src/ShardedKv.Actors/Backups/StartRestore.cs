@@ -30,14 +30,14 @@ internal sealed class StartRestore(
     private static readonly TimeSpan PauseMax = TimeSpan.FromMinutes(1);
 
     private readonly ClusterOrigin _origin = node.Origin;
-    private volatile string? _progress;
+    private volatile Func<string?>? _progress;
     private volatile string? _failure;
 
     /// <summary>The running attempt has chosen its point for good.</summary>
     private bool _hasBegun;
 
     /// <summary>A failure stays in the status during the next attempt, which will often end in the same way.</summary>
-    private string? Status => (_progress, _failure) switch
+    private string? Status => (_progress?.Invoke(), _failure) switch
     {
         ({ } progress, { } failure) => $"{progress}; its last attempt has failed: {failure}",
         (null, { } failure) => $"the new cluster cannot restore its backup, and keeps trying: {failure}",
@@ -168,7 +168,9 @@ internal sealed class StartRestore(
         var (point, cluster) = (stored.ShownId, new NodeCluster(node, calls) { IsOfStart = true });
         log.Info(
             "Restoring {0} of cluster {1} from {2}", point, stored.Configuration.Cluster, source.Repository.Address);
-        var job = new RestoreJob(source, new RestoreOptions(), ShowAsync, warning =>
+        var steps = new RestoreProgress(log, TimeProvider.System);
+        _progress = () => steps.Text is { } step ? $"the new cluster is being restored from {point} ({step})" : null;
+        var job = new RestoreJob(source, new RestoreOptions(), steps.ShowAsync, warning =>
         {
             Warn(warning);
             return Task.CompletedTask;
@@ -203,16 +205,6 @@ internal sealed class StartRestore(
         await RecordAsync(finish, origin => !origin.IsRestoring, cancellation).ConfigureAwait(false);
 
         void Warn(string warning) => log.Warning("{0}", warning);
-
-        Task ShowAsync(string what, long total, string unit, Func<Action<long>, Task> work)
-        {
-            var done = 0L;
-            Show(0);
-            return work(Show);
-
-            void Show(long more) => _progress = $"the new cluster is being restored from {point} "
-                + $"({what}: {Interlocked.Add(ref done, more) * 100 / Math.Max(1, total)}% of {total} {unit})";
-        }
     }
 
     /// <returns>The point that has been decided on, which may be the choice of another leader.</returns>

@@ -3,6 +3,7 @@ using System.Text.Json;
 using ShardedKv.Actors.Metrics;
 using ShardedKv.Actors.Status;
 using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Deployments;
 using ShardedKv.Engine.Nodes;
 
 namespace ShardedKv.Actors.Messages;
@@ -97,6 +98,18 @@ internal sealed record NodeReport(string Node, string HttpAddress, string Remoti
 
     /// <summary>Measured in the groups that it leads. Null in reports of programs that do not measure it.</summary>
     public IReadOnlyList<ReadOnlyLag>? ReadOnlyLags { get; init; }
+
+    /// <summary>The snapshots that it fetches. Null if there are none, and in reports of earlier programs.</summary>
+    public TransferReport? Fetches { get; init; }
+
+    /// <summary>The same for the shards that the groups which it leads are copying.</summary>
+    public TransferReport? ShardCopies { get; init; }
+
+    /// <summary>Its <see cref="FetchSpeed"/>. Null if it has measured none.</summary>
+    public double? FetchBytesPerSecond { get; init; }
+
+    /// <summary>Null unless the node is temporary, and in reports of earlier programs.</summary>
+    public HandOverReport? HandOver { get; init; }
 
     /// <summary>The load of the node and that of its clients.</summary>
     public IEnumerable<LoadReport> Loads() => new[] { Load, ClientLoad }.OfType<LoadReport>();

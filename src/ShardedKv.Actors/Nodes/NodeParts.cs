@@ -7,6 +7,7 @@ using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Placements;
 using ShardedKv.Actors.Recoveries;
 using ShardedKv.Actors.Settings;
+using ShardedKv.Actors.Snapshots;
 using ShardedKv.Actors.Status;
 using ShardedKv.Actors.Stores;
 using ShardedKv.Actors.Threads;
@@ -47,6 +48,7 @@ internal sealed class NodeParts : IDisposable
     private readonly ClusterLog _clusterLog;
     private readonly IdleThrottle _idleThrottle = new();
     private readonly NodeReporter _reporter;
+    private readonly ProgressLog _progress;
     private readonly NodeEffectRunner _effectRunner;
     private Task<bool>? _lastPoint;
 
@@ -83,7 +85,8 @@ internal sealed class NodeParts : IDisposable
             context, settings, directory, clock, region, Peers, timers, _log, spec.Meter, spec.Condition,
             Standby.Record);
         Core = new(record, entry, Cluster.Node, Replicas.Hosting, Status.Network, new NodeSurroundings(spec, this));
-        _reporter = new NodeReporter(spec);
+        _reporter = new NodeReporter(spec, RunningFetches.Of(context.System));
+        _progress = new ProgressLog(RunningFetches.Of(context.System), _log);
         _effectRunner = new NodeEffectRunner(spec, this, timers, _placements, _leaders, _idleThrottle, _log);
         _clusterLog = new ClusterLog(spec, Peers, Status.Lags, _log);
         Stop = new LeadershipHandOver(Replicas, timers, Peers.Network);
@@ -252,6 +255,8 @@ internal sealed class NodeParts : IDisposable
         Replicas.Tick();
         CheckNodes();
         Status.Update(Meta, Replicas.Replicas, _spec.Clock.Now);
+        _reporter.Tick(this);
+        _progress.Tick(this, _spec.Clock.Now, asker => Status.Ask(asker, StatusWait, OwnReport, LocalView));
         if (_idleThrottle.TryRun(_spec.Clock.Now, Replicas.Replicas.All.Count))
         {
             CheckGroups();

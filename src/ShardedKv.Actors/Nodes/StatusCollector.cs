@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text.Json;
 using Akka.Actor;
 using Akka.Event;
@@ -7,6 +8,7 @@ using ShardedKv.Actors.Status;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Health;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Deployments;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
 
@@ -19,6 +21,7 @@ namespace ShardedKv.Actors.Nodes;
 internal sealed class StatusCollector(NodeName self, PeerTable peers, ITimerScheduler timers, ILoggingAdapter log)
 {
     private readonly FrozenShards _frozen = new();
+    private readonly HandOverForecast _handOvers = new();
     private StatusRound? _round;
 
     public NodeName Self => self;
@@ -97,6 +100,7 @@ internal sealed class StatusCollector(NodeName self, PeerTable peers, ITimerSche
             round.Reports);
         status = _frozen.Mark(status) with
         {
+            Nodes = picture.Meta is { } meta ? WithHandOvers(status.Nodes, meta, round.Reports) : status.Nodes,
             LinkWarnings = Network.Warnings is [_, ..] warnings ? warnings : null,
             RedundancyWarning = Network.WithFragility(status.RedundancyWarning),
         };
@@ -105,6 +109,16 @@ internal sealed class StatusCollector(NodeName self, PeerTable peers, ITimerSche
         {
             asker(status);
         }
+    }
+
+    private ImmutableArray<NodeRow> WithHandOvers(
+        ImmutableArray<NodeRow> nodes, MetaState meta, Dictionary<NodeName, NodeReport> reports)
+    {
+        _handOvers.Update(meta, reports.Where(report => report.Value.FetchBytesPerSecond > 0)
+            .Select(report => (report.Key, report.Value.FetchBytesPerSecond!.Value)));
+        return [.. nodes.Select(row => new NodeName(row.Name) is var node && row.Replicas > 0
+            ? row with { HandOverWarning = _handOvers.Warning(meta, node, reports.GetValueOrDefault(node)?.HandOver) }
+            : row)];
     }
 
     private void AnswerWhenComplete(Func<Picture> picture)

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Settings;
+using ShardedKv.Engine.Nodes;
 using ShardedKv.Engine.Snapshots;
 using ShardedKv.Raft;
 using ShardedKv.Storage;
@@ -28,6 +29,8 @@ internal sealed class SnapshotFetcher(
     private readonly RunningFetches _running = RunningFetches.Of(Context.System);
     private ISnapshotStaging? _staging;
     private DiskRoom.Claimed? _claim;
+    private SnapshotManifest? _manifest;
+    private RunningFetches.Measured? _measured;
     private long _chunksWhenDue;
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -104,9 +107,16 @@ internal sealed class SnapshotFetcher(
             case FetchEffect.Add add:
                 _running.TookChunk();
                 _claim!.Take(add.Record.Length);
-                return _staging!.TryAdd(add.Record) ? _fetch.Added() : Damaged($"chunk {add.Number}");
+                if (!_staging!.TryAdd(add.Record))
+                {
+                    return Damaged($"chunk {add.Number}");
+                }
+
+                _measured!.Took(_manifest!.BytesOf(add.Number));
+                return _fetch.Added();
             case FetchEffect.Finish:
                 _staging!.Finish();
+                EndMeasurement(isComplete: true);
                 Context.Parent.Tell(new StoreEvent.Staged(snapshot.Id, stagedPath));
                 Context.Stop(Self);
                 return null;
@@ -147,6 +157,8 @@ internal sealed class SnapshotFetcher(
         _staging = manifest.IsCheckpoint
             ? new CheckpointStaging(manifest, stagedPath, store)
             : new SnapshotStaging(manifest, stagedPath, store);
+        _manifest = manifest;
+        _measured = _running.Measure(new TransferRow(group.Value, self.Value, 0, manifest.Bytes));
         _log.Info(
             "Replica {0} of {1} is fetching {2}: {3} bytes in {4} chunks",
             self, group, snapshot, manifest.Bytes, manifest.Chunks);
@@ -182,8 +194,15 @@ internal sealed class SnapshotFetcher(
         });
     }
 
+    private void EndMeasurement(bool isComplete)
+    {
+        _measured?.End(isComplete);
+        _measured = null;
+    }
+
     private void Release()
     {
+        EndMeasurement(isComplete: false);
         _claim?.Dispose();
         _staging?.Dispose();
         _staging = null;

@@ -4,6 +4,7 @@ using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Metrics;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
+using ShardedKv.Core.Status;
 using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Deployments;
 using ShardedKv.Engine.Meta;
@@ -96,7 +97,11 @@ internal static class StatusMerge
             DeadMembers = meta.Verdicts.Latest.IsEmpty ? null : [.. meta.Verdicts.Latest.Reverse().Take(DeadMembersMax)
                 .Select(verdict => new DeadMemberRow(verdict.Address, verdict.At, verdict.Reason))],
         };
-        return status with { Operations = OperationWaits.Of(meta, status) };
+        // A read-only node fetches nothing that an operation waits for.
+        var voting = reports.Values.Where(report => !report.IsReadOnly).ToList();
+        var copyRate = voting.Sum(report => report.ShardCopies?.PerSecond);
+        var fetchRate = voting.Sum(report => report.Fetches?.PerSecond);
+        return status with { Operations = OperationWaits.Of(meta, status, copyRate, fetchRate) };
     }
 
     /// <summary>A drained node that has started again with an empty data directory is a new node.</summary>
@@ -203,7 +208,7 @@ internal static class StatusMerge
             term,
             leading?.Commit ?? rows.Max(r => r.Report?.Commit ?? 0),
             leading?.Applied ?? rows.Max(r => r.Report?.Applied ?? 0),
-            [.. rows.Select(r => Row(r.Placed, r.Report, members))])
+            [.. rows.Select(r => Row(r.Placed, r.Report, members, FetchOf(r.Placed)))])
         {
             ReadOnlyReplicas = Learners(placement.ReadOnly.Except(placement.Standbys), "read-only"),
             Standbys = Learners(placement.Standbys, "standby"),
@@ -212,9 +217,12 @@ internal static class StatusMerge
             RefusesWrites = placement.Group != MetaState.MetaGroup && LacksRoom(placement, members, reports),
         };
 
+        TransferRow? FetchOf(ReplicaPlacement placed) =>
+            reports.GetValueOrDefault(placed.Node)?.Fetches?.Find(placement.Group.Value, placed.Replica.Value);
+
         ImmutableArray<ReplicaRow> Learners(IEnumerable<ReplicaPlacement> replicas, string role) =>
         [
-            .. replicas.Select(placed => Row(placed, Find(reports, placed, placement.Group), members))
+            .. replicas.Select(placed => Row(placed, Find(reports, placed, placement.Group), members, FetchOf(placed)))
                 .Select(row => row.Role is "follower" or "learner" ? row with { Role = role } : row),
         ];
     }
@@ -233,7 +241,8 @@ internal static class StatusMerge
     }
 
     // Without a term it has read nothing of its journal, and its zeros are no figures.
-    private static ReplicaRow Row(ReplicaPlacement placed, ReplicaReportRow? report, MembersRow? members)
+    private static ReplicaRow Row(
+        ReplicaPlacement placed, ReplicaReportRow? report, MembersRow? members, TransferRow? fetch)
     {
         var role = report?.Role == "follower" && members?.Learners.Contains(placed.Replica.Value) == true ? "learner" : report?.Role;
         var row = report is { Term: > 0 }
@@ -244,6 +253,8 @@ internal static class StatusMerge
             IsLeaving = placed.IsLeaving,
             IsNonVoter = members is { IsSettled: true } && !members.Voters.Contains(placed.Replica.Value),
             Behind = members?.Behind.FirstOrDefault(behind => behind.Replica == placed.Replica.Value)?.Entries,
+            BytesToFetch = fetch?.TotalBytes - fetch?.Bytes,
+            Progress = fetch is null ? null : Amount.Progress(fetch.Bytes, fetch.TotalBytes, fetch.PerSecond),
         };
     }
 
@@ -273,7 +284,20 @@ internal static class StatusMerge
             Keys = sizes[(s.Group, s.Shard.Value)].FirstOrDefault()?.Keys,
             Copy = copies[s.Shard.Value].MaxBy(copy => copy.Number),
             Load = loads.GetValueOrDefault(s.Shard.Value),
-        })];
+        }).Select(WithProgress)];
+
+        ShardRow WithProgress(ShardRow shard)
+        {
+            if (shard.Copy is not { } copy)
+            {
+                return shard;
+            }
+
+            var rate = reports.Values.Max(report => report.ShardCopies?.Find(copy.To, shard.Shard)?.PerSecond);
+            var total = CopySizes.Total(shard);
+            var progress = Amount.Progress(CopySizes.Done(shard), total ?? 0, rate);
+            return shard with { Copy = copy with { TotalBytes = total, Progress = progress } };
+        }
     }
 
     /// <summary>A group is judged by its replica that has applied the most, of those that have read their journal.</summary>

@@ -10,6 +10,7 @@ using ShardedKv.Cli.Terminal;
 using ShardedKv.Client;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Status;
 
 namespace ShardedKv.Cli.Export;
 

@@ -6,6 +6,7 @@ using ShardedKv.Cli.Options;
 using ShardedKv.Cli.Progress;
 using ShardedKv.Cli.Terminal;
 using ShardedKv.Client;
+using ShardedKv.Core.Status;
 
 namespace ShardedKv.Cli.Import;
 

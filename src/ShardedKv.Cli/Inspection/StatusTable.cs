@@ -147,7 +147,7 @@ internal static class StatusTable
     private static string Copy(ShardRow shard) => shard.Copy is not { } copy
         ? ""
         : $"{copy.Rows} rows, {copy.Bytes} bytes copied from g{copy.From} to g{copy.To}{(copy.IsAnnounced ? $" ahead of configuration {copy.Number}" : "")}"
-            + (copy.IsClose ? ", close" : "");
+            + (copy.IsClose ? ", close" : copy.Progress is { } progress ? $" ({MessageText.Cell(progress)})" : "");
 
     private static IEnumerable<string> Learners(IEnumerable<ReplicaRow> rows, string kind) => rows.Select(row =>
         Replica(row with { Role = row.Role == kind ? kind : $"{kind} {row.Role ?? "no answer"}" }));
@@ -155,5 +155,6 @@ internal static class StatusTable
     private static string Replica(ReplicaRow row) =>
         $"{row.Node} {row.Role ?? "no answer"}{(row.Applied is { } applied ? $" ({applied})" : "")}"
         + (row.Role == "learner" && row.Behind is { } behind ? $" {behind} behind" : "")
+        + (row.Progress is { } progress ? $" (fetched {MessageText.Cell(progress)})" : "")
         + (row.IsLeaving ? " leaving" : "");
 }

@@ -1,4 +1,6 @@
+using ShardedKv.Core.Status;
 using Spectre.Console;
+using Spectre.Console.Rendering;
 
 namespace ShardedKv.Cli.Progress;
 
@@ -9,33 +11,39 @@ internal sealed class ProgressBars : ProgressView
     public override Task RunAsync(string what, long total, string unit, Func<IMeter, Task> work)
     {
         var console = AnsiConsole.Create(new AnsiConsoleSettings { Out = new AnsiConsoleOutput(Console.Error) });
+        var meter = new Meter(what, total, unit);
         return console.Progress()
-            .Columns(new TaskDescriptionColumn(), new ProgressBarColumn(), new PercentageColumn(), new RemainingTimeColumn(), new SpinnerColumn())
+            .Columns(meter, new ProgressBarColumn(), new PercentageColumn(), new SpinnerColumn())
             .StartAsync(async context =>
             {
-                var bar = context.AddTask(Markup.Escape(what), maxValue: Math.Max(1, total));
+                var bar = meter.Bar = context.AddTask(Markup.Escape(what), maxValue: Math.Max(1, total));
                 bar.IsIndeterminate = total == 0;
-                await work(new Meter(bar, what, unit)).ConfigureAwait(false);
+                await work(meter).ConfigureAwait(false);
                 bar.IsIndeterminate = false;
                 bar.Value = bar.MaxValue;
             });
     }
 
-    private sealed class Meter(ProgressTask bar, string what, string unit) : IMeter
+    /// <summary>The text is made whenever the bar is drawn, so that stalled work loses its time left.</summary>
+    private sealed class Meter(string what, long total, string unit) : ProgressColumn, IMeter
     {
         private readonly Lock _gate = new();
+        private readonly RecentRate _recent = new(Now);
         private long _done;
-        private string _remark = "";
+        private long _total = total;
+        private string? _remark;
+
+        public ProgressTask Bar { get; set; } = null!;
+
+        private static long Now => Environment.TickCount64;
 
         public void Add(long done)
         {
             lock (_gate)
             {
                 _done += done;
-                bar.Increment(bar.IsIndeterminate ? 0 : done);
-                bar.Description = Markup.Escape(bar.IsIndeterminate
-                    ? $"{what}, {Amount.Of(_done, unit)}{_remark}"
-                    : $"{what}, {Amount.Of(bar.Speed.GetValueOrDefault(), unit)}/s{_remark}");
+                _recent.Add(done, Now);
+                Bar.Increment(Bar.IsIndeterminate ? 0 : done);
             }
         }
 
@@ -43,8 +51,7 @@ internal sealed class ProgressBars : ProgressView
         {
             lock (_gate)
             {
-                _remark = text is null ? "" : $"; {text}";
-                Add(0);
+                _remark = text;
             }
         }
 
@@ -52,7 +59,18 @@ internal sealed class ProgressBars : ProgressView
         {
             lock (_gate)
             {
-                (bar.MaxValue, bar.Value, bar.IsIndeterminate) = (Math.Max(1, total), _done, false);
+                (_total, Bar.MaxValue, Bar.Value, Bar.IsIndeterminate) = (total, Math.Max(1, total), _done, false);
+            }
+        }
+
+        public override IRenderable Render(RenderOptions options, ProgressTask task, TimeSpan deltaTime)
+        {
+            lock (_gate)
+            {
+                var rate = _remark is null ? _recent.PerSecond(Now) : null;
+                return new Text($"{what}: {Amount.Progress(_done, _total, rate, unit)}"
+                    + (rate is { } known ? $" ({Amount.Of(known, unit)}/s)" : "")
+                    + (_remark is null ? "" : $"; {_remark}"));
             }
         }
     }

@@ -1,4 +1,4 @@
-using System.Globalization;
+using ShardedKv.Core.Status;
 
 namespace ShardedKv.Cli.Progress;
 
@@ -19,16 +19,20 @@ internal sealed class ProgressLines(TextWriter console, TimeProvider time) : Pro
     {
         private readonly Lock _gate = new();
         private readonly long _began = time.GetTimestamp();
+        private readonly RecentRate _recent = new(0);
         private long _shown = time.GetTimestamp();
         private long _done;
         private long _total = total;
         private string? _remark;
+
+        private long Now => (long)time.GetElapsedTime(_began).TotalMilliseconds;
 
         public void Add(long done)
         {
             lock (_gate)
             {
                 _done += done;
+                _recent.Add(done, Now);
                 if (time.GetElapsedTime(_shown) >= Pause)
                 {
                     Show();
@@ -58,13 +62,12 @@ internal sealed class ProgressLines(TextWriter console, TimeProvider time) : Pro
             {
                 _shown = time.GetTimestamp();
                 var rate = _done / Math.Max(0.001, time.GetElapsedTime(_began).TotalSeconds);
-                var done = unit == "bytes" ? Amount.Of(_done, unit) : _done.ToString(CultureInfo.InvariantCulture);
+                var progress = Amount.Progress(_done, _total, _remark is null ? _recent.PerSecond(Now) : null, unit);
                 var line = (_done, _total) switch
                 {
                     (0, 0) when _remark is not null => $"{what}: nothing yet",
                     (0, 0) => $"{what}: nothing to do",
-                    (_, 0) => $"{what}: {Amount.Of(_done, unit)} ({Amount.Of(rate, unit)}/s)",
-                    _ => $"{what}: {done} of {Amount.Of(_total, unit)} ({Amount.Of(rate, unit)}/s)",
+                    _ => $"{what}: {progress} ({Amount.Of(rate, unit)}/s)",
                 };
                 console.WriteLine(_remark is null ? line : $"{line}; {_remark}");
             }

@@ -100,6 +100,15 @@ internal static class HealthWarnings
                 "See its log, and add disk space or another node.");
         }
 
+        if (node.HandOverWarning is { } handOver)
+        {
+            yield return Finding(
+                "hand-over-too-slow", Warning, $"{node.Name}: {handOver}",
+                "Raise sharded-kv.node.hand-over-max well above the time needed, "
+                    + "akka.coordinated-shutdown.phases.before-actor-system-terminate.timeout to 10 s more, "
+                    + "and the platform's grace period (terminationGracePeriodSeconds) to another 5 s more.");
+        }
+
         if (node.CertificateWarning is { } certificate)
         {
             yield return Finding(

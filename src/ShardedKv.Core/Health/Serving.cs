@@ -30,5 +30,7 @@ internal static class Serving
             // Without a leader, a new replica has received nothing and does not know that it is a learner.
             && (replica.Applied is not null || @group.LeaderNode is not null))
         where whole < wanted
-        select $"g{@group.Group} has {whole} of {wanted} copies";
+        let fetches = @group.Replicas.Where(replica => replica.Progress is not null)
+            .Select(replica => $" ({replica.Node} has fetched {replica.Progress})")
+        select $"g{@group.Group} has {whole} of {wanted} copies{string.Concat(fetches)}";
 }

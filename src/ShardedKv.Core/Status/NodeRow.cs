@@ -86,6 +86,12 @@ public sealed record NodeRow(string Name, string? HttpAddress, string? RemotingA
     /// </summary>
     public string? SecurityWarning { get; init; }
 
+    /// <summary>
+    /// Says that this temporary node has more data than it could hand over within
+    /// <c>sharded-kv.node.hand-over-max</c>, with the figures. Null if it has not.
+    /// </summary>
+    public string? HandOverWarning { get; init; }
+
     /// <summary>What the node has found wrong with the store's reminders and projections. Null if nothing.</summary>
     public IReadOnlyList<HealthFinding>? JobFindings { get; init; }
 

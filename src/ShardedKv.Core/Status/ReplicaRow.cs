@@ -32,4 +32,16 @@ public sealed record ReplicaRow(long Replica, string Node, string? Role, long? T
     /// group has no leader.
     /// </summary>
     public long? Behind { get; init; }
+
+    /// <summary>
+    /// While the replica fetches a snapshot of its group's data, the bytes that it still lacks. It is null at other
+    /// times, and if its node's version does not report it.
+    /// </summary>
+    public long? BytesToFetch { get; init; }
+
+    /// <summary>
+    /// How far that fetch is, in words for people, such as <c>1.2 GiB of 3 GiB, about 40 s left</c>. The time is left
+    /// out while the fetch has only just begun or has stalled.
+    /// </summary>
+    public string? Progress { get; init; }
 }

@@ -44,4 +44,11 @@ public sealed record ShardRow(int Shard, string First, string End, int Group, st
 /// <param name="Rows">The rows copied since the receiving group's current leader was elected.</param>
 /// <param name="Bytes">The bytes copied in the same time.</param>
 /// <param name="IsClose">True if the copy has nearly caught up.</param>
-public sealed record ShardCopyRow(int From, int To, long Number, bool IsAnnounced, long Rows, long Bytes, bool IsClose);
+public sealed record ShardCopyRow(int From, int To, long Number, bool IsAnnounced, long Rows, long Bytes, bool IsClose)
+{
+    /// <summary>An estimate of what <see cref="Bytes"/> will be at the end, or null if there is none.</summary>
+    public long? TotalBytes { get; init; }
+
+    /// <summary>How far the copy is, in words like those of <see cref="ReplicaRow.Progress"/>.</summary>
+    public string? Progress { get; init; }
+}

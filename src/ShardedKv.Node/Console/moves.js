@@ -3,7 +3,6 @@
 import { h } from './dom.js';
 import { movingIn } from './judge.js';
 import { shardLink } from './links.js';
-import { size } from './words.js';
 
 /** @param {number} [only] The one shard that matters. @returns {Node | null} Null: nothing moves. */
 export function movesOf(status, only) {
@@ -29,10 +28,10 @@ function progressOf(shard) {
     return shard.state === 'Serving' ? 'Moved; removing the old copy' : 'Handing off';
   }
 
-  const { bytes, isClose } = shard.copy;
-  const share = shard.bytes ? Math.min(.98, bytes / shard.bytes) : null;
+  const { bytes, totalBytes, isClose, progress } = shard.copy;
+  const share = totalBytes ? Math.min(.98, bytes / totalBytes) : null;
   return [
     h('progress', { max: 1, value: isClose ? .98 : share, 'aria-label': `s${shard.shard}` }),
-    ` ${size(bytes)}${shard.bytes ? ` of about ${size(Math.max(bytes, shard.bytes))}` : ''} copied${isClose ? ', nearly there' : ''}`,
+    isClose ? ' Nearly there' : ` Copied ${progress}`,
   ];
 }

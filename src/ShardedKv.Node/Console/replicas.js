@@ -21,7 +21,8 @@ function roleOf({ group, replica }) {
   const [level, words] = !replica.role ? ['failure', 'no answer']
     : replica.role === 'follower' && !group.leaderNode ? ['warning', 'follower without a leader']
     : roles[replica.role] ?? ['warning', replica.role];
-  return [signOf(level), ` ${words}`, replica.isLeaving && ', leaving'];
+  return [signOf(level), ` ${words}`, replica.progress && `, fetched ${replica.progress}`,
+    replica.isLeaving && ', leaving'];
 }
 
 /** Without a leader there is nothing to measure it by. */

@@ -134,6 +134,8 @@ internal static class StatusNotes
                 "The name of the node's history, which founding a cluster begins, and each recovery."),
             [nameof(NodeRow.OtherHistory)] = new(
                 "The node has met another history of the data, or has stopped for one."),
+            [nameof(NodeRow.HandOverWarning)] = new(
+                "A warning that this temporary node has more data than it could hand over in time when it stops."),
             [nameof(NodeRow.JobFindings)] = new(
                 "What the node has found wrong with the store's reminders and projections."),
             [nameof(NodeRow.SecurityWarning)] = new(
@@ -188,6 +190,8 @@ internal static class StatusNotes
                 "True if the leader reports that it does not count towards the group's majority now."),
             [nameof(ReplicaRow.Behind)] = new(
                 "The number of log entries by which a learner or a read-only replica is behind the leader."),
+            [nameof(ReplicaRow.BytesToFetch)] = new("While it fetches a snapshot, the bytes that it still lacks."),
+            [nameof(ReplicaRow.Progress)] = new("How far that fetch is and the time left, in words for people."),
         },
         new(typeof(ShardRow), "ShardStatus", "A shard of the newest configuration.")
         {
@@ -215,6 +219,8 @@ internal static class StatusNotes
             [nameof(ShardCopyRow.Rows)] = new("Rows copied so far."),
             [nameof(ShardCopyRow.Bytes)] = new("Bytes copied so far."),
             [nameof(ShardCopyRow.IsClose)] = new("True if the copy is nearly complete."),
+            [nameof(ShardCopyRow.TotalBytes)] = new("An estimate of the bytes to copy in all, if there is one."),
+            [nameof(ShardCopyRow.Progress)] = new("How far the copy is and the time left, in words for people."),
         },
     ];
 }

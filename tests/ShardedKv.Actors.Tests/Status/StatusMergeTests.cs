@@ -25,10 +25,24 @@ public sealed class StatusMergeTests
             Report("n2", Row(1, "follower", configuration: 2) with { Frozen = [1] }, Row(2, "leader", configuration: 2) with { Copies = [Copy(rows: 40)] }));
 
         Assert.Equal("Staging", status.Shards[1].State);
-        Assert.Equal(new ShardCopyRow(1, 2, 2, false, 40, 4096, true), status.Shards[1].Copy);
+        Assert.Equal(new ShardCopyRow(1, 2, 2, false, 40, 4096, true) { Progress = "4 KiB" }, status.Shards[1].Copy);
         Assert.Null(status.Shards[0].Copy);
         Assert.Equal(1, Assert.Single(status.Groups[0].Frozen));
         Assert.Equal([2L, 2L], status.Groups.Select(group => group.Configuration!.Value));
+    }
+
+    [Fact]
+    public void A_replica_that_fetches_its_store_again_says_how_far_it_is_in_the_status_and_in_health()
+    {
+        var fetching = Row(1, "fetching", configuration: 2);
+        var fetches = new TransferReport([new TransferRow(1, NumberOf(1, "n1"), 1 << 20, 4 << 20, 1 << 20)], null);
+        var report = NodeReport.Decode((Report("n1", fetching) with { Fetches = fetches }).Encode());
+
+        var status = Merge(report, Report("n2", Row(1, "leader", configuration: 2)));
+
+        Assert.Equal(3 << 20, status.Groups[0].Replicas[0].BytesToFetch);
+        Assert.Equal(
+            "g1 has 1 of 3 copies (n1 has fetched 1 MiB of 4 MiB, about 3 s left)", Serving.Incomplete(status).First());
     }
 
     [Fact]

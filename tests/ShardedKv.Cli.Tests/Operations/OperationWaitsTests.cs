@@ -64,9 +64,62 @@ public sealed class OperationWaitsTests
         var status = StatusOf(meta) with { Shards = [shard] };
 
         Assert.Equal(
-            ["the copy of s0 to g2 (3 MiB of about 8 MiB so far)", "an earlier operation (move s0 to g2)"],
+            ["the copy of s0 to g2: 3 MiB of 8 MiB", "an earlier operation (move s0 to g2)"],
             OperationWaits.Of(meta, status)!.Select(row => row.WaitingFor));
         Assert.Equal("a leader of g2 (n3 is unreachable, n4 is unreachable)", WaitOf(meta, StatusOf(meta, "n3", "n4")));
+    }
+
+    [Fact]
+    public void A_move_counts_copies_that_have_caught_up_as_complete_and_those_that_have_not_begun_as_empty()
+    {
+        var meta = Meta(new Leave([new GroupId(1)]));
+        meta = meta with
+        {
+            Configurations = [new Configuration(new ConfigNumber(1), 1, InitialPlan.Spread(3, [new GroupId(1)]))],
+            Planned = new Configuration(new ConfigNumber(2), 1, InitialPlan.Spread(3, [new GroupId(2)])),
+            PlannedFor = meta.Operations[0].Id,
+        };
+
+        // Without the prefixes of its keys, each shard has 8 MiB. A new leader has counted only the end of the first.
+        var shard = new ShardRow(0, "", "", 1, "Serving") { Bytes = 18 << 20, Keys = 1 << 20 };
+        var copy = new ShardCopyRow(1, 2, 2, true, 9, 2 << 20, false);
+        var status = StatusOf(meta) with
+        {
+            Shards =
+            [
+                shard with { Copy = copy with { IsClose = true } },
+                shard with { Shard = 1, Copy = copy },
+                shard with { Shard = 2 },
+            ],
+        };
+
+        Assert.Equal(
+            "the copy of s1 to g2, and the copy of s2 to g2: 10 MiB of 24 MiB, about 7 s left",
+            OperationWaits.Of(meta, status, copyRate: 2 << 20)![0].WaitingFor);
+    }
+
+    [Fact]
+    public void A_drain_counts_the_copies_that_have_not_begun_and_gives_no_time_while_it_is_held_up()
+    {
+        var meta = Meta(new Drain([new NodeName("n3")]));
+        var before = meta.Placements[new GroupId(2)];
+        var after = before.Next(
+            [before.Replicas[0], before.Replicas[1] with { IsLeaving = true }, before.Replicas[2], Replica(99, 2)]);
+        meta = meta with { Placements = meta.Placements.SetItem(after.Group, after) };
+        var shard = new ShardRow(0, "", "", 1, "Serving") { Bytes = 30 << 20 };
+        var status = StatusOf(meta) with { Shards = [shard, shard with { Shard = 1, Group = 2 }] };
+        var rows = status.Groups[2].Replicas;
+        var fetching = status.Groups[2] with { Replicas = rows.SetItem(3, rows[3] with { BytesToFetch = 10 << 20 }) };
+        status = status with { Groups = status.Groups.SetItem(2, fetching) };
+        var heldUp = status with { Nodes = status.Nodes.SetItem(1, Row("n2") with { IsDiskFull = true }) };
+
+        Assert.Equal("the copy of g2 to n2: 40 MiB to copy", WaitOf(meta, status));
+        Assert.Equal(
+            "the copy of g2 to n2: 40 MiB to copy, about 20 s left",
+            OperationWaits.Of(meta, status, fetchRate: 2 << 20)![0].WaitingFor);
+        Assert.Equal(
+            "the copy of g2 to n2 (the disk of n2 is full)",
+            OperationWaits.Of(meta, heldUp, fetchRate: 2 << 20)![0].WaitingFor);
     }
 
     [Fact]

@@ -23,7 +23,11 @@ public sealed class ProgressLinesTests
         });
 
         Assert.Equal(
-            ["restoring: 400 of 1000 rows (200 rows/s)", "restoring: 800 of 1000 rows (200 rows/s)", "restoring: 1000 of 1000 rows (200 rows/s)"],
+            [
+                "restoring: 400 of 1000 rows, about 3 s left (200 rows/s)",
+                "restoring: 800 of 1000 rows, about 1 s left (200 rows/s)",
+                "restoring: 1000 of 1000 rows (200 rows/s)",
+            ],
             Lines());
     }
 

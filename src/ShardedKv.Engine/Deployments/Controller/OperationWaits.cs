@@ -2,6 +2,7 @@ using ShardedKv.Actors.Status;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
+using ShardedKv.Core.Status;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
@@ -50,8 +51,11 @@ internal sealed class OperationWaits
     }
 
     /// <param name="status">A report whose groups are those of <paramref name="meta"/>.</param>
+    /// <param name="copyRate">The bytes per second at which all nodes together are copying shards.</param>
+    /// <param name="fetchRate">The same for snapshots.</param>
     /// <returns>Null if no operation is pending.</returns>
-    public static IReadOnlyList<OperationRow>? Of(MetaState meta, ClusterStatus status)
+    public static IReadOnlyList<OperationRow>? Of(
+        MetaState meta, ClusterStatus status, double? copyRate = null, double? fetchRate = null)
     {
         var pending = meta.Operations.Where(operation => operation.IsPending).ToList();
         if (pending.Count == 0)
@@ -60,19 +64,62 @@ internal sealed class OperationWaits
         }
 
         var waits = new OperationWaits(meta, status);
-        return pending.ConvertAll(operation =>
-            new OperationRow(operation.Id.ToString(), OperationText.Of(operation.Body), Text(waits.Causes(operation))));
+        return pending.ConvertAll(operation => new OperationRow(
+            operation.Id.ToString(),
+            OperationText.Of(operation.Body),
+            Text(waits.Causes(operation), ProgressOf(operation))));
+
+        string? ProgressOf(Operation operation) =>
+            operation.Body is Drain drain ? waits.Progress(drain, fetchRate) : waits.Progress(operation, copyRate);
     }
 
-    private static string Text(IEnumerable<Cause> causes)
+    /// <param name="progress">How far the whole operation is. It is left out if an obstacle holds that up.</param>
+    private static string Text(IEnumerable<Cause> causes, string? progress)
     {
-        var texts = causes.Append(NextStep).GroupBy(cause => cause.Urgency).MinBy(alike => alike.Key)!
-            .Select(cause => cause.Text).Distinct().ToList();
+        var named = causes.Append(NextStep).GroupBy(cause => cause.Urgency).MinBy(alike => alike.Key)!;
+        var texts = named.Select(cause => cause.Text).Distinct().ToList();
         return string.Join(", and ", texts.Take(CausesMax))
-            + (texts.Count > CausesMax ? $", and {texts.Count - CausesMax} more" : "");
+            + (texts.Count > CausesMax ? $", and {texts.Count - CausesMax} more" : "")
+            + (progress is null || named.Key == Urgency.Obstacle ? "" : $": {progress}");
     }
 
-    private static string Size(long bytes) => bytes < 1 << 20 ? $"{bytes} bytes" : $"{bytes >> 20} MiB";
+    /// <summary>Adds up the shards that the operation moves, including those whose copies have not begun.</summary>
+    private string? Progress(Operation operation, double? rate)
+    {
+        var moved = Moves(operation).Select(move => move.From.Shard.Value).ToHashSet();
+        var rows = status.Shards.Where(row => moved.Contains(row.Shard)).ToList();
+        var total = rows.TrueForAll(row => row.Bytes is not null) ? rows.Sum(CopySizes.Total) ?? 0 : 0;
+        var done = rows.Sum(CopySizes.Done);
+        return done + total == 0 ? null : Amount.Progress(done, total, rate);
+    }
+
+    /// <summary>Nothing records which replicas a drain has moved already, so this gives only what remains.</summary>
+    private string? Progress(Drain drain, double? rate)
+    {
+        var sizes = status.Shards.ToLookup(row => row.Group, row => row.Bytes ?? 0);
+        var bytes = PlacementsOn(drain).Sum(placement =>
+        {
+            var size = sizes[placement.Group.Value].Sum();
+            var waiting = placement.Staying.Count(replica => drain.Nodes.Contains(replica.Node));
+            var notBegun = Math.Min(waiting, Free(placement).Count);
+            var begun = groups[placement.Group.Value].Replicas.Where(row => !row.IsLeaving)
+                .Sum(row => row.BytesToFetch ?? (row is { Role: null or "learner", Applied: null or 0 } ? size : 0));
+            return (notBegun * size) + begun;
+        });
+        return bytes == 0 ? null : $"{Amount.Of(bytes)} to copy{Amount.TimeLeft(bytes, rate)}";
+    }
+
+    private IEnumerable<Placement> PlacementsOn(Drain drain) =>
+        meta.Placements.Values.Where(placement => placement.Replicas.Any(one => drain.Nodes.Contains(one.Node)));
+
+    private IEnumerable<(ShardAssignment From, ShardAssignment To)> Moves(Operation operation) =>
+        meta.Planned is { } planned && meta.PlannedFor == operation.Id
+            ? meta.LastConfiguration().Shards.Zip(planned.Shards).Where(shard => shard.First != shard.Second)
+            : [];
+
+    /// <summary>Returns the staying nodes that have no replica of the group.</summary>
+    private List<NodeName> Free(Placement placement) => staying.FindAll(node => !placement.Replicas.Any(replica =>
+        replica.Node == node && replica.Incarnation == meta.Nodes[node].Incarnation));
 
     private IEnumerable<Cause> Causes(Operation operation)
     {
@@ -83,9 +130,7 @@ internal sealed class OperationWaits
 
         if (operation.Body is Drain drain)
         {
-            return meta.Placements.Values
-                .Where(placement => placement.Replicas.Any(replica => drain.Nodes.Contains(replica.Node)))
-                .Select(placement => MissingLeader(placement.Group) ?? Replacement(placement));
+            return PlacementsOn(drain).Select(placement => MissingLeader(placement.Group) ?? Replacement(placement));
         }
 
         if (meta.OldestPending() is { } earlier && earlier.Id != operation.Id)
@@ -98,10 +143,7 @@ internal sealed class OperationWaits
             return [MissingNodes(staying, join.Replicas, "enough nodes for a new group") ?? NextStep];
         }
 
-        return meta.Planned is { } planned && meta.PlannedFor == operation.Id
-            ? meta.LastConfiguration().Shards.Zip(planned.Shards).Where(shard => shard.First != shard.Second)
-                .Select(shard => ShardCopy(shard.First, shard.Second.Group))
-            : [];
+        return Moves(operation).Select(move => ShardCopy(move.From, move.To.Group));
     }
 
     private Cause Replacement(Placement placement)
@@ -111,9 +153,8 @@ internal sealed class OperationWaits
         {
             var mayShrink = placement.Replicas.Length > DrainRules.ReplicasNeeded(meta, placement)
                 || ScaleIn.Next(meta, placement, replica => !IsDown(replica.Node.Value), _ => false) is not null;
-            var free = staying.FindAll(node => !placement.Replicas.Any(replica =>
-                replica.Node == node && replica.Incarnation == meta.Nodes[node].Incarnation));
-            return (mayShrink ? null : MissingNodes(free, 1, $"a node to take a replica of {group}")) ?? NextStep;
+            return (mayShrink ? null : MissingNodes(Free(placement), 1, $"a node to take a replica of {group}"))
+                ?? NextStep;
         }
 
         var successor = groups[group.Value].Replicas.Where(replica => !replica.IsLeaving).MaxBy(row => row.Replica)!;
@@ -123,9 +164,10 @@ internal sealed class OperationWaits
         }
 
         var copy = $"the copy of {group} to {successor.Node}";
+        var lag = successor is { Behind: { } behind, BytesToFetch: null } ? $" ({behind} log entries behind)" : "";
         return Trouble(new NodeName(successor.Node)) is { } trouble
             ? new Cause(Urgency.Obstacle, $"{copy} ({trouble})")
-            : new Cause(Urgency.Copy, successor.Behind is { } behind ? $"{copy} ({behind} log entries behind)" : copy);
+            : new Cause(Urgency.Copy, copy + lag);
     }
 
     private Cause ShardCopy(ShardAssignment shard, GroupId to)
@@ -142,10 +184,7 @@ internal sealed class OperationWaits
         }
 
         var row = status.Shards.FirstOrDefault(one => one.Shard == shard.Shard.Value);
-        var total = row?.Bytes is { } bytes ? $" of about {Size(bytes)}" : "";
-        return row?.Copy is { IsClose: true }
-            ? NextStep
-            : new Cause(Urgency.Copy, $"{copy} ({Size(row?.Copy?.Bytes ?? 0)}{total} so far)");
+        return row?.Copy is { IsClose: true } ? NextStep : new Cause(Urgency.Copy, copy);
     }
 
     /// <returns>Null if the group has a leader that answers.</returns>
