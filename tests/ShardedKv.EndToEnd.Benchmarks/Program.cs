@@ -2,6 +2,7 @@ using System.Globalization;
 using ShardedKv.Cli;
 using ShardedKv.EndToEnd.Benchmarks;
 using ShardedKv.EndToEnd.Benchmarks.Bank;
+using ShardedKv.EndToEnd.Benchmarks.Bulk;
 using ShardedKv.EndToEnd.Benchmarks.Entities;
 using ShardedKv.EndToEnd.Benchmarks.Etcd;
 using ShardedKv.EndToEnd.Benchmarks.Failover;
@@ -49,10 +50,10 @@ switch (args)
             return 0;
         }
 
-    case ["bulk", .. var rest] when GrowthOptions.Read(rest) is { } options:
+    case ["bulk", .. var rest] when BulkOptions.Read(rest) is { } options:
         {
             using var folder = new TestFolder(Environment.CurrentDirectory);
-            await BulkMeasurement.RunAsync(options, folder.Path, Console.Out);
+            await BulkMeasurement.RunAsync(options, folder.Path, Console.Out, Console.Error);
             return 0;
         }
 
@@ -306,7 +307,7 @@ switch (args)
             RemindersMeasurement.Usage, RequestIdsMeasurement.Usage, InstancesRun.Usage, KubernetesRun.Usage,
             CutsMeasurement.Usage, BackupsMeasurement.Usage, SecurityMeasurement.Usage, PeersOptions.Usage,
             BalanceMeasurement.Usage, TopKeysMeasurement.Usage, NetworkOptions.Usage, SoakOptions.Usage,
-            DataPagesMeasurement.Usage));
+            DataPagesMeasurement.Usage, BulkOptions.Usage));
         return 1;
 }
 

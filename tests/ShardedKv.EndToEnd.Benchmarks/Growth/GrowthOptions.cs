@@ -16,11 +16,6 @@ internal sealed record GrowthOptions(
         and get at all of them in turn. It also times a restart after kill -9, and runs the largest store with a tenth
         of its data as memory. It needs Linux and etcd, and root for the memory limit. With another size of
         value, etcd is left out.
-
-        bulk [the options of growth]
-
-        Times only the loading of the same clusters, and a backup and a restore of those with RocksDB. For
-        comparison it also times a plain copy of the backup's files for each replica.
         """;
 
     public int ValueBytes { get; init; } = LoadedStore.DefaultValueBytes;

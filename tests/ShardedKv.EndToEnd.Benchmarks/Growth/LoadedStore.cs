@@ -45,14 +45,7 @@ internal abstract class LoadedStore(string name, int keys, int nodes, string dir
         var since = Stopwatch.StartNew();
         for (var node = 0; node < nodes; node++)
         {
-            var folder = System.IO.Directory.CreateDirectory(Path.Combine(directory, $"n{node}")).FullName;
-            var joins = node == 0 && cgroup is not null ? Path.Combine(cgroup, "cgroup.procs") : "/dev/null";
-            string[] shell = ["-c", "echo $$ > \"$1\" && log=$2 && shift 2 && exec \"$@\" >> \"$log\" 2>&1", "sh", joins, folder + ".log"];
-            var start = new ProcessStartInfo("sh", [.. shell, .. Launcher(node), .. CommandOf(node, folder)]);
-
-            // As deploy/skv@.service runs a node.
-            (start.Environment["DOTNET_TieredPGO"], start.Environment["DOTNET_GCgen0size"]) = ("1", "0x2000000");
-            _processes.Add(Process.Start(start)!);
+            _processes.Add(Start(node, cgroup));
         }
 
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(30) };
@@ -67,6 +60,14 @@ internal abstract class LoadedStore(string name, int keys, int nodes, string dir
         }
 
         return since.Elapsed;
+    }
+
+    /// <summary>Kills a node, deletes its data, and starts it again.</summary>
+    public void WipeNode(int node)
+    {
+        Kill(_processes[node]);
+        System.IO.Directory.Delete(Path.Combine(directory, $"n{node}"), recursive: true);
+        _processes[node] = Start(node, cgroup: null);
     }
 
     /// <summary>Writes all keys, in an order that is scattered over them.</summary>
@@ -87,13 +88,7 @@ internal abstract class LoadedStore(string name, int keys, int nodes, string dir
     /// <summary>As with kill -9.</summary>
     public void Dispose()
     {
-        foreach (var process in _processes)
-        {
-            process.Kill(entireProcessTree: true);
-            process.WaitForExit();
-            process.Dispose();
-        }
-
+        _processes.ForEach(Kill);
         _processes.Clear();
     }
 
@@ -106,6 +101,26 @@ internal abstract class LoadedStore(string name, int keys, int nodes, string dir
 
     protected BenchSettings SettingsOf(BenchOperation operation, TimeSpan time) =>
         new(Addresses, 64, operation, ValueBytes, keys, time, TimeSpan.Zero, KeysAreThere: true);
+
+    private static void Kill(Process process)
+    {
+        process.Kill(entireProcessTree: true);
+        process.WaitForExit();
+        process.Dispose();
+    }
+
+    private Process Start(int node, string? cgroup)
+    {
+        var folder = System.IO.Directory.CreateDirectory(Path.Combine(directory, $"n{node}")).FullName;
+        var joins = node == 0 && cgroup is not null ? Path.Combine(cgroup, "cgroup.procs") : "/dev/null";
+        const string Script = "echo $$ > \"$1\" && log=$2 && shift 2 && exec \"$@\" >> \"$log\" 2>&1";
+        var start = new ProcessStartInfo(
+            "sh", ["-c", Script, "sh", joins, folder + ".log", .. Launcher(node), .. CommandOf(node, folder)]);
+
+        // As deploy/skv@.service runs a node.
+        (start.Environment["DOTNET_TieredPGO"], start.Environment["DOTNET_GCgen0size"]) = ("1", "0x2000000");
+        return Process.Start(start)!;
+    }
 
     private static async Task<bool> TryAsync(Func<Task<bool>> ask)
     {
