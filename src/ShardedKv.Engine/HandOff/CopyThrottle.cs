@@ -3,8 +3,8 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.HandOff;
 
-/// <summary>Decides how long the background copy of one shard pauses between its pieces, so that clients are not slowed
-/// down.</summary>
+/// <summary>Limits how long the background copy of one shard may pause between its pieces for the sake of clients.
+/// </summary>
 /// <remarks>A copy that is too slow never catches up with the writes, so the pauses stop after some time.</remarks>
 /// <param name="begunAt">When this leader learned of the move.</param>
 internal sealed class CopyThrottle(HandOffOptions options, MonotonicTime begunAt)
@@ -19,7 +19,7 @@ internal sealed class CopyThrottle(HandOffOptions options, MonotonicTime begunAt
     /// log for as long as the copy took, and at the same speed that would happen again.</summary>
     public void HandleRestart() => pauseFactor /= 2;
 
-    /// <returns>The length of a pause, as a multiple of the time that the preceding piece took.</returns>
+    /// <returns>The longest pause, as a multiple of the time that the preceding piece took.</returns>
     public int PauseFactorAt(MonotonicTime now) =>
         now.Milliseconds - begunAt.Milliseconds < options.AnnouncedTimeMax.TotalMilliseconds * ThrottledFraction
             ? pauseFactor

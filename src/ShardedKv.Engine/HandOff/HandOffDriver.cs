@@ -22,7 +22,7 @@ public sealed class HandOffDriver
 {
     private readonly HandOffOptions options;
     private readonly RateLimit rateLimit;
-    private readonly RestLimit pauses = new();
+    private readonly CopyPace pace;
     private readonly SortedDictionary<(ConfigNumber Number, ShardId Shard), ShardCopy> copies = [];
     private readonly SortedDictionary<(ConfigNumber Number, ShardId Shard), (CollectDuty Duty, RetryState Attempt)>
         duties = [];
@@ -34,11 +34,19 @@ public sealed class HandOffDriver
         options.Check();
         this.options = options;
         rateLimit = new RateLimit(options.AnnouncedBytesPerSecond);
+        pace = new CopyPace(options);
     }
 
     /// <summary>True while clients use this group, which throttles the copies of announced shards. Whether clients use
-    /// a source is inferred from the source's answers.</summary>
-    public bool IsBesideClients { get; set; }
+    /// a source is known from the source's answers.</summary>
+    public bool IsBesideClients
+    {
+        get => Slowdown.HasClients;
+        set => Slowdown = value ? Slowdown.Unknown : Slowdown.NoClients;
+    }
+
+    /// <summary>How much the copies slow this group's own clients down.</summary>
+    internal Slowdown Slowdown { get; set; } = Slowdown.NoClients;
 
     /// <summary>True if every node of the cluster supports <see cref="Groups.FeatureLevels.BulkPieces"/>.</summary>
     internal bool SupportsBulkPieces { get; set; }
@@ -70,6 +78,11 @@ public sealed class HandOffDriver
     /// is none.</param>
     public void Follow(HandOffView view, Configuration? announced, MonotonicTime now)
     {
+        if (copies.Count == 0)
+        {
+            pace.Reset();
+        }
+
         var wanted = WantedCopies.Of(view, announced);
         foreach (var gone in copies.Keys.Where(key => !wanted.ContainsKey(key)).ToList())
         {
@@ -88,9 +101,9 @@ public sealed class HandOffDriver
             }
 
             if (copy.Reconcile(key.Number > view.Configuration.Number, cursor, now) is { } piece
-                && (IsBesideClients || copy.IsSourceInUse))
+                && SlowdownBy(copy) is { HasClients: true } slowdown)
             {
-                pauses.PauseAfter(piece, copy.Throttle.PauseFactorAt(now), now);
+                pace.PauseAfter(piece, slowdown, copy.Throttle.PauseFactorAt(now), now);
             }
         }
 
@@ -211,6 +224,7 @@ public sealed class HandOffDriver
     private void Pump(MonotonicTime now)
     {
         rateLimit.Tick(now);
+        pace.Tick(now);
         PumpCopies(now);
         PumpCaughtUp(now);
         var collects = duties.Values.Count(duty => duty.Attempt.IsInFlight);
@@ -234,13 +248,15 @@ public sealed class HandOffDriver
     {
         var final = copies.Values.Count(copy => copy.Attempt.IsInFlight && !copy.IsAnnounced);
         var all = copies.Values.Count(copy => copy.Attempt.IsInFlight && !IsOnlyPolling(copy));
+        var yielding = copies.Values.Count(copy => copy.Attempt.IsInFlight && Yields(copy, now));
         var due = copies.Values.Where(copy => copy.Attempt.IsDue(now) && !IsOnlyPolling(copy))
             .OrderBy(copy => copy.IsAnnounced).ThenBy(copy => !copy.Attempt.Group.IsResponsive)
             .ThenBy(copy => copy.IsNew)
             .ToList();
         foreach (var copy in due)
         {
-            if (!MayAsk(copy, now) || (copy.IsAnnounced ? all : final) >= options.CopiesMax)
+            if (!MayAsk(copy) || (copy.IsAnnounced ? all : final) >= options.CopiesMax
+                || (yielding >= pace.Copies && Yields(copy, now)))
             {
                 continue;
             }
@@ -248,6 +264,7 @@ public sealed class HandOffDriver
             StartAttempt(copy, now);
             all += copy.Attempt.IsInFlight ? 1 : 0;
             final += copy.Attempt.IsInFlight && !copy.IsAnnounced ? 1 : 0;
+            yielding += copy.Attempt.IsInFlight && Yields(copy, now) ? 1 : 0;
         }
     }
 
@@ -259,7 +276,7 @@ public sealed class HandOffDriver
     private void PumpCaughtUp(MonotonicTime now)
     {
         var free = options.CopiesMax - copies.Values.Count(copy => copy.Attempt.IsInFlight && IsOnlyPolling(copy));
-        var due = copies.Values.Where(copy => copy.Attempt.IsDue(now) && IsOnlyPolling(copy) && MayAsk(copy, now));
+        var due = copies.Values.Where(copy => copy.Attempt.IsDue(now) && IsOnlyPolling(copy) && MayAsk(copy));
         foreach (var copy in due.OrderBy(copy => copy.Attempt.DueAt))
         {
             if (free <= 0)
@@ -282,10 +299,19 @@ public sealed class HandOffDriver
         copy.StartAttempt(now);
     }
 
-    private bool MayAsk(ShardCopy copy, MonotonicTime now) =>
-        !copy.IsAnnounced || (rateLimit.Allows && (!copy.IsCopyingRows || MayAskForRows(now)));
+    private bool MayAsk(ShardCopy copy) =>
+        !copy.IsAnnounced || (rateLimit.Allows && (!copy.IsCopyingRows || MayAskForRows));
 
-    private bool MayAskForRows(MonotonicTime now) => pauses.Allows(now) && (IsBesideClients || !HasSlowFollower);
+    private bool MayAskForRows => pace.Allows && (IsBesideClients || !HasSlowFollower);
+
+    private Slowdown SlowdownBy(ShardCopy copy) => Slowdown.Worse(Slowdown, copy.Attempt.Group.Slowdown);
+
+    /// <summary>Whether the copy counts against <see cref="CopyPace.Copies"/>. A distant one does not, because it
+    /// spends most of its time on the network, where it is in nobody's way. Nor does one whose source is silent.
+    /// </summary>
+    private bool Yields(ShardCopy copy, MonotonicTime now) =>
+        copy is { IsAnnounced: true, IsCopyingRows: true, IsFar: false, Attempt.Group.IsResponsive: true }
+        && SlowdownBy(copy).HasClients && copy.Throttle.PauseFactorAt(now) > 0;
 
     private void Answered(ShardCopy copy, HandOffMessage answer, MonotonicTime now)
     {
@@ -297,7 +323,7 @@ public sealed class HandOffDriver
         var before = copy.Tracker.Bytes;
         copy.Answered(answer, now);
         rateLimit.Take(copy.IsAnnounced ? copy.Tracker.Bytes - before : 0);
-        copy.Advance(MayAsk(copy, now), now);
+        copy.Advance(MayAsk(copy), now);
     }
 
     private void Propose(HandOffCommand command, RetryState attempt, MonotonicTime now)

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.HandOff;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.HandOff;
@@ -26,6 +27,10 @@ public abstract record HandOffMessage
     /// position on, including those that it has already sent ahead. 0 asks for exactly one piece, which is all that an
     /// older source ever sends.</summary>
     internal int Window { get; init; }
+
+    /// <summary>In a piece of rows, how much copying slows the source's clients down. The source's leader notes it on
+    /// the request, from which the answer takes it. Null if the source is of an earlier version.</summary>
+    internal Slowdown? Slowdown { get; init; }
 }
 
 /// <summary>Asks the source for the rows that follow the key <paramref name="After"/>.</summary>

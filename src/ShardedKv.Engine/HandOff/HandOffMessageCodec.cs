@@ -56,7 +56,10 @@ public static class HandOffMessageCodec
             },
             Kind.CollectRequest => new CollectRequest(shard, number),
             Kind.PulledRows when wire.At >= Math.Max(wire.Since, 1) =>
-                new PulledRows(shard, number, since, after, at, rows, wire.IsEnd),
+                new PulledRows(shard, number, since, after, at, rows, wire.IsEnd)
+                {
+                    Slowdown = wire.SlowdownPercent == 0 ? null : new((int)Math.Min(wire.SlowdownPercent, int.MaxValue)),
+                },
             Kind.PulledChanges when at >= until && until >= since => new PulledChanges(
                 shard, number, since, until, after, at, rows, wire.SessionsFrom.Memory, wire.IsEnd, manifest),
             Kind.CollectAnswer => new CollectAnswer(shard, number),
@@ -92,6 +95,7 @@ public static class HandOffMessageCodec
                 After = UnsafeByteOperations.UnsafeWrap(pulled.After),
                 At = pulled.At.Value,
                 IsEnd = pulled.IsEnd,
+                SlowdownPercent = (uint)(pulled.Slowdown?.Percent ?? 0),
             },
             PulledChanges pulled => new()
             {

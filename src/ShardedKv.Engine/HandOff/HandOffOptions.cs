@@ -32,8 +32,9 @@ public sealed record HandOffOptions
     /// assigned to the group are fetched without a limit, because no group serves them meanwhile.</summary>
     public long AnnouncedBytesPerSecond { get; init; } = 32L << 20;
 
-    /// <summary>The pause after each piece of an announced shard's rows, as a multiple of the time that the piece took.
-    /// It applies only while clients use the source or the target. 0 means no pause.</summary>
+    /// <summary>The longest pause after a piece of an announced shard's rows, as a multiple of the time that the piece
+    /// took. Copies pause only as far as they slow down the clients of the source or the target. 0 means no pause.
+    /// </summary>
     public int AnnouncedRest { get; init; } = 6;
 
     /// <summary>The number of the source's log entries that a copy may lack and still count as caught up.</summary>

@@ -71,7 +71,10 @@ internal static class HandOffSource
         chunk.Add(prefix, ChangesAfter(pull.After, default, record, pull.Shard, snapshot));
 
         return new PulledRows(
-            pull.Shard, pull.Number, pull.Since, pull.After, snapshot.Applied.Index, chunk.Rows(), chunk.IsEnd);
+            pull.Shard, pull.Number, pull.Since, pull.After, snapshot.Applied.Index, chunk.Rows(), chunk.IsEnd)
+        {
+            Slowdown = pull.Slowdown,
+        };
     }
 
     /// <summary>Answers a request for changes with the next piece of a round, or refuses it.</summary>

@@ -10,6 +10,9 @@ internal sealed class RemoteGroup
     /// <summary>False from a timeout or a not-the-leader refusal until the group next gives another answer.</summary>
     public bool IsResponsive { get; private set; } = true;
 
+    /// <summary>How much the copies slow the group's clients down, as of its last piece of rows.</summary>
+    public Slowdown Slowdown { get; set; } = Slowdown.NoClients;
+
     public CopyDistance Distance { get; } = new();
 
     public void Answered() => IsResponsive = true;

@@ -84,8 +84,7 @@ internal sealed class ShardCopy
     public bool IsCopyingRows =>
         cursor is null || (cursor.Phase == CopyPhase.Rows && StoreKeys.ChangesOf(cursor.After.Span) is null);
 
-    /// <summary>True if the source's log grew between the last two pieces of rows.</summary>
-    public bool IsSourceInUse { get; private set; }
+    public bool IsFar => window.IsFar;
 
     /// <summary>True if no client uses this group, and every node of the cluster supports bulk pieces.</summary>
     public bool MayUseBulk { get; set; }
@@ -106,7 +105,8 @@ internal sealed class ShardCopy
     /// <summary>Whether to use large pieces, each fetched and proposed while the previous one is being logged. Clients
     /// would have to wait behind them. On a slow network one may also outlast its timeout, so a copy that keeps
     /// retrying stays with small pieces.</summary>
-    private bool IsBulk => MayUseBulk && !IsSourceInUse && !Attempt.IsRetry && retries < BulkRetriesMax;
+    private bool IsBulk =>
+        MayUseBulk && !Attempt.Group.Slowdown.HasClients && !Attempt.IsRetry && retries < BulkRetriesMax;
 
     /// <summary>The cursor that the group will have once all queued pieces have been applied.</summary>
     private CopyCursor? Tip => pieces.Last?.Next ?? cursor;
@@ -345,7 +345,16 @@ internal sealed class ShardCopy
     private void HandlePiece(PulledRows pulled, MonotonicTime now)
     {
         Tracker.Record(pulled);
-        IsSourceInUse = sourceAt != LogIndex.Zero && pulled.At > sourceAt;
+        if (pulled.Slowdown is { } slowdown)
+        {
+            Attempt.Group.Slowdown = slowdown;
+        }
+        else if (sourceAt != LogIndex.Zero)
+        {
+            // A source of an earlier version does not tell about its clients, but its log grows with their writes.
+            Attempt.Group.Slowdown = pulled.At > sourceAt ? Slowdown.Unknown : Slowdown.NoClients;
+        }
+
         sourceAt = pulled.At;
         hasSeveralPieces |= !pulled.IsEnd;
         var since = Tip?.Since ?? pulled.At;

@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.HandOff;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Replicas;
@@ -10,18 +11,16 @@ namespace ShardedKv.Engine.Replicas;
 /// <summary>Runs both sides of a group's shard hand-offs at its leader. <see cref="HandOffCoordinator"/> fetches
 /// incoming shards, and <see cref="ShardSource{TOrigin}"/> serves outgoing ones. All durable state of a hand-off is in
 /// the logs of the two groups.</summary>
-internal sealed class GroupHandOffs<TOrigin>(ReplicaLife life, GroupReplicaOptions options)
+internal sealed class GroupHandOffs<TOrigin>(
+    ReplicaLife life, GroupReplicaOptions options, Func<MonotonicTime, Slowdown> slowdownAt)
 {
-    private readonly HandOffCoordinator target = new(options.HandOffs);
-    private readonly ShardSource<TOrigin> source = new(life, options.CopyIdleTimeout);
+    private readonly HandOffCoordinator target = new(options.HandOffs, slowdownAt);
+    private readonly ShardSource<TOrigin> source = new(life, options.CopyIdleTimeout, slowdownAt);
     private readonly Dictionary<ProposalTag, ProposeCommand> proposed = [];
     private readonly Queue<LifeEffect> effects = [];
 
     /// <summary>The progress of the incoming shards.</summary>
     public ImmutableArray<CopyProgress> Progress => target.Progress;
-
-    /// <summary>Records that a client has just sent a request to the group.</summary>
-    public void RecordClientRequest(MonotonicTime now) => target.RecordClientRequest(now);
 
     /// <inheritdoc cref="HandOffCoordinator.Reconcile"/>
     public void Reconcile(HandOffView? shards, MetaState? cluster, MonotonicTime now) =>

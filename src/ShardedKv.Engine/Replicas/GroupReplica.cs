@@ -46,6 +46,7 @@ internal sealed class GroupReplica<TOrigin>
     private readonly ClientRequests<TOrigin> requests;
     private readonly LockedWrites<TOrigin> locked;
     private readonly KeyClaims claims = new();
+    private readonly ClientLatency<TOrigin> latency = new();
     private readonly WriteHold<TOrigin> hold;
     private readonly TimeKeeping timeKeeping;
     private readonly ConfigurationFollower configurations = new();
@@ -80,7 +81,7 @@ internal sealed class GroupReplica<TOrigin>
         timeKeeping = new TimeKeeping(options.TickInterval);
         members = new MemberChanges(life, options.LagMax);
         heartbeats = options.HeartbeatInterval is { } interval ? new((long)interval.TotalMilliseconds) : null;
-        handOffs = new GroupHandOffs<TOrigin>(life, options);
+        handOffs = new GroupHandOffs<TOrigin>(life, options, latency.SlowdownAt);
         recovery = new GroupRecovery(group, life, Propose);
         sleep = new SleepRules(options.SleepsFromGroups);
     }
@@ -131,7 +132,7 @@ internal sealed class GroupReplica<TOrigin>
 
     /// <summary>Call when clients have read directly under a permit, so that shard copies know that the group is in
     /// use.</summary>
-    public void PermitUsed() => handOffs.RecordClientRequest(now);
+    public void PermitUsed() => latency.Used(now);
 
     /// <summary>Sets the current time. Call it before every other input, because the process may have been paused since
     /// the last one.</summary>
@@ -215,6 +216,7 @@ internal sealed class GroupReplica<TOrigin>
     public void Follow(MetaState newest)
     {
         cluster = newest;
+        latency.AreShardsMoving = newest.Planned is not null;
         sleep.NoteClusterChange(newest, shards);
         var placement = newest.Placements.GetValueOrDefault(group);
         nodes.ApplyPlacement(placement);
@@ -246,7 +248,7 @@ internal sealed class GroupReplica<TOrigin>
     /// contains it or by <see cref="AnswerRequests{TOrigin}"/>.</summary>
     public void Write(TOrigin origin, ReadOnlyMemory<byte> command)
     {
-        handOffs.RecordClientRequest(now);
+        latency.Write(origin, now);
         locked.Write(origin, command, now);
     }
 
@@ -261,7 +263,7 @@ internal sealed class GroupReplica<TOrigin>
     /// instead.</summary>
     public void Read(TOrigin origin, ReadOnlyMemory<byte> request)
     {
-        handOffs.RecordClientRequest(now);
+        latency.Used(now);
         if (requests.Decode(origin, request) is not { } read)
         {
             return;
@@ -362,6 +364,7 @@ internal sealed class GroupReplica<TOrigin>
     {
         life.AppliedUpTo(index);
         locked.Applied(index, now);
+        latency.Applied(index, now);
         shards = view;
         var status = life.Status;
         ReconcileShards(status);
@@ -466,6 +469,10 @@ internal sealed class GroupReplica<TOrigin>
                 case ApplyEntry<TOrigin> apply:
                     expired.Committed(apply.Tags, apply.Entry.Index, now);
                     locked.Committed(apply.Origins, apply.Entry.Index);
+                    latency.Committed(apply.Origins, apply.Entry.Index);
+                    return true;
+                case AnswerRequests<TOrigin> refusal:
+                    latency.Refused(refusal.Origins);
                     return true;
                 case StateConfirmed { Read: CatchUp.Question }:
                     catchUp.Confirmed();

@@ -14,25 +14,18 @@ namespace ShardedKv.Engine.Replicas;
 /// current state, and picks the node for each of the driver's requests.</summary>
 /// <remarks>It does no I/O, reads no clock and is not thread-safe. The caller drains <see cref="TryNextEffect"/> after
 /// each input.</remarks>
-internal sealed class HandOffCoordinator(HandOffOptions options)
+/// <param name="slowdownAt">Tells how much the copies slow this group's clients down.</param>
+internal sealed class HandOffCoordinator(HandOffOptions options, Func<MonotonicTime, Slowdown> slowdownAt)
 {
-    /// <summary>After this many milliseconds without a client request, the group has no clients that a copy could slow
-    /// down.</summary>
-    private const long ClientActivityMilliseconds = 200;
-
     private readonly HandOffDriver driver = new(options) { MeasuresDistance = true };
     private readonly SlowFollowers followers = new();
 
     // Null while this replica does not drive the hand-offs, usually because it does not lead.
     private HandOffView? view;
     private MetaState? meta;
-    private MonotonicTime? usedAt;
 
     /// <summary>The progress of the incoming shards. Empty unless this replica leads.</summary>
     public ImmutableArray<CopyProgress> Progress => view is null ? [] : driver.Progress;
-
-    /// <summary>Records that a client has just sent a request to the group.</summary>
-    public void RecordClientRequest(MonotonicTime now) => usedAt = now;
 
     /// <summary>Starts, updates or abandons the fetches. Call after every input that may change the leader, the applied
     /// state or the cluster's metadata.</summary>
@@ -52,7 +45,7 @@ internal sealed class HandOffCoordinator(HandOffOptions options)
         else if (!ReferenceEquals(shards, view) || !ReferenceEquals(known, meta))
         {
             (view, meta) = (shards, known);
-            NoteUse(now);
+            driver.Slowdown = slowdownAt(now);
             driver.SupportsBulkPieces = known.FeatureLevel >= FeatureLevels.BulkPieces;
             driver.Follow(shards, known.Planned, now);
         }
@@ -67,7 +60,7 @@ internal sealed class HandOffCoordinator(HandOffOptions options)
             driver.HasCopies && followers.AreWaitedFor(life.Status.Followers, life.IsFarBehind, now);
         if (view is not null)
         {
-            NoteUse(now);
+            driver.Slowdown = slowdownAt(now);
             driver.Tick(now);
         }
     }
@@ -114,10 +107,6 @@ internal sealed class HandOffCoordinator(HandOffOptions options)
         effect = null;
         return false;
     }
-
-    private void NoteUse(MonotonicTime now) =>
-        driver.IsBesideClients = usedAt is { } used
-            && now.Milliseconds - used.Milliseconds < ClientActivityMilliseconds;
 }
 
 /// <summary>Send the request to the group's replica on that node. The answer may arrive late, twice or never.</summary>

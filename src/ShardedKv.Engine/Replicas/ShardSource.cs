@@ -11,7 +11,9 @@ namespace ShardedKv.Engine.Replicas;
 /// <remarks>Only the leader answers, although a frozen shard is the same at every replica. That way only one replica
 /// must keep its log for the copy, and the final command to collect the shard must be proposed at the leader
 /// anyway.</remarks>
-internal sealed class ShardSource<TOrigin>(ReplicaLife life, TimeSpan patience)
+/// <param name="slowdownAt">Tells how much the copies slow this group's clients down.</param>
+internal sealed class ShardSource<TOrigin>(
+    ReplicaLife life, TimeSpan patience, Func<MonotonicTime, Slowdown> slowdownAt)
 {
     /// <summary>The maximum number of answers that are being read from the store at once. Further requests are told to
     /// retry.</summary>
@@ -47,7 +49,7 @@ internal sealed class ShardSource<TOrigin>(ReplicaLife life, TimeSpan patience)
         var key = (question.Shard, question.Number);
         if (streams.Remove(key, out var streamed) && streamed.Stream.TryMoveTo(question))
         {
-            return ReadAhead(streams[key] = new Streamed(streamed.Stream, origin, by, now));
+            return ReadAhead(streams[key] = new Streamed(streamed.Stream, origin, by, now), now);
         }
 
         if (reads >= ReadsMax)
@@ -60,7 +62,7 @@ internal sealed class ShardSource<TOrigin>(ReplicaLife life, TimeSpan patience)
             streams[key] = new Streamed(new PieceStream(question), origin, by, now);
         }
 
-        return BeginRead(origin, by, question);
+        return BeginRead(origin, by, question, now);
     }
 
     /// <summary>Call when a <see cref="ReadShard{TOrigin}"/> has completed.</summary>
@@ -82,7 +84,7 @@ internal sealed class ShardSource<TOrigin>(ReplicaLife life, TimeSpan patience)
         }
 
         streamed.Stream.Sent(answer);
-        return ReadAhead(streamed);
+        return ReadAhead(streamed, now);
     }
 
     /// <param name="reply">The reply of the applied command, or null if it was refused or its outcome is
@@ -109,15 +111,15 @@ internal sealed class ShardSource<TOrigin>(ReplicaLife life, TimeSpan patience)
         }
     }
 
-    private ReadShard<TOrigin>? ReadAhead(Streamed streamed) =>
+    private ReadShard<TOrigin>? ReadAhead(Streamed streamed, MonotonicTime now) =>
         reads < ReadsMax && life.Status.Role == ReplicaRole.Leader && streamed.Stream.TakeNext() is { } question
-            ? BeginRead(streamed.Origin, streamed.By, question)
+            ? BeginRead(streamed.Origin, streamed.By, question, now)
             : null;
 
-    private ReadShard<TOrigin> BeginRead(TOrigin origin, GroupId by, HandOffMessage question)
+    private ReadShard<TOrigin> BeginRead(TOrigin origin, GroupId by, HandOffMessage question, MonotonicTime now)
     {
         reads++;
-        return new ReadShard<TOrigin>(origin, by, question, life.LogFor(question));
+        return new ReadShard<TOrigin>(origin, by, question with { Slowdown = slowdownAt(now) }, life.LogFor(question));
     }
 
     private static PullRefused Refusal(HandOffMessage question, PullRefusal reason)

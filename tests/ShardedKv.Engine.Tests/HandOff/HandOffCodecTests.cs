@@ -56,6 +56,10 @@ public sealed class HandOffCodecTests
         { new PulledRows(Shard, Number, new LogIndex(7), new byte[] { 2 }, new LogIndex(8), [There], false), "08011004180520AC0228073A010240084A090A02026B1203010203" },
         { new PulledRows(Shard, Number, default, default, new LogIndex(8), [], true), "08011004180520AC0240085801" },
         {
+            new PulledRows(Shard, Number, default, default, new LogIndex(8), [], true) { Slowdown = new(120) },
+            "08011004180520AC0240085801880178"
+        },
+        {
             new PulledChanges(Shard, Number, new LogIndex(9), new LogIndex(11), default, new LogIndex(12), [There, Gone], new byte[] { 2 }, true, Manifest),
             "08011005180520AC022809300B400C4A090A02026B12030102034A060A02026C1801520102580162310890E4D0B287D3AEEEFE01102818C0843D22160A1000000001000200030000000000000000100418022803308080808010"
         },

@@ -1,5 +1,6 @@
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
+using ShardedKv.Engine.HandOff;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 
@@ -33,7 +34,7 @@ public sealed class ShardSourceTests
         for (var i = 0; i < 8; i++)
         {
             _source.Replica.Receive("asker", Target, Rows);
-            Assert.Equal(Rows, _source.Single<ReadShard<string>>().Question);
+            Assert.Equal(Rows with { Slowdown = Slowdown.NoClients }, _source.Single<ReadShard<string>>().Question);
         }
 
         _source.Replica.Receive("ninth", Target, Rows);
