@@ -113,6 +113,7 @@ internal static class Staging
     {
         var prefix = StoreKeys.ShardPrefix(KeyspaceId.Default, generation.Shard, generation.Generation);
         var answers = generation.Answers(scope);
+        scope.Batch.IsBulk |= stage.Expected is not { Phase: CopyPhase.Changes };
         if (stage.SessionsFrom is { } from)
         {
             // The source drops its oldest sessions without logging that, so delete all before the oldest that it has.

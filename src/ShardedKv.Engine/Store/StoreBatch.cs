@@ -31,6 +31,9 @@ public sealed class StoreBatch(LogPosition applied) : IReadOnlyCollection<StoreW
     /// <summary>The size of the log entry, which stays in memory until this batch is durable.</summary>
     internal int EntryBytes { get; init; }
 
+    /// <summary>Whether the entry brings rows of a move or a restore, which arrive in long sorted runs.</summary>
+    internal bool IsBulk { get; set; }
+
     /// <summary>How the writes change the sizes of shards, or null if they do not. The code that applies the entry has
     /// already read the replaced rows, so the store does not have to.</summary>
     internal List<(StateSection Shard, RangeSize Change)>? SizeChanges { get; private set; }

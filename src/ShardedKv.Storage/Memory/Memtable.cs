@@ -47,6 +47,9 @@ internal sealed class Memtable
     /// <summary>Memory held, estimated. Written and read by the writer's side only.</summary>
     public long Bytes { get; private set; }
 
+    /// <summary>The part of <see cref="Bytes"/> that moves and restores have brought.</summary>
+    public long BulkBytes { get; private set; }
+
     /// <summary>No batch yet. A batch without writes counts: its position must become durable too.</summary>
     public bool IsEmpty => Applied == begunAt;
 
@@ -99,6 +102,7 @@ internal sealed class Memtable
 
         // An entry that writes little, such as a put whose condition fails, still stays in the log until the flush.
         Bytes = Math.Max(Bytes + arena.Bytes - arenaBefore, bytesBefore + batch.EntryBytes);
+        BulkBytes += batch.IsBulk ? Bytes - bytesBefore : 0;
         Volatile.Write(ref published, new PublishedPosition(batch.Applied));
     }
 

@@ -5,6 +5,11 @@ namespace ShardedKv.Storage.Stores;
 /// <summary>Decides when a store freezes its active memtable, and whether it keeps one that it has flushed.</summary>
 internal sealed class FlushRules(OrderedStoreOptions options)
 {
+    /// <summary>RocksDB rewrites its whole first level after a fixed number of flushes, however little of them goes
+    /// there. The rows of moves and restores go to files of their own, and would only make that happen more often. So a
+    /// table may hold this many times as much of them.</summary>
+    private const int BulkFactor = 4;
+
     public bool MayFreeze(StoreState state) => state.FrozenCount < options.FrozenMax;
 
     public bool NeedsNewTable(StoreState state, StoreBatch batch) => IsFull(state) || state.Active.DeletesUnder(batch);
@@ -29,5 +34,9 @@ internal sealed class FlushRules(OrderedStoreOptions options)
     public bool KeepsOldest(StoreState state) =>
         state.Oldest.Bytes >= options.MemtableBytesMax && !state.Active.IsEmpty;
 
-    private bool IsFull(StoreState state) => state.Active.Bytes >= options.MemtableBytesMax;
+    private bool IsFull(StoreState state)
+    {
+        var bulkBytes = state.View.Engine == StoreEngine.RocksDb ? state.Active.BulkBytes : 0;
+        return state.Active.Bytes - bulkBytes + (bulkBytes / BulkFactor) >= options.MemtableBytesMax;
+    }
 }
