@@ -17,5 +17,6 @@ public static class FoundSeeds
         { 73002452, "a commit under a newer session came after the note that its transaction was given up had gone" },
         { 74001399, "a scan that hid an expired key was marked with a write that it did not show, which a watch from there would miss" },
         { 74001953, "a snapshot that took longer to fetch than the leader allows was given up and begun anew for ever" },
+        { 41042403, "after each rejection, a leader sent eight windows of appends that had one entry each" },
     };
 }

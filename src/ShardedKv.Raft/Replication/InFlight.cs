@@ -22,6 +22,10 @@ internal sealed class InFlight(int appendsMax, long bytesMax, int entriesMax = 1
     private Append[] _ring = new Append[Math.Min(4, appendsMax)];
     private int _head;
 
+    // True if the last append went beyond the window and still had few entries, because their bytes filled it. More such
+    // appends would be a flood, which the leader sends again after every rejection.
+    private bool _lastWasSmallExcess;
+
     public int Count { get; private set; }
 
     public long Bytes { get; private set; }
@@ -33,7 +37,8 @@ internal sealed class InFlight(int appendsMax, long bytesMax, int entriesMax = 1
     public bool IsFull => Count >= appendsMax || Bytes >= bytesMax;
 
     /// <param name="entries">The number of entries that are waiting to be sent.</param>
-    public bool HasCapacityFor(long entries) => !IsFull || (entries >= LargeAppendEntries && HasCapacityForLarge);
+    public bool HasCapacityFor(long entries) =>
+        !IsFull || (entries >= LargeAppendEntries && HasCapacityForLarge && !_lastWasSmallExcess);
 
     private bool HasCapacityForLarge => Count < _ringMax && Bytes < bytesMax;
 
@@ -52,6 +57,8 @@ internal sealed class InFlight(int appendsMax, long bytesMax, int entriesMax = 1
             _head = 0;
         }
 
+        _lastWasSmallExcess = Count >= appendsMax
+            && last.Value - _ring[(_head + Count - 1) % _ring.Length].Last.Value < LargeAppendEntries;
         _ring[(_head + Count) % _ring.Length] = new Append(last, payloadBytes);
         Bytes += payloadBytes;
         Count++;

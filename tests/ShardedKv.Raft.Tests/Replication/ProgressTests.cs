@@ -40,6 +40,21 @@ public sealed class ProgressTests
     }
 
     [Fact]
+    public void Appends_whose_bytes_allow_only_one_entry_go_beyond_the_window_only_once()
+    {
+        var progress = new Progress(new ReplicaId(2), I(1), new InFlight(3, 100, entriesMax: 64), tick: 0);
+        progress.Accepted(I(0));
+
+        var sent = 0;
+        while (progress.MaySend(I(10_000)))
+        {
+            progress.Sent(I(++sent), payloadBytes: 1);
+        }
+
+        Assert.Equal(4, sent);
+    }
+
+    [Fact]
     public void The_rejection_of_a_repeated_probe_does_not_have_a_read_only_learner_sent_everything_again()
     {
         var progress = Probed(next: 11);
