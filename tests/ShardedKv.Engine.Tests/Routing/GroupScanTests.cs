@@ -132,6 +132,19 @@ public sealed class GroupScanTests
     }
 
     [Fact]
+    public void A_listing_that_hides_an_expired_key_has_the_revision_that_it_has_read_so_a_watch_misses_nothing()
+    {
+        var bench = new BankBench();
+        var put = new Put(BankBench.KeysOfShards(1)[0], default) { ExpiresAfter = TimeSpan.FromMilliseconds(1) };
+        var hidden = bench.Do(put).Mark!.Value;
+        bench.Pass(5);
+
+        var page = Assert.IsType<Scanned>(bench.Do(All));
+
+        Assert.Equal((0, hidden.Revision), (page.Rows.Length, page.Seen.Of(hidden.Shard)));
+    }
+
+    [Fact]
     public void Long_values_are_read_only_for_the_keys_that_are_returned()
     {
         var group = GroupUnderTest.Serving(shards: 8);
