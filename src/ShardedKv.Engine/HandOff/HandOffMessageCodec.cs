@@ -46,6 +46,7 @@ public static class HandOffMessageCodec
         var manifest = HandOffManifest.From(wire.Manifest);
         var refusal = (PullRefusal)wire.Refusal;
         var window = (int)Math.Min(wire.Window, HandOffBounds.WindowPiecesMax);
+        var slowdown = (int)Math.Min(wire.SlowdownPercent, Slowdown.Unknown.Percent);
         return wire.Kind switch
         {
             Kind.PullRows => new PullRows(shard, number, since, after) { IsBulk = wire.IsBulk, Window = window },
@@ -58,7 +59,7 @@ public static class HandOffMessageCodec
             Kind.PulledRows when wire.At >= Math.Max(wire.Since, 1) =>
                 new PulledRows(shard, number, since, after, at, rows, wire.IsEnd)
                 {
-                    Slowdown = wire.SlowdownPercent == 0 ? null : new((int)Math.Min(wire.SlowdownPercent, int.MaxValue)),
+                    Slowdown = slowdown == 0 ? null : new Slowdown(slowdown),
                 },
             Kind.PulledChanges when at >= until && until >= since => new PulledChanges(
                 shard, number, since, until, after, at, rows, wire.SessionsFrom.Memory, wire.IsEnd, manifest),

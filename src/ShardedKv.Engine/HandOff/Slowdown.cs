@@ -13,7 +13,8 @@ internal readonly record struct Slowdown(int Percent)
 
     public bool HasClients => Percent > NoClients.Percent;
 
-    public static Slowdown Of(double ratio) => new((int)Math.Clamp(100 * ratio, NoClients.Percent + 1, Unknown.Percent));
+    public static Slowdown Of(double ratio) =>
+        new((int)Math.Clamp(100 * ratio, NoClients.Percent + 1, Unknown.Percent));
 
     public static Slowdown Worse(Slowdown one, Slowdown other) => one.Percent > other.Percent ? one : other;
 }

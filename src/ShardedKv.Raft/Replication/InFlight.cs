@@ -22,8 +22,8 @@ internal sealed class InFlight(int appendsMax, long bytesMax, int entriesMax = 1
     private Append[] _ring = new Append[Math.Min(4, appendsMax)];
     private int _head;
 
-    // True if the last append went beyond the window and still had few entries, because their bytes filled it. More such
-    // appends would be a flood, which the leader sends again after every rejection.
+    // True if the last append went beyond the window and still had few entries, because their bytes filled it.
+    // More such appends would be a flood, which the leader sends again after every rejection.
     private bool _lastWasSmallExcess;
 
     public int Count { get; private set; }

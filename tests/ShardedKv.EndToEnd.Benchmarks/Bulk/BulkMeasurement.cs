@@ -47,8 +47,8 @@ internal static class BulkMeasurement
         var (ratio, remark) = medians is [_, var before]
             ? (Invariant($"{now.Rate / before.Rate:f1}"), before.Remark is null ? "" : $" (before: {before.Remark})")
             : ("", "");
-        return Invariant(
-            $"| | {step} | {now.Seconds:f1} | {now.Rate:f0} | {now.Rate / baseline:p0} | {ratio} | {now.Remark}{remark} |");
+        return Invariant($"| | {step} | {now.Seconds:f1} | {now.Rate:f0} | {now.Rate / baseline:p0} ")
+            + $"| {ratio} | {now.Remark}{remark} |";
     }
 
     private static BulkResult Median(List<BulkResult> results, Func<BulkResult, double> by) =>

@@ -91,7 +91,7 @@ internal sealed class BulkRound(BulkOptions options, BulkData data, string progr
         }
     }
 
-    /// <summary>The most memory that any of the nodes has had so far, without the files that it has read.</summary>
+    /// <summary>The most memory that any of the nodes has had so far.</summary>
     private static string PeakMemoryOf(SkvStore nodes) => nodes.ProcessIds.Max(id => long.Parse(
         File.ReadLines($"/proc/{id}/status").First(line => line.StartsWith("VmHWM:", StringComparison.Ordinal))[6..^2],
         CultureInfo.InvariantCulture)) / 1024 + " MiB";
@@ -197,6 +197,6 @@ internal sealed class BulkRound(BulkOptions options, BulkData data, string progr
     private void Record(BulkStep step, long bytes, TimeSpan time, string? remark)
     {
         _results.Add(new BulkResult(step, bytes, time.TotalSeconds, _baselineRate, remark));
-        log.WriteLine($"  {step}: {time.TotalSeconds:f1} s, {_results[^1].Rate:f0} of {_baselineRate:f0} MB/s; {remark}");
+        log.WriteLine($"  {step}: {time.TotalSeconds:f1} s, {_results[^1].Rate:f1} MB/s; {remark}");
     }
 }

@@ -143,7 +143,8 @@ public sealed class ConditionalPutsTests
     private static object OutcomeOf(KvReply reply) => reply switch
     {
         TransactionDone done => (object?)done.Conflict ?? done.Replies[^1],
-        StepDone done when StepResult.Of(done) is var result => (object?)result.Conflict ?? result.Replies[^1].ToReply(),
+        StepDone done when StepResult.Of(done) is var result =>
+            (object?)result.Conflict ?? result.Replies[^1].ToReply(),
         _ => reply,
     };
 
