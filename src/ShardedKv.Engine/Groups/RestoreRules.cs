@@ -62,7 +62,6 @@ internal static class RestoreRules
 
     private static void Put(Restore restore, RestoreMark mark, ShardGeneration shard, LogTime time, ApplyScope scope)
     {
-        scope.Batch.IsBulk |= !restore.Overwrite;
         foreach (var row in restore.Rows)
         {
             var stored = StoreKeys.Value(shard.ValuePrefix, row.Key.Span);

@@ -31,7 +31,7 @@ public sealed class StoreBatch(LogPosition applied) : IReadOnlyCollection<StoreW
     /// <summary>The size of the log entry, which stays in memory until this batch is durable.</summary>
     internal int EntryBytes { get; init; }
 
-    /// <summary>Whether the entry brings rows of a move or a restore, which arrive in long sorted runs.</summary>
+    /// <summary>Whether the entry brings rows of a shard that is moving here, which arrive in long sorted runs.</summary>
     internal bool IsBulk { get; set; }
 
     /// <summary>How the writes change the sizes of shards, or null if they do not. The code that applies the entry has

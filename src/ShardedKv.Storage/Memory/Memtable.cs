@@ -47,7 +47,7 @@ internal sealed class Memtable
     /// <summary>Memory held, estimated. Written and read by the writer's side only.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>The part of <see cref="Bytes"/> that moves and restores have brought.</summary>
+    /// <summary>The part of <see cref="Bytes"/> that moving shards have brought.</summary>
     public long BulkBytes { get; private set; }
 
     /// <summary>No batch yet. A batch without writes counts: its position must become durable too.</summary>

@@ -6,7 +6,7 @@ namespace ShardedKv.Storage.Stores;
 internal sealed class FlushRules(OrderedStoreOptions options)
 {
     /// <summary>RocksDB rewrites its whole first level after a fixed number of flushes, however little of them goes
-    /// there. The rows of moves and restores go to files of their own, and would only make that happen more often. So a
+    /// there. The rows of a moving shard go to files of their own, and would only make that happen more often. So a
     /// table may hold this many times as much of them.</summary>
     private const int BulkFactor = 4;
 

@@ -13,7 +13,7 @@ public sealed class BulkFlushTests : IDisposable
 
     [Theory]
     [InlineData(false, 16), InlineData(true, 4)]
-    public async Task The_rows_of_moves_and_restores_are_flushed_a_quarter_as_often(bool isBulk, int flushes)
+    public async Task The_rows_of_a_moving_shard_are_flushed_a_quarter_as_often(bool isBulk, int flushes)
     {
         using var store = ReplicaStore.Open(directory.Of("store.db"), Options with { MemtableBytesMax = 100_000 });
 
