@@ -134,14 +134,14 @@ public sealed class GroupScanTests
     [Fact]
     public void A_listing_that_hides_an_expired_key_has_the_revision_that_it_has_read_so_a_watch_misses_nothing()
     {
-        var bench = new BankBench();
-        var put = new Put(BankBench.KeysOfShards(1)[0], default) { ExpiresAfter = TimeSpan.FromMilliseconds(1) };
-        var hidden = bench.Do(put).Mark!.Value;
+        var (bench, keys) = (new BankBench(), BankBench.KeysOfShards(2));
+        var hidden = bench.Do(new Put(keys[0], default) { ExpiresAfter = TimeSpan.FromMilliseconds(1) }).Mark!.Value;
         bench.Pass(5);
+        bench.Do(new Put(keys[1], default));
 
         var page = Assert.IsType<Scanned>(bench.Do(All));
 
-        Assert.Equal((0, hidden.Revision), (page.Rows.Length, page.Seen.Of(hidden.Shard)));
+        Assert.Equal((keys[1], hidden.Revision), (Assert.Single(page.Rows).Key, page.Seen.Of(hidden.Shard)));
     }
 
     [Fact]
