@@ -96,6 +96,23 @@ public sealed class MembershipStories
         Assert.IsType<MembershipResult.Accepted>(cluster.ProposeMembership(1, Voters(1, 2, 3, 4)));
     }
 
+    [Fact]
+    public void A_silent_standby_is_not_promoted_although_it_lacks_no_entry()
+    {
+        var cluster = Led(Learning(Voters(1, 2, 3), 4));
+        cluster.SetReadOnly(4);
+        cluster.Run(3);
+        cluster.Isolate(4);
+        cluster.Run(30);
+
+        var whileSilent = cluster.ProposeMembership(1, Voters(1, 2, 3, 4));
+        cluster.Heal();
+        cluster.Run(3);
+
+        Assert.Equal(new MembershipResult.NotCaughtUp(new ReplicaId(4)), whileSilent);
+        Assert.IsType<MembershipResult.Accepted>(cluster.ProposeMembership(1, Voters(1, 2, 3, 4)));
+    }
+
     /// <summary>Without it a new leader could start from a membership that another is overwriting.</summary>
     [Trait("Scenario", "13")]
     [Fact]
