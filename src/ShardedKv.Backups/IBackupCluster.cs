@@ -32,9 +32,12 @@ internal interface IBackupCluster : ITakesCuts
 {
     /// <summary>Calls <paramref name="read"/> with an export of the shard, and again if that breaks off.</summary>
     /// <param name="cut">Null for the shard as it is now.</param>
+    /// <param name="isSummary">The caller needs only the header and the sum, so the node may leave out the rows. The
+    /// reader must be set to <c>AcceptsSummary</c>.</param>
     /// <exception cref="CutLostException">The node that kept the shard for the cut has lost it, or is gone.</exception>
     Task<T> ExportAsync<T>(
-        int shard, string? cut, Func<ExportReader, CancellationToken, Task<T>> read, CancellationToken cancellation);
+        int shard, string? cut, Func<ExportReader, CancellationToken, Task<T>> read, CancellationToken cancellation,
+        bool isSummary = false);
 
     /// <returns>How many rows of the restore are in its shard. Null if the part is larger than nodes of every version
     /// take, and has failed: send its rows in smaller parts.</returns>

@@ -84,7 +84,8 @@ internal sealed class ExportCalls
             }
 
             export.Ready = answer as ExportAnswer.Ready;
-            export.Open = export.Ready?.Open() ?? throw new BackupTargetException(
+            var open = (call.IsSummary ? export.Ready?.Summarize : null) ?? export.Ready?.Open;
+            export.Open = open?.Invoke() ?? throw new BackupTargetException(
                 (answer as ExportAnswer.Later)?.Reason ?? "it does not lead the shard's group");
         }
 

@@ -103,7 +103,8 @@ internal sealed class NodeCluster(ShardedKvExtension node, NodeCalls calls, stri
     }
 
     public Task<T> ExportAsync<T>(
-        int shard, string? cut, Func<ExportReader, CancellationToken, Task<T>> read, CancellationToken cancellation)
+        int shard, string? cut, Func<ExportReader, CancellationToken, Task<T>> read, CancellationToken cancellation,
+        bool isSummary = false)
     {
         var attempts = 0;
         return RetryAsync($"no node served shard {shard}", AttemptAsync, cancellation);
@@ -114,7 +115,7 @@ internal sealed class NodeCluster(ShardedKvExtension node, NodeCalls calls, stri
                 : KeeperOfAsync(cut, cancellation)).ConfigureAwait(false);
             try
             {
-                return await ExportFromAsync(from, shard, cut, read, cancellation).ConfigureAwait(false);
+                return await ExportFromAsync(from, shard, cut, read, cancellation, isSummary).ConfigureAwait(false);
             }
             catch (NodeCallException silence) when (cut is not null && !silence.IsAnswered)
             {
@@ -126,9 +127,9 @@ internal sealed class NodeCluster(ShardedKvExtension node, NodeCalls calls, stri
     /// <summary>Makes one attempt to read a shard from the given node.</summary>
     public async Task<T> ExportFromAsync<T>(
         NodeName from, int shard, string? cut, Func<ExportReader, CancellationToken, Task<T>> read,
-        CancellationToken cancellation)
+        CancellationToken cancellation, bool isSummary = false)
     {
-        var (call, rest) = (new ExportCall(Guid.NewGuid(), shard, cut, 0), ReadOnlyMemory<byte>.Empty);
+        var (call, rest) = (new ExportCall(Guid.NewGuid(), shard, cut, 0, isSummary), ReadOnlyMemory<byte>.Empty);
         try
         {
             return await read(new ExportReader(ReadAsync, $"shard {shard} of {from}"), cancellation)

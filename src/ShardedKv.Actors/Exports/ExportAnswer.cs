@@ -16,6 +16,10 @@ public abstract record ExportAnswer
         /// <summary>To be called when the export has been sent to its end.</summary>
         internal Action? Sent { get; init; }
 
+        /// <summary>Like <see cref="Open"/>, for a caller that needs only the header and the sum of the rows. Only the
+        /// export of a shard's present state has it.</summary>
+        internal Func<OpenExport?>? Summarize { get; init; }
+
         /// <summary>Like <see cref="Open"/>, without a temporary file. Only the export of a cut has it.</summary>
         internal Func<HeldExport?>? Hold { get; init; }
     }

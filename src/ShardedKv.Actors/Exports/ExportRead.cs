@@ -10,7 +10,10 @@ namespace ShardedKv.Actors.Exports;
 internal sealed record ExportRead(ConfirmExport Export, ReplicaSpec Spec, GroupStore Store, IActorRef Asker) : StateQuestion(ReadMode.Linearizable)
 {
     public override void Answer() =>
-        Asker.Tell(new ExportAnswer.Ready(() => Store.OpenExport(Export.Shard, Export.Cluster, Spec.DiskSpace)));
+        Asker.Tell(new ExportAnswer.Ready(() => Store.OpenExport(Export.Shard, Export.Cluster, Spec.DiskSpace))
+        {
+            Summarize = () => Store.OpenExport(Export.Shard, Export.Cluster, Spec.DiskSpace, isSummary: true),
+        });
 
     public override void Refuse(StateNotConfirmed refusal, MetaState? meta) => Asker.Tell(refusal switch
     {

@@ -53,19 +53,22 @@ public sealed class OpenExport : IDisposable
     }
 
     /// <summary>Like the constructor, within the room that the disk has.</summary>
+    /// <param name="isSummary">Gives the <see cref="ShardExport.Summary"/> in place of the whole export.</param>
     /// <exception cref="StoreException">There is no room, or the store or the disk refused.</exception>
-    internal static OpenExport Within(DiskRoom room, ShardExport export, HeldStore held, string path)
+    internal static OpenExport Within(
+        DiskRoom room, ShardExport export, HeldStore held, string path, bool isSummary = false)
     {
-        var bytes = CopySize.OfPrefix(held, export.ValuePrefix);
+        var (pieces, bytes) =
+            isSummary ? (export.Summary(), 0) : (export.Pieces(), CopySize.OfPrefix(held, export.ValuePrefix));
         DiskRoom.Claimed? claim = null;
         try
         {
             claim = room.Claim(held.Generation.Store.Path, bytes + MarginBytes, $"export shard {export.Header.Shard.Value}");
-            return new OpenExport(export.Header, Spool.Begin(path, Guarded(export.Pieces(), claim), held), null);
+            return new OpenExport(export.Header, Spool.Begin(path, Guarded(pieces, claim), held), null);
         }
         catch (StoreException failure) when (failure.InnerException is NoRoomException && bytes <= MemoryBytesMax)
         {
-            if (InMemory(export) is not { } memory)
+            if (InMemory(pieces) is not { } memory)
             {
                 throw;
             }
@@ -93,10 +96,10 @@ public sealed class OpenExport : IDisposable
     }
 
     /// <returns>Null if it is too large.</returns>
-    private static MemoryStream? InMemory(ShardExport export)
+    private static MemoryStream? InMemory(IEnumerable<byte[]> pieces)
     {
         var memory = new MemoryStream();
-        foreach (var piece in export.Pieces())
+        foreach (var piece in pieces)
         {
             if (memory.Length + piece.Length > MemoryBytesMax)
             {

@@ -147,19 +147,20 @@ internal sealed class GroupStore : IDisposable
     /// called from any thread. The caller must have made sure that the store is current enough.</summary>
     /// <returns>Null if this group does not serve the shard.</returns>
     /// <exception cref="StoreException">The store cannot be read, or the disk refused the export's file.</exception>
-    public OpenExport? OpenExport(ShardId shard, ClusterId cluster, DiskRoom room) =>
-        OpenExport(HoldLong(), shard, cluster, [], room);
+    public OpenExport? OpenExport(ShardId shard, ClusterId cluster, DiskRoom room, bool isSummary = false) =>
+        OpenExport(HoldLong(), shard, cluster, [], room, isSummary);
 
     /// <summary>Opens an export of the shard from the snapshot of a backup's cut. It takes ownership of
     /// <paramref name="held"/>.</summary>
     public OpenExport? OpenExport(
-        HeldStore held, ShardId shard, ClusterId cluster, ImmutableArray<CutDecision> decisions, DiskRoom room)
+        HeldStore held, ShardId shard, ClusterId cluster, ImmutableArray<CutDecision> decisions, DiskRoom room,
+        bool isSummary = false)
     {
         try
         {
             if (held.Generation.Shards?.Export(shard, cluster, held.Snapshot, decisions) is { } export)
             {
-                return Exports.OpenExport.Within(room, export, held, Files.Export());
+                return Exports.OpenExport.Within(room, export, held, Files.Export(), isSummary);
             }
         }
         catch

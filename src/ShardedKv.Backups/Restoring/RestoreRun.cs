@@ -199,7 +199,8 @@ internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
         var headers = new ConcurrentBag<BackupHeader>();
         await show("looking at the cluster", plans.Length, "shards", progress => ForEachAsync(plans, ExportsAtOnce, async (plan, token) =>
         {
-            headers.Add(await cluster.ExportAsync(plan.Target.Shard, null, HeaderAsync, token).ConfigureAwait(false));
+            headers.Add(await cluster.ExportAsync(plan.Target.Shard, null, HeaderAsync, token, isSummary: true)
+                .ConfigureAwait(false));
             progress(1);
         }, cancellation)).ConfigureAwait(false);
         return [.. headers];
@@ -238,7 +239,8 @@ internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
         return (sums, keys);
     }
 
-    /// <summary>Whole shards are read back. One that was written to before or meanwhile holds more than the backup, and is compared key by key.</summary>
+    /// <summary>The nodes read their shards back and sum the rows. A shard that was written to before or meanwhile
+    /// holds more than the backup, and is compared key by key.</summary>
     private async Task<RestoreResult> CompareAsync(
         StoredBackup backup, ImmutableArray<RestorePlan> plans, IReadOnlyDictionary<int, BackupSum> sums,
         List<int> written, CancellationToken cancellation)
@@ -248,7 +250,8 @@ internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
         var skipped = 0;
         await show("verifying the cluster", plans.Length, "shards", progress => ForEachAsync(plans, ExportsAtOnce, async (plan, token) =>
         {
-            var (header, sum) = await cluster.ExportAsync(plan.Target.Shard, null, SumAsync, token).ConfigureAwait(false);
+            var (header, sum) = await cluster.ExportAsync(plan.Target.Shard, null, SumAsync, token, isSummary: true)
+                .ConfigureAwait(false);
             if (written.Contains(plan.Target.Shard) || header.Restored is not { } mark || header.Revision != mark.Last)
             {
                 var keys = await CompareKeysAsync(backup, plan, token).ConfigureAwait(false);
@@ -291,6 +294,7 @@ internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
 
     private static async Task<(BackupHeader Header, BackupSum Sum)> SumAsync(ExportReader reader, CancellationToken cancellation)
     {
+        reader.Check.AcceptsSummary = true;
         while (await reader.MoveNextAsync(cancellation).ConfigureAwait(false))
         {
         }

@@ -151,7 +151,8 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
     }
 
     public Task<T> ExportAsync<T>(
-        int shard, string? cut, Func<ExportReader, CancellationToken, Task<T>> read, CancellationToken cancellation)
+        int shard, string? cut, Func<ExportReader, CancellationToken, Task<T>> read, CancellationToken cancellation,
+        bool isSummary = false)
     {
         var target = ClusterRoutes.ExportTarget(shard, cut);
         Stopwatch? silence = null;
@@ -160,7 +161,7 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
             shard,
             attempt => _cluster.Http.ReadAsync<Verdict<T>>(
                 attempt.Node,
-                target,
+                new LongRequest(HttpMethod.Get, target) { Flag = isSummary ? StoreHeaders.ExportSummary : null },
                 async (stream, token) =>
                 {
                     silence = null;

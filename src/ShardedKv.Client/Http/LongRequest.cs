@@ -8,6 +8,9 @@ internal sealed record LongRequest(HttpMethod Method, string Target)
     /// </summary>
     public Func<Action, HttpContent>? Body { get; init; }
 
+    /// <summary>The name of a header that is sent with the value 1, or null.</summary>
+    public string? Flag { get; init; }
+
     /// <summary>A successful response of another type does not come from the store.</summary>
     public string[] MediaTypes { get; init; } = ["application/octet-stream"];
 

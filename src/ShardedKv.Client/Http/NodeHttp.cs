@@ -182,6 +182,11 @@ internal sealed class NodeHttp : IDisposable
 
         using var message = new HttpRequestMessage(request.Method, NodeAddress.Resolve(node, target));
         Authorize(message, token);
+        if (request.Flag is { } flag)
+        {
+            message.Headers.Add(flag, "1");
+        }
+
         using var silence = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         silence.CancelAfter(silenceMax);
         message.Content = request.Body?.Invoke(() => silence.CancelAfter(silenceMax));

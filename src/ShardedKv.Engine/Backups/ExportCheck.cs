@@ -15,6 +15,7 @@ namespace ShardedKv.Core.Backups;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ExportCheck
 {
+    private readonly ImmutableArray<BackupRow>.Builder rows = ImmutableArray.CreateBuilder<BackupRow>();
     private Key? last;
 
     /// <summary>Null until the first block has been read.</summary>
@@ -25,6 +26,9 @@ public sealed class ExportCheck
 
     /// <summary>True once the trailer has been read and matches the rows.</summary>
     public bool IsComplete { get; private set; }
+
+    /// <summary>Also accepts a <see cref="ShardExport.Summary"/>. Its trailer then gives <see cref="Sum"/>.</summary>
+    internal bool AcceptsSummary { get; set; }
 
     /// <summary>The keys among the rows so far. A large value counts once.</summary>
     internal long Keys { get; private set; }
@@ -57,6 +61,7 @@ public sealed class ExportCheck
                 return Rows(block.Payload);
             default:
                 var sum = BackupTrailer.Decode(block.Payload);
+                Sum = AcceptsSummary && Sum == default ? sum : Sum;
                 IsComplete = sum == Sum;
                 return IsComplete
                     ? []
@@ -68,7 +73,6 @@ public sealed class ExportCheck
     /// <summary>Reads a BackupRowsMessage by hand, because the generated class would copy each value.</summary>
     private ImmutableArray<BackupRow> Rows(ReadOnlyMemory<byte> payload)
     {
-        var rows = ImmutableArray.CreateBuilder<BackupRow>();
         var reader = new WireReader(payload);
         while (reader.TrySeek(1, out var type))
         {
@@ -80,7 +84,11 @@ public sealed class ExportCheck
             HasLocalEntries = HasLocalEntries || row.HasLocalEntries;
         }
 
-        return rows.ToImmutable();
+        // The key is copied, because a slice would keep the whole block in memory.
+        last = rows.Count == 0 ? last : Key.Of(rows[^1].Key.Span.ToArray());
+        var taken = rows.ToImmutable();
+        rows.Clear();
+        return taken;
     }
 
     private void Check(BackupRow row)
@@ -102,7 +110,6 @@ public sealed class ExportCheck
                 + $"which is newer than its shard's revision {Header.Revision}");
         }
 
-        // The key is copied, because a slice would keep the whole block in memory.
-        last = Key.Of(row.Key.Span.ToArray());
+        last = row.Key;
     }
 }

@@ -12,6 +12,8 @@ namespace ShardedKv.Core.Backups;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ShardExport
 {
+    private const long SummaryBytesPerBlock = 16L << 20;
+
     private readonly byte[] valuePrefix;
     private readonly LogTime time;
     private readonly IStoreSnapshot snapshot;
@@ -45,19 +47,39 @@ public sealed class ShardExport
     /// expired key is included until the log has removed it, so that the shard's revision determines the set of
     /// rows.</summary>
     public IEnumerable<BackupRow> Rows() =>
-        from stored in StoredRows()
-        let expiry = ValueRow.ExpiryOf(stored.Value)
-        select new BackupRow(
-            Key.Of(stored.Key[valuePrefix.Length..]), ValueRow.RevisionOf(stored.Value), ValueRow.ValueOf(stored.Value))
-        {
-            ExpiresIn = expiry is { } at
-                ? TimeSpan.FromMilliseconds(Math.Max(1, at.UnixMilliseconds - time.UnixMilliseconds))
-                : null,
-        };
+        (later is null ? snapshot.Scan(valuePrefix, StoreKeys.EndOf(valuePrefix)) : StoredRows(later)).Select(stored =>
+            new BackupRow(
+                Key.Of(stored.Key[valuePrefix.Length..]), ValueRow.RevisionOf(stored.Value),
+                ValueRow.ValueOf(stored.Value))
+            {
+                ExpiresIn = ValueRow.ExpiryOf(stored.Value) is { } at
+                    ? TimeSpan.FromMilliseconds(Math.Max(1, at.UnixMilliseconds - time.UnixMilliseconds))
+                    : null,
+            });
 
     /// <summary>Encodes the whole export as it is sent and stored: the file mark first, and then one block at a time.
     /// The sequence is lazy, like <see cref="Rows"/>.</summary>
     public IEnumerable<byte[]> Pieces() => Pieces(Header, Rows());
+
+    /// <summary>Like <see cref="Pieces()"/>, without the rows. They are still read, and the trailer has their sum.
+    /// Empty blocks show the reader that the work goes on.</summary>
+    internal IEnumerable<byte[]> Summary()
+    {
+        yield return BackupBlock.FileMark.ToArray();
+        yield return new BackupBlock(BackupBlockKind.Header, Header.Encode()).Encode();
+        var (sum, bytes) = (default(BackupSum), 0L);
+        foreach (var row in Rows())
+        {
+            sum = sum.With(row);
+            if ((bytes += row.Key.Memory.Length + row.Value.Length) >= SummaryBytesPerBlock)
+            {
+                bytes = 0;
+                yield return new BackupBlock(BackupBlockKind.Rows, default).Encode();
+            }
+        }
+
+        yield return new BackupBlock(BackupBlockKind.Trailer, BackupTrailer.Encode(sum)).Encode();
+    }
 
     internal static IEnumerable<byte[]> Pieces(BackupHeader header, IEnumerable<BackupRow> rows)
     {
@@ -90,10 +112,10 @@ public sealed class ShardExport
     }
 
     /// <summary>Merges the later writes into the snapshot's rows.</summary>
-    private IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> StoredRows()
+    private IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> StoredRows(StoreBatch writes)
     {
         var changes = new SortedDictionary<byte[], ReadOnlyMemory<byte>?>(StoreKeyComparer.Instance);
-        foreach (var write in later ?? new StoreBatch(snapshot.Applied))
+        foreach (var write in writes)
         {
             if (write.Key.AsSpan().StartsWith(valuePrefix))
             {

@@ -77,7 +77,10 @@ internal static class ClusterRoutes
         Summary = "Export a shard",
         Description = "Returns a whole shard, including every write acknowledged before the request. A node that does "
             + "not lead the shard's group relays the export from the leader.",
-        Parameters = [Parameters.ShardInPath, Parameters.Cut, Parameters.AsIs, Parameters.ExportRelayed],
+        Parameters =
+        [
+            Parameters.ShardInPath, Parameters.Cut, Parameters.AsIs, Parameters.ExportRelayed, Parameters.ExportSummary,
+        ],
         Responses = () =>
         [
             new(200, "The shard in the backup format. An export without its trailer is incomplete.")

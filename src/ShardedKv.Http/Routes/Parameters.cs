@@ -307,6 +307,13 @@ internal static class Parameters
         Example = "1",
     };
 
+    public static readonly Parameter ExportSummary = new(
+        Place.Header, StoreHeaders.ExportSummary, ValueForms.Text,
+        "With this header, the node may leave out the rows. The trailer still has their sum.")
+    {
+        Example = "1",
+    };
+
     public static readonly Parameter ChangeTimeout = new(
         Place.Query, QueryNames.Timeout, ValueForms.Duration,
         "How long to wait for the change to take effect, from 1ms to 60s. The default is 30s.")

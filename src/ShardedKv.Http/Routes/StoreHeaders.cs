@@ -6,6 +6,7 @@ internal static class StoreHeaders
     public const string ContentDigest = "Content-Digest";
     public const string ExpiresIn = "Expires-In";
     public const string ExportRelayed = "Export-Relayed";
+    public const string ExportSummary = "Export-Summary";
     public const string IdempotencyKey = "Idempotency-Key";
     public const string LastEventId = "Last-Event-ID";
     public const string LockLabel = "Lock-Label";

@@ -173,7 +173,8 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
         OpenExport? open;
         try
         {
-            open = ready.Open();
+            var isSummary = exchange.RequestHeaders.ContainsKey(StoreHeaders.ExportSummary);
+            open = ((isSummary ? ready.Summarize : null) ?? ready.Open)();
         }
         catch (StoreException failure) when (failure.IsDiskFull)
         {

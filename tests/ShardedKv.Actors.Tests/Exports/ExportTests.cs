@@ -35,7 +35,17 @@ public sealed class ExportTests
             Assert.Equal(2, answers.OfType<ExportAnswer.Elsewhere>().Count());
             using var open = ready.Open()!;
             Assert.Equal((new ShardId(shard), (await cluster[0].MetaAsync())!.Cluster), (open.Header.Shard, open.Header.Cluster));
-            rows.AddRange(ExportedRows.Of(await ExportedRows.ReadAsync(open, bytesAtOnce: 64 * 1024)));
+            var exported = ExportedRows.Of(await ExportedRows.ReadAsync(open, bytesAtOnce: 64 * 1024)).ToList();
+            rows.AddRange(exported);
+
+            using var summary = ready.Summarize!()!;
+            var reader = new ExportReader(summary.ReadAsync, "the summary") { Check = { AcceptsSummary = true } };
+            while (await reader.MoveNextAsync(CancellationToken.None))
+            {
+                Assert.Empty(reader.Rows);
+            }
+
+            Assert.Equal(exported.Aggregate(default(BackupSum), (sum, row) => sum.With(row)), reader.Check.Sum);
         }
 
         Assert.Equal(

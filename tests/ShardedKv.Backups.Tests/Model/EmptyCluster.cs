@@ -22,7 +22,8 @@ internal sealed class EmptyCluster(ConfigurationDocument configuration) : IBacku
             .Rows.Length);
 
     public Task<T> ExportAsync<T>(
-        int shard, string? cut, Func<ExportReader, CancellationToken, Task<T>> read, CancellationToken cancellation)
+        int shard, string? cut, Func<ExportReader, CancellationToken, Task<T>> read, CancellationToken cancellation,
+        bool isSummary = false)
     {
         var all = _shards.GetValueOrDefault(shard);
         var header = ModelCluster.HeaderOf(configuration.Cluster, shard, all?.Floor.Value ?? 0) with

@@ -40,6 +40,31 @@ public abstract class ShardEndpointTests(Serving serving)
     }
 
     [Fact]
+    public async Task Only_a_client_that_asks_for_the_summary_of_an_export_gets_it()
+    {
+        await using var served = await ServedDoor.StartAsync(serving);
+        using var shard = new StoredShard();
+        var summaries = 0;
+        served.Door.Export = _ => new ExportAnswer.Ready(() => shard.Open(shard.Export(), new Held()))
+        {
+            Summarize = () =>
+            {
+                summaries++;
+                return shard.Open(shard.Export(), new Held());
+            },
+        };
+        using var http = new HttpClient();
+        var address = new Uri(served.Address, "/v1/shards/0/export");
+
+        await http.GetByteArrayAsync(address);
+        Assert.Equal(0, summaries);
+
+        http.DefaultRequestHeaders.Add("Export-Summary", "1");
+        await http.GetByteArrayAsync(address);
+        Assert.Equal(1, summaries);
+    }
+
+    [Fact]
     public async Task A_relaying_node_is_told_where_or_when_to_ask_for_what_cannot_be_exported_here()
     {
         await using var served = await ServedDoor.StartAsync(serving);

@@ -131,6 +131,10 @@ internal static class ExportRelay
     {
         var request = new HttpRequestMessage(exchange.IsHead ? HttpMethod.Head : HttpMethod.Get, source);
         request.Headers.Add(RelayedHeader, "1");
+        if (exchange.RequestHeaders.ContainsKey(StoreHeaders.ExportSummary))
+        {
+            request.Headers.Add(StoreHeaders.ExportSummary, "1");
+        }
 
         // An application that protects the store does so on every node.
         if (exchange.RequestHeaders.Authorization is { Count: > 0 } credentials)
