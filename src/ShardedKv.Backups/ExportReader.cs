@@ -81,7 +81,7 @@ internal sealed class ExportReader(Func<Memory<byte>, CancellationToken, ValueTa
     {
         var frame = new byte[BackupBlock.FrameBytes];
         await FillAsync(frame, cancellation).ConfigureAwait(false);
-        var block = new byte[BackupBlock.FrameBytes + BackupBlock.PayloadLength(frame)];
+        var block = GC.AllocateUninitializedArray<byte>(BackupBlock.FrameBytes + BackupBlock.PayloadLength(frame));
         frame.CopyTo(block, 0);
         await FillAsync(block.AsMemory(BackupBlock.FrameBytes), cancellation).ConfigureAwait(false);
         Took(block, Check.Take(block));

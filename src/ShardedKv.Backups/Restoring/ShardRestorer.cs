@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using System.Diagnostics;
+using System.Runtime.InteropServices;
 using ShardedKv.Core.Backups;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
@@ -15,6 +17,7 @@ internal sealed class ShardRestorer(
 {
     private readonly List<BackupRow> _rows = [];
     private readonly List<BackupRow> _records = [];
+    private BackupSum _sum;
     private int _rowBytes;
     private long _there;
     private long _passed;
@@ -28,46 +31,52 @@ internal sealed class ShardRestorer(
     /// <returns>What the shard's rows add up to, were they the backup's alone.</returns>
     public async Task<BackupSum> RunAsync(bool recordsLast, CancellationToken cancellation)
     {
-        var sum = default(BackupSum);
         _there = (await cluster.RestoreAsync(Part(0, rows: 0), cancellation).ConfigureAwait(false))!.Value;
         foreach (var source in plan.Sources)
         {
             await foreach (var block in backup.ReadAsync(source, cancellation).ConfigureAwait(false))
             {
-                foreach (var row in block.Where(row => plan.Takes(row.Key)))
-                {
-                    sum = sum.With(row);
-                    Keys += ObjectKeys.KeyCountOf(row.Key);
-                    if (recordsLast && ObjectKeys.IsRecord(row.Key))
-                    {
-                        // Copied, because a slice would keep its whole block in memory.
-                        _records.Add(row with { Key = Key.Of(row.Key.Span.ToArray()), Value = row.Value.ToArray() });
-                    }
-                    else
-                    {
-                        await TakeAsync(row, cancellation).ConfigureAwait(false);
-                    }
-                }
+                TakeAll(block, recordsLast);
+                await SendAsync(isAll: false, cancellation).ConfigureAwait(false);
             }
         }
 
-        await SendAllAsync(cancellation).ConfigureAwait(false);
-        return sum;
+        await SendAsync(isAll: true, cancellation).ConfigureAwait(false);
+        return _sum;
     }
 
     /// <summary>Writes the records of large values. Call it when every shard has its other rows: nodes find parts by
     /// these records, and delete the parts of a record whose key they do not find.</summary>
     public async ValueTask FinishAsync(CancellationToken cancellation)
     {
-        foreach (var record in _records)
-        {
-            await TakeAsync(record, cancellation).ConfigureAwait(false);
-        }
-
-        await SendAllAsync(cancellation).ConfigureAwait(false);
+        _records.ForEach(Take);
+        await SendAsync(isAll: true, cancellation).ConfigureAwait(false);
     }
 
-    private async ValueTask TakeAsync(BackupRow row, CancellationToken cancellation)
+    private void TakeAll(ImmutableArray<BackupRow> block, bool recordsLast)
+    {
+        foreach (ref readonly var row in block.AsSpan())
+        {
+            if (!plan.Takes(row.Key))
+            {
+                continue;
+            }
+
+            _sum = _sum.With(row);
+            Keys += ObjectKeys.KeyCountOf(row.Key);
+            if (recordsLast && ObjectKeys.IsRecord(row.Key))
+            {
+                // Copied, because a slice would keep its whole block in memory.
+                _records.Add(row with { Key = Key.Of(row.Key.Span.ToArray()), Value = row.Value.ToArray() });
+            }
+            else
+            {
+                Take(row);
+            }
+        }
+    }
+
+    private void Take(BackupRow row)
     {
         // Of a restore that was broken off: the shard has it.
         if (++_passed <= _there)
@@ -78,15 +87,12 @@ internal sealed class ShardRestorer(
 
         _rows.Add(row);
         _rowBytes += RestoreCodec.SizeOf(row);
-        while (_rowBytes > RowBytesMax)
-        {
-            await SendSomeAsync(cancellation).ConfigureAwait(false);
-        }
     }
 
-    private async Task SendAllAsync(CancellationToken cancellation)
+    /// <param name="isAll">False keeps the rows that do not fill a request.</param>
+    private async ValueTask SendAsync(bool isAll, CancellationToken cancellation)
     {
-        while (_rows.Count > 0)
+        while (_rowBytes > (isAll ? 0 : RowBytesMax))
         {
             await SendSomeAsync(cancellation).ConfigureAwait(false);
         }
@@ -117,10 +123,11 @@ internal sealed class ShardRestorer(
         var done = (int)Math.Min(now - before, _rows.Count);
         progress(done);
         _there = before + done;
-        _rowBytes -= _rows.Take(done).Sum(RestoreCodec.SizeOf);
+        _rowBytes -= done == rows ? bytes : _rows.Take(done).Sum(RestoreCodec.SizeOf);
         _rows.RemoveRange(0, done);
     }
 
     private Restore Part(long after, int rows) => new(
-        id, new ShardId(plan.Target.Shard), plan.Target.Range, plan.Restart, after, overwrite, [.. _rows[..rows]]);
+        id, new ShardId(plan.Target.Shard), plan.Target.Range, plan.Restart, after, overwrite,
+        [.. CollectionsMarshal.AsSpan(_rows)[..rows]]);
 }

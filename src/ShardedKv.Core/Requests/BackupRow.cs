@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
@@ -33,10 +34,35 @@ public readonly record struct BackupRow(Key Key, Revision Revision, ReadOnlyMemo
 
     /// <summary>Key and value are slices of <paramref name="bytes"/>. Their bounds in a cluster are not judged here.</summary>
     /// <exception cref="CoreFormatException">No row: it has no key, or no revision.</exception>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     internal static BackupRow Read(ReadOnlyMemory<byte> bytes)
     {
-        var fields = new WireFields(bytes);
-        var (key, revision, value, expiry) = (fields.Bytes(1), fields.Number(2), fields.Bytes(3), fields.Number(4));
+        // A restore reads millions of rows, for which WireFields would take three times as long.
+        var reader = new WireReader(bytes);
+        ReadOnlyMemory<byte> key = default, value = default;
+        long revision = 0, expiry = 0;
+        while (reader.TryReadTag(out var field, out var type))
+        {
+            switch (field)
+            {
+                case 1:
+                    key = reader.ReadBytes(type);
+                    break;
+                case 2:
+                    revision = reader.ReadNumber(type);
+                    break;
+                case 3:
+                    value = reader.ReadBytes(type);
+                    break;
+                case 4:
+                    expiry = reader.ReadNumber(type);
+                    break;
+                default:
+                    reader.Skip(type);
+                    break;
+            }
+        }
+
         return Keys.Key.TryOf(key, out var named) && revision >= 1 && expiry >= 0 && expiry <= ExpiryBounds.Max.TotalMilliseconds
             ? new BackupRow(named, new Revision(revision), value) { ExpiresIn = expiry == 0 ? null : TimeSpan.FromMilliseconds(expiry) }
             : throw new CoreFormatException(

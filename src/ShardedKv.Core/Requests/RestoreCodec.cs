@@ -21,7 +21,7 @@ public static class RestoreCodec
 
     public static byte[] Encode(Restore restore)
     {
-        var bytes = new byte[SizeOf(restore)];
+        var bytes = GC.AllocateUninitializedArray<byte>(SizeOf(restore));
         var writer = new WireWriter(bytes);
         Write(ref writer, restore);
         return bytes;
@@ -84,8 +84,8 @@ public static class RestoreCodec
     {
         Guid? id = null;
         var numbers = new long[RowsField];
-        var rows = ImmutableArray.CreateBuilder<BackupRow>();
         var reader = new WireReader(bytes);
+        var rows = ImmutableArray.CreateBuilder<BackupRow>(reader.Count(RowsField));
         while (reader.TryReadTag(out var field, out var type))
         {
             switch (field)
@@ -118,7 +118,7 @@ public static class RestoreCodec
         }
 
         return new Restore(
-            new RestoreId(named), new ShardId((int)numbers[2]), range, new Revision(numbers[5]), numbers[6], numbers[7] != 0, rows.ToImmutable());
+            new RestoreId(named), new ShardId((int)numbers[2]), range, new Revision(numbers[5]), numbers[6], numbers[7] != 0, rows.MoveToImmutable());
     }
 
     internal static int SizeOf(Restore restore)

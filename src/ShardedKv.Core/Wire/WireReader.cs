@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using ShardedKv.Core.Formats;
 
 namespace ShardedKv.Core.Wire;
@@ -53,26 +54,21 @@ internal ref struct WireReader(ReadOnlyMemory<byte> memory)
         return false;
     }
 
-    public ulong ReadVarint()
+    /// <summary>Counts the fields with this number that are left, without moving on.</summary>
+    public readonly int Count(int field)
     {
-        if (at < span.Length && span[at] < 0x80)
+        var rest = this;
+        var count = 0;
+        for (; rest.TrySeek(field, out var type); count++)
         {
-            return span[at++];
+            rest.Skip(type);
         }
 
-        ulong value = 0;
-        for (var shift = 0; shift < 64 && at < span.Length; shift += 7)
-        {
-            var b = span[at++];
-            value |= (ulong)(b & 0x7F) << shift;
-            if (b < 0x80)
-            {
-                return value;
-            }
-        }
-
-        throw new CoreFormatException("a varint is truncated or too long");
+        return count;
     }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public ulong ReadVarint() => at < span.Length && span[at] < 0x80 ? span[at++] : ReadLongVarint();
 
     public long ReadNumber(WireType type) => type == WireType.Varint
         ? (long)ReadVarint()
@@ -142,6 +138,22 @@ internal ref struct WireReader(ReadOnlyMemory<byte> memory)
             default:
                 throw new CoreFormatException($"unknown protobuf wire type {(int)type}");
         }
+    }
+
+    private ulong ReadLongVarint()
+    {
+        ulong value = 0;
+        for (var shift = 0; shift < 64 && at < span.Length; shift += 7)
+        {
+            var b = span[at++];
+            value |= (ulong)(b & 0x7F) << shift;
+            if (b < 0x80)
+            {
+                return value;
+            }
+        }
+
+        throw new CoreFormatException("a varint is truncated or too long");
     }
 
     private void SkipFixed(int bytes)

@@ -19,8 +19,8 @@ public static class GroupCommandCodec
     {
         var size = RestoreCodec.SizeOf(restore);
         var level = CommandLevel.Of(restore);
-        var bytes = new byte[
-            WireWriter.SizeOfNumber(CommandCodec.Format) + WireWriter.SizeOfMessage(size) + CommandLevel.SizeOf(level)];
+        var bytes = GC.AllocateUninitializedArray<byte>(
+            WireWriter.SizeOfNumber(CommandCodec.Format) + WireWriter.SizeOfMessage(size) + CommandLevel.SizeOf(level));
         var writer = new WireWriter(bytes);
         writer.Number(1, CommandCodec.Format);
         writer.Message(RestoreField, size);

@@ -30,8 +30,8 @@ public static class HandOffCommandCodec
             : rows.Length > 1 && rowBytes > HandOffBounds.ChunkBytesMax ? FeatureLevels.BulkPieces
             : FeatureLevels.HandOff;
         var size = otherFields.Length + rowBytes;
-        var bytes = new byte[
-            WireWriter.SizeOfNumber(CommandCodec.Format) + WireWriter.SizeOfMessage(size) + CommandLevel.SizeOf(level)];
+        var bytes = GC.AllocateUninitializedArray<byte>(
+            WireWriter.SizeOfNumber(CommandCodec.Format) + WireWriter.SizeOfMessage(size) + CommandLevel.SizeOf(level));
         var writer = new WireWriter(bytes);
         writer.Number(GroupCommandMessage.FormatFieldNumber, CommandCodec.Format);
         writer.Message(Field, size);

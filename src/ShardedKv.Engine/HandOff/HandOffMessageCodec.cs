@@ -21,7 +21,7 @@ public static class HandOffMessageCodec
     {
         var otherFields = WithoutRows(message).ToByteArray();
         var rows = (message as PulledRows)?.Rows ?? (message as PulledChanges)?.Rows ?? [];
-        var bytes = new byte[otherFields.Length + StagedRows.SizeOf(rows)];
+        var bytes = GC.AllocateUninitializedArray<byte>(otherFields.Length + StagedRows.SizeOf(rows));
         var writer = new WireWriter(bytes);
         StagedRows.Write(ref writer, otherFields, RowsField, rows);
         return bytes;

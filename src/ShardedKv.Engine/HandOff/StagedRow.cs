@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Wire;
 
@@ -33,10 +34,31 @@ public readonly record struct StagedRow(ReadOnlyMemory<byte> Key, ReadOnlyMemory
     /// <summary>Key and value are slices of <paramref name="bytes"/>.</summary>
     /// <exception cref="CoreFormatException">The row has no key, or does not have exactly one of a value and the
     /// deletion flag.</exception>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     internal static StagedRow Read(ReadOnlyMemory<byte> bytes)
     {
-        var fields = new WireFields(bytes);
-        var (key, value, deleted) = (fields.Bytes(1), fields.Bytes(2), fields.Number(3));
+        // A move reads millions of rows, for which WireFields would take three times as long.
+        var reader = new WireReader(bytes);
+        ReadOnlyMemory<byte> key = default, value = default;
+        var deleted = 0L;
+        while (reader.TryReadTag(out var field, out var type))
+        {
+            switch (field)
+            {
+                case 1:
+                    key = reader.ReadBytes(type);
+                    break;
+                case 2:
+                    value = reader.ReadBytes(type);
+                    break;
+                case 3:
+                    deleted = reader.ReadNumber(type);
+                    break;
+                default:
+                    reader.Skip(type);
+                    break;
+            }
+        }
 
         // A stored row begins with its format and is never empty.
         return !key.IsEmpty && value.IsEmpty == (deleted != 0)

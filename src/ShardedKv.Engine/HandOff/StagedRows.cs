@@ -46,9 +46,9 @@ internal static class StagedRows
         where T : IMessage<T>
     {
         var otherFields = new ArrayBufferWriter<byte>();
-        var rows = ImmutableArray.CreateBuilder<StagedRow>();
-        var rowBytes = 0;
         var reader = new WireReader(bytes);
+        var rows = ImmutableArray.CreateBuilder<StagedRow>(reader.Count(rowsField));
+        var rowBytes = 0;
         for (var start = 0; reader.TryReadTag(out var field, out var type); start = reader.Position)
         {
             if (field == rowsField)
@@ -64,7 +64,7 @@ internal static class StagedRows
             }
         }
 
-        return (StrictParser.Parse(parser, otherFields.WrittenMemory), rows.ToImmutable());
+        return (StrictParser.Parse(parser, otherFields.WrittenMemory), rows.MoveToImmutable());
     }
 
     /// <param name="bytes">The encoded size of all rows so far, including this one.</param>
