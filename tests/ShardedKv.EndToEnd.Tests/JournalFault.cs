@@ -19,9 +19,11 @@ internal sealed class JournalFault : IAsyncDisposable
 
     /// <summary>Skips the test where strace is missing or may not attach; with CI=true that is a failure.</summary>
     /// <param name="when">As strace counts the calls of each thread: 1 for the first alone, 1+ for all.</param>
-    public static async Task<JournalFault> BeginAsync(int process, string file, string calls, string when)
+    /// <param name="outcome">What strace does at such a call; signal=KILL ends the process.</param>
+    public static async Task<JournalFault> BeginAsync(
+        int process, string file, string calls, string when, string outcome = "error=EIO")
     {
-        var fault = await AttachAsync(process, file, calls, when);
+        var fault = await AttachAsync(process, file, calls, $"{outcome}:when={when}");
         Assert.True(fault is not null || Environment.GetEnvironmentVariable("CI") != "true", "strace is missing or may not attach, and CI=true needs it");
         Skip.If(fault is null, "strace is missing or may not attach");
         return fault!;
@@ -39,12 +41,12 @@ internal sealed class JournalFault : IAsyncDisposable
         _strace.Dispose();
     }
 
-    private static async Task<JournalFault?> AttachAsync(int process, string file, string calls, string when)
+    private static async Task<JournalFault?> AttachAsync(int process, string file, string calls, string injection)
     {
         var strace = new Process
         {
             StartInfo = new ProcessStartInfo(
-                "strace", ["-f", "-o", "/dev/null", "-P", file, "-e", $"trace={calls}", "-e", $"inject={calls}:error=EIO:when={when}", "-p", $"{process}"])
+                "strace", ["-f", "-o", "/dev/null", "-P", file, "-e", $"trace={calls}", "-e", $"inject={calls}:{injection}", "-p", $"{process}"])
             {
                 RedirectStandardError = true,
             },

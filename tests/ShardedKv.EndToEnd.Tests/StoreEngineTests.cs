@@ -64,7 +64,7 @@ public sealed class StoreEngineTests : IDisposable
         var store = Path.Combine(Directory.GetDirectories(Path.Combine(node.DataDirectory, "stores"), "g1-*").Single(), "store.db");
         using var writers = new Writers(nodes.Addresses, 1_000_000, 4);
         await writers.RunAsync(100);
-        foreach (var (round, pattern) in ((string[])["flushing-0", "MANIFEST-*"]).Index())
+        foreach (var (round, pattern) in ((string[])["flushing-00", "MANIFEST-*"]).Index())
         {
             var file = Directory.GetFiles(store, pattern).FirstOrDefault() ?? Path.Combine(store, pattern);
             await using (await JournalFault.BeginAsync(node.ProcessId, file, JournalFault.Syncs, when: "1"))
@@ -87,6 +87,53 @@ public sealed class StoreEngineTests : IDisposable
         for (var key = 0; key < writers.Acknowledged; key++)
         {
             Assert.Equal(Writers.Value(key), await _http.GetStringAsync(Writers.Address(node.Address, key)));
+        }
+    }
+
+    /// <summary>The first file of a flush has the restored rows of one shard. It is written, synced and linked into the
+    /// database, then the list of the database's files is synced, and then its first name is deleted.</summary>
+    [SkippableFact]
+    public async Task A_restore_ends_whole_although_its_node_is_killed_at_every_step_of_an_installation()
+    {
+        const string Settings = "sharded-kv { shards = 2, groups = 1, store.memtable-bytes-max = 1MiB }";
+        var backup = _folder.Sub("backup");
+        await using (var source = await TestNodes.StartAsync(_folder.Sub("source"), 1, Settings))
+        {
+            await FillAsync(source[0], mebibytes: 8);
+            Assert.Equal(0, (await SkvProcess.RunAsync("backup", "--out", backup, "-a", $"{source[0].Address}")).Code);
+        }
+
+        (string File, string Calls)[] steps =
+        [
+            ("flushing-00", JournalFault.Writes), ("flushing-00", JournalFault.Syncs), ("flushing-01", "openat"),
+            ("flushing-00", "link,linkat"), ("MANIFEST-*", JournalFault.Writes), ("MANIFEST-*", JournalFault.Syncs),
+            ("flushing-01", "unlink,unlinkat"),
+        ];
+        foreach (var (step, (pattern, calls)) in steps.Index())
+        {
+            await using var nodes = await TestNodes.StartAsync(_folder.Sub($"target{step}"), 1, Settings);
+            var node = nodes[0];
+            var replica = Directory.GetDirectories(Path.Combine(node.DataDirectory, "stores"), "g1-*").Single();
+            var store = Path.Combine(replica, "store.db");
+            var file = Directory.GetFiles(store, pattern).FirstOrDefault() ?? Path.Combine(store, pattern);
+
+            // A writer first deletes any file of its name, so the second deletion is the one after the ingestion.
+            var when = calls.StartsWith("unlink", StringComparison.Ordinal) ? "2" : "1";
+            Task<(int Code, string Output, string Error)> restore;
+            await using (await JournalFault.BeginAsync(node.ProcessId, file, calls, when, outcome: "signal=KILL"))
+            {
+                restore = SkvProcess.RunAsync("restore", "--from", backup, "-a", $"{node.Address}");
+                await node.EndedAsync();
+            }
+
+            node.Start();
+            var restored = await restore;
+
+            Assert.True(restored.Code == 0, $"{calls} of {pattern}: {restored.Error}");
+            Assert.Contains("verified: 2 of 2 shards", restored.Output, StringComparison.Ordinal);
+            Assert.Equal(0, await node.StopAsync());
+            Assert.DoesNotContain("withdrawn", node.Output, StringComparison.Ordinal);
+            Assert.Empty(Directory.GetFiles(store, "flushing-*"));
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Buffers;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Store;
 
@@ -16,8 +17,12 @@ public readonly record struct BackupSum(long Rows, ulong Hash)
     public BackupSum With(BackupRow row)
     {
         LogTime? expiry = row.HasLocalEntries ? new LogTime(1) : row.ExpiresIn is null ? null : new LogTime(0);
-        return new(
-            Rows + 1, Hash + RowHash.Of(row.Key.Span, ValueRow.Write(row.Revision, row.Value.Span, default, expiry)));
+        var length = ValueRow.HeaderBytesFor(expiry) + row.Value.Length;
+        var stored = ArrayPool<byte>.Shared.Rent(length);
+        row.Value.Span.CopyTo(stored.AsSpan(ValueRow.WriteHeader(stored, row.Revision, expiry)));
+        var hash = RowHash.Of(row.Key.Span, stored.AsSpan(0, length));
+        ArrayPool<byte>.Shared.Return(stored);
+        return new(Rows + 1, Hash + hash);
     }
 
     public static BackupSum operator +(BackupSum left, BackupSum right) =>

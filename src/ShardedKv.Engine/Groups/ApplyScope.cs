@@ -3,6 +3,7 @@ using ShardedKv.Core.Requests;
 using ShardedKv.Core.Store;
 using ShardedKv.Engine.Batches;
 using ShardedKv.Engine.Collections;
+using ShardedKv.Engine.Store;
 
 namespace ShardedKv.Engine.Groups;
 
@@ -95,6 +96,11 @@ internal sealed class ApplyScope : IDisposable
 
         Batch.Put(key, value);
     }
+
+    /// <summary>Writes a run if its range has no rows yet. It must not be called on a nested scope.</summary>
+    /// <returns>False if nothing was written, so that the caller must write the rows one by one.</returns>
+    public bool TryPutRun(SortedRun run) =>
+        !Before.Scan(run.Range.First, run.Range.End, descending: false, valueBytesMax: 0).Any() && Batch.TryAddRun(run);
 
     /// <summary>Adds to <see cref="CopiedBytes"/> before a row is written again with its old value. A row that is in
     /// the batch already does not count, because it takes no more memory.</summary>

@@ -62,6 +62,11 @@ internal static class RestoreRules
 
     private static void Put(Restore restore, RestoreMark mark, ShardGeneration shard, LogTime time, ApplyScope scope)
     {
+        if (RestoredRun.Of(shard.ValuePrefix, restore.Rows, time) is { } run && shard.TryWriteRun(run, scope))
+        {
+            return;
+        }
+
         foreach (var row in restore.Rows)
         {
             var stored = StoreKeys.Value(shard.ValuePrefix, row.Key.Span);

@@ -39,8 +39,8 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
 
     public byte[] ValuePrefix { get; } = StoreKeys.ValuePrefix(KeyspaceId.Default, shard, record.Generation);
 
-    /// <summary>Writes the shard's values and indexes them by expiry time. Only <see cref="WriteRow"/> may write
-    /// through it.</summary>
+    /// <summary>Writes the shard's values and indexes them by expiry time. Only <see cref="WriteRow"/> and
+    /// <see cref="TryWriteRun"/> may write through it.</summary>
     public ExpiryRows Values { get; } = new(StoreKeys.ExpiryPrefix(KeyspaceId.Default, shard, record.Generation));
 
     public byte[] LocksPrefix { get; } = StoreKeys.NamedLockPrefix(KeyspaceId.Default, shard, record.Generation);
@@ -171,6 +171,33 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
         {
             Values.Put(stored, row, scope);
         }
+    }
+
+    /// <summary>Has the same result as <see cref="WriteRow"/> for each row of a run, at a fraction of the cost.
+    /// </summary>
+    /// <returns>False if nothing was written, because the run's range is not empty.</returns>
+    public bool TryWriteRun(SortedRun run, ApplyScope scope)
+    {
+        if (!scope.TryPutRun(run))
+        {
+            return false;
+        }
+
+        for (var place = 0; place < run.Count; place++)
+        {
+            var key = run.KeyAt(place);
+            if (run.ExpiryAt(place) is { } expiry)
+            {
+                scope.PutNew(Values.AddToIndex(key, expiry), ExpiryRows.Row);
+            }
+
+            if (CollectionKeys.IsValue(key, out _, out _))
+            {
+                IndexRows.Change(key, old: null, run.RowAt(place), IndexOwner, scope);
+            }
+        }
+
+        return true;
     }
 
     /// <summary>Invalidates the index rows that were derived from copied values. Call it when those values are

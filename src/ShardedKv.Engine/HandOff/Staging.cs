@@ -113,7 +113,6 @@ internal static class Staging
     {
         var prefix = StoreKeys.ShardPrefix(KeyspaceId.Default, generation.Shard, generation.Generation);
         var answers = generation.Answers(scope);
-        scope.Batch.IsBulk |= stage.Expected is not { Phase: CopyPhase.Changes };
         if (stage.SessionsFrom is { } from)
         {
             // The source drops its oldest sessions without logging that, so delete all before the oldest that it has.
@@ -132,7 +131,14 @@ internal static class Staging
             }
         }
 
-        foreach (var row in stage.Rows)
+        var rows = stage.Rows;
+        if (stage.Expected is not { Phase: CopyPhase.Changes }
+            && StagedRun.Of(generation.ValuePrefix, rows) is { } run && generation.TryWriteRun(run, scope))
+        {
+            rows = rows.RemoveRange(run.Start, run.Count);
+        }
+
+        foreach (var row in rows)
         {
             var key = StoreKeys.Join(prefix, row.Key.Span);
             if (StoreKeys.IsValue(key))

@@ -96,6 +96,11 @@ public sealed class StateHashes
             Change(section, key, hash, ShardSize.Change(key, replaced?.Bytes, written?.Bytes));
         }
 
+        foreach (var run in batch.Runs)
+        {
+            AddRun(run);
+        }
+
         IReadsManyKeys.Read(before, unread, SubtractRow);
         unread.Clear();
         foreach (var (section, (hash, size)) in added)
@@ -153,6 +158,22 @@ public sealed class StateHashes
 
     /// <summary>Detaches a finished recount, so that later entries no longer spend time on updating it.</summary>
     internal void EndRecount(RunningRecount ended) => recount = recount == ended ? null : recount;
+
+    /// <summary>A run replaces no rows, so nothing has to be read.</summary>
+    private void AddRun(SortedRun run)
+    {
+        StateSection.TryFind(run.Prefix, out var section, out _);
+        ref var sum = ref CollectionsMarshal.GetValueRefOrAddDefault(added, section, out _);
+        byte[] keyBuffer = [], rowBuffer = [];
+        for (var place = 0; place < run.Count; place++)
+        {
+            var key = run.StoredKeyAt(place, ref keyBuffer);
+            var row = run.RowAt(place, ref rowBuffer);
+            var hash = RowHash.Of(key[StoreKeys.ShardPrefixBytes..], row);
+            sum = (sum.Hash + hash, sum.Size.Plus(ShardSize.Of(key, row.Length)));
+            recount?.Changed(section, key, hash);
+        }
+    }
 
     private void SubtractRow(byte[] key, ReadOnlySpan<byte> replaced)
     {

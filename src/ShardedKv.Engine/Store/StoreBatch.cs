@@ -1,6 +1,8 @@
 using System.Collections;
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.InteropServices;
 using ShardedKv.Core.Integrity;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Store;
@@ -20,25 +22,28 @@ public sealed class StoreBatch(LogPosition applied) : IReadOnlyCollection<StoreW
 {
     private readonly Dictionary<byte[], ReadOnlyMemory<byte>?> writes = new(StoreKeyComparer.Instance);
     private List<StoreRange>? deletedRanges;
+    private List<SortedRun>? runs;
 
     /// <summary>The store's log position after this batch has been written.</summary>
     public LogPosition Applied { get; } = applied;
 
-    public int Count => writes.Count;
+    public int Count => writes.Count + (runs?.Sum(run => run.Count) ?? 0);
 
     public IReadOnlyList<StoreRange> DeletedRanges => deletedRanges ?? (IReadOnlyList<StoreRange>)[];
 
     /// <summary>The size of the log entry, which stays in memory until this batch is durable.</summary>
     internal int EntryBytes { get; init; }
 
-    /// <summary>Whether the entry brings rows of a shard that is moving here, which arrive in long sorted runs.</summary>
-    internal bool IsBulk { get; set; }
+    /// <summary>The new values that the batch keeps apart from its <see cref="Writes"/>. No run overlaps another, a
+    /// write or a deleted range. The public members treat their rows as ordinary writes.</summary>
+    internal ReadOnlySpan<SortedRun> Runs => CollectionsMarshal.AsSpan(runs);
 
     /// <summary>How the writes change the sizes of shards, or null if they do not. The code that applies the entry has
     /// already read the replaced rows, so the store does not have to.</summary>
     internal List<(StateSection Shard, RangeSize Change)>? SizeChanges { get; private set; }
 
-    /// <summary>The writes, for enumerating without an allocation. Callers must not change the dictionary.</summary>
+    /// <summary>The writes outside the <see cref="Runs"/>, for enumerating without an allocation. Callers must not
+    /// change the dictionary.</summary>
     internal Dictionary<byte[], ReadOnlyMemory<byte>?> Writes => writes;
 
     public void Put(byte[] key, ReadOnlyMemory<byte> value) => Set(key, value);
@@ -58,6 +63,7 @@ public sealed class StoreBatch(LogPosition applied) : IReadOnlyCollection<StoreW
                 $"the range from {Convert.ToHexString(first)} to {Convert.ToHexString(end)} is empty", nameof(end));
         }
 
+        DissolveRuns(run => run.Range.Overlaps(range));
         foreach (var key in writes.Keys)
         {
             ThrowIfDeleted(range, key);
@@ -69,7 +75,8 @@ public sealed class StoreBatch(LogPosition applied) : IReadOnlyCollection<StoreW
     /// <summary>Whether this batch writes or deletes the key. <paramref name="value"/> is null for a
     /// deletion.</summary>
     public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte>? value) =>
-        writes.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out value) || IsInDeletedRange(key);
+        writes.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out value) || IsInDeletedRange(key)
+        || (runs is not null && TryGetFromRun(key, out value));
 
     public IEnumerator<StoreWrite> GetEnumerator()
     {
@@ -78,11 +85,44 @@ public sealed class StoreBatch(LogPosition applied) : IReadOnlyCollection<StoreW
         {
             yield return new StoreWrite(key, value);
         }
+
+        foreach (var write in runs?.SelectMany(run => run.Writes()) ?? [])
+        {
+            yield return write;
+        }
     }
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
     internal void Reserve(int rows) => writes.EnsureCapacity(rows);
+
+    /// <summary>Adds a run, unless the batch already changes something in its range.</summary>
+    /// <param name="run">The store must have no row in its range.</param>
+    internal bool TryAddRun(SortedRun run)
+    {
+        var range = run.Range;
+        if (writes.Keys.Any(key => range.Contains(key)) || DeletedRanges.Any(range.Overlaps)
+            || runs?.Exists(other => range.Overlaps(other.Range)) == true)
+        {
+            return false;
+        }
+
+        (runs ??= []).Add(run);
+        return true;
+    }
+
+    /// <summary>Turns runs into ordinary writes, which changes nothing that the batch does.</summary>
+    internal void DissolveRuns(Predicate<SortedRun> which)
+    {
+        foreach (var run in runs?.FindAll(which) ?? [])
+        {
+            runs!.Remove(run);
+            foreach (var (key, row) in run.Writes())
+            {
+                writes.Add(key, row);
+            }
+        }
+    }
 
     internal void CountSize(StateSection shard, RangeSize change)
     {
@@ -102,7 +142,31 @@ public sealed class StoreBatch(LogPosition applied) : IReadOnlyCollection<StoreW
             }
         }
 
+        foreach (var run in Runs)
+        {
+            if (run.Range.Contains(key))
+            {
+                DissolveRuns(run.Equals);
+                break;
+            }
+        }
+
         writes[key] = value;
+    }
+
+    private bool TryGetFromRun(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte>? value)
+    {
+        foreach (var run in Runs)
+        {
+            if (run.Find(key) is { } place)
+            {
+                value = run.RowAt(place);
+                return true;
+            }
+        }
+
+        value = null;
+        return false;
     }
 
     private bool IsInDeletedRange(ReadOnlySpan<byte> key)

@@ -299,6 +299,9 @@ public static class StoreKeys
         _ => false,
     };
 
+    /// <summary>Whether a relative key is that of a value.</summary>
+    internal static bool IsValueRow(ReadOnlySpan<byte> rest) => rest[0] == ValueKind;
+
     /// <summary>Whether a relative key is that of a session, or is <see cref="SessionsEnd"/>.</summary>
     internal static bool IsSessionBound(ReadOnlySpan<byte> rest) =>
         rest.SequenceEqual(SessionsEnd) || (IsRowOfShard(rest) && rest is [SessionKind, not AnswerMark, ..]);

@@ -24,18 +24,26 @@ internal static class ValueRow
     public static byte[] Write(
         Revision revision, ReadOnlySpan<byte> head, ReadOnlySpan<byte> tail, LogTime? expiry = null)
     {
-        var header = expiry is null ? HeaderBytes : ExpiringHeaderBytes;
-        var row = GC.AllocateUninitializedArray<byte>(header + head.Length + tail.Length);
-        row[0] = expiry is null ? Format : ExpiringFormat;
-        BinaryPrimitives.WriteInt64BigEndian(row.AsSpan(1), revision.Value);
-        if (expiry is { } time)
-        {
-            BinaryPrimitives.WriteInt64BigEndian(row.AsSpan(HeaderBytes), time.UnixMilliseconds);
-        }
-
+        var row = GC.AllocateUninitializedArray<byte>(HeaderBytesFor(expiry) + head.Length + tail.Length);
+        var header = WriteHeader(row, revision, expiry);
         head.CopyTo(row.AsSpan(header));
         tail.CopyTo(row.AsSpan(header + head.Length));
         return row;
+    }
+
+    public static int HeaderBytesFor(LogTime? expiry) => expiry is null ? HeaderBytes : ExpiringHeaderBytes;
+
+    /// <returns>The length of the header, which the value must follow.</returns>
+    public static int WriteHeader(Span<byte> row, Revision revision, LogTime? expiry)
+    {
+        row[0] = expiry is null ? Format : ExpiringFormat;
+        BinaryPrimitives.WriteInt64BigEndian(row[1..], revision.Value);
+        if (expiry is { } time)
+        {
+            BinaryPrimitives.WriteInt64BigEndian(row[HeaderBytes..], time.UnixMilliseconds);
+        }
+
+        return HeaderBytesFor(expiry);
     }
 
     public static ReadOnlyMemory<byte> ValueOf(ReadOnlyMemory<byte> row) => row[HeaderOf(row)..];

@@ -21,6 +21,9 @@ internal sealed class Memtable
     private const int IndexBytesPerKey = 4 * sizeof(long);
     private const int RangeOverheadBytes = 136;
 
+    // What the decoded form of a run's row takes, besides its bytes in the log entry.
+    private const int RunRowOverheadBytes = 56;
+
     // Such a value fills pages of its own.
     private const int LargeValueBytesMin = 16 * 1024;
     private const int LargeValuesShare = 8;
@@ -32,6 +35,7 @@ internal sealed class Memtable
     // Each has a key's hash in its upper half and the entry's address in its lower, or is 0.
     private long[] slots = new long[64];
     private DeletedRange[] deletedRanges = [];
+    private volatile TableRuns runs = TableRuns.None;
     private PublishedPosition published;
     private long largeBytes;
 
@@ -47,8 +51,11 @@ internal sealed class Memtable
     /// <summary>Memory held, estimated. Written and read by the writer's side only.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>The part of <see cref="Bytes"/> that moving shards have brought.</summary>
-    public long BulkBytes { get; private set; }
+    /// <summary>The part of <see cref="Bytes"/> that the <see cref="Runs"/> take.</summary>
+    public long RunBytes { get; private set; }
+
+    /// <summary>The rows of restores and moving shards, which are not among the entries.</summary>
+    public TableRuns Runs => runs;
 
     /// <summary>No batch yet. A batch without writes counts: its position must become durable too.</summary>
     public bool IsEmpty => Applied == begunAt;
@@ -100,9 +107,15 @@ internal sealed class Memtable
             SizeChanges.Add(shard, change);
         }
 
+        foreach (var run in batch.Runs)
+        {
+            runs = runs.With(run, sequence);
+            var runBytes = run.Bytes + ((long)run.Count * RunRowOverheadBytes);
+            (Bytes, RunBytes) = (Bytes + runBytes, RunBytes + runBytes);
+        }
+
         // An entry that writes little, such as a put whose condition fails, still stays in the log until the flush.
         Bytes = Math.Max(Bytes + arena.Bytes - arenaBefore, bytesBefore + batch.EntryBytes);
-        BulkBytes += batch.IsBulk ? Bytes - bytesBefore : 0;
         Volatile.Write(ref published, new PublishedPosition(batch.Applied));
     }
 
@@ -118,8 +131,16 @@ internal sealed class Memtable
             }
         }
 
-        return EntryOf(key, hash)?.At(sequence);
+        return EntryOf(key, hash)?.At(sequence)
+            ?? (!runs.IsEmpty && runs.Find(key, sequence) is var (run, place)
+                ? MemtableVersion.Create(new MemtableArena(), sequence, run.RowAt(place), older: default)
+                : null);
     }
+
+    /// <summary>Whether the table has a key, a deleted range or a run in the range.</summary>
+    public bool Touches(StoreRange range) => runs.Overlap(range)
+        || Array.Exists(deletedRanges, deleted => deleted.Range.Overlaps(range))
+        || (Seek(range.First) is { } entry && range.Contains(entry.Key));
 
     /// <summary>The ranges that are deleted at a sequence: their keys are gone from this table and from all that is older.</summary>
     public StoreRange[] DeletedRangesAt(long sequence)
@@ -133,7 +154,7 @@ internal sealed class Memtable
     {
         if (deletedRanges.Length > 0)
         {
-            foreach (var write in batch)
+            foreach (var write in batch.Writes)
             {
                 if (Array.Exists(deletedRanges, deleted => deleted.Range.Contains(write.Key)))
                 {

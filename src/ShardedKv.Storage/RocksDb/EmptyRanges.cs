@@ -37,13 +37,13 @@ internal sealed class EmptyRanges(KeyRanges inherited)
     }
 
     /// <summary>What is still empty once a table is flushed. Of a range that gets new rows, the parts before the first
-    /// and after the last of them remain.</summary>
+    /// and after the last of them remain. A range that gets a sorted run is forgotten.</summary>
     /// <param name="hasEntries">Whether the files hold anything in a range. Parts without deletions are forgotten.
     /// </param>
     public EmptyRanges After(Memtable table, Func<StoreRange, bool> hasEntries)
     {
         var left = new List<StoreRange>();
-        foreach (var range in known.All)
+        foreach (var range in known.All.Where(range => !table.Runs.Overlap(range)))
         {
             MemtableEntry? lowest = null, highest = null;
             var next = table.Seek(range.First);

@@ -10,10 +10,13 @@ namespace ShardedKv.Storage.RocksDb;
 /// The list has each file's unique id, so no other file can pass for one of them.</remarks>
 internal static partial class FlushFiles
 {
+    /// <summary>The most files that one flush may write.</summary>
+    public const int CountMax = 100;
+
     private const string Prefix = "flushing-";
 
-    /// <param name="place">In the order of the ingestion, from 0 to 9.</param>
-    public static string In(string database, int place) => Path.Combine(database, $"{Prefix}{place}");
+    /// <param name="place">In the order of the ingestion, from 0, and below <see cref="CountMax"/>.</param>
+    public static string In(string database, int place) => Path.Combine(database, $"{Prefix}{place:d2}");
 
     public static string[] Left(string database) =>
         [.. Directory.GetFiles(database, Prefix + "*").Order(StringComparer.Ordinal)];

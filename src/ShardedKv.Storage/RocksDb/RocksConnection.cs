@@ -23,6 +23,8 @@ internal sealed class RocksConnection : IDisposable
     private const int OwnDescriptors = 7;
 
     private readonly StoreMemory memory;
+    private readonly nint cache;
+    private nint bulkOptions;
 
     /// <param name="cutsAtShards">As in <see cref="RocksOptions.Create"/>.</param>
     /// <exception cref="StoreException">The database does not open.</exception>
@@ -30,15 +32,13 @@ internal sealed class RocksConnection : IDisposable
     {
         RocksLibrary.Require(path);
         (this.memory, IsWritable) = (memory, mode != RocksMode.Read);
-        var cache = memory.EnterBlockCache();
+        cache = memory.EnterBlockCache();
         try
         {
-            var creates = mode == RocksMode.Create;
+            var use = mode == RocksMode.Create ? OptionsUse.NewDatabase : OptionsUse.Database;
             var isOneOfMany = memory.OpenDatabases > RocksOptions.RoomyDatabasesMax;
-            Options = RocksOptions.Create(path, cache, creates, cutsAtShards, isForFlushes: false, isOneOfMany);
-            FlushOptions = IsWritable
-                ? RocksOptions.Create(path, cache, creates, cutsAtShards: false, isForFlushes: true)
-                : 0;
+            Options = RocksOptions.Create(path, cache, use, cutsAtShards, isOneOfMany);
+            FlushOptions = IsWritable ? RocksOptions.Create(path, cache, OptionsUse.FlushFile) : 0;
             Deletions = new DeletionPace(Options);
             Handle = Patiently.Open(() => Open(path));
             Family = rocksdb_get_default_column_family_handle(Handle);
@@ -64,7 +64,6 @@ internal sealed class RocksConnection : IDisposable
     /// <summary>The only column family, for the calls that need it named.</summary>
     public nint Family { get; }
 
-    /// <summary>Also for the table files of a bulk load.</summary>
     public nint Options { get; }
 
     /// <summary>For the table file of a flush. Only while <see cref="IsWritable"/>.</summary>
@@ -96,6 +95,10 @@ internal sealed class RocksConnection : IDisposable
     public bool IsCompacting =>
         IsWritable && (Property("num-running-compactions") > 0 || Property("compaction-pending") > 0);
 
+    /// <summary>For the table files of a bulk load or of sorted runs. Only the database's one writer calls it.</summary>
+    public nint BulkOptions(string path) =>
+        bulkOptions != 0 ? bulkOptions : bulkOptions = RocksOptions.Create(path, cache, OptionsUse.BulkFile);
+
     /// <param name="name">Without "rocksdb." in front.</param>
     public long Property(string name)
     {
@@ -114,7 +117,7 @@ internal sealed class RocksConnection : IDisposable
             rocksdb_close(Handle);
         }
 
-        foreach (var options in new[] { Options, FlushOptions }.Where(options => options != 0))
+        foreach (var options in new[] { Options, FlushOptions, bulkOptions }.Where(options => options != 0))
         {
             rocksdb_options_destroy(options);
         }

@@ -3,6 +3,18 @@ using static ShardedKv.Storage.RocksDb.RocksNative;
 
 namespace ShardedKv.Storage.RocksDb;
 
+internal enum OptionsUse
+{
+    Database,
+    NewDatabase,
+
+    /// <summary>A table file for the top level, where every read looks into it.</summary>
+    FlushFile,
+
+    /// <summary>A table file of a bulk load or of sorted runs, which goes to the last level.</summary>
+    BulkFile,
+}
+
 /// <summary>How a store's database is tuned.</summary>
 internal static unsafe class RocksOptions
 {
@@ -46,6 +58,10 @@ internal static unsafe class RocksOptions
     // its compactions more system calls, so they are only for a node that has many databases.
     private const string OneOfMany = "writable_file_max_buffer_size=4096; table_cache_numshardbits=0;";
 
+    // While samples show that the data does not compress, the other blocks are written without trying. That is
+    // slow to notice a change, so it is only for long runs of neighboring rows.
+    private const string OfBulk = "compression_opts={auto_skip=true};";
+
     private static readonly string Database = $"""
         max_open_files={OpenFilesMax}; max_file_opening_threads=1; skip_stats_update_on_db_open=true;
         max_background_jobs={Math.Clamp(Environment.ProcessorCount, 3, 16)};
@@ -80,7 +96,7 @@ internal static unsafe class RocksOptions
     /// level for a shard that arrives later.</param>
     /// <returns>Native options, which the caller destroys.</returns>
     public static nint Create(
-        string path, nint cache, bool createsDatabase, bool cutsAtShards, bool isForFlushes, bool isOneOfMany = false)
+        string path, nint cache, OptionsUse use, bool cutsAtShards = false, bool isOneOfMany = false)
     {
         var (defaults, options) = (rocksdb_options_create(), rocksdb_options_create());
         var tables = rocksdb_block_based_options_create();
@@ -89,9 +105,9 @@ internal static unsafe class RocksOptions
         rocksdb_block_based_options_destroy(tables);
 
         var error = nint.Zero;
-        var text = $"{Database}create_if_missing={(createsDatabase ? "true" : "false")};"
-            + (isOneOfMany ? OneOfMany : "")
-            + $"block_based_table_factory={{{Tables}{(isForFlushes ? OfFlushes : OfLevels)}}};";
+        var text = $"{Database}create_if_missing={(use == OptionsUse.NewDatabase ? "true" : "false")};"
+            + (isOneOfMany ? OneOfMany : "") + (use == OptionsUse.BulkFile ? OfBulk : "")
+            + $"block_based_table_factory={{{Tables}{(use == OptionsUse.FlushFile ? OfFlushes : OfLevels)}}};";
         rocksdb_get_options_from_string(defaults, text.ReplaceLineEndings(" "), options, ref error);
         rocksdb_options_destroy(defaults);
         if (error != 0)
@@ -104,8 +120,8 @@ internal static unsafe class RocksOptions
         rocksdb_options_set_info_log(options, logger);
         rocksdb_logger_destroy(logger);
 
-        // The database computes the checksum of a flush's file when it ingests it, so the writer need not.
-        if (!isForFlushes)
+        // The database computes the checksum of a file when it ingests it, so the file's writer need not.
+        if (use is OptionsUse.Database or OptionsUse.NewDatabase)
         {
             var checksums = rocksdb_file_checksum_gen_crc32c_factory_create();
             rocksdb_options_set_file_checksum_gen_factory(options, checksums);

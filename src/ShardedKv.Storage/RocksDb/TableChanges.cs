@@ -6,19 +6,18 @@ namespace ShardedKv.Storage.RocksDb;
 /// <summary>What a memtable changes in a database: the newest version of each key, and the deleted ranges.</summary>
 internal sealed class TableChanges
 {
-    private const int RunBytesMin = 1 << 20;
-    private const int RunsMax = 8;
-
     /// <summary>A run of large values has at least this size and number, which scattered writes do not reach.</summary>
     private const int LargeRunBytesMin = 4 << 20;
     private const int LargeRunValuesMin = 4;
 
     private readonly List<MemtableEntry> entries = [];
+    private readonly TableRuns runs;
     private List<MemtableEntry> largeRun = [];
 
     /// <param name="below">Only keys below this one count; null: all do.</param>
     public TableChanges(Memtable table, byte[]? below = null)
     {
+        runs = table.Runs;
         var hidden = KeyRanges.None.With(table.DeletedRangesAt(long.MaxValue));
         Ranges =
         [
@@ -59,40 +58,12 @@ internal sealed class TableChanges
     /// <summary>Leaves out the rows that have come and gone since the last flush, as index rows and locks do. Their
     /// deletions would hide nothing, and every scan would have to step over them.</summary>
     /// <param name="before">The database without these changes.</param>
-    public void DropNeedlessDeletions(RocksReader before) =>
-        entries.RemoveAll(entry => entry.Newest is { Length: null, Older: not null } && !before.Has(entry.Key));
+    public void DropNeedlessDeletions(RocksReader before) => entries.RemoveAll(entry =>
+        entry.Newest is { Length: null, Older: not null } && RowBytesInRun(entry.Key) is null && !before.Has(entry.Key));
 
-    /// <summary>Takes out long runs of new values of one shard, as a move or a restore brings them. In a file of its
-    /// own such a run goes straight to the last level, and no compaction rewrites it.</summary>
-    /// <param name="before">The database without these changes.</param>
-    public List<List<MemtableEntry>> TakeRuns(RocksReader before)
-    {
-        var runs = new List<List<MemtableEntry>>();
-        for (var end = entries.Count; end > 0 && runs.Count < RunsMax;)
-        {
-            var (first, bytes) = (end, 0L);
-            for (; first > 0 && IsOfRun(entries[first - 1], entries[end - 1]); first--)
-            {
-                bytes += entries[first - 1].Key.Length + entries[first - 1].Newest.Value.Length;
-            }
-
-            if (bytes >= RunBytesMin && HasNoRows(before, entries[first], entries[end - 1]))
-            {
-                runs.Insert(0, entries.GetRange(first, end - first));
-                entries.RemoveRange(first, end - first);
-            }
-
-            end = Math.Min(first, end - 1);
-        }
-
-        return runs;
-
-        static bool IsOfRun(MemtableEntry entry, MemtableEntry last) =>
-            entry.Newest.Length is { } length && !RocksRows.IsLarge(length) && AreOfOneShard(entry, last);
-    }
-
-    /// <summary>As <see cref="TakeRuns"/>, for the large values of the shard that has the middle one of them. Their
-    /// rows stay with the other changes.</summary>
+    /// <summary>Takes out the large values of the shard that has the middle one of them, if they are all new, as an
+    /// upload brings them. In a file of their own they go straight to the last level, and no compaction rewrites them.
+    /// Their rows stay with the other changes.</summary>
     /// <returns>Empty if they are no run.</returns>
     public List<MemtableEntry> TakeLargeRun(RocksReader before)
     {
@@ -109,7 +80,8 @@ internal sealed class TableChanges
         return largeRun;
     }
 
-    /// <param name="before">The database without these changes; null if it has never held a large value.</param>
+    /// <param name="before">The database without these changes; null if neither it nor the table's sorted runs have
+    /// ever held a large value.</param>
     public void WriteTo(TableFile file, RocksReader? before)
     {
         foreach (var range in Ranges)
@@ -145,7 +117,7 @@ internal sealed class TableChanges
             {
                 file.PutValue(KeySpace.Large, entry.Key, entry.Newest.Value);
             }
-            else if (before?.MayHaveLarge(entry.Key) == true)
+            else if (before?.MayHaveLarge(entry.Key) == true || RocksRows.IsLarge(RowBytesInRun(entry.Key) ?? 0))
             {
                 file.Delete(KeySpace.Large, entry.Key);
             }
@@ -155,6 +127,11 @@ internal sealed class TableChanges
     private static bool AreOfOneShard(MemtableEntry one, MemtableEntry other) =>
         one.Key.CommonPrefixLength(other.Key) > StoreKeys.ShardPrefixBytes;
 
-    private static bool HasNoRows(RocksReader before, MemtableEntry first, MemtableEntry last) =>
-        before.Count(first.Key, [.. last.Key, 0], rowsMax: 1).Size.Rows == 0;
+    private bool HasNoRows(RocksReader before, MemtableEntry first, MemtableEntry last) =>
+        new StoreRange([.. first.Key], [.. last.Key, 0]) is var range
+        && !runs.Overlap(range) && before.Count(range.First, range.End, rowsMax: 1).Size.Rows == 0;
+
+    /// <returns>Null if no sorted run of the table has the key.</returns>
+    private int? RowBytesInRun(ReadOnlySpan<byte> key) =>
+        runs.Find(key, long.MaxValue) is var (run, place) ? run.RowBytesAt(place) : null;
 }

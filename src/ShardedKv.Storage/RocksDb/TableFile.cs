@@ -11,13 +11,14 @@ internal sealed class TableFile : IDisposable
     private readonly RocksDatabase database;
     private readonly nint writer;
     private byte[] keyBuffer = new byte[256];
+    private byte[] valueBuffer = [];
     private bool isFinished;
 
     /// <param name="isOfFlush">The file is tuned for the top level, where every read looks into it.</param>
     public TableFile(RocksDatabase database, string path, bool isOfFlush)
     {
         using var call = database.EnterToWrite();
-        var options = isOfFlush ? call.Connection.FlushOptions : call.Connection.Options;
+        var options = isOfFlush ? call.Connection.FlushOptions : call.Connection.BulkOptions(database.Path);
         (this.database, Path) = (database, path);
 
         // After a crash this name may be a second link to a file of the database, which must not be written over.
@@ -61,22 +62,21 @@ internal sealed class TableFile : IDisposable
     /// <param name="space"><see cref="KeySpace.Rows"/>, or <see cref="KeySpace.Large"/> for a large value.</param>
     public void PutValue(KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
-        var buffer = ArrayPool<byte>.Shared.Rent(RocksRows.BytesMax(value.Length));
-        try
+        var bytesMax = RocksRows.BytesMax(value.Length);
+        if (valueBuffer.Length < bytesMax)
         {
-            if (space == KeySpace.Rows)
-            {
-                Put(space, key, RocksRows.Write(key, value, buffer));
-            }
-            else
-            {
-                StoredRow.Write(key, value, buffer);
-                Put(space, key, buffer.AsSpan(0, value.Length + StoredRow.ChecksumBytes));
-            }
+            ArrayPool<byte>.Shared.Return(valueBuffer);
+            valueBuffer = ArrayPool<byte>.Shared.Rent(bytesMax);
         }
-        finally
+
+        if (space == KeySpace.Rows)
         {
-            ArrayPool<byte>.Shared.Return(buffer);
+            Put(space, key, RocksRows.Write(key, value, valueBuffer));
+        }
+        else
+        {
+            StoredRow.Write(key, value, valueBuffer);
+            Put(space, key, valueBuffer.AsSpan(0, value.Length + StoredRow.ChecksumBytes));
         }
     }
 
@@ -110,6 +110,8 @@ internal sealed class TableFile : IDisposable
     public void Dispose()
     {
         rocksdb_sstfilewriter_destroy(writer);
+        ArrayPool<byte>.Shared.Return(valueBuffer);
+        valueBuffer = [];
         if (!isFinished)
         {
             Patiently.Delete(Path);

@@ -1,4 +1,6 @@
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
+using ShardedKv.Storage.Memory;
 
 namespace ShardedKv.Storage.Stores;
 
@@ -6,9 +8,18 @@ namespace ShardedKv.Storage.Stores;
 internal sealed class FlushRules(OrderedStoreOptions options)
 {
     /// <summary>RocksDB rewrites its whole first level after a fixed number of flushes, however little of them goes
-    /// there. The rows of a moving shard go to files of their own, and would only make that happen more often. So a
+    /// there. Sorted runs go to files of their own, and would only make that happen more often. So a
     /// table may hold this many times as much of them.</summary>
     private const int BulkFactor = 4;
+
+    /// <summary>A smaller run is cheaper as ordinary writes. The limit also bounds the number of runs in a table.
+    /// </summary>
+    private const int RunBytesMin = 8 * 1024;
+
+    /// <summary>Whether a run can bypass the memtable; see <see cref="TableRuns"/>.</summary>
+    public static bool TakesWhole(StoreState state, SortedRun run) =>
+        state.View.Engine == StoreEngine.RocksDb && run.Bytes >= RunBytesMin
+        && !Array.Exists(state.Tables, table => table.Touches(run.Range));
 
     public bool MayFreeze(StoreState state) => state.FrozenCount < options.FrozenMax;
 
@@ -32,11 +43,8 @@ internal sealed class FlushRules(OrderedStoreOptions options)
     /// <summary>Whether the oldest table is worth keeping after its flush. The active table must have a write, because
     /// its flush is what releases the kept one. So an idle store never keeps a table.</summary>
     public bool KeepsOldest(StoreState state) =>
-        state.Oldest.Bytes >= options.MemtableBytesMax && !state.Active.IsEmpty;
+        state.Oldest.Bytes >= Math.Max(options.MemtableBytesMax, 2 * state.Oldest.RunBytes) && !state.Active.IsEmpty;
 
-    private bool IsFull(StoreState state)
-    {
-        var bulkBytes = state.View.Engine == StoreEngine.RocksDb ? state.Active.BulkBytes : 0;
-        return state.Active.Bytes - bulkBytes + (bulkBytes / BulkFactor) >= options.MemtableBytesMax;
-    }
+    private bool IsFull(StoreState state) =>
+        state.Active.Bytes - state.Active.RunBytes + (state.Active.RunBytes / BulkFactor) >= options.MemtableBytesMax;
 }

@@ -9,6 +9,9 @@ internal enum FlushStep
     /// <summary>A table was taken; nothing of it is written.</summary>
     Taken,
 
+    /// <summary>One more file of sorted runs is written and synced. Nothing is committed.</summary>
+    RunWritten,
+
     /// <summary>All is written, nothing committed.</summary>
     Written,
 

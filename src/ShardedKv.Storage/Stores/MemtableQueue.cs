@@ -1,4 +1,5 @@
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 using ShardedKv.Storage.Memory;
 
@@ -106,6 +107,11 @@ internal sealed class MemtableQueue
             if (batch.Applied.Index <= applied.Index || batch.Applied.Term < applied.Term)
             {
                 throw new ArgumentException($"a batch at {batch.Applied} does not follow {applied}", nameof(batch));
+            }
+
+            if (!batch.Runs.IsEmpty)
+            {
+                batch.DissolveRuns(IsUnfit);
             }
 
             while (rules.NeedsNewTable(state, batch) && !TryFreeze())
@@ -401,6 +407,8 @@ internal sealed class MemtableQueue
             throw reason;
         }
     }
+
+    private bool IsUnfit(SortedRun run) => !FlushRules.TakesWhole(state, run);
 
     private void ReleaseKept()
     {

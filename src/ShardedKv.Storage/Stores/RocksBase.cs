@@ -176,31 +176,39 @@ internal sealed class RocksBase : IStoreBase
         FlushFiles.Delete(Path);
         using var before = new RocksReader(database);
         changes.DropNeedlessDeletions(before);
-        var runs = changes.TakeRuns(before).ConvertAll(run => (Space: KeySpace.Rows, Entries: run));
-        if (changes.TakeLargeRun(before) is [_, ..] large)
-        {
-            runs.Add((KeySpace.Large, large));
-        }
+        var runFiles = RunFiles.Of(table);
+        var hadLarge = state.HasLarge || runFiles.Exists(file => file.Space == KeySpace.Large);
+        var upload = changes.TakeLargeRun(before);
 
         // A run replaces nothing, so it calls for a search for garbage only as far as other values are deleted.
         var grownBytes = Math.Min(changes.LargeRunBytes, table.SizeChanges.Bytes);
-        var largeBytes = state.HasLarge || changes.LargeBytes > 0 ? changes.LargeBytes - grownBytes : 0;
+        var largeBytes = hadLarge || changes.LargeBytes > 0 ? changes.LargeBytes - grownBytes : 0;
         var next = new RocksState(table.Applied, sizes)
         {
-            HasLarge = state.HasLarge || changes.LargeBytes > 0,
+            HasLarge = hadLarge || changes.LargeBytes > 0,
             Waste = Add(reclaimer.Unfinished),
         };
-        foreach (var (place, run) in runs.Index())
+
+        // Where files overlap, the later one counts. So the changes come last, since they are newer than the runs.
+        var place = 0;
+        foreach (var runFile in runFiles)
         {
-            // Large values have few keys, so a flush's options suit them, and those compute no second checksum.
-            using var own = new TableFile(database, FlushFiles.In(Path, place), isOfFlush: run.Space == KeySpace.Large);
-            run.Entries.ForEach(entry => own.PutValue(run.Space, entry.Key, entry.Newest.Value));
+            using var own = new TableFile(database, FlushFiles.In(Path, place++), runFile.IsLikeFlush);
+            runFile.WriteTo(own, next);
+            own.Finish();
+            options.Probe?.Invoke(FlushStep.RunWritten);
+        }
+
+        if (upload.Count > 0)
+        {
+            using var own = new TableFile(database, FlushFiles.In(Path, place++), isOfFlush: true);
+            upload.ForEach(entry => own.PutValue(KeySpace.Large, entry.Key, entry.Newest.Value));
             own.Finish();
         }
 
-        using var file = new TableFile(database, FlushFiles.In(Path, runs.Count), isOfFlush: true);
+        using var file = new TableFile(database, FlushFiles.In(Path, place), isOfFlush: true);
         file.PutState(next);
-        changes.WriteTo(file, state.HasLarge ? before : null);
+        changes.WriteTo(file, hadLarge ? before : null);
         file.Finish();
         return (table, next, Add);
 

@@ -156,7 +156,8 @@ internal sealed class SnapshotMerge
             }
 
             var stop = next is { } range && range.First.AsSpan().SequenceCompareTo(end.Span) < 0 ? range.First : end;
-            if (state.View.ReadPage(pageFirst.Span, pageExcludesFirst, stop.Span, pageRows, page, valueBytesMax))
+            var pages = new BasePages(state, sequence, descending: false, valueBytesMax);
+            if (pages.Read(pageFirst.Span, pageExcludesFirst, stop.Span, pageRows, page))
             {
                 pageFirst = page[^1].Key;
                 pageExcludesFirst = true;

@@ -134,7 +134,8 @@ internal sealed class SnapshotMergeDown
             }
 
             var stop = next is { } range && range.End.AsSpan().SequenceCompareTo(first.Span) > 0 ? range.End : first;
-            if (pageEnd.Span.SequenceCompareTo(stop.Span) > 0 && state.View.ReadPageBelow(stop.Span, pageEnd.Span, pageRows, page, valueBytesMax))
+            var pages = new BasePages(state, sequence, descending: true, valueBytesMax);
+            if (pages.Read(stop.Span, excludesFirst: false, pageEnd.Span, pageRows, page))
             {
                 pageEnd = page[^1].Key;
             }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text;
 using ShardedKv.Core.Backups;
+using ShardedKv.Core.Collections;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Integrity;
 using ShardedKv.Core.Keys;
@@ -215,6 +216,53 @@ public sealed class RestoreTests
         }
 
         Assert.Empty(recount.Differing());
+    }
+
+    /// <summary>Sorted rows take the bulk path, and the same rows in reverse are written one by one.</summary>
+    [Fact]
+    public void A_sorted_run_leaves_the_same_rows_and_index_rows_as_single_writes()
+    {
+        var things = new CollectionKeys(Key.FromText("things"));
+        var indexed = new StoredValue("{}"u8.ToArray(), [], [Key.Of((byte[])[0, 0, 0, 7, 1])], Version: 1);
+        BackupRow[] rows =
+        [
+            new(things.Value("id"u8), new Revision(1), indexed.Encode()),
+            new(Key.FromText("a"), new Revision(2), "A"u8.ToArray()) { ExpiresIn = TimeSpan.FromHours(2) },
+            new(Key.FromText("b"), new Revision(3), default),
+            new(Key.FromText("c"), new Revision(4), "C"u8.ToArray()) { ExpiresIn = TimeSpan.FromHours(1) },
+        ];
+        var (inBulk, singly) = (Serving(shards: 1), Serving(shards: 1));
+
+        Apply(inBulk, Part(0, 40) with { Rows = [.. rows] });
+        Apply(singly, Part(0, 40) with { Rows = [.. Enumerable.Reverse(rows)] });
+
+        Assert.Equal(Dump(singly, StoreKeys.First, StoreKeys.End), Dump(inBulk, StoreKeys.First, StoreKeys.End));
+        Assert.Single(Dump(inBulk, StoreKeys.IndexRowsFirst, StoreKeys.IndexRowsEnd));
+        Assert.Equal(Start.After(HourMilliseconds), inBulk.Machine.FirstExpiry);
+
+        static List<string> Dump(GroupUnderTest group, byte[] first, byte[] end)
+        {
+            using var snapshot = group.Store.Snapshot();
+            return [.. snapshot.Scan(first, end)
+                .Select(row => $"{Convert.ToHexString(row.Key.Span)}={Convert.ToHexString(row.Value.Span)}")];
+        }
+    }
+
+    [Fact]
+    public void Writes_in_the_same_entry_as_a_part_count_before_and_after_it()
+    {
+        var group = Serving(shards: 1);
+        Apply(group, Part(0, 40));
+
+        group.ApplyBytes(
+            CommandCodec.Encode(Put(1, "b", "earlier")),
+            GroupCommandCodec.Encode(Part(0, 40, ("a", 7, "A"), ("b", 3, "B"))),
+            GroupCommandCodec.Encode(Part(2, 40, ("c", 7, "C"), ("d", 3, "D"), ("e", 3, "E"))),
+            CommandCodec.Encode(Append(2, "c", "+")),
+            CommandCodec.Encode(Delete(3, "d")));
+
+        Assert.Equal(
+            ["A@v7", "earlier@v41", "C+@v44", "NotFound", "E@v3"], "abcde".Select(key => group.Text($"{key}")));
     }
 
     internal static Restore Part(long after, long floor, params (string Key, long Revision, string Value)[] rows) => new(

@@ -134,7 +134,7 @@ public sealed class ReclaimTests : IDisposable
 
         for (var piece = 0; piece < 2 * RocksOptions.FlushesPerCompaction; piece++)
         {
-            writer.Write(store, [.. Enumerable.Range(piece * 100, 100).Select(row => (2, row * 10, (int?)20_000))]);
+            writer.Arrive(store, (2, Enumerable.Range(piece * 100, 100).Select(row => (row * 10, 20_000))));
             await store.FlushAsync().WaitAsync(Patience);
             arrived.UnionWith(Directory.GetFiles(StorePath, "*.sst").Where(file => new FileInfo(file) is { Exists: true, Length: > Mebibyte }));
         }
@@ -144,8 +144,9 @@ public sealed class ReclaimTests : IDisposable
         writer.AssertHolds(store);
     }
 
-    [Fact]
-    public async Task The_large_values_of_a_shard_that_arrives_are_written_once()
+    [Theory]
+    [InlineData(false), InlineData(true)]
+    public async Task The_large_values_of_an_upload_or_of_a_shard_that_arrives_are_written_once(bool arrives)
     {
         const int Pieces = RocksOptions.FlushesPerCompaction + 4;
         using var store = ReplicaStore.Open(StorePath, Options);
@@ -153,7 +154,16 @@ public sealed class ReclaimTests : IDisposable
 
         for (var piece = 0; piece < Pieces; piece++)
         {
-            writer.Write(store, [.. Enumerable.Range(piece * 45, 45).Select(row => (2, row * 10, (int?)100_000))]);
+            var rows = Enumerable.Range(piece * 45, 45).Select(row => row * 10);
+            if (arrives)
+            {
+                writer.Arrive(store, (2, rows.Select(row => (row, 100_000))));
+            }
+            else
+            {
+                writer.Write(store, [.. rows.Select(row => (2, row, (int?)100_000))]);
+            }
+
             await store.FlushAsync().WaitAsync(Patience);
             arrived.UnionWith(Directory.GetFiles(StorePath, "*.sst")
                 .Where(file => new FileInfo(file) is { Exists: true, Length: > Mebibyte }));

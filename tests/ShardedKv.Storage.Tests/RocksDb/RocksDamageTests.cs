@@ -153,13 +153,15 @@ public sealed class RocksDamageTests : IDisposable
 
     /// <summary>As RocksDB leaves it after a failed sync of its list of files, if the process ends then.</summary>
     [Theory]
-    [InlineData(0), InlineData(2)]
+    [InlineData(0), InlineData(2), InlineData(11)]
     public void The_files_of_a_flush_that_are_listed_and_were_unlinked_are_put_back(int runs)
     {
         var writer = new ShardWriter(seed: 1);
         using (var written = ReplicaStore.Open(StorePath, Options))
         {
-            writer.Write(written, [(9, 0, 10), .. Enumerable.Range(0, runs * 100).Select(row => (row % runs, row, (int?)20_000))]);
+            writer.Write(written, [(99, 0, 10)]);
+            var rows = Enumerable.Range(0, 100).Select(row => (row * 10, 20_000));
+            writer.Arrive(written, [.. Enumerable.Range(0, runs).Select(shard => (shard, rows))]);
         }
 
         var newest = Directory.GetFiles(StorePath, "*.sst").Order(StringComparer.Ordinal).Skip(1).ToList();

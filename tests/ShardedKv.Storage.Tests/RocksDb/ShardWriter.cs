@@ -1,7 +1,11 @@
 using System.Buffers.Binary;
+using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Integrity;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.HandOff;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 using ShardedKv.Storage.Stores;
 
@@ -23,9 +27,7 @@ internal sealed class ShardWriter(int seed)
         foreach (var (shard, row, length) in writes)
         {
             shards.Add(shard);
-            var number = new byte[4];
-            BinaryPrimitives.WriteInt32BigEndian(number, row);
-            var key = StoreKeys.Value(PrefixOf(shard), row % 10 == 9 ? [.. ReservedKeys.Prefix, .. number] : number);
+            var key = KeyOf(shard, row);
             if (length is { } bytes)
             {
                 random.NextBytes(rows[key] = new byte[bytes]);
@@ -39,6 +41,69 @@ internal sealed class ShardWriter(int seed)
         }
 
         Apply(store, batch);
+    }
+
+    /// <summary>Writes rows as a piece of a moving shard: as a sorted run, if their range is empty.</summary>
+    /// <param name="pieces">The rows of each ascend, and none is a part of a large value.</param>
+    /// <returns>The batch, which the store has taken.</returns>
+    public StoreBatch Arrive(ReplicaStore store, params (int Shard, IEnumerable<(int Row, int Length)> Rows)[] pieces)
+    {
+        var batch = Next(store);
+        using (var scope = new ApplyScope(store, batch))
+        {
+            foreach (var (shard, piece) in pieces)
+            {
+                shards.Add(shard);
+                var staged = piece.Select(row =>
+                {
+                    var key = KeyOf(shard, row.Row);
+                    random.NextBytes(rows[key] = new byte[row.Length]);
+                    return new StagedRow(key.AsMemory(StoreKeys.ShardPrefixBytes), rows[key]);
+                });
+                if (StagedRun.Of(PrefixOf(shard), [.. staged]) is { } run && !scope.TryPutRun(run))
+                {
+                    run.Writes().ToList().ForEach(write => batch.Put(write.Key, write.Value!.Value));
+                }
+            }
+        }
+
+        Apply(store, batch);
+        return batch;
+    }
+
+    /// <summary>Takes a snapshot, and returns a check that it still has the rows of this moment, by gets and by scans
+    /// of random ranges in both directions. The check disposes of the snapshot.</summary>
+    public Action Remember(ReplicaStore store, int rowsPerShard)
+    {
+        var (snapshot, then) = (store.Snapshot(), new SortedDictionary<byte[], byte[]>(rows, StoreKeyComparer.Instance));
+        return () =>
+        {
+            using (snapshot)
+            {
+                for (var round = 0; round < 4; round++)
+                {
+                    var (first, end) = (RandomKey(), RandomKey());
+                    var expected = then.Where(row => new StoreRange(first, end).Contains(row.Key))
+                        .Select(row => Text(row.Key, row.Value)).ToList();
+                    Assert.Equal(expected, snapshot.Scan(first, end).Select(row => Text(row.Key, row.Value)));
+                    expected.Reverse();
+                    Assert.Equal(
+                        expected, snapshot.Scan(first, end, descending: true).Select(row => Text(row.Key, row.Value)));
+                }
+
+                foreach (var key in Enumerable.Range(0, 30).Select(_ => RandomKey()))
+                {
+                    Assert.Equal(
+                        then.TryGetValue(key, out var value) ? Text(key, value) : null,
+                        snapshot.TryGet(key, out var read) ? Text(key, read) : null);
+                }
+            }
+        };
+
+        byte[] RandomKey() => KeyOf(random.Next(4), random.Next(rowsPerShard));
+
+        static string Text(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value) =>
+            $"{Convert.ToHexString(key.Span)} {RowHash.Of([], value.Span)}";
     }
 
     public void DeleteShard(ReplicaStore store, int shard)
@@ -93,6 +158,13 @@ internal sealed class ShardWriter(int seed)
 
     private static byte[] PrefixOf(int shard) =>
         StoreKeys.ValuePrefix(KeyspaceId.Default, new ShardId(shard), new ConfigNumber(1));
+
+    private static byte[] KeyOf(int shard, int row)
+    {
+        var number = new byte[4];
+        BinaryPrimitives.WriteInt32BigEndian(number, row);
+        return StoreKeys.Value(PrefixOf(shard), row % 10 == 9 ? [.. ReservedKeys.Prefix, .. number] : number);
+    }
 
     private static StoreBatch Next(ReplicaStore store) => new(new LogPosition(store.Applied.Index.Next(), new Term(1)));
 

@@ -31,7 +31,7 @@ internal readonly record struct IndexOwner(ShardId Shard, ConfigNumber Generatio
 /// stores.</summary>
 /// <remarks>
 /// <para>The rows are derived from the values alone, and change in the same batch. Shard moves and backups leave them
-/// out, and their targets derive them again. Every write of a value's row has to call <see cref="Change"/>.</para>
+/// out, and their targets derive them again. Every write of a value's row has to call <c>Change</c>.</para>
 /// <para>A row's key consists of the collection's name, the index's number, the <see cref="IndexPlace"/> and the
 /// <see cref="IndexOwner"/>. So the entries of all shards are in one order, and a lookup needs one seek for each group.
 /// If they were stored among each shard's own keys, they would be deleted with the shard for free, but ten results
@@ -53,12 +53,19 @@ internal static class IndexRows
     public static void Change(byte[] stored, byte[]? row, IndexOwner owner, ApplyScope scope)
     {
         var key = StoreKeys.KeyOf(stored).Span;
-        if (!CollectionKeys.IsValue(key, out var name, out var id))
+        if (CollectionKeys.IsValue(key, out _, out _))
         {
-            return;
+            Change(key, scope.TryGet(stored, out var old) ? old : default(ReadOnlyMemory<byte>?), row, owner, scope);
         }
+    }
 
-        var before = scope.TryGet(stored, out var old) ? EntriesOf(key, ValueRow.ValueOf(old)) : [];
+    /// <summary>Updates the index rows for a change of a collection's value whose old row is known.</summary>
+    /// <param name="old">The row that is replaced; null if there is none.</param>
+    public static void Change(
+        ReadOnlySpan<byte> key, ReadOnlyMemory<byte>? old, byte[]? row, IndexOwner owner, ApplyScope scope)
+    {
+        _ = CollectionKeys.IsValue(key, out var name, out var id);
+        var before = old is { } replaced ? EntriesOf(key, ValueRow.ValueOf(replaced)) : [];
         var after = row is null ? [] : EntriesOf(key, ValueRow.ValueOf(row));
         foreach (var entry in before)
         {

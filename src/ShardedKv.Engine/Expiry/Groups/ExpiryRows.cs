@@ -23,7 +23,8 @@ namespace ShardedKv.Engine.Expiry;
 /// <param name="start">A lower bound for the keys of the index rows, or null if the index is empty.</param>
 internal sealed class ExpiryRows(byte[] prefix, byte[]? start = null)
 {
-    private static readonly byte[] Row = [1];
+    /// <summary>The content of every index row.</summary>
+    public static readonly byte[] Row = [1];
 
     // The key of the first index row. While an entry is being applied, it is only a lower bound.
     private volatile byte[]? start = start;
@@ -81,12 +82,18 @@ internal sealed class ExpiryRows(byte[] prefix, byte[]? start = null)
         RemoveIndexRow(stored, scope);
         if (ValueRow.ExpiryOf(row) is { } time)
         {
-            var added = StoreKeys.Expiry(prefix, time, StoreKeys.KeyOf(stored).Span);
-            start = start is { } first && first.AsSpan().SequenceCompareTo(added) < 0 ? first : added;
-            scope.Batch.Put(added, Row);
+            scope.Batch.Put(AddToIndex(StoreKeys.KeyOf(stored).Span, time), Row);
         }
 
         scope.Batch.Put(stored, row);
+    }
+
+    /// <returns>The key of the index row, which the caller must write.</returns>
+    public byte[] AddToIndex(ReadOnlySpan<byte> key, LogTime expiry)
+    {
+        var added = StoreKeys.Expiry(prefix, expiry, key);
+        start = start is { } first && first.AsSpan().SequenceCompareTo(added) < 0 ? first : added;
+        return added;
     }
 
     public void Delete(byte[] stored, ApplyScope scope)
@@ -133,7 +140,7 @@ internal sealed class ExpiryRows(byte[] prefix, byte[]? start = null)
             }
         }
 
-        foreach (var write in scope.Batch)
+        foreach (var write in scope.Batch.Writes)
         {
             if (write.Value is not null && write.Key.AsSpan().StartsWith(prefix)
                 && (first is null || write.Key.AsSpan().SequenceCompareTo(first) < 0))
