@@ -319,6 +319,7 @@ internal sealed class Checks
         {
             _durability.Ended(member.Group, member);
             StateHashCheck.Ended(member);
+            ExpiryRowCheck.Ended(member);
         }
 
         HonestAnswersCheck.Ended(calls, packetsRepeat, AppliedReply);

@@ -19,11 +19,12 @@ internal sealed class MixedLoad(World world, MixedProfile profile)
     private readonly VirtualTasks _tasks = new(world.Time);
     private readonly List<(Round Round, Task<Judgement> Verdict)> _rounds = [];
     private readonly TellingClient? _teller = profile.HasTeller ? new(world, profile, world.Source("teller")) : null;
+    private RestoreLoad? _restore;
 
     /// <summary>Whether the clients of all rounds have stopped.</summary>
     public bool IsClosing =>
         _rounds.Count == (profile.RaiseAt is null ? 1 : 2) && _rounds.TrueForAll(round => round.Round.IsClosing)
-        && _teller?.IsDone != false && !profile.IsForCollections;
+        && AreOthersDone && !profile.IsForCollections;
 
     public CollectionLoad? Collection { get; } = world.Scenario.HasCollection
         ? new(world, profile.Pace + TimeSpan.FromMilliseconds(profile.IsForCollections ? 60 : 300))
@@ -32,10 +33,20 @@ internal sealed class MixedLoad(World world, MixedProfile profile)
     /// <summary>Requests that got a definite answer.</summary>
     public long Answered { get; private set; }
 
+    private bool AreOthersDone => _teller?.IsDone != false && _restore?.IsDone != false;
+
     public void Begin()
     {
         _teller?.Begin();
         Collection?.Begin();
+        if (world.Scenario.HasRestore)
+        {
+            // A restore ends the watches of its shards, so the workload begins after it, as an application does.
+            var door = new PatientDoor(new RegionDoor(world, _tasks, world.Source("doors of the restore")), _tasks);
+            (_restore = new RestoreLoad(world, _tasks, door)).Begin(then: () => Start(Options("a")));
+            return;
+        }
+
         if (profile.RaiseAt is not { } raiseAt)
         {
             Start(Options("a"));
@@ -52,11 +63,12 @@ internal sealed class MixedLoad(World world, MixedProfile profile)
     {
         var end = world.Time.Now + RoundMax;
         if (!world.Time.RunUntil(
-            end, () => _rounds.TrueForAll(round => round.Verdict.IsCompleted) && _teller?.IsDone != false))
+            end, () => _rounds.TrueForAll(round => round.Verdict.IsCompleted) && AreOthersDone))
         {
             throw new PropertyViolation(Property.Liveness, "a request of the mixed workload is never answered");
         }
 
+        _restore?.End();
         foreach (var judgement in _rounds.Select(round => round.Verdict.GetAwaiter().GetResult()))
         {
             Answered += judgement.History.Count(exchange => exchange.IsDefinite);

@@ -72,6 +72,10 @@ internal sealed record Scenario
     public bool HasCollection =>
         Mixed is { IsForCollections: true } || (Mixed is not null && VariesCommits && Seed % 4 == 1);
 
+    /// <summary>Whether rows are restored before the mixed workload. Seeds that were chosen for their course have no
+    /// restore either.</summary>
+    public bool HasRestore => Mixed is { RaiseAt: null } && Cluster is null && VariesCommits && Seed % 8 == 3;
+
     /// <summary>Null: a stand-in replaces the meta group.</summary>
     public ClusterProfile? Cluster { get; init; }
 
