@@ -7,11 +7,12 @@ internal sealed record BulkOptions
 {
     public const string Usage = """
         bulk [--data small,events,large] [--megabytes 256] [--rounds 1] [--before PROGRAM] [--set SETTING]
-             [--steps import,backup,move,load,rebuild,restart]
-        Times how fast three nodes import, back up, restore and move data, rebuild a node and restart. Each rate is
-        compared with a baseline that writes the same number of bytes to three files and syncs them. The data is random
-        values of 256 bytes or 16 KiB, or the shop's events. --megabytes takes several sizes, and --before names an
-        earlier skv, which takes turns with this one. The restore is always timed. It needs Linux.
+             [--steps import,backup,move,load,rebuild,restart,handover]
+        Times how fast three nodes import, back up, restore and move data, rebuild a node, restart, and hand a node's
+        data over to a fourth. Each rate is compared with a baseline that writes the same number of bytes to three files
+        and syncs them. The data is random values of 256 bytes or 16 KiB, or the shop's events. --megabytes takes
+        several sizes, and --before names an earlier skv, which takes turns with this one. The restore is always timed.
+        It needs Linux.
         """;
 
     public IReadOnlyList<BulkKind> Kinds { get; init; } = Enum.GetValues<BulkKind>();
@@ -79,4 +80,7 @@ internal enum BulkStep
 
     /// <summary>All nodes start after they were killed.</summary>
     Restart,
+
+    /// <summary>A temporary node stops as soon as its successor has joined, while clients put now and then.</summary>
+    HandOver,
 }

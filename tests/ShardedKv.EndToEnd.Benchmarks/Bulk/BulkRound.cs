@@ -17,6 +17,8 @@ internal sealed class BulkRound(BulkOptions options, BulkData data, string progr
     private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(12);
     private static readonly TimeSpan WithoutMove = TimeSpan.FromSeconds(5);
 
+    private static readonly TimeSpan LightPause = TimeSpan.FromMilliseconds(40);
+
     /// <summary>The clients stop after this long, so that a move which they starve still ends.</summary>
     private static readonly TimeSpan LoadMax = TimeSpan.FromMinutes(4);
 
@@ -69,6 +71,11 @@ internal sealed class BulkRound(BulkOptions options, BulkData data, string progr
             Record(BulkStep.Restart, data.Bytes, await nodes.StartAsync(), null);
         }
 
+        if (options.Steps.Contains(BulkStep.HandOver))
+        {
+            await HandOverAsync(nodes);
+        }
+
         return _results;
     }
 
@@ -98,7 +105,8 @@ internal sealed class BulkRound(BulkOptions options, BulkData data, string progr
 
     private async Task<SkvStore> StartAsync(string name)
     {
-        var nodes = new SkvStore(name, 0, Nodes, Path.Combine(folder, name), program, options.Settings);
+        var settings = (options.Steps.Contains(BulkStep.HandOver) ? "node.temporary = on\n" : "") + options.Settings;
+        var nodes = new SkvStore(name, 0, Nodes, Path.Combine(folder, name), program, settings);
         try
         {
             await nodes.StartAsync();
@@ -184,6 +192,34 @@ internal sealed class BulkRound(BulkOptions options, BulkData data, string progr
 
         static IEnumerable<(int, long)> Replicas(GroupRow group) =>
             group.Replicas.Select(replica => (group.Group, (long)replica.Replica));
+    }
+
+    private async Task HandOverAsync(SkvStore nodes)
+    {
+        await WaitForAsync(nodes, "all replicas have caught up", StatusClient.Level);
+        await nodes.SettleAsync();
+        LoadClient[] clients = [.. Enumerable.Range(0, Clients).Select(number => new LoadClient(
+            nodes.Addresses[number % (Nodes - 1)], data.KeysForClients(KeysOfClient),
+            new byte[BulkData.SmallValueBytes], LightPause))];
+        using var end = new CancellationTokenSource();
+        var running = Task.WhenAll(clients.Select(client => Task.Run(() => client.RunAsync(end.Token))));
+        nodes.AddNode();
+        await WaitForAsync(nodes, "the successor has joined", status => status.Nodes.Length > Nodes);
+        var begun = Stopwatch.GetTimestamp();
+        await nodes.StopNodeAsync(Nodes - 1);
+        var ended = Stopwatch.GetTimestamp();
+        await end.CancelAsync();
+        await running;
+
+        var left = (await WaitForAsync(nodes, "all groups have leaders", StatusClient.HasLeaders)).Groups
+            .Count(group => group.Replicas.Any(replica => replica.Node == $"n{Nodes - 1}"));
+        var puts = new Timeline(clients);
+        var remark = string.Create(
+            CultureInfo.InvariantCulture,
+            $"{left} replicas not handed over, {puts.Rate([(begun, ended)]):f0} puts/s with a p99 of "
+            + $"{puts.Percentile(0.99, begun, ended).TotalMilliseconds:f0} ms, "
+            + $"{clients.Sum(client => client.Errors)} errors");
+        Record(BulkStep.HandOver, data.Bytes, Stopwatch.GetElapsedTime(begun, ended), remark);
     }
 
     private async Task TimeAsync(BulkStep step, long bytes, SkvStore nodes, Func<Task> work)

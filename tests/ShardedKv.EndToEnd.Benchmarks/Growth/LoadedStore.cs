@@ -32,7 +32,7 @@ internal abstract class LoadedStore(string name, int keys, int nodes, string dir
     public long BytesOnDisk => new DirectoryInfo(Path.Combine(directory, "n0"))
         .EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Exists ? file.Length : 0);
 
-    protected (int Http, int Remote) Ports { get; } = FreePorts.Blocks(nodes);
+    protected (int Http, int Remote) Ports { get; } = FreePorts.Blocks(nodes + 1);
 
     public IEnumerable<int> ProcessIds => _processes.Select(process => process.Id);
 
@@ -68,6 +68,16 @@ internal abstract class LoadedStore(string name, int keys, int nodes, string dir
         Kill(_processes[node]);
         System.IO.Directory.Delete(Path.Combine(directory, $"n{node}"), recursive: true);
         _processes[node] = Start(node, cgroup: null);
+    }
+
+    /// <summary>Starts one more node, which joins the cluster. It can be called once.</summary>
+    public void AddNode() => _processes.Add(Start(nodes, cgroup: null));
+
+    /// <summary>Sends SIGTERM to a node, and waits until it has ended.</summary>
+    public Task StopNodeAsync(int node)
+    {
+        Signals.Send(_processes[node].Id, Signals.Terminate);
+        return _processes[node].WaitForExitAsync();
     }
 
     /// <summary>Writes all keys, in an order that is scattered over them.</summary>
