@@ -11,7 +11,7 @@ namespace ShardedKv.Engine.Store;
 /// ingests in one step, normally into its last level. Any other store takes them as ordinary writes. The content of the
 /// store is the same either way, so each replica decides for itself and no feature level is needed.</para>
 /// <para>CockroachDB and TiKV send finished table files beside the log. Here the log still carries the rows, because
-/// writing it is about a tenth of the work. In return, a replica has synced the rows before it acknowledges them, and
+/// writing it is at most a tenth of the work. In return, a replica has synced the rows before it acknowledges them, and
 /// Raft itself handles elections, slow replicas, read-only nodes and relays, without files to fetch or clean up.</para>
 /// </remarks>
 /// <param name="prefix">The shard's <see cref="StoreKeys.ValuePrefix"/>.</param>
