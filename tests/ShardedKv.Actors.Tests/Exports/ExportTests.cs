@@ -1,5 +1,6 @@
 using System.Text;
 using ShardedKv.Actors.Exports;
+using ShardedKv.Backups;
 using ShardedKv.Core.Backups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
