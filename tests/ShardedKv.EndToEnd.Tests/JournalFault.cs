@@ -46,7 +46,11 @@ internal sealed class JournalFault : IAsyncDisposable
         var strace = new Process
         {
             StartInfo = new ProcessStartInfo(
-                "strace", ["-f", "-o", "/dev/null", "-P", file, "-e", $"trace={calls}", "-e", $"inject={calls}:{injection}", "-p", $"{process}"])
+                "strace",
+                [
+                    "-f", "-o", "/dev/null", "-P", file, "-e", $"trace={calls}", "-e", $"inject={calls}:{injection}",
+                    "-p", $"{process}",
+                ])
             {
                 RedirectStandardError = true,
             },

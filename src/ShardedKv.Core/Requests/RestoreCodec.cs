@@ -118,7 +118,8 @@ public static class RestoreCodec
         }
 
         return new Restore(
-            new RestoreId(named), new ShardId((int)numbers[2]), range, new Revision(numbers[5]), numbers[6], numbers[7] != 0, rows.MoveToImmutable());
+            new RestoreId(named), new ShardId((int)numbers[2]), range, new Revision(numbers[5]), numbers[6],
+            numbers[7] != 0, rows.MoveToImmutable());
     }
 
     internal static int SizeOf(Restore restore)

@@ -73,6 +73,7 @@ public sealed class ExportCheck
     /// <summary>Reads a BackupRowsMessage by hand, because the generated class would copy each value.</summary>
     private ImmutableArray<BackupRow> Rows(ReadOnlyMemory<byte> payload)
     {
+        rows.Clear();
         var reader = new WireReader(payload);
         while (reader.TrySeek(1, out var type))
         {
@@ -86,9 +87,7 @@ public sealed class ExportCheck
 
         // The key is copied, because a slice would keep the whole block in memory.
         last = rows.Count == 0 ? last : Key.Of(rows[^1].Key.Span.ToArray());
-        var taken = rows.ToImmutable();
-        rows.Clear();
-        return taken;
+        return rows.ToImmutable();
     }
 
     private void Check(BackupRow row)

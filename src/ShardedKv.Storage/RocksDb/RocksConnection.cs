@@ -95,7 +95,7 @@ internal sealed class RocksConnection : IDisposable
     public bool IsCompacting =>
         IsWritable && (Property("num-running-compactions") > 0 || Property("compaction-pending") > 0);
 
-    /// <summary>For the table files of a bulk load or of sorted runs. Only the database's one writer calls it.</summary>
+    /// <summary>For the table files of a bulk load or of sorted runs. Only the database's writer calls it.</summary>
     public nint BulkOptions(string path) =>
         bulkOptions != 0 ? bulkOptions : bulkOptions = RocksOptions.Create(path, cache, OptionsUse.BulkFile);
 

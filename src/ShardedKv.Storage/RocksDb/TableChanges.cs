@@ -59,7 +59,8 @@ internal sealed class TableChanges
     /// deletions would hide nothing, and every scan would have to step over them.</summary>
     /// <param name="before">The database without these changes.</param>
     public void DropNeedlessDeletions(RocksReader before) => entries.RemoveAll(entry =>
-        entry.Newest is { Length: null, Older: not null } && RowBytesInRun(entry.Key) is null && !before.Has(entry.Key));
+        entry.Newest is { Length: null, Older: not null }
+        && RowBytesInRun(entry.Key) is null && !before.Has(entry.Key));
 
     /// <summary>Takes out the large values of the shard that has the middle one of them, if they are all new, as an
     /// upload brings them. In a file of their own they go straight to the last level, and no compaction rewrites them.

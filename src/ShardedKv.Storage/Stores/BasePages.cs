@@ -49,6 +49,9 @@ internal readonly struct BasePages(StoreState state, long sequence, bool descend
         return first.SequenceCompareTo(end) < 0 && ReadDisk(first, excludesFirst, end, rowsMax, page);
     }
 
+    private static bool IsAfter(SortedRun run, SortedRun other) =>
+        run.Range.First.AsSpan().SequenceCompareTo(other.Range.First) > 0;
+
     private SortedRun? NearestRun(ReadOnlySpan<byte> first, ReadOnlySpan<byte> end)
     {
         SortedRun? nearest = null;
@@ -56,7 +59,7 @@ internal readonly struct BasePages(StoreState state, long sequence, bool descend
         {
             if (!table.Runs.IsEmpty && first.SequenceCompareTo(end) < 0
                 && table.Runs.Nearest(first, end, descending, sequence) is { } run
-                && (nearest is null || run.Range.First.AsSpan().SequenceCompareTo(nearest.Range.First) > 0 == descending))
+                && (nearest is null || IsAfter(run, nearest) == descending))
             {
                 nearest = run;
             }

@@ -5,7 +5,8 @@ namespace ShardedKv.Storage;
 
 /// <summary>Bounds of one replica's store. It holds up to <see cref="FrozenMax"/> + 2 tables of
 /// <see cref="MemtableBytesMax"/> in memory, and one batch: the frozen tables, the active one, and the one that was
-/// flushed last. While a restore or a moving shard fills a RocksDB store, the tables can be four times as large.</summary>
+/// flushed last. While a restore or a moving shard fills a RocksDB store, the tables can be four times as large.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record OrderedStoreOptions
 {

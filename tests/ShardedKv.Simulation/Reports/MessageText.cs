@@ -45,7 +45,8 @@ internal static class MessageText
         Transaction whole => $"if ({string.Join(", ", whole.If.Select(one => $"{one.Key} {Of(one.Condition)}"))}) "
             + $"then ({string.Join(", ", whole.Then.Select(Of))}) else ({string.Join(", ", whole.Else.Select(Of))})",
         TransactionStep step => $"{step.Kind} {step.Decision} at {step.Key} of {step.Transaction}",
-        Restore part => $"restore {part.Shard} after {part.After} ({string.Join(", ", part.Rows.Select(row => row.Key))})",
+        Restore part =>
+            $"restore {part.Shard} after {part.After} ({string.Join(", ", part.Rows.Select(row => row.Key))})",
         CutStep step => $"{step.Phase} of cut {step.Cut} at {step.Route}, {step.At}, {step.Decisions.Length} decisions",
         _ => request.ToString(),
     };

@@ -75,7 +75,8 @@ internal sealed class ShardWriter(int seed)
     /// of random ranges in both directions. The check disposes of the snapshot.</summary>
     public Action Remember(ReplicaStore store, int rowsPerShard)
     {
-        var (snapshot, then) = (store.Snapshot(), new SortedDictionary<byte[], byte[]>(rows, StoreKeyComparer.Instance));
+        var snapshot = store.Snapshot();
+        var then = new SortedDictionary<byte[], byte[]>(rows, StoreKeyComparer.Instance);
         return () =>
         {
             using (snapshot)
