@@ -66,7 +66,8 @@ internal sealed class DiskMonitor(
         Space = MeasureSpace();
         var free = Space?.Free;
         meter.Free(free);
-        if (_watch.Observe(free, (Space?.Total ?? 0) / 100 * settings.DiskFreePercentMin))
+        var kept = (Space?.Total ?? 0) / 100 * settings.DiskFreePercentMin;
+        if (_watch.Observe(free, kept, settings.Store.Memory!.UnflushedBytes))
         {
             meter.Refused(_watch.Shortage is not null);
             if (_watch.Shortage is { } shortage)

@@ -91,7 +91,7 @@ internal sealed class NodeReporter(NodeSpec spec, RunningFetches fetches)
     {
         if (_weighing is { IsCompletedSuccessfully: true })
         {
-            _handOver.Record(_weighing.Result, Now);
+            _handOver.Record(_weighing.Result + spec.Settings.Store.Memory!.UnflushedBytes, Now);
         }
 
         if (_weighing is not { IsCompleted: false } && Now - _weighedAt >= WeighIntervalMs)

@@ -29,15 +29,17 @@ internal sealed class DiskWatch(string node, string path, long freeBytesMin)
     /// changes.</param>
     /// <param name="keptBytes">The part of the free space that sharded-kv.disk.free-percent-min withholds from
     /// writes.</param>
+    /// <param name="unflushedBytes">What the stores have accepted and will write soon. It does not count as free.
+    /// </param>
     /// <returns>True if a shortage has just begun or ended.</returns>
-    public bool Observe(long? freeBytes, long keptBytes = 0)
+    public bool Observe(long? freeBytes, long keptBytes = 0, long unflushedBytes = 0)
     {
         if (freeBytes is not { } free || freeBytesMin == 0)
         {
             return false;
         }
 
-        var usable = free - keptBytes;
+        var usable = free - keptBytes - unflushedBytes;
         SavesSpace = usable < freeBytesMin + (SavesSpace ? 2 * SavingMarginBytes : SavingMarginBytes)
             || usable < freeBytesMin + (freeBytesMin / 2);
         Reserve = free < freeBytesMin / 32 ? ReserveLevel.Spent
@@ -48,8 +50,11 @@ internal sealed class DiskWatch(string node, string path, long freeBytesMin)
         // A shortage ends only at a quarter above the limit. Without this hysteresis, a disk that is being filled and
         // compacted would make leaders move back and forth.
         var isShort = usable < (wasShort ? freeBytesMin + (freeBytesMin / 4) : freeBytesMin);
+        var pending = usable + unflushedBytes < freeBytesMin
+            ? ""
+            : $"of which its stores are about to use {unflushedBytes >> 20} MiB, leaving ";
         Shortage = !isShort ? null : Shortage ??
-            $"The disk of node {node} has {free >> 20} MiB free at {path}, "
+            $"The disk of node {node} has {free >> 20} MiB free at {path}, {pending}"
             + $"less than sharded-kv.disk.free-bytes-min ({freeBytesMin >> 20} MiB)"
             + (keptBytes == 0 ? "" : $" and sharded-kv.disk.free-percent-min ({keptBytes >> 20} MiB) together")
             + ". Free up space on that disk";

@@ -12,7 +12,9 @@ internal sealed class MemtableAccount(StoreMemory memory, Action flush, Action t
     public long ActiveBytes => Interlocked.Read(ref active);
 
     /// <summary>Whether a <see cref="Stores.KeptTable"/> counts toward the node's limit.</summary>
-    public bool KeepsTable => Interlocked.Read(ref kept) > 0;
+    public bool KeepsTable => KeptBytes > 0;
+
+    public long KeptBytes => Interlocked.Read(ref kept);
 
     public void Flush() => flush();
 

@@ -58,6 +58,19 @@ public sealed class StoreMemory
     /// happens before a writer waits for the node's limit.</summary>
     internal bool HasRoomToSpare => MemtableBytes <= MemtableBytesMax / 2;
 
+    /// <summary>The part of <see cref="MemtableBytes"/> that has yet to be flushed, and will then take at most about as
+    /// much disk space.</summary>
+    internal long UnflushedBytes
+    {
+        get
+        {
+            lock (gate)
+            {
+                return Math.Max(0, MemtableBytes - accounts.Sum(account => account.KeptBytes));
+            }
+        }
+    }
+
     internal RowCache Rows { get; }
 
     internal IdleDatabases IdleDatabases { get; init; } = new();

@@ -22,6 +22,14 @@ public sealed class DiskWatchTests
     }
 
     [Fact]
+    public void What_the_stores_have_yet_to_flush_is_not_free()
+    {
+        Assert.True(_watch.Observe(120 * MiB, unflushedBytes: 30 * MiB));
+
+        Assert.Contains("120 MiB free at /data/n1, of which its stores are about to use 30 MiB", _watch.Shortage);
+    }
+
+    [Fact]
     public void The_kept_share_of_the_disk_is_refused_to_writes_but_not_to_deletes()
     {
         Assert.False(_watch.Observe(1_100 * MiB, keptBytes: 1_000 * MiB));

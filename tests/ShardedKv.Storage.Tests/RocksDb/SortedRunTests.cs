@@ -93,6 +93,19 @@ public sealed class SortedRunTests : IDisposable
     }
 
     [Fact]
+    public async Task Runs_count_as_unflushed_until_they_are_on_the_disk()
+    {
+        var memory = new StoreMemory(memtableBytesMax: 64 << 20, cacheBytesMax: 1 << 20);
+        using var store = ReplicaStore.Open(StorePath, Options with { Memory = memory });
+
+        writer.Arrive(store, (1, Rows(0, 100, 10_000)));
+        Assert.InRange(memory.UnflushedBytes, 1_000_000, 1_100_000);
+
+        await store.FlushAsync().WaitAsync(Patience);
+        Assert.Equal(0, memory.UnflushedBytes);
+    }
+
+    [Fact]
     public async Task Small_shards_share_one_file()
     {
         using var store = ReplicaStore.Open(StorePath, Options);

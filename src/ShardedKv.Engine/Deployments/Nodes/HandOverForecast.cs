@@ -51,6 +51,7 @@ internal sealed class HandOverForecast
 }
 
 /// <summary>What a temporary node reports about its hand-over. The member names are sent as JSON.</summary>
-/// <param name="Bytes">Its <see cref="HandOverSize"/>. Like a snapshot, it counts the stores' compressed files.</param>
+/// <param name="Bytes">Its <see cref="HandOverSize"/>. Like a snapshot, it counts the stores' compressed files,
+/// and what they have yet to flush.</param>
 /// <param name="SecondsMax">Its <c>sharded-kv.node.hand-over-max</c>.</param>
 internal sealed record HandOverReport(long Bytes, double SecondsMax);
