@@ -63,6 +63,10 @@ public sealed class HandOffDriver
     /// for ever.</summary>
     internal bool HasSlowFollower { get; set; }
 
+    /// <summary>True while the group refuses clients' writes because its disks are full. Copies then take no more rows
+    /// in the background, which would use up the reserve.</summary>
+    internal bool HasFullDisks { get; set; }
+
     internal bool HasCopies => copies.Count > 0;
 
     /// <summary>The progress of every copy, ordered by configuration number and shard.</summary>
@@ -302,7 +306,7 @@ public sealed class HandOffDriver
     private bool MayAsk(ShardCopy copy) =>
         !copy.IsAnnounced || (rateLimit.Allows && (!copy.IsCopyingRows || MayAskForRows));
 
-    private bool MayAskForRows => pace.Allows && (IsBesideClients || !HasSlowFollower);
+    private bool MayAskForRows => !HasFullDisks && pace.Allows && (IsBesideClients || !HasSlowFollower);
 
     private Slowdown SlowdownBy(ShardCopy copy) => Slowdown.Worse(Slowdown, copy.Attempt.Group.Slowdown);
 

@@ -56,6 +56,7 @@ internal sealed class HandOffCoordinator(HandOffOptions options, Func<MonotonicT
     public void Tick(ReplicaLife life, MonotonicTime now)
     {
         driver.MemoryBudgetBytes = life.ProposalBytesMax / 2;
+        driver.HasFullDisks = !life.WithoutRoom.IsEmpty;
         driver.HasSlowFollower =
             driver.HasCopies && followers.AreWaitedFor(life.Status.Followers, life.IsFarBehind, now);
         if (view is not null)

@@ -138,6 +138,21 @@ public sealed class DistantCopyTests
     }
 
     [Fact]
+    public void A_copy_takes_no_rows_while_the_disks_of_its_group_are_full()
+    {
+        var move = Filled(new DistantMove(), megabytes: 5);
+        move.RunUntil(() => move.BytesSent > 0);
+
+        move.Driver.HasFullDisks = true;
+        move.RunUntil(() => move.Milliseconds > 8_000);
+        Assert.InRange(move.BytesSent, 1, 2_500_000);
+
+        move.Driver.HasFullDisks = false;
+        move.RunUntil(() => move.IsClose);
+        move.Finish();
+    }
+
+    [Fact]
     public void A_follower_is_waited_for_only_while_it_is_far_behind_and_takes_entries()
     {
         var followers = new SlowFollowers();
