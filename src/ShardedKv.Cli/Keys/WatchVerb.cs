@@ -146,7 +146,7 @@ internal sealed class WatchVerb
     private static string Words(KvReply reply) => reply switch
     {
         Compacted =>
-            "Changes are missing: the store no longer has all changes after the token. "
+            "Changes are missing: the store no longer has all changes after the token, or a restore has run since. "
             + "Start a new watch without --since, and then read the keys with 'skv scan'.",
         Rejected rejected => rejected.Detail,
         Unavailable unavailable => unavailable.Reason,

@@ -67,6 +67,7 @@ internal sealed class ProgressLines(TextWriter console, TimeProvider time) : Pro
                 {
                     (0, 0) when _remark is not null => $"{what}: nothing yet",
                     (0, 0) => $"{what}: nothing to do",
+                    _ when rate < 1 => $"{what}: {progress}",
                     _ => $"{what}: {progress} ({Amount.Of(rate, unit)}/s)",
                 };
                 console.WriteLine(_remark is null ? line : $"{line}; {_remark}");

@@ -115,7 +115,7 @@ internal static class HealthJudge
             yield return Finding(
                 "copies-missing", Degraded,
                 $"do not wipe any {node} until the cluster is healthy: {string.Join(", ", incomplete)}",
-                "The copies are made up once their nodes run; see those nodes' logs if this lasts.");
+                "The copies are made up once their nodes run and have disk space; see those nodes' logs if this lasts.");
         }
 
         if (status.RedundancyWarning is { } warning)

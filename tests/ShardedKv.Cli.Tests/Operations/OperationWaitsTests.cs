@@ -96,6 +96,12 @@ public sealed class OperationWaitsTests
         Assert.Equal(
             "the copy of s1 to g2, and the copy of s2 to g2: 10 MiB of 24 MiB, about 7 s left",
             OperationWaits.Of(meta, status, copyRate: 2 << 20)![0].WaitingFor);
+
+        var overtaken = copy with { Bytes = 9 << 20 };
+        status = status with { Shards = [.. status.Shards.Select(row => row with { Copy = overtaken })] };
+        Assert.EndsWith(
+            ": 27 MiB copied, and catching up with the clients' writes",
+            OperationWaits.Of(meta, status, copyRate: 2 << 20)![0].WaitingFor, StringComparison.Ordinal);
     }
 
     [Fact]

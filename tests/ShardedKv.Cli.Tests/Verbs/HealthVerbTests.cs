@@ -156,7 +156,8 @@ public class HealthVerbTests
         Assert.Equal(
             (ExitCode.Failed, "degraded: 2 of 2 shards are served, 1 of 1 nodes are ready\n"
                 + "do not wipe any node until the cluster is healthy: g1 has 2 of 3 copies. "
-                + "The copies are made up once their nodes run; see those nodes' logs if this lasts.\n"),
+                + "The copies are made up once their nodes run and have disk space; "
+                + "see those nodes' logs if this lasts.\n"),
             HealthVerb.Report(With(first, second, goes with { Role = null }, comes)));
         Assert.Equal(
             (ExitCode.Ok, "healthy: 2 of 2 shards are served, 1 of 1 nodes are ready\n"), HealthVerb.Report(With(first, second, goes, comes)));

@@ -90,7 +90,10 @@ internal sealed class OperationWaits
         var rows = status.Shards.Where(row => moved.Contains(row.Shard)).ToList();
         var total = rows.TrueForAll(row => row.Bytes is not null) ? rows.Sum(CopySizes.Total) ?? 0 : 0;
         var done = rows.Sum(CopySizes.Done);
-        return done + total == 0 ? null : Amount.Progress(done, total, rate);
+        return done + total == 0 ? null
+            : total > 0 && done >= total && rows.Exists(row => row.Copy is { IsClose: false })
+                ? $"{Amount.Of(done)} copied, and catching up with the clients' writes"
+            : Amount.Progress(done, total, rate);
     }
 
     /// <summary>Nothing records which replicas a drain has moved already, so this gives only what remains.</summary>
