@@ -34,7 +34,8 @@ internal sealed class WriteRefusalCheck(ReplicaDisk disk)
 
     public void Refused(ReadOnlyMemory<byte> command)
     {
-        if (GroupCommand.TryRead(command, FeatureLevels.Known, out var read) && read.Write.Request.Kind is var kind
+        if (GroupCommand.TryRead(command, FeatureLevels.Known, out var read) && read.Kind == GroupCommandKind.Write
+            && read.Write.Request.Kind is var kind
             and (RequestKind.Delete or RequestKind.CompareAndDelete or RequestKind.RenewLock or RequestKind.ReleaseLock))
         {
             throw new PropertyViolation(Property.FullDisks, $"{disk.Replica} of {disk.Group} refuses a {kind}");
