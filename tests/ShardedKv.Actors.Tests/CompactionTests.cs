@@ -75,10 +75,7 @@ public sealed class CompactionTests
             Assert.StartsWith(last > 30 ? "under " : "", Text(reply), StringComparison.Ordinal);
         }
 
-        // An entry that followed the last write may not have been committed yet during the first wait. A follower that
-        // stopped before it had heard of that commit would lack the entry.
-        await CaughtUpAsync(cluster, 0, 1, 2);
-        await cluster.StopAllAsync();
+        await StopAtOnePositionAsync(cluster);
 
         Assert.StartsWith("store-", Path.GetFileName(ReplicaDisk.StoreOf(cluster, 2)), StringComparison.Ordinal);
         Assert.Equal(ReplicaDisk.Rows(ReplicaDisk.StoreOf(cluster, 0)), ReplicaDisk.Rows(ReplicaDisk.StoreOf(cluster, 2)));
@@ -86,6 +83,27 @@ public sealed class CompactionTests
         Assert.All([0, 1, 2], node => Assert.False(
             Directory.Exists(Path.Combine(ReplicaDisk.DirectoryOf(cluster, node), "snapshots"))
                 && Directory.GetFileSystemEntries(Path.Combine(ReplicaDisk.DirectoryOf(cluster, node), "snapshots")).Length > 0));
+    }
+
+    /// <summary>Stops all nodes when their stores have applied the same entries. A resent write, or one of the nodes'
+    /// own, can be committed after the last status and while they stop. They are then started once more.</summary>
+    private static async Task StopAtOnePositionAsync(TestCluster cluster)
+    {
+        int[] nodes = [0, 1, 2];
+        for (var triesLeft = 3; ; triesLeft--)
+        {
+            await CaughtUpAsync(cluster, nodes);
+            await cluster.StopAllAsync();
+            var applied = Array.ConvertAll(nodes, node => ReplicaDisk.Applied(ReplicaDisk.StoreOf(cluster, node)));
+            if (applied.Min() == applied.Max())
+            {
+                return;
+            }
+
+            Assert.True(triesLeft > 0, $"the stores have stopped at {string.Join(", ", applied)}");
+            Array.ForEach(nodes, node => cluster.Start(node));
+            await Task.WhenAll(nodes.Select(node => cluster.ServingAsync(node)));
+        }
     }
 
     /// <returns>The number of writes.</returns>

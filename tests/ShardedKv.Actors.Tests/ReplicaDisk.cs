@@ -21,6 +21,13 @@ internal static class ReplicaDisk
         return [.. snapshot.Scan(Array.Empty<byte>(), new byte[] { 0xFF }).Select(row => $"{Convert.ToHexString(row.Key.Span)}={Convert.ToHexString(row.Value.Span)}")];
     }
 
+    /// <summary>The index of the last entry that a closed store has applied.</summary>
+    public static long Applied(string store)
+    {
+        using var opened = SqliteOrderedStore.Open(store, new OrderedStoreOptions());
+        return opened.Applied.Index.Value;
+    }
+
     /// <summary>Numbers of the first and the last event in the replica's journal, whatever plugin writes it. Of a node that runs.</summary>
     public static Task<(long First, long Last)> EventsAsync(TestCluster cluster, int node) =>
         EventsAsync(cluster, node, $"raft-{Path.GetFileName(DirectoryOf(cluster, node))}");
