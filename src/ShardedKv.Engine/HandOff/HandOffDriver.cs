@@ -20,6 +20,10 @@ namespace ShardedKv.Core.HandOff;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HandOffDriver
 {
+    /// <summary>Frozen shards whose copies have caught up need little but round trips, and their clients are waiting.
+    /// This many times <see cref="HandOffOptions.CopiesMax"/> of them may be finished at once.</summary>
+    private const int FinishingFactor = 4;
+
     private readonly HandOffOptions options;
     private readonly RateLimit rateLimit;
     private readonly CopyPace pace;
@@ -259,7 +263,8 @@ public sealed class HandOffDriver
             .ToList();
         foreach (var copy in due)
         {
-            if (!MayAsk(copy) || (copy.IsAnnounced ? all : final) >= options.CopiesMax
+            var slots = copy is { IsAnnounced: false, Tracker.IsCaughtUp: true } ? FinishingFactor : 1;
+            if (!MayAsk(copy) || (copy.IsAnnounced ? all : final) >= slots * options.CopiesMax
                 || (yielding >= pace.Copies && Yields(copy, now)))
             {
                 continue;
@@ -304,9 +309,12 @@ public sealed class HandOffDriver
     }
 
     private bool MayAsk(ShardCopy copy) =>
-        !copy.IsAnnounced || (rateLimit.Allows && (!copy.IsCopyingRows || MayAskForRows));
+        !copy.IsAnnounced || (rateLimit.Allows && (!copy.IsCopyingRows || MayAskForRows(copy)));
 
-    private bool MayAskForRows => !HasFullDisks && pace.Allows && (IsBesideClients || !HasSlowFollower);
+    /// <summary>A pause ends with the clients' requests. A burst of the nodes' own reads can look like clients for a
+    /// moment, and would otherwise stop all copies for up to a second.</summary>
+    private bool MayAskForRows(ShardCopy copy) =>
+        !HasFullDisks && (pace.Allows || !SlowdownBy(copy).HasClients) && (IsBesideClients || !HasSlowFollower);
 
     private Slowdown SlowdownBy(ShardCopy copy) => Slowdown.Worse(Slowdown, copy.Attempt.Group.Slowdown);
 

@@ -75,6 +75,22 @@ public sealed class CopyPaceTests
     }
 
     [Fact]
+    public void A_pause_ends_as_soon_as_the_clients_are_gone()
+    {
+        driver.Slowdown = Slowdown.Unknown;
+        ShareOfNext(2_000);
+        while (ShareOfNext(1) == 0 || asked.Count > 0)
+        {
+            // This runs until a piece has ended, and its pause has begun.
+        }
+
+        driver.Slowdown = Slowdown.NoClients;
+        ShareOfNext(TickMilliseconds);
+
+        Assert.Equal(4, asked.Count);
+    }
+
+    [Fact]
     public void The_pauses_of_pieces_that_were_in_flight_together_overlap()
     {
         var pace = new CopyPace(new HandOffOptions());
