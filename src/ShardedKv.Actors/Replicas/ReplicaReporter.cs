@@ -45,9 +45,11 @@ internal sealed class ReplicaReporter(ReplicaSpec spec, GroupStore store, IActor
         var sizes = _sizes.Sizes;
         var hasMoved = _reported is null || _reported.MissesProgress(status, copies, sizes, placementVersion)
             || _reported.ReadOnlyProgress != standing;
-        if (changed || (hasMoved && !timers.IsTimerActive(nameof(ReportDue))))
+        var handOffs = store.Shards?.HandOffs;
+        if (changed || _reported!.MissesStepOfMove(handOffs, copies)
+            || (hasMoved && !timers.IsTimerActive(nameof(ReportDue))))
         {
-            _reported = new ReplicaReport(spec.Group, status, store.Shards?.HandOffs, copies, sizes)
+            _reported = new ReplicaReport(spec.Group, status, handOffs, copies, sizes)
             {
                 PlacementVersion = placementVersion,
                 IsCaughtUp = isLevel,

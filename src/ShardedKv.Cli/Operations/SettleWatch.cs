@@ -12,7 +12,12 @@ namespace ShardedKv.Cli.Operations;
 internal sealed class SettleWatch(
     StatusReader statuses, ProgressView view, TimeProvider time, string? description = null)
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
+    /// <summary>The pause between two looks, each of which asks every node for its status.</summary>
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Shards are copied before the configuration is made, so little is usually left afterwards. The pauses
+    /// then begin with this one, and grow with the time that has passed.</summary>
+    private static readonly TimeSpan IntervalMin = TimeSpan.FromMilliseconds(50);
 
     /// <param name="change">Gives the number of the configuration; much is on its way before it is there: shards are copied ahead.</param>
     /// <exception cref="ChangeFailedException"><paramref name="patience"/>, which begins with the number, is over; says what is missing.</exception>
@@ -69,9 +74,14 @@ internal sealed class SettleWatch(
                     }
                 }
 
-                await Task.Delay(Interval, time, cancellation).ConfigureAwait(false);
+                var pause = Task.Delay(made is null ? Interval : PauseAfter(since), time, cancellation);
+                await (made is null ? Task.WhenAny(pause, change) : pause).ConfigureAwait(false);
+                cancellation.ThrowIfCancellationRequested();
             }
         });
+
+    private TimeSpan PauseAfter(long madeAt) =>
+        TimeSpan.FromTicks(Math.Clamp(time.GetElapsedTime(madeAt).Ticks / 4, IntervalMin.Ticks, Interval.Ticks));
 
     /// <param name="made">The number of the change's configuration, or null while the change is pending.</param>
     private string? RemarkOn(ClusterStatus status, IAwaited awaited, long? made)

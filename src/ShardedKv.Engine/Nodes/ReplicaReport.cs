@@ -43,6 +43,12 @@ internal sealed record ReplicaReport(
         Status.Leader != status.Leader || Status.Term != status.Term || Status.Role != status.Role
         || IsCaughtUp != isLevel;
 
+    /// <summary>Whether a move has come to a point that the controller waits for, so that the node must get a new
+    /// report at once: all copies have caught up, or the group has finished its hand-offs.</summary>
+    public bool MissesStepOfMove(HandOffView? handOffs, ImmutableArray<CopyProgress> copies) =>
+        (HandOffs is { IsClear: false } && handOffs is { IsClear: true })
+        || (!Copies.All(copy => copy.IsClose) && copies.All(copy => copy.IsClose));
+
     /// <summary>Whether the node must get a new report once <see cref="Interval"/> has passed.</summary>
     public bool MissesProgress(
         ReplicaStatus status,

@@ -27,9 +27,14 @@ internal sealed class Reclaimer(RocksDatabase database, Waste waste, Action comp
     private static readonly TimeSpan RestMin = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan RestMax = TimeSpan.FromMinutes(1);
 
+    /// <summary>The shards of one move are deleted within moments of each other. A compaction that began with the first
+    /// of them would rewrite the rows of the others.</summary>
+    private static readonly TimeSpan RangesWait = TimeSpan.FromSeconds(1);
+
     private (Thread Thread, Waste Begun)? running;
     private long changedAt;
     private TimeSpan rest;
+    private long? rangesSeenAt;
     private long skippedDeletions;
     private long pagesSinceFlush;
 
@@ -78,6 +83,12 @@ internal sealed class Reclaimer(RocksDatabase database, Waste waste, Action comp
             return left;
         }
 
+        if (due == Reclaim.Ranges && !savesSpace
+            && Stopwatch.GetElapsedTime(rangesSeenAt ??= Stopwatch.GetTimestamp()) < RangesWait)
+        {
+            return Poll;
+        }
+
         // A compaction keeps what an older snapshot still sees. The one that remains is the store's current view.
         if (database.Property("num-snapshots") > 1)
         {
@@ -85,7 +96,7 @@ internal sealed class Reclaimer(RocksDatabase database, Waste waste, Action comp
         }
 
         Begin(due, due == Reclaim.Blobs ? ShareOfBlobs(space.BlobBytes, freeBytes()) : 0);
-        Waste = Waste.Without(due, liveBytes);
+        (Waste, rangesSeenAt) = (Waste.Without(due, liveBytes), null);
         Volatile.Write(ref pagesSinceFlush, 0);
         return Poll;
     }
