@@ -8,9 +8,19 @@ namespace ShardedKv.Core.Wire;
 /// <summary>CRC-32C (Castagnoli, as in RFC 3720): finds damage, not malice.</summary>
 internal static class Crc32C
 {
+    /// <summary>The processor's instruction takes three cycles, and can begin in each of them. So long inputs are
+    /// summed in three lanes of this length at a time.</summary>
+    private const int LaneBytes = 4096;
+
+    // For each bit of a checksum, what becomes of it over one lane of zeros.
+    private static readonly uint[] AfterLane =
+        [.. Enumerable.Range(0, 32).Select(bit => Add(1u << bit, new byte[LaneBytes]))];
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static uint Of(ReadOnlySpan<byte> bytes) => ~Add(uint.MaxValue, bytes);
 
     /// <summary>The checksum of two spans as if they were one.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static uint Of(ReadOnlySpan<byte> first, ReadOnlySpan<byte> second) => ~Add(Add(uint.MaxValue, first), second);
 
     /// <summary>The checksum of earlier bytes and these together.</summary>
@@ -32,6 +42,11 @@ internal static class Crc32C
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private static uint Add(uint crc, ReadOnlySpan<byte> bytes)
     {
+        for (; bytes.Length >= 3 * LaneBytes; bytes = bytes[(3 * LaneBytes)..])
+        {
+            crc = AddLanes(crc, bytes[..(3 * LaneBytes)]);
+        }
+
         while (bytes.Length >= sizeof(ulong))
         {
             crc = BitOperations.Crc32C(crc, BinaryPrimitives.ReadUInt64LittleEndian(bytes));
@@ -44,5 +59,37 @@ internal static class Crc32C
         }
 
         return crc;
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    private static uint AddLanes(uint first, ReadOnlySpan<byte> lanes)
+    {
+        var (second, third) = (0u, 0u);
+        for (var at = 0; at < LaneBytes; at += sizeof(ulong))
+        {
+            first = BitOperations.Crc32C(first, WordAt(lanes, at));
+            second = BitOperations.Crc32C(second, WordAt(lanes, LaneBytes + at));
+            third = BitOperations.Crc32C(third, WordAt(lanes, (2 * LaneBytes) + at));
+        }
+
+        return PassLane(PassLane(first) ^ second) ^ third;
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static ulong WordAt(ReadOnlySpan<byte> bytes, int at) =>
+        BinaryPrimitives.ReadUInt64LittleEndian(bytes.Slice(at, sizeof(ulong)));
+
+    /// <summary>The checksum is linear, so that of two lanes is the first one's after a lane of zeros, plus the second
+    /// one's.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static uint PassLane(uint crc)
+    {
+        var passed = 0u;
+        for (; crc != 0; crc &= crc - 1)
+        {
+            passed ^= AfterLane[BitOperations.TrailingZeroCount(crc)];
+        }
+
+        return passed;
     }
 }
