@@ -160,18 +160,14 @@ internal sealed class NodeCluster(ShardedKvExtension node, NodeCalls calls, stri
         }
     }
 
-    /// <remarks>Parts that are sent together share log entries. One that fails, or overtakes another, changes nothing,
-    /// and the restore continues from the count in the answer.</remarks>
     public Task<long?> RestoreAsync(Restore part, CancellationToken cancellation) => RetryAsync<long?>(
         $"shard {part.Shard.Value} did not take the rows",
         async () =>
         {
-            var replies = await Task.WhenAll(RestoreCodec.DecodeParts(RestoreCodec.Encode(part))
-                .Select(one => node.Store.AskAsync(one with { IsOfStart = IsOfStart }, null, cancellation)))
+            var reply = await RestoreParts.AskAsync(
+                part with { IsOfStart = IsOfStart }, one => node.Store.AskAsync(one, null, cancellation))
                 .ConfigureAwait(false);
-            return replies[0] is Restored
-                ? replies.OfType<Restored>().Max(restored => restored.Rows)
-                : throw FailureOf(replies[0]);
+            return reply is Restored restored ? restored.Rows : throw FailureOf(reply);
         },
         cancellation);
 

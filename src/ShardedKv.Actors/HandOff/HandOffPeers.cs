@@ -5,6 +5,7 @@ using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Replicas;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.HandOff;
+using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 
@@ -51,16 +52,16 @@ internal sealed class HandOffPeers(ReplicaSpec spec, GroupStore store, IActorRef
         }
     });
 
-    // The rows belong to the snapshot, which is given back.
+    // The replica needs only the last key, and would keep the other rows in memory.
     private static HandOffMessage Bare(HandOffMessage answer) => answer switch
     {
-        PulledRows rows => rows with { Rows = LastKeyOf(rows.Rows) },
-        PulledChanges changes => changes with { Rows = LastKeyOf(changes.Rows) },
+        PulledRows rows => rows with { Rows = LastKeyOf(rows.Packed) },
+        PulledChanges changes => changes with { Rows = LastKeyOf(changes.Packed) },
         _ => answer,
     };
 
-    private static ImmutableArray<StagedRow> LastKeyOf(ImmutableArray<StagedRow> rows) =>
-        rows.IsEmpty ? [] : [new StagedRow(rows[^1].Key.ToArray(), null)];
+    private static ImmutableArray<StagedRow> LastKeyOf(PackedRows rows) =>
+        rows.IsEmpty ? [] : [new StagedRow(rows.LastKey.ToArray(), null)];
 
     private HandOffEnvelope Encode(GroupId to, HandOffMessage message, bool isBulk) => new(spec.Group, to, isBulk, HandOffMessageCodec.Encode(message));
 }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using System.Text;
 using ShardedKv.Core.Backups;
 using ShardedKv.Core.Collections;
@@ -26,10 +27,16 @@ internal sealed class BackedUpJournals
     public bool HasLocalIndexes { get; private set; }
 
     /// <summary>From any thread.</summary>
-    public void Saw(IEnumerable<BackupRow> rows)
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    public void Saw(ReadOnlySpan<BackupRow> rows)
     {
-        foreach (var row in rows.Where(row => PersistenceKeys.IsProtected(row.Key.Span)))
+        foreach (var row in rows)
         {
+            if (!ReservedKeys.Contains(row.Key.Span) || !PersistenceKeys.IsProtected(row.Key.Span))
+            {
+                continue;
+            }
+
             if (CollectionKeys.NameInDefinition(row.Key) is { } collection)
             {
                 _collections[collection] = Key.Of(row.Key.Span.ToArray());

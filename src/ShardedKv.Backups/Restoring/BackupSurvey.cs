@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using ShardedKv.Backups.Single;
 using ShardedKv.Core.Backups;
 using ShardedKv.Core.Keys;
@@ -51,19 +52,20 @@ internal sealed class BackupSurvey(ConfigurationDocument configuration, Key? pre
     private bool CountsAllParts => Prefix is null || HasLargeValues;
 
     /// <summary>From any thread, but from one at a time for each shard.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public void Saw(int shard, ImmutableArray<BackupRow> rows)
     {
-        Places[shard].Saw(rows);
+        Places[shard].Saw(rows.AsSpan());
         if (Prefix is null)
         {
-            Journals.Saw(rows);
+            Journals.Saw(rows.AsSpan());
         }
 
         lock (_gate)
         {
             _rows += rows.Length;
-            _objects.Saw(rows);
-            foreach (var row in rows)
+            _objects.Saw(rows.AsSpan());
+            foreach (ref readonly var row in rows.AsSpan())
             {
                 if (ObjectKeys.IsPart(row.Key) || ObjectKeys.IsRecord(row.Key))
                 {
@@ -79,6 +81,7 @@ internal sealed class BackupSurvey(ConfigurationDocument configuration, Key? pre
         }
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static (int Key, int Value) Longer((int Key, int Value) longest, BackupRow row) =>
         (Math.Max(longest.Key, row.Key.Memory.Length), Math.Max(longest.Value, row.Value.Length));
 }

@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Runtime.CompilerServices;
 using ShardedKv.Core.Backups;
 using ShardedKv.Core.Keys;
 
@@ -15,9 +16,10 @@ internal sealed class OtherPlaces(KeyHashing hashing)
     private readonly KeyHashing _other = hashing == KeyHashing.Tag ? KeyHashing.WholeKey : KeyHashing.Tag;
     private readonly BitArray _sectors = new(Sectors);
 
-    public void Saw(IEnumerable<BackupRow> rows)
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    public void Saw(ReadOnlySpan<BackupRow> rows)
     {
-        foreach (var row in rows)
+        foreach (ref readonly var row in rows)
         {
             if (RoutingKey.Of(row.Key.Span, _other) is var place && place != RoutingKey.Of(row.Key.Span, hashing))
             {

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using ShardedKv.Core.Collections;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
@@ -29,6 +30,7 @@ internal sealed record RestorePlan(ShardDocument Target, ImmutableArray<int> Sou
     /// in the shards that are not restored.</summary>
     public ImmutableHashSet<string> KeptCollections { get; init; } = [];
 
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public bool Takes(Key key) => Target.Range.Contains(RoutingKey.Of(key.Span, Hashing))
         && (KeptCollections.IsEmpty
             || (CollectionKeys.NameInDefinition(key) ?? VersionFence.NameIn(key)) is not { } collection

@@ -11,8 +11,7 @@ internal sealed class RestoreRequestSize(bool mayGrow)
     /// <summary>Nodes of every version take requests of this size.</summary>
     public const int BytesMin = Restore.BytesMax;
 
-    /// <summary>Below the limit of 1 MiB that proxies often have.</summary>
-    public const int BytesMax = 8 * BytesMin;
+    public const int BytesMax = Restore.BulkBytesMax;
 
     /// <summary>A request that was answered within half of this time lets the next ones be twice as large.</summary>
     public static readonly TimeSpan AnswerTimeGoal = TimeSpan.FromSeconds(2);

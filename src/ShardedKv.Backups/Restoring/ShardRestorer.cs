@@ -1,11 +1,13 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using ShardedKv.Core.Backups;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Backups.Restoring;
 
@@ -53,6 +55,7 @@ internal sealed class ShardRestorer(
         await SendAsync(isAll: true, cancellation).ConfigureAwait(false);
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private void TakeAll(ImmutableArray<BackupRow> block, bool recordsLast)
     {
         foreach (ref readonly var row in block.AsSpan())
@@ -76,6 +79,7 @@ internal sealed class ShardRestorer(
         }
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void Take(BackupRow row)
     {
         // Of a restore that was broken off: the shard has it.
@@ -98,12 +102,11 @@ internal sealed class ShardRestorer(
         }
     }
 
-    /// <summary>Sends one request, with as many whole parts as fit.</summary>
+    /// <summary>Sends one request, with as many rows as fit.</summary>
     private async Task SendSomeAsync(CancellationToken cancellation)
     {
         var (before, bytesMax, sentAt) = (_there, RowBytesMax, Stopwatch.GetTimestamp());
-        var (rows, bytes) = RestoreCodec.PartEnds(_rows)
-            .TakeWhile((end, place) => place == 0 || end.Bytes <= bytesMax).Last();
+        var (rows, bytes) = CountFitting(bytesMax);
         if (await cluster.RestoreAsync(Part(before, rows), cancellation).ConfigureAwait(false) is not { } now)
         {
             size.StaySmall();
@@ -127,7 +130,28 @@ internal sealed class ShardRestorer(
         _rows.RemoveRange(0, done);
     }
 
-    private Restore Part(long after, int rows) => new(
-        id, new ShardId(plan.Target.Shard), plan.Target.Range, plan.Restart, after, overwrite,
-        [.. CollectionsMarshal.AsSpan(_rows)[..rows]]);
+    /// <summary>Counts the first rows that fit into a request, which is at least one.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    private (int Rows, int Bytes) CountFitting(int bytesMax)
+    {
+        var (rows, bytes) = (0, 0);
+        foreach (ref readonly var row in CollectionsMarshal.AsSpan(_rows))
+        {
+            var size = RestoreCodec.SizeOf(row);
+            if (rows > 0 && bytes + size > bytesMax)
+            {
+                break;
+            }
+
+            (rows, bytes) = (rows + 1, bytes + size);
+        }
+
+        return (rows, bytes);
+    }
+
+    private Restore Part(long after, int rows) =>
+        new(id, new ShardId(plan.Target.Shard), plan.Target.Range, plan.Restart, after, overwrite, [])
+        {
+            Packed = RowPacker<BackupRow>.Pack(CollectionsMarshal.AsSpan(_rows)[..rows]),
+        };
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
@@ -16,6 +17,9 @@ internal sealed class BackupDirectory(string path)
         + "restore point instead.";
 
     private const int OpenShardsMax = 256;
+
+    // The files whose SHA-256 has been checked. Later reads still check every block, and the sum of the rows.
+    private readonly ConcurrentDictionary<BackupFile, bool> _hashed = [];
 
     public string Path => path;
 
@@ -144,7 +148,7 @@ internal sealed class BackupDirectory(string path)
     {
         var name = FileOf(file.File);
         await using var stream = Guarded(name, () => new FileStream(
-            name, FileMode.Open, FileAccess.Read, FileShare.Read | FileShare.Delete, BackupBlock.PayloadBytes,
+            name, FileMode.Open, FileAccess.Read, FileShare.Read | FileShare.Delete, bufferSize: 0,
             FileOptions.SequentialScan));
         if (stream.Length != file.Bytes)
         {
@@ -154,18 +158,22 @@ internal sealed class BackupDirectory(string path)
         }
 
         using var sha = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        var isHashed = _hashed.ContainsKey(file);
         var reader = new ExportReader((buffer, _) => new(Guarded(name, () => stream.Read(buffer.Span))), name);
         while (await reader.MoveNextAsync(cancellation).ConfigureAwait(false))
         {
             cancellation.ThrowIfCancellationRequested();
-            sha.AppendData(reader.Piece.Span);
+            sha.AppendData(isHashed ? default : reader.Piece.Span);
             yield return reader.Rows;
         }
 
-        if (BackupFile.Of(reader, sha) with { Keys = file.Keys, HasLocalEntries = file.HasLocalEntries } != file)
+        var found = BackupFile.Of(reader, sha) with { Keys = file.Keys, HasLocalEntries = file.HasLocalEntries };
+        if (found with { Sha256 = isHashed ? file.Sha256 : found.Sha256 } != file)
         {
             throw new BackupDamageException(name, 0, "it is intact, but it is not the file that the manifest describes");
         }
+
+        _hashed[file] = true;
     }
 
     private static string FullPathOf(string path) => path.Length > 0

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using ShardedKv.Core.Backups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
@@ -12,9 +13,10 @@ internal sealed class ObjectTally
 {
     private readonly Dictionary<Guid, Seen> objects = [];
 
-    public void Saw(IEnumerable<BackupRow> rows)
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    public void Saw(ReadOnlySpan<BackupRow> rows)
     {
-        foreach (var row in rows)
+        foreach (ref readonly var row in rows)
         {
             if (ObjectKeys.IsPart(row.Key))
             {

@@ -93,7 +93,7 @@ internal sealed class SingleLayout(IBackupCluster cluster, BackupDirectory direc
             while (await reader.MoveNextAsync(cancellation).ConfigureAwait(false))
             {
                 sha.AppendData(reader.Piece.Span);
-                objects.Saw(reader.Rows);
+                objects.Saw(reader.Rows.AsSpan());
                 file.Write(reader.Piece.Span);
             }
         }).ConfigureAwait(false);

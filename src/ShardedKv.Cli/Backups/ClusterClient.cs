@@ -222,7 +222,7 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
     {
         var target = ClusterRoutes.Restore.PathWith(part.Shard.Value.ToString(CultureInfo.InvariantCulture));
         var body = RestoreCodec.Encode(part);
-        var isLarge = part.Rows.Length > 1 && body.Length > Restore.BytesMax;
+        var isLarge = part.IsBulk;
         var request = new NodeRequest(HttpMethod.Post, target, body);
         return AskAsync<long?>(
             $"shard {part.Shard.Value}",

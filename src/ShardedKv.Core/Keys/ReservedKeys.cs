@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace ShardedKv.Core.Keys;
 
 /// <summary>Keys that the store uses itself, for the parts of large values and for <see cref="PersistenceKeys"/>. A
@@ -10,5 +12,6 @@ internal static class ReservedKeys
     /// <summary>All of them lie in it.</summary>
     public static KeyRange Range { get; } = KeyRange.Prefix(Key.Of(Prefix.ToArray()));
 
-    public static bool Contains(ReadOnlySpan<byte> key) => key.StartsWith(Prefix);
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static bool Contains(ReadOnlySpan<byte> key) => key is [0x00, ..] && key.StartsWith(Prefix);
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Core.Keys;
@@ -9,10 +10,12 @@ public readonly record struct RoutingKey(uint Value)
     public static RoutingKey Of(ReadOnlySpan<byte> key) => new(Crc32C.Of(key));
 
     /// <summary>Hashes a key as a cluster with the given <paramref name="hashing"/> does.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public static RoutingKey Of(ReadOnlySpan<byte> key, KeyHashing hashing) => Of(hashing == KeyHashing.Tag ? TagOf(key) : key);
 
     public override string ToString() => $"{Value:x8}";
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ReadOnlySpan<byte> TagOf(ReadOnlySpan<byte> key)
     {
         var open = key.IndexOf((byte)'{');

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Core.Objects;
@@ -43,6 +44,7 @@ internal static class ObjectKeys
     public static int NumberOf(Key part) => BinaryPrimitives.ReadInt32BigEndian(part.Span[^sizeof(int)..]);
 
     /// <summary>What a row adds to a count of keys: 1, or 0 for the parts and bookkeeping of large values.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static int KeyCountOf(Key row) => ReservedKeys.Contains(row.Span)
         && row.Span[ReservedKeys.Prefix.Length..] is [PartKind or RecordKind or AliveKind or MovedKind or LockKind, ..]
             ? 0
@@ -67,8 +69,10 @@ internal static class ObjectKeys
     /// <param name="row">A record or a part.</param>
     public static Guid IdOf(Key row) => new(row.Span.Slice(ReservedKeys.Prefix.Length + 1, 16), bigEndian: true);
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool Is(byte kind, int bytesBehindId, Key key) =>
-        key.Span.Length == ReservedKeys.Prefix.Length + 1 + 16 + bytesBehindId && ReservedKeys.Contains(key.Span) && key.Span[ReservedKeys.Prefix.Length] == kind;
+        key.Memory.Length == ReservedKeys.Prefix.Length + 1 + 16 + bytesBehindId && ReservedKeys.Contains(key.Span)
+        && key.Span[ReservedKeys.Prefix.Length] == kind;
 
     private static Key Of(byte kind, Guid id) => Key.Of((byte[])[.. ReservedKeys.Prefix, kind, .. id.ToByteArray(bigEndian: true)]);
 }

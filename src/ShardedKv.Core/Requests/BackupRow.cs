@@ -8,18 +8,29 @@ namespace ShardedKv.Core.Backups;
 
 /// <summary>A key as one state of its shard has it.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct BackupRow(Key Key, Revision Revision, ReadOnlyMemory<byte> Value)
+public readonly record struct BackupRow(Key Key, Revision Revision, ReadOnlyMemory<byte> Value) : IPackedRow<BackupRow>
 {
     /// <summary>How long the key was to stay from that state on; a restored one stays as long from its restore on. Null: for ever.</summary>
     public TimeSpan? ExpiresIn { get; init; }
 
+    static int IPackedRow<BackupRow>.NumberField => 2;
+
+    static int IPackedRow<BackupRow>.ValueField => 3;
+
+    static int IPackedRow<BackupRow>.ExpiryField => 4;
+
     /// <summary>As BackupRowMessage of backup.proto, without what frames it.</summary>
-    internal int Size =>
-        WireWriter.SizeOfBytes(Key.Memory.Length) + WireWriter.SizeOfNumber(Revision.Value) + WireWriter.SizeOfBytes(Value.Length)
-        + WireWriter.SizeOfNumber(ExpiryMilliseconds);
+    internal int Size
+    {
+        [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+        get => WireWriter.SizeOfBytes(Key.Memory.Length) + WireWriter.SizeOfNumber(Revision.Value)
+            + WireWriter.SizeOfBytes(Value.Length) + WireWriter.SizeOfNumber(ExpiryMilliseconds);
+    }
+
+    int IPackedRow<BackupRow>.Size => Size;
 
     /// <summary>Whether replicas must derive index rows from it.</summary>
-    internal bool HasLocalEntries => Collections.StoredValue.WithLocalEntries(Key.Span, Value) is not null;
+    internal bool HasLocalEntries => Collections.StoredValue.HasLocalEntries(Key.Span, Value.Span);
 
     /// <summary>0: never.</summary>
     internal long ExpiryMilliseconds => (long)(ExpiresIn?.TotalMilliseconds ?? 0);
@@ -32,40 +43,28 @@ public readonly record struct BackupRow(Key Key, Revision Revision, ReadOnlyMemo
         writer.Number(4, ExpiryMilliseconds);
     }
 
-    /// <summary>Key and value are slices of <paramref name="bytes"/>. Their bounds in a cluster are not judged here.</summary>
-    /// <exception cref="CoreFormatException">No row: it has no key, or no revision.</exception>
-    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    internal static BackupRow Read(ReadOnlyMemory<byte> bytes)
+    /// <summary>A cluster's own limits for keys and values are not checked here.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    static void IPackedRow<BackupRow>.Check(in RowPlace row)
     {
-        // A restore reads millions of rows, for which WireFields would take three times as long.
-        var reader = new WireReader(bytes);
-        ReadOnlyMemory<byte> key = default, value = default;
-        long revision = 0, expiry = 0;
-        while (reader.TryReadTag(out var field, out var type))
+        if (row.KeyLength is < 1 or > Key.BytesMax || row.Number < 1
+            || (row.Expiry != 0 && (row.Expiry < 0 || row.Expiry > ExpiryBounds.Max.TotalMilliseconds)))
         {
-            switch (field)
-            {
-                case 1:
-                    key = reader.ReadBytes(type);
-                    break;
-                case 2:
-                    revision = reader.ReadNumber(type);
-                    break;
-                case 3:
-                    value = reader.ReadBytes(type);
-                    break;
-                case 4:
-                    expiry = reader.ReadNumber(type);
-                    break;
-                default:
-                    reader.Skip(type);
-                    break;
-            }
+            throw Invalid(row);
         }
 
-        return Keys.Key.TryOf(key, out var named) && revision >= 1 && expiry >= 0 && expiry <= ExpiryBounds.Max.TotalMilliseconds
-            ? new BackupRow(named, new Revision(revision), value) { ExpiresIn = expiry == 0 ? null : TimeSpan.FromMilliseconds(expiry) }
-            : throw new CoreFormatException(
-                $"a backup row is invalid: key of {key.Length} bytes, revision {revision}, TTL of {expiry} ms");
+        static CoreFormatException Invalid(RowPlace row) =>
+            new($"a backup row is invalid: key of {row.KeyLength} bytes, revision {row.Number}, TTL of {row.Expiry} ms");
     }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    static BackupRow IPackedRow<BackupRow>.Unpack(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, in RowPlace row) =>
+        new(Key.TryOf(key, out var named) ? named : default, new Revision(row.Number), value)
+        {
+            ExpiresIn = row.Expiry == 0 ? null : TimeSpan.FromMilliseconds(row.Expiry),
+        };
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    void IPackedRow<BackupRow>.AddTo(RowPacker<BackupRow> packer) =>
+        packer.TryAdd(Key.Span, Value.Span, Revision.Value, ExpiryMilliseconds);
 }

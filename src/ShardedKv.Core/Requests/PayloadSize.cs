@@ -42,7 +42,10 @@ internal static class PayloadSize
 
     /// <param name="bytesOf">The length of an item's key and value.</param>
     public static long OfItems<T>(ImmutableArray<T> items, Func<T, long> bytesOf) =>
-        ((long)ItemBytes * items.AsSpan().Length) + Sum(items, bytesOf);
+        OfItems(items.AsSpan().Length, Sum(items, bytesOf));
+
+    /// <param name="bytes">The length of all keys and values.</param>
+    public static long OfItems(int count, long bytes) => ((long)ItemBytes * count) + bytes;
 
     private static long Sum<T>(ImmutableArray<T> items, Func<T, long> sizeOf)
     {

@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using ShardedKv.Core.Backups;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Core.Requests;
 
@@ -25,8 +27,20 @@ public sealed record Restore(
     /// <summary>The longest encoded request with more than one row; a single row may be as long as a key and a value can be.</summary>
     public const int BytesMax = 64 * 1024;
 
+    /// <summary>The same limit from <see cref="Groups.FeatureLevels.BulkRestores"/> on. Every part costs each replica a
+    /// search and a run of its own. The limit is below the 1 MiB that proxies often allow.</summary>
+    internal const int BulkBytesMax = 14 * BytesMax;
+
     /// <summary>Far beyond what a shard can have counted to, and as far from where counting ends.</summary>
     public const long FloorMax = 1L << 62;
+
+    private readonly RowsOfMessage<BackupRow> rows = new(Rows);
+
+    /// <summary>Several rows take at most <see cref="BytesMax"/> when encoded.</summary>
+    public ImmutableArray<BackupRow> Rows { get => rows.Unpacked; init => rows = new(value); }
+
+    /// <summary>The same rows, in the form in which the store handles them.</summary>
+    internal PackedRows Packed { get => rows.Packed; init => rows = new(value); }
 
     /// <summary>It is of the restore that a new cluster begins with, for which all other requests wait. This is never
     /// encoded, so only the node that leads that restore can set it.</summary>
@@ -42,10 +56,27 @@ public sealed record Restore(
 
     internal override IEnumerable<Touch> OwnFootprint => Rows.Select(row => Touch.OfKey(row.Key, Access.Write));
 
-    internal override long OtherBytes =>
-        PayloadSize.OfItems(Rows, static row => row.Key.Memory.Length + row.Value.Length);
+    internal override long OtherBytes => PayloadSize.OfItems(Packed.Count, Packed.PayloadBytes);
 
-    internal override int NeededLevel => Rows.Any(row => row.HasLocalEntries) ? Groups.FeatureLevels.LocalIndexes
-        : Rows.Any(row => row.ExpiresIn is not null) ? Groups.FeatureLevels.Expiry
+    /// <summary>Whether it is too large for the log of a cluster below the level of bulk restores.</summary>
+    internal bool IsBulk => Packed.Count > 1 && Groups.RestoreCodec.SizeOf(this) > BytesMax;
+
+    internal override int NeededLevel => IsBulk ? Groups.FeatureLevels.BulkRestores
+        : HasLocalEntries(Packed) ? Groups.FeatureLevels.LocalIndexes
+        : Packed.ExpiringCount > 0 ? Groups.FeatureLevels.Expiry
         : 0;
+
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    private static bool HasLocalEntries(PackedRows rows)
+    {
+        for (var place = 0; place < rows.Count; place++)
+        {
+            if (Collections.StoredValue.HasLocalEntries(rows.KeyAt(place), rows.ValueAt(place)))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
 }

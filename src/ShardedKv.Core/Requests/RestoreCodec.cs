@@ -1,4 +1,4 @@
-using System.Collections.Immutable;
+using System.Buffers;
 using ShardedKv.Core.Backups;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
@@ -34,58 +34,15 @@ public static class RestoreCodec
     /// <exception cref="CoreFormatException">No such request, or one beyond its bounds.</exception>
     public static Restore Decode(ReadOnlyMemory<byte> bytes) => Decode(bytes, Restore.BytesMax);
 
-    /// <summary>Reads a message of up to <see cref="BytesCeiling"/>, as the HTTP API takes it.</summary>
-    /// <returns>Its rows as requests that each fit into the log, in their order. There is at least one.</returns>
-    /// <inheritdoc cref="Decode(ReadOnlyMemory{byte})" path="/exception"/>
-    internal static List<Restore> DecodeParts(ReadOnlyMemory<byte> bytes)
-    {
-        var whole = Decode(bytes, BytesCeiling);
-        if (bytes.Length <= Restore.BytesMax)
-        {
-            return [whole];
-        }
-
-        if (whole.After > long.MaxValue - whole.Rows.Length)
-        {
-            throw new CoreFormatException("the bytes are not a valid part of a restore");
-        }
-
-        var (parts, first) = (new List<Restore>(), 0);
-        foreach (var (end, _) in PartEnds(whole.Rows))
-        {
-            parts.Add(whole with { After = whole.After + first, Rows = whole.Rows[first..end] });
-            first = end;
-        }
-
-        return parts;
-    }
-
-    /// <summary>Divides rows into parts that each fit into the log.</summary>
-    /// <returns>For each part, the number and the size of all rows up to its end. There is at least one part.</returns>
-    internal static IEnumerable<(int Rows, int Bytes)> PartEnds(IEnumerable<BackupRow> rows)
-    {
-        var (count, bytes, bytesBeforePart) = (0, 0, 0);
-        foreach (var size in rows.Select(SizeOf))
-        {
-            if (bytes > bytesBeforePart && bytes - bytesBeforePart + size > Restore.BytesMax - HeadBytesMax)
-            {
-                yield return (count, bytes);
-                bytesBeforePart = bytes;
-            }
-
-            (count, bytes) = (count + 1, bytes + size);
-        }
-
-        yield return (count, bytes);
-    }
-
-    /// <param name="bytesMax">Of a message with more than one row.</param>
-    private static Restore Decode(ReadOnlyMemory<byte> bytes, int bytesMax)
+    /// <inheritdoc cref="Decode(ReadOnlyMemory{byte})"/>
+    /// <param name="bytesMax">The limit for a message with more than one row.</param>
+    internal static Restore Decode(ReadOnlyMemory<byte> bytes, int bytesMax)
     {
         Guid? id = null;
         var numbers = new long[RowsField];
-        var reader = new WireReader(bytes);
-        var rows = ImmutableArray.CreateBuilder<BackupRow>(reader.Count(RowsField));
+        var otherFields = new ArrayBufferWriter<byte>();
+        var rows = PackedRows.Read<BackupRow>(bytes, RowsField, otherFields);
+        var reader = new WireReader(otherFields.WrittenMemory);
         while (reader.TryReadTag(out var field, out var type))
         {
             switch (field)
@@ -96,9 +53,6 @@ public static class RestoreCodec
                 case >= 2 and < RowsField:
                     numbers[field] = reader.ReadNumber(type);
                     break;
-                case RowsField:
-                    rows.Add(BackupRow.Read(reader.ReadBytes(type)));
-                    break;
                 default:
                     reader.Skip(type);
                     break;
@@ -107,7 +61,8 @@ public static class RestoreCodec
 
         var range = new RoutingRange(numbers[3], numbers[4]);
         if (id is not { } named || numbers.Any(number => number < 0) || numbers[2] > int.MaxValue
-            || range.First >= range.End || range.End > RoutingRange.EndMax || numbers[5] > Restore.FloorMax)
+            || range.First >= range.End || range.End > RoutingRange.EndMax || numbers[5] > Restore.FloorMax
+            || (bytesMax > Restore.BytesMax && numbers[6] > long.MaxValue - rows.Count))
         {
             throw new CoreFormatException("the bytes are not a valid part of a restore");
         }
@@ -119,22 +74,15 @@ public static class RestoreCodec
 
         return new Restore(
             new RestoreId(named), new ShardId((int)numbers[2]), range, new Revision(numbers[5]), numbers[6],
-            numbers[7] != 0, rows.MoveToImmutable());
+            numbers[7] != 0, [])
+        { Packed = rows };
     }
 
-    internal static int SizeOf(Restore restore)
-    {
-        var size = WireWriter.SizeOfMessage(16) + WireWriter.SizeOfNumber(restore.Shard.Value)
-            + WireWriter.SizeOfNumber(restore.Range.First) + WireWriter.SizeOfNumber(restore.Range.End)
-            + WireWriter.SizeOfNumber(restore.Floor.Value) + WireWriter.SizeOfNumber(restore.After)
-            + WireWriter.SizeOfNumber(restore.Overwrite ? 1 : 0);
-        foreach (var row in restore.Rows)
-        {
-            size += SizeOf(row);
-        }
-
-        return size;
-    }
+    internal static int SizeOf(Restore restore) =>
+        WireWriter.SizeOfMessage(16) + WireWriter.SizeOfNumber(restore.Shard.Value)
+        + WireWriter.SizeOfNumber(restore.Range.First) + WireWriter.SizeOfNumber(restore.Range.End)
+        + WireWriter.SizeOfNumber(restore.Floor.Value) + WireWriter.SizeOfNumber(restore.After)
+        + WireWriter.SizeOfNumber(restore.Overwrite ? 1 : 0) + restore.Packed.Size;
 
     internal static void Write(ref WireWriter writer, Restore restore)
     {
@@ -145,10 +93,6 @@ public static class RestoreCodec
         writer.Number(5, restore.Floor.Value);
         writer.Number(6, restore.After);
         writer.Number(7, restore.Overwrite ? 1 : 0);
-        foreach (var row in restore.Rows)
-        {
-            writer.Message(RowsField, row.Size);
-            row.Write(ref writer);
-        }
+        restore.Packed.Write(ref writer, RowsField);
     }
 }

@@ -17,6 +17,7 @@ internal ref struct WireReader(ReadOnlyMemory<byte> memory)
     public readonly int Position => at;
 
     /// <summary>Field number and wire type of the next field; false at the end.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool TryReadTag(out int field, out WireType type)
     {
         if (at == span.Length)
@@ -54,31 +55,19 @@ internal ref struct WireReader(ReadOnlyMemory<byte> memory)
         return false;
     }
 
-    /// <summary>Counts the fields with this number that are left, without moving on.</summary>
-    public readonly int Count(int field)
-    {
-        var rest = this;
-        var count = 0;
-        for (; rest.TrySeek(field, out var type); count++)
-        {
-            rest.Skip(type);
-        }
-
-        return count;
-    }
-
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public ulong ReadVarint() => at < span.Length && span[at] < 0x80 ? span[at++] : ReadLongVarint();
 
-    public long ReadNumber(WireType type) => type == WireType.Varint
-        ? (long)ReadVarint()
-        : throw new CoreFormatException($"expected a varint, but found the wire type {type}");
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public long ReadNumber(WireType type) =>
+        type == WireType.Varint ? (long)ReadVarint() : throw OtherType("a varint", type);
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public ReadOnlyMemory<byte> ReadBytes(WireType type)
     {
         if (type != WireType.Bytes)
         {
-            throw new CoreFormatException($"expected bytes, but found the wire type {type}");
+            throw OtherType("bytes", type);
         }
 
         var length = SkipBytes();
@@ -87,6 +76,7 @@ internal ref struct WireReader(ReadOnlyMemory<byte> memory)
 
     /// <summary>Moves behind the value of a field whose wire type is <see cref="WireType.Bytes"/>.</summary>
     /// <returns>The length of the value.</returns>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public int SkipBytes()
     {
         var length = ReadVarint();
@@ -140,6 +130,10 @@ internal ref struct WireReader(ReadOnlyMemory<byte> memory)
         }
     }
 
+    private static CoreFormatException OtherType(string expected, WireType found) =>
+        new($"expected {expected}, but found the wire type {found}");
+
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private ulong ReadLongVarint()
     {
         ulong value = 0;

@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Runtime.CompilerServices;
 
 namespace ShardedKv.Core.Wire;
 
@@ -11,16 +12,21 @@ internal ref struct WireWriter(Span<byte> target)
 
     public readonly int Written => at;
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static int SizeOfVarint(ulong value) => value == 0 ? 1 : (BitOperations.Log2(value) / 7) + 1;
 
     /// <summary>All our fields have numbers up to 15: their tags take one byte.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static int SizeOfNumber(long value) => value == 0 ? 0 : 1 + SizeOfVarint((ulong)value);
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static int SizeOfBytes(int length) => length == 0 ? 0 : SizeOfMessage(length);
 
     /// <summary>As bytes, but written even when empty: repeated fields and present messages.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static int SizeOfMessage(int length) => 1 + SizeOfVarint((ulong)length) + length;
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Number(int field, long value)
     {
         if (value != 0)
@@ -30,6 +36,7 @@ internal ref struct WireWriter(Span<byte> target)
         }
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Bytes(int field, ReadOnlySpan<byte> value)
     {
         if (value.Length > 0)
@@ -40,12 +47,14 @@ internal ref struct WireWriter(Span<byte> target)
     }
 
     /// <summary>Begins a nested message or a repeated element; its <paramref name="length"/> bytes are written next.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Message(int field, int length)
     {
         Tag(field, WireType.Bytes);
         Varint((ulong)length);
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Raw(ReadOnlySpan<byte> bytes)
     {
         bytes.CopyTo(target[at..]);
@@ -60,6 +69,7 @@ internal ref struct WireWriter(Span<byte> target)
     }
 
     /// <summary>An element of a packed field.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Varint(ulong value)
     {
         while (value >= 0x80)
@@ -71,5 +81,6 @@ internal ref struct WireWriter(Span<byte> target)
         target[at++] = (byte)value;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void Tag(int field, WireType type) => target[at++] = (byte)((field << 3) | (int)type);
 }

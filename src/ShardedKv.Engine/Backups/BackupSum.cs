@@ -1,4 +1,6 @@
-using System.Buffers;
+using System.Runtime.CompilerServices;
+using ShardedKv.Core.Collections;
+using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Store;
 
@@ -14,15 +16,17 @@ public readonly record struct BackupSum(long Rows, ulong Hash)
     /// this makes it refuse the backup instead. The expiry time is not hashed, because it differs in each export. A
     /// value with local index entries is also hashed differently, because an older version would restore it without its
     /// index rows.</remarks>
-    public BackupSum With(BackupRow row)
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public BackupSum With(BackupRow row) =>
+        WithRow(row.Key.Span, row.Revision, row.Value.Span, row.ExpiresIn is not null);
+
+    /// <inheritdoc cref="With"/>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    internal BackupSum WithRow(ReadOnlySpan<byte> key, Revision revision, ReadOnlySpan<byte> value, bool expires)
     {
-        LogTime? expiry = row.HasLocalEntries ? new LogTime(1) : row.ExpiresIn is null ? null : new LogTime(0);
-        var length = ValueRow.HeaderBytesFor(expiry) + row.Value.Length;
-        var stored = ArrayPool<byte>.Shared.Rent(length);
-        row.Value.Span.CopyTo(stored.AsSpan(ValueRow.WriteHeader(stored, row.Revision, expiry)));
-        var hash = RowHash.Of(row.Key.Span, stored.AsSpan(0, length));
-        ArrayPool<byte>.Shared.Return(stored);
-        return new(Rows + 1, Hash + hash);
+        LogTime? expiry = StoredValue.HasLocalEntries(key, value) ? new LogTime(1) : expires ? new LogTime(0) : null;
+        Span<byte> header = stackalloc byte[ValueRow.HeaderBytesMax];
+        return new(Rows + 1, Hash + RowHash.Of(key, header[..ValueRow.WriteHeader(header, revision, expiry)], value));
     }
 
     public static BackupSum operator +(BackupSum left, BackupSum right) =>

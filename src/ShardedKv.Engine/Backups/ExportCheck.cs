@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
@@ -15,8 +16,7 @@ namespace ShardedKv.Core.Backups;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ExportCheck
 {
-    private readonly ImmutableArray<BackupRow>.Builder rows = ImmutableArray.CreateBuilder<BackupRow>();
-    private Key? last;
+    private byte[] last = [];
 
     /// <summary>Null until the first block has been read.</summary>
     public BackupHeader? Header { get; private set; }
@@ -71,44 +71,46 @@ public sealed class ExportCheck
     }
 
     /// <summary>Reads a BackupRowsMessage by hand, because the generated class would copy each value.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private ImmutableArray<BackupRow> Rows(ReadOnlyMemory<byte> payload)
     {
-        rows.Clear();
-        var reader = new WireReader(payload);
-        while (reader.TrySeek(1, out var type))
+        var rows = PackedRows.Read<BackupRow>(payload, rowsField: 1, otherFields: null).Unpack<BackupRow>();
+        var (range, hashing, revision) = (Header!.Range, Header.Hashing, Header.Revision.Value);
+        ReadOnlySpan<byte> before = last;
+        foreach (ref readonly var row in rows.AsSpan())
         {
-            var row = BackupRow.Read(reader.ReadBytes(type));
-            Check(row);
-            rows.Add(row);
+            var key = row.Key.Span;
+            if (key.SequenceCompareTo(before) <= 0)
+            {
+                throw Invalid(row.Key, "is out of order");
+            }
+
+            if (!range.Contains(RoutingKey.Of(key, hashing)))
+            {
+                throw OutOfRange(row);
+            }
+
+            if (row.Revision.Value > revision)
+            {
+                throw TooNew(row);
+            }
+
             Sum = Sum.With(row);
             Keys += ObjectKeys.KeyCountOf(row.Key);
             HasLocalEntries = HasLocalEntries || row.HasLocalEntries;
+            before = key;
         }
 
         // The key is copied, because a slice would keep the whole block in memory.
-        last = rows.Count == 0 ? last : Key.Of(rows[^1].Key.Span.ToArray());
-        return rows.ToImmutable();
+        last = before.ToArray();
+        return rows;
     }
 
-    private void Check(BackupRow row)
-    {
-        if (last is { } before && row.Key <= before)
-        {
-            throw new CoreFormatException($"the key {row.Key} is out of order");
-        }
+    private static CoreFormatException Invalid(Key key, string fault) => new($"the key {key} {fault}");
 
-        if (!Header!.Range.Contains(RoutingKey.Of(row.Key.Span, Header.Hashing)))
-        {
-            throw new CoreFormatException($"the key {row.Key} is outside the shard's range {Header.Range}");
-        }
+    private CoreFormatException OutOfRange(BackupRow row) =>
+        Invalid(row.Key, $"is outside the shard's range {Header!.Range}");
 
-        if (row.Revision > Header.Revision)
-        {
-            throw new CoreFormatException(
-                $"the key {row.Key} has revision {row.Revision}, "
-                + $"which is newer than its shard's revision {Header.Revision}");
-        }
-
-        last = row.Key;
-    }
+    private CoreFormatException TooNew(BackupRow row) =>
+        Invalid(row.Key, $"has revision {row.Revision}, which is newer than its shard's revision {Header!.Revision}");
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Core.Store;
@@ -63,22 +64,21 @@ public sealed class ShardExport
 
     /// <summary>Like <see cref="Pieces()"/>, without the rows. They are still read, and the trailer has their sum.
     /// Empty blocks show the reader that the work goes on.</summary>
-    internal IEnumerable<byte[]> Summary()
+    /// <remarks>An export with later writes gives all its rows instead, which a reader of summaries accepts too.
+    /// </remarks>
+    internal IEnumerable<byte[]> Summary() => later is null ? SummaryOfSnapshot() : Pieces();
+
+    private IEnumerable<byte[]> SummaryOfSnapshot()
     {
         yield return BackupBlock.FileMark.ToArray();
         yield return new BackupBlock(BackupBlockKind.Header, Header.Encode()).Encode();
-        var (sum, bytes) = (default(BackupSum), 0L);
-        foreach (var row in Rows())
+        var summary = new Summing(valuePrefix);
+        while (!IVisitsRows.Visit(snapshot, summary.Next, StoreKeys.EndOf(valuePrefix), summary.Add))
         {
-            sum = sum.With(row);
-            if ((bytes += row.Key.Memory.Length + row.Value.Length) >= SummaryBytesPerBlock)
-            {
-                bytes = 0;
-                yield return new BackupBlock(BackupBlockKind.Rows, default).Encode();
-            }
+            yield return new BackupBlock(BackupBlockKind.Rows, default).Encode();
         }
 
-        yield return new BackupBlock(BackupBlockKind.Trailer, BackupTrailer.Encode(sum)).Encode();
+        yield return new BackupBlock(BackupBlockKind.Trailer, BackupTrailer.Encode(summary.Sum)).Encode();
     }
 
     internal static IEnumerable<byte[]> Pieces(BackupHeader header, IEnumerable<BackupRow> rows)
@@ -160,5 +160,31 @@ public sealed class ShardExport
         }
 
         return new BackupBlock(BackupBlockKind.Rows, payload).Encode();
+    }
+
+    /// <summary>Sums stored rows, and stops after each <see cref="SummaryBytesPerBlock"/> of them.</summary>
+    private sealed class Summing(byte[] valuePrefix)
+    {
+        private readonly int prefixBytes = valuePrefix.Length;
+        private long bytes;
+
+        public BackupSum Sum { get; private set; }
+
+        /// <summary>The stored key from which to go on.</summary>
+        public byte[] Next { get; private set; } = valuePrefix;
+
+        [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+        public bool Add(ReadOnlySpan<byte> key, ReadOnlySpan<byte> row)
+        {
+            var expires = ValueRow.ExpiryIn(row) is not null;
+            Sum = Sum.WithRow(key[prefixBytes..], ValueRow.RevisionIn(row), ValueRow.ValueIn(row), expires);
+            if ((bytes += key.Length + row.Length) < SummaryBytesPerBlock)
+            {
+                return true;
+            }
+
+            (bytes, Next) = (0, [.. key, 0]);
+            return false;
+        }
     }
 }

@@ -97,7 +97,8 @@ internal readonly struct GroupCommand
                         kind = GroupCommandKind.Configuration;
                         break;
                     case GroupCommandCodec.RestoreField when level >= FeatureLevels.Restores:
-                        payload = RestoreCodec.Decode(reader.ReadBytes(type));
+                        var bytesMax = level >= FeatureLevels.BulkRestores ? Restore.BulkBytesMax : Restore.BytesMax;
+                        payload = RestoreCodec.Decode(reader.ReadBytes(type), bytesMax);
                         kind = GroupCommandKind.Restore;
                         break;
                     case HandOffCommandCodec.Field when level >= FeatureLevels.HandOff:

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
@@ -49,10 +50,10 @@ internal static class RestoreRules
             shard.RecordRestore(mark);
         }
 
-        if (restore.After == mark.Rows && !restore.Rows.IsEmpty)
+        if (restore.After == mark.Rows && !restore.Packed.IsEmpty)
         {
             Put(restore, mark, shard, time, scope);
-            mark = mark with { Rows = mark.Rows + restore.Rows.Length, Parts = mark.Parts + 1 };
+            mark = mark with { Rows = mark.Rows + restore.Packed.Count, Parts = mark.Parts + 1 };
             shard.RecordRestore(mark);
             shard.AllocateRevision();
         }
@@ -62,7 +63,7 @@ internal static class RestoreRules
 
     private static void Put(Restore restore, RestoreMark mark, ShardGeneration shard, LogTime time, ApplyScope scope)
     {
-        if (RestoredRun.Of(shard.ValuePrefix, restore.Rows, time) is { } run && shard.TryWriteRun(run, scope))
+        if (SortedRun.OfRestore(shard.ValuePrefix, restore.Packed, time) is { } run && shard.TryWriteRun(run, scope))
         {
             return;
         }
@@ -78,21 +79,25 @@ internal static class RestoreRules
         }
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private static RejectReason? Validate(Restore restore, StoreLimits limits)
     {
-        foreach (var row in restore.Rows)
+        var rows = restore.Packed;
+        for (var place = 0; place < rows.Count; place++)
         {
-            if (row.Key.Memory.Length > limits.KeyBytesMax)
+            ref readonly var row = ref rows[place];
+            if (row.KeyLength > limits.KeyBytesMax)
             {
                 return RejectReason.KeyBounds;
             }
 
-            if (row.Value.Length > limits.ValueBytesMax)
+            if (row.ValueLength > limits.ValueBytesMax)
             {
                 return RejectReason.ValueBounds;
             }
 
-            if (row.Revision > restore.Floor || !restore.Range.Contains(RoutingKey.Of(row.Key.Span, limits.Hashing)))
+            if (row.Number > restore.Floor.Value
+                || !restore.Range.Contains(RoutingKey.Of(rows.KeyAt(place), limits.Hashing)))
             {
                 return RejectReason.Malformed;
             }

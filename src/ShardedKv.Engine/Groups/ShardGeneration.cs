@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
@@ -176,6 +177,7 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
     /// <summary>Has the same result as <see cref="WriteRow"/> for each row of a run, at a fraction of the cost.
     /// </summary>
     /// <returns>False if nothing was written, because the run's range is not empty.</returns>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public bool TryWriteRun(SortedRun run, ApplyScope scope)
     {
         if (!scope.TryPutRun(run))
@@ -191,7 +193,7 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
                 scope.PutNew(Values.AddToIndex(key, expiry), ExpiryRows.Row);
             }
 
-            if (CollectionKeys.IsValue(key, out _, out _))
+            if (ReservedKeys.Contains(key) && CollectionKeys.IsValue(key, out _, out _))
             {
                 IndexRows.Change(key, old: null, run.RowAt(place), IndexOwner, scope);
             }

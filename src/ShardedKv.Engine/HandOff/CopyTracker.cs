@@ -1,5 +1,5 @@
-using System.Collections.Immutable;
 using ShardedKv.Core.HandOff;
+using ShardedKv.Core.Wire;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.HandOff;
@@ -45,26 +45,25 @@ internal sealed class CopyTracker(HandOffOptions options)
 
     /// <summary>Adds fetched rows to the totals.</summary>
     /// <returns>The encoded size of the rows.</returns>
-    public long Count(ImmutableArray<StagedRow> fetched)
+    public long Count(PackedRows fetched)
     {
-        var size = StagedRows.SizeOf(fetched);
-        (Rows, Bytes) = (Rows + fetched.Length, Bytes + size);
-        return size;
+        (Rows, Bytes) = (Rows + fetched.Count, Bytes + fetched.Size);
+        return fetched.Size;
     }
 
     public void Record(PulledRows pulled)
     {
-        Count(pulled.Rows);
-        if (!pulled.Rows.IsEmpty && pulled.Rows[^1].Key.Span.SequenceCompareTo(furthestRow.Span) > 0)
+        Count(pulled.Packed);
+        if (!pulled.Packed.IsEmpty && pulled.Packed.LastKey.SequenceCompareTo(furthestRow.Span) > 0)
         {
-            furthestRow = pulled.Rows[^1].Key.ToArray();
+            furthestRow = pulled.Packed.LastKey.ToArray();
             Headway++;
         }
     }
 
     public void Record(PulledChanges pulled, MonotonicTime now)
     {
-        roundBytes += Count(pulled.Rows);
+        roundBytes += Count(pulled.Packed);
         var lag = pulled.At.Value - (pulled.IsEnd ? pulled.Until : pulled.Since).Value;
 
         // A round that leaves entries behind may have ended at its limit of log bytes, even if few entries were for

@@ -13,7 +13,7 @@ public static class HandOffBounds
     public const int ChunkBytesMax = 256 * 1024;
 
     /// <summary>The maximum size of a bulk piece, which is requested only while no client would have to wait behind it.
-    /// It stays below the size at which a stand-alone node's arrays go to the large object heap.</summary>
+    /// A stand-alone node keeps arrays of this size on the large object heap, where they are never moved.</summary>
     internal const int BulkChunkBytesMax = ChunkBytesMax * 7 / 2;
 
     /// <summary>The maximum size of the rows that a group has requested and not yet applied, over all its copies, in

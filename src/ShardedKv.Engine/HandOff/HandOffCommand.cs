@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Core.HandOff;
 
@@ -34,7 +35,16 @@ public abstract record HandOffCommand
 public sealed record Stage(
     ShardId Shard, ConfigNumber Number, CopyCursor? Expected, CopyCursor Next, ImmutableArray<StagedRow> Rows,
     ReadOnlyMemory<byte>? SessionsFrom)
-    : HandOffCommand(Shard, Number);
+    : HandOffCommand(Shard, Number)
+{
+    private readonly RowsOfMessage<StagedRow> rows = new(Rows);
+
+    /// <summary>The rows in key order.</summary>
+    public ImmutableArray<StagedRow> Rows { get => rows.Unpacked; init => rows = new(value); }
+
+    /// <summary>The same rows, in the form in which the store handles them.</summary>
+    internal PackedRows Packed { get => rows.Packed; init => rows = new(value); }
+}
 
 /// <summary>Restarts a copy by deleting the target's copied rows. It is used when the source's log no longer has the
 /// missing changes, or when the copy does not match the source's hash.</summary>

@@ -24,12 +24,11 @@ public static class HandOffCommandCodec
     public static byte[] Encode(HandOffCommand command)
     {
         var otherFields = WithoutRows(command).ToByteArray();
-        var rows = command is Stage stage ? stage.Rows : [];
-        var rowBytes = StagedRows.SizeOf(rows);
+        var rows = command is Stage stage ? stage.Packed : PackedRows.None;
         var level = command is Install { Manifest.IsShardTime: true } ? FeatureLevels.ShardTimes
-            : rows.Length > 1 && rowBytes > HandOffBounds.ChunkBytesMax ? FeatureLevels.BulkPieces
+            : rows.Count > 1 && rows.Size > HandOffBounds.ChunkBytesMax ? FeatureLevels.BulkPieces
             : FeatureLevels.HandOff;
-        var size = otherFields.Length + rowBytes;
+        var size = otherFields.Length + rows.Size;
         var bytes = GC.AllocateUninitializedArray<byte>(
             WireWriter.SizeOfNumber(CommandCodec.Format) + WireWriter.SizeOfMessage(size) + CommandLevel.SizeOf(level));
         var writer = new WireWriter(bytes);
@@ -65,7 +64,8 @@ public static class HandOffCommandCodec
         var sessionsFrom = message.SessionsFrom.IsEmpty ? (ReadOnlyMemory<byte>?)null : message.SessionsFrom.Memory;
         return message.Kind switch
         {
-            Kind.Stage when next is not null => new Stage(shard, number, expected, next, rows, sessionsFrom),
+            Kind.Stage when next is not null =>
+                new Stage(shard, number, expected, next, [], sessionsFrom) { Packed = rows },
             Kind.StageAgain when expected is not null => new StageAgain(shard, number, expected),
             Kind.Install when manifest is not null => new Install(shard, number, manifest),
             Kind.Collect => new Collect(shard, number),

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
 using ShardedKv.Engine.HandOff;
 using ShardedKv.Raft;
 
@@ -70,7 +71,16 @@ public sealed record CollectRequest(ShardId Shard, ConfigNumber Number) : HandOf
 public sealed record PulledRows(
     ShardId Shard, ConfigNumber Number, LogIndex Since, ReadOnlyMemory<byte> After, LogIndex At,
     ImmutableArray<StagedRow> Rows, bool IsEnd)
-    : HandOffMessage(Shard, Number);
+    : HandOffMessage(Shard, Number)
+{
+    private readonly RowsOfMessage<StagedRow> rows = new(Rows);
+
+    /// <summary>The rows in key order.</summary>
+    public ImmutableArray<StagedRow> Rows { get => rows.Unpacked; init => rows = new(value); }
+
+    /// <summary>The same rows, in the form in which the store handles them.</summary>
+    internal PackedRows Packed { get => rows.Packed; init => rows = new(value); }
+}
 
 /// <summary>Answers <see cref="PullChanges"/> with every row that the entries touch, as the source's store has it at
 /// <paramref name="At"/>.</summary>
@@ -92,7 +102,16 @@ public sealed record PulledChanges(
     ImmutableArray<StagedRow> Rows,
     ReadOnlyMemory<byte> SessionsFrom,
     bool IsEnd,
-    HandOffManifest? Manifest) : HandOffMessage(Shard, Number);
+    HandOffManifest? Manifest) : HandOffMessage(Shard, Number)
+{
+    private readonly RowsOfMessage<StagedRow> rows = new(Rows);
+
+    /// <summary>The rows in key order.</summary>
+    public ImmutableArray<StagedRow> Rows { get => rows.Unpacked; init => rows = new(value); }
+
+    /// <summary>The same rows, in the form in which the store handles them.</summary>
+    internal PackedRows Packed { get => rows.Packed; init => rows = new(value); }
+}
 
 /// <summary>Answers <see cref="CollectRequest"/>: the source no longer has any data of this hand-off.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]

@@ -20,8 +20,8 @@ public static class HandOffMessageCodec
     public static byte[] Encode(HandOffMessage message)
     {
         var otherFields = WithoutRows(message).ToByteArray();
-        var rows = (message as PulledRows)?.Rows ?? (message as PulledChanges)?.Rows ?? [];
-        var bytes = GC.AllocateUninitializedArray<byte>(otherFields.Length + StagedRows.SizeOf(rows));
+        var rows = (message as PulledRows)?.Packed ?? (message as PulledChanges)?.Packed ?? PackedRows.None;
+        var bytes = GC.AllocateUninitializedArray<byte>(otherFields.Length + rows.Size);
         var writer = new WireWriter(bytes);
         StagedRows.Write(ref writer, otherFields, RowsField, rows);
         return bytes;
@@ -57,12 +57,14 @@ public static class HandOffMessageCodec
             },
             Kind.CollectRequest => new CollectRequest(shard, number),
             Kind.PulledRows when wire.At >= Math.Max(wire.Since, 1) =>
-                new PulledRows(shard, number, since, after, at, rows, wire.IsEnd)
+                new PulledRows(shard, number, since, after, at, [], wire.IsEnd)
                 {
+                    Packed = rows,
                     Slowdown = slowdown == 0 ? null : new Slowdown(slowdown),
                 },
             Kind.PulledChanges when at >= until && until >= since => new PulledChanges(
-                shard, number, since, until, after, at, rows, wire.SessionsFrom.Memory, wire.IsEnd, manifest),
+                shard, number, since, until, after, at, [], wire.SessionsFrom.Memory, wire.IsEnd, manifest)
+            { Packed = rows },
             Kind.CollectAnswer => new CollectAnswer(shard, number),
             Kind.PullRefused when Enum.IsDefined(refusal) => new PullRefused(shard, number, since, refusal),
             _ => throw new CoreFormatException($"a hand-off message of kind {(int)wire.Kind} is unknown or incomplete"),

@@ -1,10 +1,12 @@
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Integrity;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Store;
+using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
@@ -62,17 +64,15 @@ internal static class HandOffSource
         })
         {
             var from = first.AsSpan().SequenceCompareTo(begin) > 0 ? first : begin;
-            if (from.AsSpan().SequenceCompareTo(end) < 0)
-            {
-                chunk.Add(prefix, snapshot.Scan(from, end));
-            }
+            chunk.Add(snapshot, (from, end));
         }
 
-        chunk.Add(prefix, ChangesAfter(pull.After, default, record, pull.Shard, snapshot));
+        chunk.Add(snapshot, ChangesAfter(pull.After, default, record, pull.Shard));
 
         return new PulledRows(
-            pull.Shard, pull.Number, pull.Since, pull.After, snapshot.Applied.Index, chunk.Rows(), chunk.IsEnd)
+            pull.Shard, pull.Number, pull.Since, pull.After, snapshot.Applied.Index, [], chunk.IsEnd)
         {
+            Packed = chunk.Finish(),
             Slowdown = pull.Slowdown,
         };
     }
@@ -124,14 +124,14 @@ internal static class HandOffSource
                 continue;
             }
 
-            var row = snapshot.TryGet(StoreKeys.Join(prefix, key), out var there) ? there : (ReadOnlyMemory<byte>?)null;
-            if (!chunk.TryAdd(new StagedRow(key, row)))
+            var isThere = snapshot.TryGet(StoreKeys.Join(prefix, key), out var row);
+            if (!chunk.TryAdd(key, isThere ? row.Span : default, isDeleted: !isThere))
             {
                 break;
             }
         }
 
-        chunk.Add(prefix, ChangesAfter(pull.After, pull.Changed, record, pull.Shard, snapshot));
+        chunk.Add(snapshot, ChangesAfter(pull.After, pull.Changed, record, pull.Shard));
         return Changes(pull, until, chunk, record, snapshot);
     }
 
@@ -147,9 +147,10 @@ internal static class HandOffSource
     {
         var isWhole = record.State == ShardState.Frozen && until >= record.FrozenAt && chunk.IsEnd;
         return new PulledChanges(
-            pull.Shard, pull.Number, pull.Since, until, pull.After, snapshot.Applied.Index, chunk.Rows(),
+            pull.Shard, pull.Number, pull.Since, until, pull.After, snapshot.Applied.Index, [],
             SessionsFrom(pull.Shard, record.Generation, snapshot), chunk.IsEnd,
-            isWhole ? ManifestOf(pull.Shard, record, snapshot) : null);
+            isWhole ? ManifestOf(pull.Shard, record, snapshot) : null)
+        { Packed = chunk.Finish() };
     }
 
     private static HandOffManifest ManifestOf(ShardId shard, ShardRecord record, IStoreSnapshot snapshot) => new(
@@ -160,15 +161,15 @@ internal static class HandOffSource
         record.Range)
     { ChangesUntil = record.Changes?.Until, ChangesOmitParts = record.Changes is { OmitsParts: true } };
 
-    /// <summary>Scans the rows of the watchers' change history that the copy lacks.</summary>
+    /// <summary>Returns the range of the watchers' change history that the copy lacks.</summary>
     /// <param name="after">The key after which the requested piece begins.</param>
     /// <param name="changed">The revision of the last change that the copy has.</param>
-    private static IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> ChangesAfter(
-        ReadOnlyMemory<byte> after, Revision changed, ShardRecord record, ShardId shard, IStoreSnapshot snapshot)
+    private static (byte[] First, byte[] End) ChangesAfter(
+        ReadOnlyMemory<byte> after, Revision changed, ShardRecord record, ShardId shard)
     {
         var prefix = StoreKeys.ChangesPrefix(KeyspaceId.Default, shard, record.Generation);
         var copied = StoreKeys.ChangesOf(after.Span) is { } last && last > changed ? last : changed;
-        return snapshot.Scan(StoreKeys.Changes(prefix, copied.Next()), StoreKeys.EndOf(prefix));
+        return (StoreKeys.Changes(prefix, copied.Next()), StoreKeys.EndOf(prefix));
     }
 
     /// <summary>Returns the key of the shard's oldest session, counting those that have only a stored answer, or the
@@ -211,36 +212,30 @@ internal static class HandOffSource
     /// <summary>Collects the rows of one answer up to a size limit. The first row is always accepted.</summary>
     private sealed class Chunk(int bytesMax)
     {
-        private readonly ImmutableArray<StagedRow>.Builder rows = ImmutableArray.CreateBuilder<StagedRow>();
-        private int bytes;
+        private readonly RowPacker<StagedRow> rows = new(bytesMax);
 
         /// <summary>True unless a row has been left out because it did not fit.</summary>
         public bool IsEnd { get; private set; } = true;
 
-        /// <summary>Adds rows until one does not fit. After that, further calls add nothing.</summary>
-        /// <param name="prefix">The shard's prefix, which is removed from the keys.</param>
-        public void Add(byte[] prefix, IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> stored)
+        /// <summary>Adds the rows of a range of the shard until one does not fit. After that, further calls add
+        /// nothing.</summary>
+        public void Add(IStoreSnapshot snapshot, (byte[] First, byte[] End) range)
         {
             if (IsEnd)
             {
-                _ = stored.All(row => TryAdd(new StagedRow(row.Key[prefix.Length..], row.Value)));
+                IVisitsRows.Visit(snapshot, range.First, range.End, TryAddStored);
             }
         }
 
-        public bool TryAdd(StagedRow row)
-        {
-            var size = row.SizeInList;
-            if (rows.Count > 0 && bytes + size > bytesMax)
-            {
-                IsEnd = false;
-                return false;
-            }
+        /// <param name="key">The stored key without the shard's prefix.</param>
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        public bool TryAdd(ReadOnlySpan<byte> key, ReadOnlySpan<byte> row, bool isDeleted) =>
+            IsEnd = rows.TryAdd(key, row, number: isDeleted ? 1 : 0, sizeMax: bytesMax);
 
-            bytes += size;
-            rows.Add(row);
-            return true;
-        }
+        public PackedRows Finish() => rows.Finish();
 
-        public ImmutableArray<StagedRow> Rows() => rows.ToImmutable();
+        [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+        private bool TryAddStored(ReadOnlySpan<byte> key, ReadOnlySpan<byte> row) =>
+            TryAdd(key[StoreKeys.ShardPrefixBytes..], row, isDeleted: false);
     }
 }

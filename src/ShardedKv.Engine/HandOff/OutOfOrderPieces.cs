@@ -14,9 +14,9 @@ internal sealed class OutOfOrderPieces
     {
         var piece = (answer, tip?.Phase) switch
         {
-            (PulledRows rows, CopyPhase.Rows) => new Stray(rows, rows.Since, rows.After, StagedRows.SizeOf(rows.Rows)),
+            (PulledRows rows, CopyPhase.Rows) => new Stray(rows, rows.Since, rows.After, rows.Packed.Size),
             (PulledChanges changes, CopyPhase.Changes) =>
-                new Stray(changes, changes.Since, changes.After, StagedRows.SizeOf(changes.Rows)),
+                new Stray(changes, changes.Since, changes.After, changes.Packed.Size),
             _ => null,
         };
         if (piece?.DistanceFrom(tip) > 0 && pieces.Count < HandOffBounds.WindowPiecesMax

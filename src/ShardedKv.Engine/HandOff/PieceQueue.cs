@@ -21,7 +21,7 @@ internal sealed class PieceQueue(PieceWindow window)
     /// otherwise null.</param>
     /// <param name="work">The milliseconds that fetching it took, without the round trip.</param>
     public void Add(Stage stage, PullChanges? round, long work) =>
-        pieces.Add(new Piece(stage, StagedRows.SizeOf(stage.Rows), round, work));
+        pieces.Add(new Piece(stage, stage.Packed.Size, round, work));
 
     /// <param name="proposedMax">The maximum number of pieces that may be proposed but not yet applied.</param>
     /// <returns>Null if none is to be proposed now.</returns>

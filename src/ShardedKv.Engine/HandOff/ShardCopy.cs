@@ -1,7 +1,7 @@
-using System.Collections.Immutable;
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Store;
+using ShardedKv.Core.Wire;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.HandOff;
@@ -221,7 +221,7 @@ internal sealed class ShardCopy
                 HandlePiece(pulled, now);
                 break;
             case PulledChanges pulled when earlyChanges.RequestAnsweredBy(pulled) is { } question:
-                Tracker.Count(pulled.Rows);
+                Tracker.Count(pulled.Packed);
                 EnqueuePiece(earlyChanges.HandleAnswer(pulled, Tip!), question, default, now);
                 askedAt = null;
                 break;
@@ -360,10 +360,10 @@ internal sealed class ShardCopy
         var since = Tip?.Since ?? pulled.At;
         var next = pulled.IsEnd
             ? CopyCursor.ChangesFrom(since)
-            : new CopyCursor(CopyPhase.Rows, since, LogIndex.Zero, pulled.Rows[^1].Key.ToArray());
+            : new CopyCursor(CopyPhase.Rows, since, LogIndex.Zero, pulled.Packed.LastKey.ToArray());
         var work = Math.Max(0, now.Milliseconds - (askedAt ?? now).Milliseconds - window.ToSource);
-        EnqueuePiece(new Stage(shard, number, Tip, WithLastChange(pulled.Rows, next), pulled.Rows, SessionsFrom: null),
-            null, work, now);
+        var piece = new Stage(shard, number, Tip, WithLastChange(pulled.Packed, next), [], SessionsFrom: null);
+        EnqueuePiece(piece with { Packed = pulled.Packed }, null, work, now);
         askedAt = earlyChanges.IsInRound ? askedAt : null;
         earlyChanges.RecordRows();
     }
@@ -373,9 +373,9 @@ internal sealed class ShardCopy
         Tracker.Record(pulled, now);
         hasSeveralPieces |= !pulled.IsEnd;
         askedAt = null;
-        var next = WithLastChange(pulled.Rows, pulled.IsEnd
+        var next = WithLastChange(pulled.Packed, pulled.IsEnd
             ? CopyCursor.ChangesFrom(pulled.Until)
-            : new CopyCursor(CopyPhase.Changes, pulled.Since, pulled.Until, pulled.Rows[^1].Key.ToArray()));
+            : new CopyCursor(CopyPhase.Changes, pulled.Since, pulled.Until, pulled.Packed.LastKey.ToArray()));
         completion = pulled.Manifest is { } manifest ? (manifest, next) : next.Equals(Tip) ? completion : null;
         if (next.Equals(Tip))
         {
@@ -383,7 +383,8 @@ internal sealed class ShardCopy
         }
         else
         {
-            EnqueuePiece(new Stage(shard, number, Tip, next, pulled.Rows, pulled.SessionsFrom), null, default, now);
+            var piece = new Stage(shard, number, Tip, next, [], pulled.SessionsFrom) { Packed = pulled.Packed };
+            EnqueuePiece(piece, null, default, now);
         }
     }
 
@@ -408,21 +409,21 @@ internal sealed class ShardCopy
 
     /// <summary>Returns <paramref name="next"/> with its <see cref="CopyCursor.Changed"/> set to what it will be once
     /// these rows are copied.</summary>
-    private CopyCursor WithLastChange(ImmutableArray<StagedRow> copied, CopyCursor next) => next with
+    private CopyCursor WithLastChange(PackedRows copied, CopyCursor next) => next with
     {
-        Changed = (copied.IsEmpty ? null : StoreKeys.ChangesOf(copied[^1].Key.Span)) ?? Tip?.Changed ?? default,
+        Changed = (copied.IsEmpty ? null : StoreKeys.ChangesOf(copied.LastKey)) ?? Tip?.Changed ?? default,
     };
 
     private bool ContinuesFromTip(PulledRows pulled) =>
         Tip is null or { Phase: CopyPhase.Rows }
         && pulled.Since == (Tip?.Since ?? LogIndex.Zero)
         && pulled.After.Span.SequenceEqual(Tip is null ? [] : Tip.After.Span)
-        && (pulled.IsEnd || !pulled.Rows.IsEmpty);
+        && (pulled.IsEnd || !pulled.Packed.IsEmpty);
 
     private bool ContinuesFromTip(PulledChanges pulled) =>
         Tip is { Phase: CopyPhase.Changes } tip
         && pulled.Since == tip.Since
         && pulled.After.Span.SequenceEqual(tip.After.Span)
         && (tip.Until == LogIndex.Zero || pulled.Until == tip.Until)
-        && (pulled.IsEnd || (!pulled.Rows.IsEmpty && pulled.Until > pulled.Since));
+        && (pulled.IsEnd || (!pulled.Packed.IsEmpty && pulled.Until > pulled.Since));
 }

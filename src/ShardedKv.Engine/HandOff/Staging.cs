@@ -1,7 +1,9 @@
+using System.Runtime.CompilerServices;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Store;
+using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Collections;
 using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Store;
@@ -17,7 +19,7 @@ internal static class Staging
 {
     public static HandOffRefusal? Stage(Stage stage, GroupState state, ApplyScope scope)
     {
-        if (stage.Rows.Any(row => !StoreKeys.IsRowOfShard(row.Key.Span))
+        if (!AreRowsOfShard(stage.Packed)
             || (stage.SessionsFrom is { } from && !StoreKeys.IsSessionBound(from.Span)))
         {
             return HandOffRefusal.Malformed;
@@ -131,13 +133,14 @@ internal static class Staging
             }
         }
 
-        var rows = stage.Rows;
-        if (stage.Expected is not { Phase: CopyPhase.Changes }
-            && StagedRun.Of(generation.ValuePrefix, rows) is { } run && generation.TryWriteRun(run, scope))
-        {
-            rows = rows.RemoveRange(run.Start, run.Count);
-        }
-
+        var packed = stage.Packed;
+        var (start, count) = stage.Expected is { Phase: CopyPhase.Changes } ? default : FindValues(packed);
+        var isRun = count > 0
+            && generation.TryWriteRun(SortedRun.OfMove(generation.ValuePrefix, packed.Slice(start, count)), scope);
+        var rows = isRun
+            ? packed.Slice(0, start).Unpack<StagedRow>()
+                .AddRange(packed.Slice(start + count, packed.Count - start - count).Unpack<StagedRow>())
+            : stage.Rows;
         foreach (var row in rows)
         {
             var key = StoreKeys.Join(prefix, row.Key.Span);
@@ -172,6 +175,45 @@ internal static class Staging
                     break;
             }
         }
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    private static bool AreRowsOfShard(PackedRows rows)
+    {
+        for (var place = 0; place < rows.Count; place++)
+        {
+            if (!StoreKeys.IsRowOfShard(rows.KeyAt(place)))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    /// <summary>Finds the values of a piece, which are next to each other because its rows are in key order.</summary>
+    /// <returns>None if the piece deletes a value.</returns>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    private static (int Start, int Count) FindValues(PackedRows rows)
+    {
+        var (start, count) = (0, 0);
+        for (var place = 0; place < rows.Count; place++)
+        {
+            if (!StoreKeys.IsValueRow(rows.KeyAt(place)))
+            {
+                start += count == 0 ? 1 : 0;
+            }
+            else if (rows[place].Number != 0)
+            {
+                return default;
+            }
+            else
+            {
+                count++;
+            }
+        }
+
+        return (start, count);
     }
 
     /// <summary>Copies the cursor's key, so that the cursor does not keep the log entry in memory.</summary>

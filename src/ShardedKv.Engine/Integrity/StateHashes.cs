@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using ShardedKv.Core.Store;
 using ShardedKv.Engine.Integrity;
@@ -160,6 +161,7 @@ public sealed class StateHashes
     internal void EndRecount(RunningRecount ended) => recount = recount == ended ? null : recount;
 
     /// <summary>A run replaces no rows, so nothing has to be read.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private void AddRun(SortedRun run)
     {
         StateSection.TryFind(run.Prefix, out var section, out _);

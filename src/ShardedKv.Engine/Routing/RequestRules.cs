@@ -64,10 +64,12 @@ internal static class RequestRules
             : null;
     }
 
-    private static Rejected? BoundsOfParts(KvRequest request, StoreLimits limits) => request.Parts
-        .Select(part => Bounds(part, limits))
-        .Concat(request.OwnFootprint.Select(touch => Bounds(touch.Key, limits)))
-        .FirstOrDefault(refused => refused is not null);
+    private static Rejected? BoundsOfParts(KvRequest request, StoreLimits limits) =>
+        request is Restore restore && restore.Packed.KeyBytesMax <= limits.KeyBytesMax
+            ? null
+            : request.Parts.Select(part => Bounds(part, limits))
+                .Concat(request.OwnFootprint.Select(touch => Bounds(touch.Key, limits)))
+                .FirstOrDefault(refused => refused is not null);
 
     private static Rejected? Bounds(Key key, StoreLimits limits) => key.Memory.Length > limits.KeyBytesMax
         ? new(

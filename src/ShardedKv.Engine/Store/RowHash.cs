@@ -10,14 +10,33 @@ namespace ShardedKv.Engine.Store;
 /// store.</remarks>
 internal static class RowHash
 {
+    private const ulong Seed = 0x9E3779B97F4A7C15UL;
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static ulong Of(ReadOnlySpan<byte> key, ReadOnlySpan<byte> row) =>
-        Mix(Mix(Fold(key)) ^ BitOperations.RotateLeft(Fold(row), 17));
+        Combine(key, Fold(Seed ^ (ulong)row.Length, row));
+
+    /// <summary>Hashes a row that consists of a header and a value, without joining them.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    public static ulong Of(ReadOnlySpan<byte> key, ReadOnlySpan<byte> header, ReadOnlySpan<byte> value)
+    {
+        // The first bytes of the value complete the header's last word.
+        var taken = Math.Min(-header.Length & (sizeof(ulong) - 1), value.Length);
+        Span<byte> start = stackalloc byte[ValueRow.HeaderBytesMax + sizeof(ulong)];
+        header.CopyTo(start);
+        value[..taken].CopyTo(start[header.Length..]);
+        var hash = Fold(Seed ^ (ulong)(header.Length + value.Length), start[..(header.Length + taken)]);
+        return Combine(key, Fold(hash, value[taken..]));
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static ulong Combine(ReadOnlySpan<byte> key, ulong row) =>
+        Mix(Mix(Fold(Seed ^ (ulong)key.Length, key)) ^ BitOperations.RotateLeft(row, 17));
 
     // Optimized from its first call, for the same reason as the loop of Crc32C.
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    private static ulong Fold(ReadOnlySpan<byte> bytes)
+    private static ulong Fold(ulong hash, ReadOnlySpan<byte> bytes)
     {
-        var hash = 0x9E3779B97F4A7C15UL ^ (ulong)bytes.Length;
         while (bytes.Length >= sizeof(ulong))
         {
             hash = BitOperations.RotateLeft(
@@ -35,6 +54,7 @@ internal static class RowHash
 
     // This is the finalizer of SplitMix64 (Steele, Lea, Flood 2014). It mixes all bits, so that patterns in the rows do
     // not weaken a sum of hashes.
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ulong Mix(ulong z)
     {
         z = (z ^ (z >> 30)) * 0xBF58476D1CE4E5B9UL;

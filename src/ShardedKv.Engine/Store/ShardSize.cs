@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Store;
 
@@ -8,6 +9,7 @@ namespace ShardedKv.Engine.Store;
 internal static class ShardSize
 {
     /// <param name="valueBytes">Null if the key has no row.</param>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static RangeSize Of(ReadOnlySpan<byte> storedKey, int? valueBytes) =>
         valueBytes is { } bytes && storedKey.Length > StoreKeys.ShardPrefixBytes && StoreKeys.IsValue(storedKey)
             ? new RangeSize(

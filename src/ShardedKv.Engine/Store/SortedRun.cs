@@ -1,5 +1,8 @@
+using System.Runtime.CompilerServices;
+using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Core.Store;
+using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Engine.Store;
 
@@ -14,33 +17,76 @@ namespace ShardedKv.Engine.Store;
 /// writing it is at most a tenth of the work. In return, a replica has synced the rows before it acknowledges them, and
 /// Raft itself handles elections, slow replicas, read-only nodes and relays, without files to fetch or clean up.</para>
 /// </remarks>
-/// <param name="prefix">The shard's <see cref="StoreKeys.ValuePrefix"/>.</param>
-/// <param name="first">The user's key of the first row.</param>
-/// <param name="last">The user's key of the last row.</param>
-internal abstract class SortedRun(byte[] prefix, ReadOnlySpan<byte> first, ReadOnlySpan<byte> last)
+internal sealed class SortedRun
 {
+    private readonly byte[] prefix;
+    private readonly PackedRows rows;
+
+    // The rows of a moving shard are stored as they come, and their keys begin with the byte for their kind. Those of a
+    // restore are bare keys and values, whose times to live count from this time.
+    private readonly LogTime? restoredAt;
+    private readonly int keyStart;
+
+    private SortedRun(byte[] prefix, PackedRows rows, LogTime? restoredAt)
+    {
+        (this.prefix, this.rows, this.restoredAt, keyStart) = (prefix, rows, restoredAt, restoredAt is null ? 1 : 0);
+        Range = new([.. prefix, .. KeyAt(0)], [.. prefix, .. KeyAt(Count - 1), 0]);
+        var headerBytes = restoredAt is null ? 0 : ValueRow.HeaderBytesFor(Count, rows.ExpiringCount);
+        Bytes = ((long)(prefix.Length - keyStart) * Count) + headerBytes + rows.PayloadBytes;
+    }
+
+    /// <summary>The shard's <see cref="StoreKeys.ValuePrefix"/>.</summary>
     public byte[] Prefix => prefix;
 
     /// <summary>The smallest range that contains the stored keys of all rows.</summary>
-    public StoreRange Range { get; } = new([.. prefix, .. first], [.. prefix, .. last, 0]);
+    public StoreRange Range { get; }
 
     /// <summary>The number of rows, which is at least one.</summary>
-    public abstract int Count { get; }
+    public int Count => rows.Count;
 
     /// <summary>The size of the stored keys and rows.</summary>
-    public long Bytes => field > 0 ? field : field = Measure();
+    public long Bytes { get; }
+
+    /// <summary>No row is longer than this.</summary>
+    public int RowBytesMax => ValueRow.HeaderBytesMax + rows.ValueBytesMax;
+
+    /// <param name="rows">At least one row of a backup.</param>
+    /// <param name="time">The shard's time.</param>
+    /// <returns>Null if the keys do not ascend.</returns>
+    public static SortedRun? OfRestore(byte[] prefix, PackedRows rows, LogTime time) =>
+        rows.KeysAscend() ? new SortedRun(prefix, rows, time) : null;
+
+    /// <param name="values">At least one value of a moving shard, in key order and without deletions.</param>
+    public static SortedRun OfMove(byte[] prefix, PackedRows values) => new(prefix, values, restoredAt: null);
 
     /// <summary>The user's key of a row.</summary>
-    public abstract ReadOnlySpan<byte> KeyAt(int place);
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public ReadOnlySpan<byte> KeyAt(int place) => rows.KeyAt(place)[keyStart..];
 
     /// <summary>The length of <see cref="RowAt(int)"/>.</summary>
-    public abstract int RowBytesAt(int place);
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public int RowBytesAt(int place) =>
+        rows[place].ValueLength + (restoredAt is null ? 0 : ValueRow.HeaderBytesFor(ExpiryAt(place)));
 
-    public abstract LogTime? ExpiryAt(int place);
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public LogTime? ExpiryAt(int place) => restoredAt is not { } time ? ValueRow.ExpiryIn(rows.ValueAt(place))
+        : rows[place].Expiry == 0 ? null
+        : time.After(rows[place].Expiry);
 
     /// <summary>Returns a row as <see cref="ValueRow"/> encodes it.</summary>
     /// <param name="buffer">Holds the result if the row has to be put together, and grows if it is too small.</param>
-    public abstract ReadOnlySpan<byte> RowAt(int place, ref byte[] buffer);
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    public ReadOnlySpan<byte> RowAt(int place, ref byte[] buffer)
+    {
+        if (restoredAt is null)
+        {
+            return rows.ValueAt(place);
+        }
+
+        var row = Room(ref buffer, RowBytesAt(place));
+        rows.ValueAt(place).CopyTo(row[ValueRow.WriteHeader(row, new Revision(rows[place].Number), ExpiryAt(place))..]);
+        return row;
+    }
 
     /// <summary>Returns a copy of a row.</summary>
     public byte[] RowAt(int place)
@@ -53,6 +99,7 @@ internal abstract class SortedRun(byte[] prefix, ReadOnlySpan<byte> first, ReadO
     public byte[] StoredKeyAt(int place) => StoreKeys.Value(prefix, KeyAt(place));
 
     /// <param name="buffer">Holds the result, and grows if it is too small.</param>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public ReadOnlySpan<byte> StoredKeyAt(int place, ref byte[] buffer)
     {
         var key = KeyAt(place);
@@ -93,7 +140,8 @@ internal abstract class SortedRun(byte[] prefix, ReadOnlySpan<byte> first, ReadO
     public IEnumerable<StoreWrite> Writes() =>
         Enumerable.Range(0, Count).Select(place => new StoreWrite(StoredKeyAt(place), RowAt(place)));
 
-    protected static Span<byte> Room(ref byte[] buffer, int bytes)
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static Span<byte> Room(ref byte[] buffer, int bytes)
     {
         if (buffer.Length < bytes)
         {
@@ -101,16 +149,5 @@ internal abstract class SortedRun(byte[] prefix, ReadOnlySpan<byte> first, ReadO
         }
 
         return buffer.AsSpan(0, bytes);
-    }
-
-    private long Measure()
-    {
-        var bytes = (long)prefix.Length * Count;
-        for (var place = 0; place < Count; place++)
-        {
-            bytes += KeyAt(place).Length + RowBytesAt(place);
-        }
-
-        return bytes;
     }
 }

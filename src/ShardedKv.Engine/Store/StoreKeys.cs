@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Integrity;
 using ShardedKv.Core.Keys;
@@ -289,6 +290,7 @@ public static class StoreKeys
     internal static byte[] NamedLockRowOf(ReadOnlySpan<byte> name) => [NamedLockKind, .. name];
 
     /// <summary>Whether a relative key is well-formed, and of a kind that a hand-off copies.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal static bool IsRowOfShard(ReadOnlySpan<byte> rest) => rest.Length > 0 && rest[0] switch
     {
         SessionKind => rest.Length == (rest is [_, AnswerMark, ..] ? 2 : 1) + SessionRestBytes,

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
@@ -33,7 +34,12 @@ internal static class ValueRow
 
     public static int HeaderBytesFor(LogTime? expiry) => expiry is null ? HeaderBytes : ExpiringHeaderBytes;
 
+    /// <summary>The length of the headers of so many rows, of which some expire.</summary>
+    public static long HeaderBytesFor(int rows, int expiring) =>
+        ((long)(rows - expiring) * HeaderBytes) + ((long)expiring * ExpiringHeaderBytes);
+
     /// <returns>The length of the header, which the value must follow.</returns>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static int WriteHeader(Span<byte> row, Revision revision, LogTime? expiry)
     {
         row[0] = expiry is null ? Format : ExpiringFormat;
@@ -46,23 +52,33 @@ internal static class ValueRow
         return HeaderBytesFor(expiry);
     }
 
-    public static ReadOnlyMemory<byte> ValueOf(ReadOnlyMemory<byte> row) => row[HeaderOf(row)..];
+    public static ReadOnlyMemory<byte> ValueOf(ReadOnlyMemory<byte> row) => row[HeaderOf(row.Span)..];
 
-    public static Revision RevisionOf(ReadOnlyMemory<byte> row)
+    public static ReadOnlySpan<byte> ValueIn(ReadOnlySpan<byte> row) => row[HeaderOf(row)..];
+
+    public static Revision RevisionOf(ReadOnlyMemory<byte> row) => RevisionIn(row.Span);
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static Revision RevisionIn(ReadOnlySpan<byte> row)
     {
         HeaderOf(row);
-        return new Revision(BinaryPrimitives.ReadInt64BigEndian(row.Span[1..]));
+        return new Revision(BinaryPrimitives.ReadInt64BigEndian(row[1..]));
     }
 
     /// <summary>Returns the shard time from which the key no longer exists, or null if it never expires.</summary>
-    public static LogTime? ExpiryOf(ReadOnlyMemory<byte> row) =>
-        row.Length >= ExpiringHeaderBytes && row.Span[0] == ExpiringFormat
-            ? new LogTime(BinaryPrimitives.ReadInt64BigEndian(row.Span[HeaderBytes..]))
+    public static LogTime? ExpiryOf(ReadOnlyMemory<byte> row) => ExpiryIn(row.Span);
+
+    /// <inheritdoc cref="ExpiryOf"/>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static LogTime? ExpiryIn(ReadOnlySpan<byte> row) =>
+        row.Length >= ExpiringHeaderBytes && row[0] == ExpiringFormat
+            ? new LogTime(BinaryPrimitives.ReadInt64BigEndian(row[HeaderBytes..]))
             : null;
 
-    private static int HeaderOf(ReadOnlyMemory<byte> row)
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static int HeaderOf(ReadOnlySpan<byte> row)
     {
-        var header = row.IsEmpty ? 0 : row.Span[0] switch
+        var header = row.IsEmpty ? 0 : row[0] switch
         {
             Format => HeaderBytes,
             ExpiringFormat => ExpiringHeaderBytes,

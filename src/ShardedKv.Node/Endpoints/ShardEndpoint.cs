@@ -241,10 +241,10 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
             return;
         }
 
-        List<Restore> parts;
+        Restore restore;
         try
         {
-            parts = RestoreCodec.DecodeParts(body);
+            restore = RestoreCodec.Decode(body, RestoreCodec.BytesCeiling);
         }
         catch (CoreFormatException failure)
         {
@@ -254,25 +254,23 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
             return;
         }
 
-        if (parts[0].Shard != shard)
+        if (restore.Shard != shard)
         {
             await exchange.ProblemAsync(OtherShard).ConfigureAwait(false);
             return;
         }
 
-        // Parts that are sent together share log entries and syncs. A part behind one that has failed, or that
-        // overtakes another, changes nothing, and the client continues from the count in the answer.
-        var replies = await Task.WhenAll(parts.Select(part => exchange.Store.AskAsync(part, settings.Deadline)))
+        var reply = await RestoreParts.AskAsync(restore, part => exchange.Store.AskAsync(part, settings.Deadline))
             .ConfigureAwait(false);
-        if (replies[0] is Restored)
+        if (reply is Restored restored)
         {
-            var progress = new RestoredDocument { Rows = replies.OfType<Restored>().Max(restored => restored.Rows) };
+            var progress = new RestoredDocument { Rows = restored.Rows };
             var json = ContractJson.Write(progress, ContractJson.Types.RestoredDocument);
             await exchange.ContentAsync(json, "application/json").ConfigureAwait(false);
         }
         else
         {
-            await exchange.ProblemAsync(ReplyProblems.Of(replies[0])).ConfigureAwait(false);
+            await exchange.ProblemAsync(ReplyProblems.Of(reply)).ConfigureAwait(false);
         }
     }
 }

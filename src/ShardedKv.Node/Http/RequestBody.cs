@@ -55,7 +55,9 @@ internal static class RequestBody
                     throw;
                 }
 
-                Array.Resize(ref body, room);
+                var larger = GC.AllocateUninitializedArray<byte>(room);
+                body.AsSpan(0, filled).CopyTo(larger);
+                body = larger;
             }
 
             result.Buffer.CopyTo(body.AsSpan(filled));

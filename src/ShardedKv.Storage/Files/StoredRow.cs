@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Storage.Files;
@@ -16,6 +17,7 @@ internal static class StoredRow
     }
 
     /// <param name="stored">The value, followed by room for the checksum.</param>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static void Seal(ReadOnlySpan<byte> key, Span<byte> stored) =>
         BinaryPrimitives.WriteUInt32LittleEndian(stored[^ChecksumBytes..], Crc32C.Of(key, stored[..^ChecksumBytes]));
 
@@ -23,15 +25,19 @@ internal static class StoredRow
         Verified(path, key, stored).ToArray();
 
     /// <returns>The value, as a part of <paramref name="stored"/>.</returns>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static ReadOnlySpan<byte> Verified(string path, ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored)
     {
         var length = stored.Length - ChecksumBytes;
         if (length < 0
             || BinaryPrimitives.ReadUInt32LittleEndian(stored[length..]) != Crc32C.Of(key, stored[..length]))
         {
-            throw StoreException.Damaged(path, $"The row of key {Convert.ToHexString(key)} fails its checksum");
+            throw Damaged(path, key);
         }
 
         return stored[..length];
     }
+
+    private static StoreException Damaged(string path, ReadOnlySpan<byte> key) =>
+        StoreException.Damaged(path, $"The row of key {Convert.ToHexString(key)} fails its checksum");
 }

@@ -22,7 +22,7 @@ internal sealed class Memtable
     private const int RangeOverheadBytes = 136;
 
     // What the decoded form of a run's row takes, besides its bytes in the log entry.
-    private const int RunRowOverheadBytes = 56;
+    private const int RunRowOverheadBytes = 40;
 
     // Such a value fills pages of its own.
     private const int LargeValueBytesMin = 16 * 1024;
@@ -141,6 +141,20 @@ internal sealed class Memtable
     public bool Touches(StoreRange range) => runs.Overlap(range)
         || Array.Exists(deletedRanges, deleted => deleted.Range.Overlaps(range))
         || (Seek(range.First) is { } entry && range.Contains(entry.Key));
+
+    /// <summary>Returns the key up to which the table does not touch a range. It may be below the range.</summary>
+    public byte[] UntouchedEnd(byte[] first, byte[] end)
+    {
+        var range = new StoreRange(first, end);
+        byte[]?[] touched =
+        [
+            end,
+            Seek(first)?.Key.ToArray(),
+            runs.Nearest(first, end, descending: false, long.MaxValue)?.Range.First,
+            .. Volatile.Read(ref deletedRanges).Where(one => one.Range.Overlaps(range)).Select(one => one.Range.First),
+        ];
+        return touched.OfType<byte[]>().Min(StoreKeyComparer.Instance)!;
+    }
 
     /// <summary>The ranges that are deleted at a sequence: their keys are gone from this table and from all that is older.</summary>
     public StoreRange[] DeletedRangesAt(long sequence)

@@ -135,8 +135,13 @@ internal static unsafe class RocksOptions
             rocksdb_sst_partitioner_factory_destroy(cuts);
         }
 
-        rocksdb_options_add_compact_on_deletion_collector_factory_del_ratio(
-            options, DeletionsWindow, DeletionsWindow / 2, 0);
+        // A bulk file has no deletions.
+        if (use != OptionsUse.BulkFile)
+        {
+            rocksdb_options_add_compact_on_deletion_collector_factory_del_ratio(
+                options, DeletionsWindow, DeletionsWindow / 2, 0);
+        }
+
         return options;
     }
 

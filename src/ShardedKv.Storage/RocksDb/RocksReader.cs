@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using ShardedKv.Core.Store;
 using ShardedKv.Engine.Store;
 using ShardedKv.Storage.Files;
@@ -161,6 +162,20 @@ internal sealed unsafe class RocksReader : IDisposable
         }
     }
 
+    /// <summary>Shows the rows of [first, end) in key order, without copying any but the large values.</summary>
+    /// <returns>False if the receiver has stopped.</returns>
+    public bool Visit(byte[] first, byte[] end, RowSeen seen)
+    {
+        return !Visit(first, end, descending: false, fillsCache: false, Show);
+
+        [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+        bool Show(RocksCall call, ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored)
+        {
+            var known = RocksRows.Read(database.Path, key, stored, out var valueBytes);
+            return seen(key, known.Length == valueBytes ? known : Value(call, key, stored, int.MaxValue));
+        }
+    }
+
     /// <summary>Counts the first rows of [first, end), without reading large values.</summary>
     /// <returns>Their size, and the key at which to go on; null when the range has ended.</returns>
     public (RangeSize Size, byte[]? Next) Count(ReadOnlySpan<byte> first, ReadOnlySpan<byte> end, int rowsMax)
@@ -250,17 +265,27 @@ internal sealed unsafe class RocksReader : IDisposable
         }
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private bool Walk(RocksCall call, nint iterator, bool descending, RowVisitor visitor)
     {
         Action<nint> begin = descending ? rocksdb_iter_seek_to_last : rocksdb_iter_seek_to_first;
-        Action<nint> step = descending ? rocksdb_iter_prev : rocksdb_iter_next;
-        for (begin(iterator); rocksdb_iter_valid(iterator) != 0; step(iterator))
+        begin(iterator);
+        while (rocksdb_iter_valid(iterator) != 0)
         {
             var key = new ReadOnlySpan<byte>(rocksdb_iter_key(iterator, out var keyLength), (int)keyLength);
             var stored = new ReadOnlySpan<byte>(rocksdb_iter_value(iterator, out var length), (int)length);
             if (!visitor(call, key[1..], stored))
             {
                 return true;
+            }
+
+            if (descending)
+            {
+                rocksdb_iter_prev(iterator);
+            }
+            else
+            {
+                rocksdb_iter_next(iterator);
             }
         }
 

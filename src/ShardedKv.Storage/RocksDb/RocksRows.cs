@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Storage.RocksDb;
@@ -40,6 +41,7 @@ internal static class RocksRows
     /// <summary>Writes what <see cref="KeySpace.Rows"/> holds of a value: the value, or its head and its length (4
     /// bytes, little-endian), then a byte that says which, and then the checksum.</summary>
     /// <returns>The part of <paramref name="buffer"/> that was written.</returns>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static Span<byte> Write(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, Span<byte> buffer)
     {
         var isLarge = IsLarge(value.Length);
@@ -59,6 +61,7 @@ internal static class RocksRows
     /// <param name="valueBytes">The length of the whole value.</param>
     /// <returns>The value, or the head of a large one.</returns>
     /// <exception cref="StoreException">The row is damaged.</exception>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static ReadOnlySpan<byte> Read(
         string path, ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored, out int valueBytes)
     {

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using ShardedKv.Core.Store;
 using ShardedKv.Engine.Store;
 using ShardedKv.Storage.Memory;
@@ -54,6 +55,11 @@ internal static class RunFiles
 
     private static long BytesIn(KeySpace space, SortedRun run)
     {
+        if (!RocksRows.IsLarge(run.RowBytesMax))
+        {
+            return space == KeySpace.Rows ? run.Bytes : 0;
+        }
+
         var bytes = 0L;
         for (var place = 0; place < run.Count; place++)
         {
@@ -75,6 +81,7 @@ internal sealed record RunFile(KeySpace Space, List<SortedRun> Runs, bool IsShar
 
     /// <param name="state">The state after the flush. Every flush writes it, so a file that has it overlaps the earlier
     /// ones and stays above the last level.</param>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public void WriteTo(TableFile file, RocksState state)
     {
         if (IsShared)

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.CompilerServices;
 using ShardedKv.Core.Store;
 using ShardedKv.Storage.Files;
 using static ShardedKv.Storage.RocksDb.RocksNative;
@@ -60,6 +61,7 @@ internal sealed class TableFile : IDisposable
     public void PutState(RocksState state) => Put(KeySpace.State, [], state.Encode());
 
     /// <param name="space"><see cref="KeySpace.Rows"/>, or <see cref="KeySpace.Large"/> for a large value.</param>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public void PutValue(KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         var bytesMax = RocksRows.BytesMax(value.Length);
@@ -118,6 +120,7 @@ internal sealed class TableFile : IDisposable
         }
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void Put(KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored)
     {
         var error = nint.Zero;
@@ -127,6 +130,7 @@ internal sealed class TableFile : IDisposable
         Bytes += key.Length + 1 + stored.Length;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private ReadOnlySpan<byte> Stored(KeySpace space, ReadOnlySpan<byte> key)
     {
         keyBuffer = key.Length < keyBuffer.Length ? keyBuffer : new byte[2 * key.Length];

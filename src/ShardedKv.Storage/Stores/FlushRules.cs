@@ -40,6 +40,12 @@ internal sealed class FlushRules(OrderedStoreOptions options)
             ? options.RocksDbMemtableAgeMax ?? options.MemtableAgeMax
             : options.MemtableAgeMax;
 
+    /// <summary>How long a table with many sorted runs waits for the next one. Once a restore or a move has ended,
+    /// there is no reason to keep its rows in memory and in the log.</summary>
+    /// <returns>Null for any other table.</returns>
+    public TimeSpan? WaitForRuns(StoreState state) =>
+        state.Active.RunBytes >= options.MemtableBytesMax / BulkFactor ? options.MemtableAgeMax : null;
+
     /// <summary>Whether the oldest table is worth keeping after its flush. The active table must have a write, because
     /// its flush is what releases the kept one. So an idle store never keeps a table.</summary>
     public bool KeepsOldest(StoreState state) =>

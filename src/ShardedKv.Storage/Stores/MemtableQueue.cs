@@ -19,6 +19,7 @@ internal sealed class MemtableQueue
     private StoreState state;
     private StoreException? failure;
     private long activeSince;
+    private long runAddedAt;
     private bool flushAsked;
     private bool trimAsked;
     private bool tidyAsked;
@@ -127,6 +128,12 @@ internal sealed class MemtableQueue
                 Wake();
             }
 
+            if (!batch.Runs.IsEmpty)
+            {
+                runAddedAt = Environment.TickCount64;
+                Wake();
+            }
+
             var before = state.Active.Bytes;
             AddWhole(batch);
             account.Added(state.Active.Bytes - before);
@@ -185,7 +192,10 @@ internal sealed class MemtableQueue
                 }
 
                 var age = state.Active.IsEmpty ? 0 : Environment.TickCount64 - activeSince;
-                var left = (long)rules.AgeMax(state, savesSpace).TotalMilliseconds - age;
+                var sinceRun = Environment.TickCount64 - runAddedAt;
+                var left = Math.Min(
+                    (long)rules.AgeMax(state, savesSpace).TotalMilliseconds - age,
+                    rules.WaitForRuns(state) is { } wait ? (long)wait.TotalMilliseconds - sinceRun : long.MaxValue);
                 if (!state.Active.IsEmpty
                     && (flushAsked || closing || failure is not null || left <= 0 || rules.IsWorthFlushing(state)))
                 {

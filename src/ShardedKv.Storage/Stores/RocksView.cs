@@ -122,6 +122,20 @@ internal sealed class RocksView(
         }
     }
 
+    /// <inheritdoc cref="RocksReader.Visit(byte[], byte[], RowSeen)"/>
+    public bool Visit(byte[] first, byte[] end, RowSeen seen)
+    {
+        try
+        {
+            return reader.Visit(first, end, seen);
+        }
+        catch (StoreException failure) when (failure.Failure != StoreFailure.SnapshotExpired)
+        {
+            failed(failure);
+            throw;
+        }
+    }
+
     protected override void End() => reader.Dispose();
 
     private bool Read(

@@ -9,7 +9,7 @@ namespace ShardedKv.Storage.Stores;
 /// <param name="isLong">As the state's view was entered.</param>
 internal sealed class StoreSnapshot(
     StoreState state, LogPosition applied, bool isLong, ListingFlushes flushes, RowCache cache)
-    : IStoreSnapshot, IReadsManyKeys, IListsRows
+    : IStoreSnapshot, IReadsManyKeys, IListsRows, IVisitsRows
 {
     private readonly long sequence = applied.Index.Value;
     private int disposed;
@@ -102,6 +102,20 @@ internal sealed class StoreSnapshot(
     public IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> List(
         StoreRange range, bool descending, int valueBytesMax, int rowsExpected) =>
         Merged(range.First, range.End, descending, valueBytesMax, rowsExpected);
+
+    /// <summary>Shows the rows on the disk, up to the first key that a memtable may have changed.</summary>
+    public byte[]? VisitFirst(byte[] first, byte[] end, RowSeen seen)
+    {
+        ObjectDisposedException.ThrowIf(disposed != 0, this);
+        foreach (var table in state.Tables)
+        {
+            end = first.AsSpan().SequenceCompareTo(end) < 0 ? table.UntouchedEnd(first, end) : end;
+        }
+
+        return state.View is not RocksView disk || first.AsSpan().SequenceCompareTo(end) >= 0 ? first
+            : disk.Visit(first, end, seen) ? end
+            : null;
+    }
 
     /// <summary>The size in the file as this snapshot sees it, its tables' deleted ranges taken away and their writes not added.</summary>
     public RangeSize ApproximateSize(ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> end)

@@ -103,12 +103,18 @@ public sealed class BackupTests : IDisposable
         source.Put("b", new string('b', 1 << 20));
         source.Put("c", new string('c', 65_000));
         source.Put("d", new string('d', 1000));
+        var parts = new List<Restore>();
+        target.Instead = request =>
+        {
+            parts.AddRange(request is Restore part ? [part] : []);
+            return null;
+        };
 
         await BackUpAsync(source, "b");
         await RestoreAsync(target, "b");
 
         Assert.All(["a", "b", "c", "d"], key => Assert.Equal(source.Text(key), target.Text(key)));
-        Assert.Equal(5, target.Parts);
+        Assert.Equal(1, Assert.Single(parts, part => part.Packed.ValueBytesMax == 1 << 20).Rows.Length);
     }
 
     [Fact]
@@ -280,15 +286,20 @@ public sealed class BackupTests : IDisposable
         target.Instead = request => request is Restore { After: >= 12 } ? new Rejected(RejectReason.Malformed, "no more") : null;
 
         await Assert.ThrowsAsync<BackupException>(() => RestoreAsync(target, "b"));
-        var before = target.Parts;
-        target.Instead = _ => null;
+        var resumed = new List<Restore>();
+        target.Instead = request =>
+        {
+            resumed.AddRange(request is Restore { Rows.IsEmpty: false } part ? [part] : []);
+            return null;
+        };
         var result = await RestoreAsync(target, "b");
         var between = target.Parts;
         target.Put("k000", "changed since");
         await RestoreAsync(target, "b");
 
         Assert.Equal((100L, 0, 0), (result.Rows, result.Skipped, result.Different.Length));
-        Assert.Equal((3, 3 + 1 + 15, 3 + 1 + 15 + 1), (before, between, target.Parts));
+        Assert.InRange(resumed[0].After, 12, 99);
+        Assert.Equal((100, between + 1), (resumed[0].After + resumed.Sum(part => part.Rows.Length), target.Parts));
         Assert.Equal("changed since", target.Text("k000").Split('@')[0]);
         Assert.Equal(source.Text("k099"), target.Text("k099"));
     }

@@ -7,7 +7,7 @@ using ShardedKv.Testing.Servers;
 
 namespace ShardedKv.Cli.Tests.Backups;
 
-/// <summary>A restore into an empty cluster sends several parts in one request.</summary>
+/// <summary>A restore into an empty cluster sends large requests.</summary>
 public sealed class LargeRestoreRequestTests : IDisposable
 {
     private const int Keys = 300;
@@ -22,13 +22,18 @@ public sealed class LargeRestoreRequestTests : IDisposable
         _requests.Dispose();
     }
 
-    [Fact]
-    public async Task Requests_grow_while_the_log_gets_parts_of_the_usual_size()
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task Requests_grow_and_go_into_the_log_whole_if_the_feature_level_allows_it(bool isAllowed)
     {
         await using var target = await StoreInProcess.StartAsync(1);
         var partBytes = new List<int>();
         target.Instead = request =>
         {
+            if (request is Restore { IsBulk: true } && !isAllowed)
+            {
+                return new Rejected(RejectReason.FeatureLevel, "not all nodes are upgraded");
+            }
+
             partBytes.AddRange(request is Restore part ? [Core.Groups.RestoreCodec.Encode(part).Length] : []);
             return null;
         };
@@ -36,7 +41,7 @@ public sealed class LargeRestoreRequestTests : IDisposable
         await RestoreAsync(target);
 
         Assert.InRange(_requests.Sizes.Max(), Restore.BytesMax + 1, RestoreRequestSize.BytesMax);
-        Assert.InRange(partBytes.Max(), 1, Restore.BytesMax);
+        Assert.Equal(isAllowed, partBytes.Max() > Restore.BytesMax);
     }
 
     [Theory, InlineData(HttpStatusCode.BadRequest), InlineData(HttpStatusCode.RequestEntityTooLarge)]
@@ -96,7 +101,7 @@ public sealed class LargeRestoreRequestTests : IDisposable
             sizes.Add(size.Bytes / Kibibyte);
         }
 
-        Assert.Equal([128, 256, 256, 512, 512, 256, 128, 64, 64], sizes);
+        Assert.Equal([128, 256, 256, 512, 896, 512, 256, 128, 64], sizes);
     }
 
     [Fact]

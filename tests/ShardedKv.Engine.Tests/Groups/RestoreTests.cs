@@ -178,14 +178,29 @@ public sealed class RestoreTests
     }
 
     [Fact]
-    public void More_than_one_row_has_64_KiB_and_a_single_one_may_be_as_long_as_any()
+    public void More_than_one_row_has_896_KiB_and_a_single_one_may_be_as_long_as_any()
     {
         var group = Serving(shards: 1);
-        var much = new string('v', 40_000);
+        var much = new string('v', 460_000);
         var longest = new string('v', StoreLimits.ValueBytesCeiling);
 
         Assert.Equal(RejectReason.Malformed, Reason(Apply(group, Part(0, 40, ("a", 1, much), ("b", 2, much)))));
         Assert.Equal(new Restored(1), Apply(group, Part(0, 40, (new string('k', Key.BytesMax), 1, longest))));
+    }
+
+    [Fact]
+    public void A_part_of_more_than_64_KiB_needs_the_level_of_bulk_restores_in_its_entry()
+    {
+        var group = Serving(shards: 1);
+        var much = new string('v', 40_000);
+        var bulk = GroupCommandCodec.Encode(Part(0, 40, ("a", 1, much), ("b", 2, much)));
+
+        // The command's last field names its level, which then becomes that of the entry.
+        Assert.Equal(FeatureLevels.BulkRestores, bulk[^1]);
+        byte[] ofEarlierLevel = [.. bulk[..^1], FeatureLevels.BulkRestores - 1];
+
+        Assert.Equal(RejectReason.Malformed, Reason((KvReply)Assert.Single(group.ApplyBytes(ofEarlierLevel))));
+        Assert.Equal(new Restored(2), Assert.Single(group.ApplyBytes(bulk)));
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Engine.Tests.Groups;
 using ShardedKv.Engine.Tests.Replicas;
@@ -132,7 +133,7 @@ internal sealed class DistantMove
 
         var command = ((ProposeHandOff)effect).Command;
         Assert.IsNotType<StageAgain>(command);
-        var bytes = (command as Stage)?.Rows.Sum(row => row.SizeInList) ?? 0;
+        var bytes = (command as Stage)?.Rows.Sum(row => RowPacker<StagedRow>.Pack([row]).Size) ?? 0;
         if (Loses())
         {
             At(now, () => Driver.Replied(command, null, Now));
@@ -169,7 +170,7 @@ internal sealed class DistantMove
             if (answer is not null && !Loses())
             {
                 var bytes = ((answer as PulledRows)?.Rows ?? (answer as PulledChanges)?.Rows ?? [])
-                    .Sum(row => row.SizeInList);
+                    .Sum(row => RowPacker<StagedRow>.Pack([row]).Size);
                 BytesSent += bytes;
                 BytesUnderWayMax = Math.Max(BytesUnderWayMax, bytesUnderWay += bytes);
                 At(Send(0, bytes) + (RoundTrip / 2), () => Driver.Answered(answer, Now));

@@ -161,7 +161,7 @@ public abstract class ShardEndpointTests(Serving serving)
     {
         await using var served = await ServedDoor.StartAsync(serving);
         served.Door.Next = new Restored(15);
-        int[] lengths = [30_000, 30_000, 30_000, 100_000, 1];
+        int[] lengths = [30_000, 30_000, 950_000, 1, 1];
         var rows = lengths.Select((length, n) => new BackupRow(Key.FromText($"k{n}"), new(7), new byte[length]));
         var whole = Part(new ShardId(3)) with { After = 10, Rows = [.. rows] };
 
@@ -171,7 +171,7 @@ public abstract class ShardEndpointTests(Serving serving)
 
         Assert.Equal(((200, "{\"rows\":15}"), 400), (answer, endless.Status));
         Assert.Equal(
-            [(10, 2), (12, 1), (13, 1), (14, 1)],
+            [(10, 2), (12, 1), (13, 2)],
             served.Door.Requests.Cast<Restore>().Select(part => ((int)part.After, part.Rows.Length)));
     }
 

@@ -3,8 +3,8 @@ using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Integrity;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Store;
+using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Groups;
-using ShardedKv.Engine.HandOff;
 using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 using ShardedKv.Storage.Stores;
@@ -60,7 +60,8 @@ internal sealed class ShardWriter(int seed)
                     random.NextBytes(rows[key] = new byte[row.Length]);
                     return new StagedRow(key.AsMemory(StoreKeys.ShardPrefixBytes), rows[key]);
                 });
-                if (StagedRun.Of(PrefixOf(shard), [.. staged]) is { } run && !scope.TryPutRun(run))
+                if (RowPacker<StagedRow>.Pack([.. staged]) is { IsEmpty: false } packed
+                    && SortedRun.OfMove(PrefixOf(shard), packed) is var run && !scope.TryPutRun(run))
                 {
                     run.Writes().ToList().ForEach(write => batch.Put(write.Key, write.Value!.Value));
                 }
@@ -87,6 +88,7 @@ internal sealed class ShardWriter(int seed)
                     var expected = then.Where(row => new StoreRange(first, end).Contains(row.Key))
                         .Select(row => Text(row.Key, row.Value)).ToList();
                     Assert.Equal(expected, snapshot.Scan(first, end).Select(row => Text(row.Key, row.Value)));
+                    Assert.Equal(expected, Visited(first, end));
                     expected.Reverse();
                     Assert.Equal(
                         expected, snapshot.Scan(first, end, descending: true).Select(row => Text(row.Key, row.Value)));
@@ -100,6 +102,17 @@ internal sealed class ShardWriter(int seed)
                 }
             }
         };
+
+        List<string> Visited(byte[] first, byte[] end)
+        {
+            var seen = new List<string>();
+            IVisitsRows.Visit(snapshot, first, end, (key, row) =>
+            {
+                seen.Add(Text(key.ToArray(), row.ToArray()));
+                return true;
+            });
+            return seen;
+        }
 
         byte[] RandomKey() => KeyOf(random.Next(4), random.Next(rowsPerShard));
 

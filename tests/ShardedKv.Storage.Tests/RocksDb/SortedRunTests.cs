@@ -106,6 +106,27 @@ public sealed class SortedRunTests : IDisposable
     }
 
     [Fact]
+    public async Task The_last_runs_of_a_restore_do_not_wait_for_the_age_of_other_rows()
+    {
+        using var store = ReplicaStore.Open(StorePath, Options with
+        {
+            MemtableBytesMax = 1 << 20,
+            MemtableAgeMax = TimeSpan.FromMilliseconds(10),
+            RocksDbMemtableAgeMax = TimeSpan.FromHours(1),
+        });
+
+        writer.Arrive(store, (1, Rows(0, 50, 10_000)));
+
+        using var patience = new CancellationTokenSource(Patience);
+        while (store.Status.Flushes == 0)
+        {
+            await Task.Delay(10, patience.Token);
+        }
+
+        writer.AssertHolds(store);
+    }
+
+    [Fact]
     public async Task Small_shards_share_one_file()
     {
         using var store = ReplicaStore.Open(StorePath, Options);

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Wire;
@@ -85,6 +86,12 @@ internal sealed record StoredValue(
             return null;
         }
     }
+
+    /// <summary>Whether <see cref="WithLocalEntries"/> finds any. It is quick for the keys of users.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static bool HasLocalEntries(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
+        ReservedKeys.Contains(key) && CollectionKeys.IsValue(key, out _, out _)
+        && WithLocalEntries(key, value.ToArray()) is not null;
 
     /// <summary>The serialized value alone.</summary>
     public static ReadOnlyMemory<byte> PayloadOf(ReadOnlyMemory<byte> stored)

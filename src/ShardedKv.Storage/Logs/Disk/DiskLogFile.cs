@@ -8,6 +8,13 @@ namespace ShardedKv.Storage.Logs.Disk;
 /// <summary>Implements <see cref="ILogFile"/> with a real file.</summary>
 internal sealed class DiskLogFile(SafeFileHandle handle) : ILogFile
 {
+    /// <summary>Writes of this size come from restores, moves and large values.</summary>
+    private const int LargeWriteBytesMin = 256 * 1024;
+
+    private const int DontNeed = 4;
+
+    private long largeWriteEnd;
+
     public long Length => RandomAccess.GetLength(handle);
 
     /// <summary>Whether it is certain that no directory lists the file any more.</summary>
@@ -30,7 +37,11 @@ internal sealed class DiskLogFile(SafeFileHandle handle) : ILogFile
         return done;
     }
 
-    public void Write(long offset, ReadOnlySpan<byte> bytes) => RandomAccess.Write(handle, bytes, offset);
+    public void Write(long offset, ReadOnlySpan<byte> bytes)
+    {
+        RandomAccess.Write(handle, bytes, offset);
+        largeWriteEnd = bytes.Length >= LargeWriteBytesMin ? offset + bytes.Length : 0;
+    }
 
     public void SetLength(long bytes)
     {
@@ -62,6 +73,11 @@ internal sealed class DiskLogFile(SafeFileHandle handle) : ILogFile
             throw new IOException(
                 $"fdatasync failed: {Marshal.GetLastPInvokeErrorMessage()}", Marshal.GetLastPInvokeError());
         }
+        else if (largeWriteEnd > 0 && Environment.Is64BitProcess)
+        {
+            // The log is hardly ever read, and data in bulk would push the stores' files out of the system's cache.
+            _ = posix_fadvise(handle, 0, largeWriteEnd, DontNeed);
+        }
     }
 
     public void Dispose() => handle.Dispose();
@@ -75,4 +91,9 @@ internal sealed class DiskLogFile(SafeFileHandle handle) : ILogFile
     [DllImport("libc")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.System32)]
     private static extern int posix_fallocate(SafeFileHandle file, long offset, long length);
+
+    [SupportedOSPlatform("linux")]
+    [DllImport("libc")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.System32)]
+    private static extern int posix_fadvise(SafeFileHandle file, long offset, long length, int advice);
 }
