@@ -23,7 +23,7 @@ build_product() {
   git -C "$root" archive "$1" | tar -x -C "$source"
   for project in Hosting Cli; do
     build -p:RunAnalyzers=false "$source/src/ShardedKv.$project"
-    cp "$source/src/ShardedKv.$project/$output"/ShardedKv.*.{dll,pdb} "$product"
+    cp "$source/src/ShardedKv.$project/$output"/ShardedKv.*.dll "$product"
   done
   cp "$source/src/ShardedKv.Cli/$output"/skv* "$product"
   mv "$product" "$earlier/$1"

@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using ShardedKv.Actors.Exports;
+using ShardedKv.Backups.Restoring;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;

@@ -114,7 +114,7 @@ public sealed class BackupTests : IDisposable
         await RestoreAsync(target, "b");
 
         Assert.All(["a", "b", "c", "d"], key => Assert.Equal(source.Text(key), target.Text(key)));
-        Assert.Equal(1, Assert.Single(parts, part => part.Packed.ValueBytesMax == 1 << 20).Rows.Length);
+        Assert.Single(Assert.Single(parts, part => part.Packed.ValueBytesMax == 1 << 20).Rows);
     }
 
     [Fact]

@@ -1,7 +1,8 @@
 using ShardedKv.Core.Groups;
+using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;
 
-namespace ShardedKv.Core.Requests;
+namespace ShardedKv.Backups.Restoring;
 
 /// <summary>Gives a client's request of a restore to its shard, in parts that fit into the log.</summary>
 internal static class RestoreParts
