@@ -52,10 +52,12 @@ public sealed class ClusterTests
         Assert.IsType<NotFound>(await cluster.AskAsync(1, new Delete(Key.FromText("log"))));
     }
 
-    /// <summary>Through Akka.Remote, whose frames are smaller, in fragments.</summary>
+    /// <summary>With an adapter, the links run inside Akka.Remote. If nobody can reach their port, the nodes do without
+    /// them. Either way the value goes in pieces, because Akka.Remote's frames are smaller.</summary>
     [Theory]
     [InlineData("")]
     [InlineData("""akka.remote.dot-netty.tcp.applied-adapters = ["trttl"]""")]
+    [InlineData("sharded-kv.links.public-port = 1")]
     public async Task A_value_of_one_mebibyte_crosses_the_nodes(string akka)
     {
         await using var cluster = await TestCluster.StartAsync(3, akka: akka, remoting: akka.Length > 0);

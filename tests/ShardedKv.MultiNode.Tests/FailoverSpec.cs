@@ -1,9 +1,7 @@
 using Akka.Actor;
 using Akka.Cluster.Tools.Singleton;
-using Akka.Configuration;
 using Akka.MultiNode.TestAdapter;
 using Akka.Remote.TestKit;
-using ShardedKv.Cluster;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using static Akka.Remote.Transport.ThrottleTransportAdapter;
@@ -15,15 +13,10 @@ public class FailoverSpec : ShopSpec
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
-    // The timeout is longer than the default, because the three processes share a machine with other tests.
-    private static readonly Config Failover = ConfigurationFactory.ParseString("sharded-kv.failover.timeout = 6s")
-        .WithFallback(KvLease.Membership.Settings())
-        .WithFallback(ClusterSingleton.DefaultConfig());
-
     private readonly ThreeShops _shops;
 
     public FailoverSpec()
-        : this(new ThreeShops(Failover))
+        : this(ThreeShops.WithFailover())
     {
     }
 
@@ -46,9 +39,8 @@ public class FailoverSpec : ShopSpec
         await RunOnAsync(
             async () =>
             {
-                await Task.WhenAll(
-                    TestConductor.Blackhole(_shops.First, _shops.Second, Direction.Both),
-                    TestConductor.Blackhole(_shops.First, _shops.Third, Direction.Both));
+                await TestConductor.Blackhole(_shops.First, _shops.Second, Direction.Both);
+                await TestConductor.Blackhole(_shops.First, _shops.Third, Direction.Both);
                 await stopped!.WaitAsync(Patience);
                 var refused = Assert.IsType<Unavailable>(await AskAsync(new Put(Key.FromText("till"), "closed"u8.ToArray())));
                 Assert.Contains("membership lease", refused.Reason, StringComparison.Ordinal);

@@ -1,5 +1,7 @@
+using Akka.Cluster.Tools.Singleton;
 using Akka.Configuration;
 using Akka.Remote.TestKit;
+using ShardedKv.Cluster;
 
 namespace ShardedKv.MultiNode.Tests;
 
@@ -39,4 +41,10 @@ public sealed class ThreeShops : MultiNodeConfig
     public RoleName Second { get; }
 
     public RoleName Third { get; }
+
+    /// <summary>The timeout is longer than the default, because the processes share a machine with other tests.
+    /// </summary>
+    public static ThreeShops WithFailover() => new(ConfigurationFactory.ParseString("sharded-kv.failover.timeout = 6s")
+        .WithFallback(KvLease.Membership.Settings())
+        .WithFallback(ClusterSingleton.DefaultConfig()));
 }

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Event;
+using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Threads;
 
@@ -19,8 +20,11 @@ public sealed class LinkSetup : Setup
 
     internal Standstill Standstill { get; }
 
-    /// <summary>What the system was made with, or TCP.</summary>
+    /// <summary>What the system was made with, or else TCP, unless Akka.Remote has transport adapters.</summary>
     /// <exception cref="Settings.SettingsException">The files for TLS cannot be used.</exception>
     internal static ILinkTransport TransportOf(ActorSystem system, LinkSettings settings, ILoggingAdapter log) =>
-        system.Settings.Setup.Get<LinkSetup>() is { HasValue: true, Value: var setup } ? setup.Create() : new TcpLinks(settings, log);
+        system.Settings.Setup.Get<LinkSetup>() is { HasValue: true, Value: var setup } ? setup.Create()
+        : system is ExtendedActorSystem extended && RemoteSystems.HasRemoting(extended)
+            && ClassicTransport.HasAdapters(system.Settings.Config) ? new RemotingLinks(extended)
+        : new TcpLinks(settings, log);
 }

@@ -25,17 +25,14 @@ internal sealed class LinkDoor(ILinkTransport links, PeerSettings settings, Func
 
     /// <summary>Starts listening.</summary>
     /// <returns>Null if this node makes no connections of its own. That is so if the actor system has no
-    /// <see cref="LinkSetup"/>, and either lacks Akka.Remote or uses transport adapters.</returns>
+    /// <see cref="LinkSetup"/>, and lacks Akka.Remote.</returns>
     /// <exception cref="SettingsException">The configured address cannot be bound, or the TLS files cannot be
     /// used.</exception>
     public static LinkDoor? Open(ExtendedActorSystem system, ShardedKvSettings settings, Func<long> clock)
     {
-        // Tests use Akka.Remote's transport adapters to partition actor systems, and expect the store to be partitioned
-        // too. So the store's traffic goes through Akka.Remote when adapters are configured.
-        var isCutByTests = ClassicTransport.HasAdapters(system.Settings.Config);
-        if (!system.Settings.Setup.Get<LinkSetup>().HasValue && (isCutByTests || !RemoteSystems.HasRemoting(system)))
+        if (!system.Settings.Setup.Get<LinkSetup>().HasValue && !RemoteSystems.HasRemoting(system))
         {
-            if (!RemoteSystems.HasRemoting(system) && settings.BootstrapNodes.Length > 1)
+            if (settings.BootstrapNodes.Length > 1)
             {
                 Logging.GetLogger(system, typeof(LinkDoor)).Error(
                     "This node cannot reach the other nodes, because akka.actor.provider is local. Set it to remote or cluster.");

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
@@ -7,6 +8,8 @@ namespace ShardedKv.Actors.Settings;
 /// <summary>What a host decides for the node when its actor system runs already. Part of the setup that the system is made with, and filled before the node starts.</summary>
 internal sealed class DecidedSettings : Setup
 {
+    private static readonly ConditionalWeakTable<ActorSystem, Config> Late = [];
+
     /// <summary>Goes before the system's own. Null: nothing was decided.</summary>
     public Config? Config { get; set; }
 
@@ -15,7 +18,11 @@ internal sealed class DecidedSettings : Setup
 
     public static GatheringOptions? GatheringOf(ActorSystem system) => system.Settings.Setup.Get<DecidedSettings>() is { HasValue: true, Value: var decided } ? decided.Gathering : null;
 
-    public static Config Of(ActorSystem system) => system.Settings.Setup.Get<DecidedSettings>() is { HasValue: true, Value.Config: { } decided }
-        ? decided.WithFallback(system.Settings.Config)
-        : system.Settings.Config;
+    /// <summary>Overrides the settings of a system that somebody else has made, before its node starts.</summary>
+    public static void Override(ActorSystem system, Config config) => Late.AddOrUpdate(system, config);
+
+    public static Config Of(ActorSystem system) =>
+        (system.Settings.Setup.Get<DecidedSettings>() is { HasValue: true, Value.Config: { } decided } ? decided
+            : Late.TryGetValue(system, out var late) ? late
+            : null)?.WithFallback(system.Settings.Config) ?? system.Settings.Config;
 }

@@ -3,6 +3,7 @@
 using System;
 using System.Linq;
 using System.Threading.Tasks;
+using Akka.Actor;
 using Akka.Remote.TestKit;
 using ShardedKv.Actors;
 using ShardedKv.Actors.Status;
@@ -17,6 +18,7 @@ namespace ShardedKv.TestKit;
 public abstract class KvMultiNodeSpec : MultiNodeSpec
 {
     private readonly KvMultiNode _node;
+    private ActorSystem? _restarted;
 
     /// <summary>Starts this process's node.</summary>
     /// <param name="config">
@@ -47,6 +49,27 @@ public abstract class KvMultiNodeSpec : MultiNodeSpec
         },
         patience ?? TimeSpan.FromSeconds(60));
 
+    /// <summary>
+    /// Waits until the conductor's <c>Shutdown</c> has terminated this process's actor system, and then starts a new one
+    /// whose node has the same name and data. <see cref="Store"/> and <see cref="Extension"/> then belong to it.
+    /// </summary>
+    /// <param name="patience">How long to wait for the termination. Null means 60 seconds.</param>
+    /// <returns>The new actor system. Use it instead of <c>Sys</c>.</returns>
+    protected async Task<ActorSystem> RestartNodeAsync(TimeSpan? patience = null)
+    {
+        await (_restarted ?? Sys).WhenTerminated.WaitAsync(patience ?? TimeSpan.FromSeconds(60));
+        _node.Restart(_restarted = StartNewSystem());
+        return _restarted;
+    }
+
     /// <summary>Deletes this node's data.</summary>
-    protected override void AfterTermination() => _node.Dispose();
+    protected override void AfterTermination()
+    {
+        if (_restarted is not null)
+        {
+            Shutdown(_restarted);
+        }
+
+        _node.Dispose();
+    }
 }

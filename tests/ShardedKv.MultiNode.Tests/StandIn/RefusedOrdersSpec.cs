@@ -36,6 +36,11 @@ public class RefusedOrdersSpec : MultiNodeSpec
             {
                 var refusal = await Record.ExceptionAsync(() => TestConductor.Blackhole(_nodes.Second, _nodes.First, Direction.Both));
                 Assert.Matches("TestTransport = true", refusal.Message);
+
+                var unanswered = TestConductor.PassThrough(_nodes.Second, _nodes.First, Direction.Both);
+                var overlap = await Record.ExceptionAsync(() => TestConductor.Shutdown(_nodes.Second));
+                Assert.Matches("await each order", overlap.Message);
+                await Assert.ThrowsAnyAsync<Exception>(() => unanswered);
             },
             _nodes.First);
         await RunOnAsync(

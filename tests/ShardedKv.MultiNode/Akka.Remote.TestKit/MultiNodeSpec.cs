@@ -29,7 +29,7 @@ public abstract class MultiNodeSpec : TestKitBase, IDisposable
 
     public ImmutableList<RoleName> Roles { get; }
 
-    protected TestConductor TestConductor { get; }
+    protected TestConductor TestConductor { get; private set; }
 
     /// <summary>No node begins before so many are there.</summary>
     protected abstract int InitialParticipantsValueFactory { get; }
@@ -86,6 +86,18 @@ public abstract class MultiNodeSpec : TestKitBase, IDisposable
     {
         Shutdown(Sys);
         AfterTermination();
+    }
+
+    /// <summary>Starts another actor system at the address of the first, which must have terminated, with a copy of its
+    /// settings. The node then takes part in barriers again, and <c>Sys</c> stays the old system.</summary>
+    protected ActorSystem StartNewSystem()
+    {
+        var port = ((ExtendedActorSystem)Sys).Provider.DefaultAddress.Port;
+        var config = ConfigurationFactory.ParseString($"akka.remote.dot-netty.tcp.port = {port}");
+        var system = ActorSystem.Create(Sys.Name, config.WithFallback(Sys.Settings.Config));
+        TestConductor = new TestConductor((ExtendedActorSystem)system);
+        TestConductor.Start(participants: 1);
+        return system;
     }
 
     /// <summary>Called on each node when all participants are there, before the derived class's constructor.</summary>

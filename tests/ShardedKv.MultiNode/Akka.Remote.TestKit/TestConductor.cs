@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Diagnostics;
 using Akka.Actor;
@@ -23,11 +24,13 @@ public class TestConductor
 
     private readonly Line _runner = ThisNode.Line;
     private readonly IRemoteActorRefProvider _provider;
+    private readonly ConcurrentDictionary<RoleName, bool> _busy = [];
 
     internal TestConductor(ExtendedActorSystem system)
     {
         _provider = (IRemoteActorRefProvider)system.Provider;
         ThisNode.Obey = ObeyAsync;
+        ThisNode.Terminate = () => system.Terminate();
     }
 
     /// <summary>Waits until all nodes are there, at one barrier after the other. Once one has failed, all fail, on all nodes.</summary>
@@ -48,11 +51,10 @@ public class TestConductor
 
     /// <summary>Slows down what one node sends to the other, receives from it, or both.</summary>
     /// <param name="rateMBit">Megabits a second.</param>
-    public async Task<Done> Throttle(RoleName node, RoleName target, Direction direction, float rateMBit)
-    {
-        var address = await GetAddressFor(target).ConfigureAwait(false);
-        return await Order(new Message.Throttle(node.Name, address.ToString(), direction, rateMBit)).ConfigureAwait(false);
-    }
+    public Task<Done> Throttle(RoleName node, RoleName target, Direction direction, float rateMBit) => Order(
+        node,
+        async () => new Message.Throttle(
+            node.Name, $"{await GetAddressFor(target).ConfigureAwait(false)}", direction, rateMBit));
 
     /// <summary>Loses all that one node sends to the other, receives from it, or both, without ending their connection.</summary>
     public Task<Done> Blackhole(RoleName node, RoleName target, Direction direction) => Throttle(node, target, direction, 0);
@@ -62,20 +64,45 @@ public class TestConductor
 
     /// <summary>Ends a node's process, without a word to the other nodes' systems. Barriers do without it.</summary>
     /// <returns>Complete when the process is gone.</returns>
-    public Task<Done> Exit(RoleName node, int exitValue) => Order(new Message.Exit(node.Name, exitValue));
+    public Task<Done> Exit(RoleName node, int exitValue) =>
+        Order(node, () => Task.FromResult<Message>(new Message.Exit(node.Name, exitValue)));
+
+    /// <summary>Terminates a node's actor system, and leaves its process running. Barriers do without the node until it
+    /// has called <c>StartNewSystem</c>.</summary>
+    public Task<Done> Shutdown(RoleName node) =>
+        Order(node, () => Task.FromResult<Message>(new Message.Shutdown(node.Name)));
+
+    /// <summary>Lists the nodes that take part in barriers now.</summary>
+    public async Task<IEnumerable<RoleName>> GetNodes() =>
+        (await _runner.AskAsync(new Message.Nodes(), _orderMax).ConfigureAwait(false))
+        .Split('\n').Select(name => new RoleName(name));
 
     internal void Start(int participants) =>
         _runner.AskAsync(new Message.Hello(_provider.DefaultAddress.ToString(), participants), _startMax).GetAwaiter().GetResult();
 
-    private async Task<Done> Order(Message order)
+    private async Task<Done> Order(RoleName node, Func<Task<Message>> order)
     {
         if (ThisNode.Index > 0)
         {
             throw new InvalidOperationException("Only the first node conducts");
         }
 
-        await _runner.AskAsync(order, _orderMax).ConfigureAwait(false);
-        return Done.Instance;
+        if (!_busy.TryAdd(node, true))
+        {
+            throw new MultiNodeException(
+                $"[{node.Name}] has not acknowledged its last order yet. Akka.NET's conductor would drop this one, so "
+                + "await each order before you give the next.");
+        }
+
+        try
+        {
+            await _runner.AskAsync(await order().ConfigureAwait(false), _orderMax).ConfigureAwait(false);
+            return Done.Instance;
+        }
+        finally
+        {
+            _busy.TryRemove(node, out _);
+        }
     }
 
     private async Task ObeyAsync(Message.Throttle order)

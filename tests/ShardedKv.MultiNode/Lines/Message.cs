@@ -9,6 +9,8 @@ namespace ShardedKv.MultiNode.Lines;
 [JsonDerivedType(typeof(AddressOf), "address-of")]
 [JsonDerivedType(typeof(Throttle), "throttle")]
 [JsonDerivedType(typeof(Exit), "exit")]
+[JsonDerivedType(typeof(Shutdown), "shutdown")]
+[JsonDerivedType(typeof(Nodes), "nodes")]
 [JsonDerivedType(typeof(Verdict), "verdict")]
 [JsonDerivedType(typeof(Reply), "reply")]
 internal abstract record Message
@@ -32,6 +34,12 @@ internal abstract record Message
 
     /// <summary>Likewise. Answered when the process is gone.</summary>
     public sealed record Exit(string Node, int Value) : Message;
+
+    /// <summary>Likewise. Answered when the node's actor system has begun to terminate.</summary>
+    public sealed record Shutdown(string Node) : Message;
+
+    /// <summary>Answered with the nodes that take part in barriers, one on each line.</summary>
+    public sealed record Nodes : Message;
 
     /// <summary>The last word of a node's process.</summary>
     /// <param name="Failure">Null: its spec has passed.</param>

@@ -17,6 +17,9 @@ internal static class ThisNode
     /// <summary>Disturbs this node's network.</summary>
     public static Func<Message.Throttle, Task> Obey { get; set; } = _ => throw new MultiNodeException("The node's actor system is not up");
 
+    /// <summary>Terminates this node's actor system.</summary>
+    public static Action Terminate { get; set; } = () => throw new MultiNodeException("The node's actor system is not up");
+
     public static void Start(int index)
     {
         _index = index;
@@ -44,6 +47,9 @@ internal static class ThisNode
         {
             case Message.Throttle throttle:
                 await Obey(throttle).ConfigureAwait(false);
+                break;
+            case Message.Shutdown:
+                Terminate();
                 break;
             case Message.Exit exit:
                 Environment.Exit(exit.Value);

@@ -44,6 +44,11 @@ internal sealed class Conductor : IDisposable
                 return await EnterAsync(enter).ConfigureAwait(false);
             case Message.Throttle throttle:
                 return await Nodes[throttle.Node].Line.AskAsync(throttle, Timeout.InfiniteTimeSpan).ConfigureAwait(false);
+            case Message.Shutdown shutdown:
+                Apply(barriers => barriers.Remove(shutdown.Node));
+                return await Nodes[shutdown.Node].Line.AskAsync(shutdown, _exitMax).ConfigureAwait(false);
+            case Message.Nodes:
+                return string.Join('\n', _barriers.Nodes);
             case Message.Exit exit:
                 Apply(barriers => barriers.Remove(exit.Node));
                 await Nodes[exit.Node].ExitAsync(exit).WaitAsync(_exitMax).ConfigureAwait(false);
