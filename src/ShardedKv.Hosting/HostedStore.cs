@@ -33,7 +33,8 @@ internal sealed class HostedStore(IServiceProvider services)
             : null);
 
     public static IKvStore Of(ActorSystem system, IReadOnlyActorRegistry registry) =>
-        system.HasExtension<ShardedKvClientNode>() ? ShardedKvClientNode.Get(system).Store
+        system.Settings.Setup.Get<GivenStore>() is { HasValue: true } given ? given.Value.Store
+        : system.HasExtension<ShardedKvClientNode>() ? ShardedKvClientNode.Get(system).Store
         : system.HasExtension<ShardedKvExtension>() ? ShardedKvExtension.Get(system).Store
         : new ActorStore(registry.Get<ShardedKvRegion>());
 

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Akka.Actor;
 using Akka.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -146,6 +147,11 @@ public static class ShardedKvHosting
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(options);
         AkkaVersions.Require();
+        if (HasGivenStore(builder))
+        {
+            return builder;
+        }
+
         RefuseSecondCall(builder, nameof(WithShardedKv));
         var decided = new DecidedSettings();
         return builder
@@ -186,6 +192,11 @@ public static class ShardedKvHosting
         }
 
         AkkaVersions.Require();
+        if (HasGivenStore(builder))
+        {
+            return builder;
+        }
+
         RefuseSecondCall(builder, nameof(WithShardedKvClient));
         return builder
             .AddHocon(HostStopsFirst, HoconAddMode.Append)
@@ -197,6 +208,27 @@ public static class ShardedKvHosting
             }).Region))
             .WithHealthCheck("sharded-kv", new ReadinessCheck(), tags: ["sharded-kv", "ready"]);
     }
+
+    /// <summary>Puts a test's store in the place of the node or client node that the application adds later.</summary>
+    /// <param name="method">The name of the public method that does so.</param>
+    /// <param name="createRegion">Starts the actor that takes requests for that store.</param>
+    internal static AkkaConfigurationBuilder WithGivenStore(
+        this AkkaConfigurationBuilder builder, string method, IKvStore store, Func<ActorSystem, IActorRef> createRegion)
+    {
+        if (!Calls.TryAdd(builder, method))
+        {
+            throw new InvalidOperationException(
+                $"This actor system has a store already. Call {method} once, and before the code that calls "
+                + $"{nameof(WithShardedKv)} or {nameof(WithShardedKvClient)}.");
+        }
+
+        return builder
+            .AddSetup(new GivenStore(store))
+            .AddHocon(SerializerBindings.Settings, HoconAddMode.Append)
+            .WithActors((system, registry) => registry.Register<ShardedKvRegion>(createRegion(system)));
+    }
+
+    private static bool HasGivenStore(AkkaConfigurationBuilder builder) => builder.Setups.OfType<GivenStore>().Any();
 
     private static void RefuseSecondCall(AkkaConfigurationBuilder builder, string method)
     {

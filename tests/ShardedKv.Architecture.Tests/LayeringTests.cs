@@ -29,7 +29,11 @@ public sealed class LayeringTests
         ["ShardedKv.Hosting"] = ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Storage", "ShardedKv.Actors", "Akka", "Akka.Cluster", "Akka.Discovery", "Akka.Hosting", "Akka.DependencyInjection"],
         ["ShardedKv.Persistence"] = ["ShardedKv.Core", "ShardedKv.Actors", "Akka", "Akka.Streams", "Akka.Persistence", "Akka.Persistence.Query", "Akka.Persistence.Hosting", "Akka.Hosting"],
         ["ShardedKv.S3"] = ["ShardedKv.Core", "ShardedKv.Backups", "ShardedKv.Actors"],
-        ["ShardedKv.TestKit"] = ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Actors", "Akka"],
+        ["ShardedKv.TestKit"] =
+        [
+            "ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Actors", "ShardedKv.Hosting",
+            "ShardedKv.Persistence", "Akka", "Akka.Hosting",
+        ],
 
         // The engine is only for admission, and for obsolete members that take or return its MetaState. DoorTests
         // keeps HTTP free of it.
