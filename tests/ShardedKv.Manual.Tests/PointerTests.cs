@@ -5,7 +5,7 @@ namespace ShardedKv.Manual.Tests;
 /// <summary>What the pages point to is there.</summary>
 public sealed partial class PointerTests
 {
-    private static readonly string[] Sources = [.. new[] { "src", "tests", "hocon" }
+    private static readonly string[] Sources = [.. new[] { "src", "tests", "hocon", "deploy" }
         .SelectMany(folder => Directory.EnumerateFiles(Path.Combine(Pages.Root, folder), "*", SearchOption.AllDirectories))
         .Select(file => $"/{Path.GetRelativePath(Pages.Root, file).Replace('\\', '/')}")];
 

@@ -1,0 +1,33 @@
+using Akka.Hosting;
+using ShardedKv;
+using ShardedKv.Hosting;
+using ShardedKv.Persistence;
+
+namespace Starter.Web_App.Carts;
+
+public sealed record CartLine(string CartId, string Product);
+
+/// <summary>A read model that finds carts by product. Its projection applies each event exactly once, shortly after
+/// the event was persisted.</summary>
+public static class CartLines
+{
+    public const string ProjectionName = "cart-lines";
+
+    public static readonly KvIndex<CartLine, string> ByProduct = new("product", line => line.Product);
+
+    public static readonly KvCollection<CartLine> All = new("{cart-lines}/all", ByProduct);
+
+    // A rebuild empties the keys and collections whose names have this prefix.
+    private static readonly KvProjection Projection = new(ProjectionName, CartActor.Tag, async (envelope, transaction) =>
+    {
+        if (envelope.Event is ItemAdded added)
+        {
+            var id = $"{envelope.PersistenceId}/{envelope.SequenceNr}";
+            await All.PutAsync(transaction, id, new CartLine(added.CartId, added.Product));
+        }
+    })
+    { ReadModelPrefix = "{cart-lines}/" };
+
+    public static AkkaConfigurationBuilder WithCartLines(this AkkaConfigurationBuilder akka) =>
+        akka.WithCollection(All).WithProjection(Projection);
+}

@@ -1,0 +1,16 @@
+namespace Starter.Web_App.Carts;
+
+/// <summary>A message to one cart. The shard region finds the cart by its ID, on whichever instance it runs.</summary>
+public abstract record CartCommand(string CartId);
+
+/// <summary>Adds a product unless the cart has it, so the command is safe to repeat after a timeout.</summary>
+public sealed record AddItem(string CartId, string Product) : CartCommand(CartId);
+
+public sealed record GetCart(string CartId) : CartCommand(CartId);
+
+/// <summary>The answer to every command.</summary>
+public sealed record Cart(string Id, string[] Products);
+
+/// <summary>An event. It is stored with its type's name, so read "Evolving events" in the manual before you rename or
+/// change it.</summary>
+public sealed record ItemAdded(string CartId, string Product);
