@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -58,9 +59,29 @@ public sealed class KvJsonSerializer : IKvSerializer
     {
         if (!_options.IsReadOnly)
         {
-            _options.MakeReadOnly(populateMissingResolver: true);
+            Complete();
         }
 
         return (JsonTypeInfo<T>)_options.GetTypeInfo(typeof(T));
+    }
+
+    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "Trimming turns that switch off.")]
+    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "So does compiling ahead of time.")]
+    private void Complete()
+    {
+        if (JsonSerializer.IsReflectionEnabledByDefault)
+        {
+            _options.MakeReadOnly(populateMissingResolver: true);
+        }
+        else if (_options.TypeInfoResolver is null)
+        {
+            throw new InvalidOperationException(
+                "This program is trimmed, or has turned off JSON reflection. List your types in a "
+                + "JsonSerializerContext, and call the typed methods on store.WithSerializer(YourContext.Default).");
+        }
+        else
+        {
+            _options.MakeReadOnly();
+        }
     }
 }
