@@ -14,6 +14,19 @@ public sealed partial class IndexTests
         Assert.All(pages, page => Assert.Contains($"]({page})", index, StringComparison.Ordinal));
     }
 
+    /// <summary>Words are counted as <c>wc -w</c> does. If this fails, remove what a reader does not need to do a task,
+    /// or move it to the code. Do not compress sentences.</summary>
+    [Fact]
+    public void The_manual_is_short_enough_to_be_read()
+    {
+        const int WordsMax = 32_000;
+
+        var words = Directory.GetFiles(Pages.Docs, "*.md")
+            .Sum(page => File.ReadAllText(page).Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries).Length);
+
+        Assert.InRange(words, 1, WordsMax);
+    }
+
     /// <summary>Packing keeps only the text of a relative link, so that text has to tell where the page is.</summary>
     [Fact]
     public void The_readme_of_a_package_uses_paths_as_the_text_of_its_links()

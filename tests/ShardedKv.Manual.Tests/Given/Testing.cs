@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Hosting;
-using Akka.Remote.TestKit;
 using Microsoft.Extensions.DependencyInjection;
 using ShardedKv.TestKit;
 
@@ -20,6 +19,4 @@ public static class Testing
     {
         public override string ToString() => $"{id} in {store}";
     }
-
-    public sealed class ThreeShops : MultiNodeConfig;
 }
