@@ -54,11 +54,13 @@ public readonly record struct BackupRow(Key Key, Revision Revision, ReadOnlyMemo
         }
 
         static CoreFormatException Invalid(RowPlace row) =>
-            new($"a backup row is invalid: key of {row.KeyLength} bytes, revision {row.Number}, TTL of {row.Expiry} ms");
+            new($"a backup row is invalid: key of {row.KeyLength} bytes, revision {row.Number}, "
+                + $"TTL of {row.Expiry} ms");
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    static BackupRow IPackedRow<BackupRow>.Unpack(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, in RowPlace row) =>
+    static BackupRow IPackedRow<BackupRow>.Unpack(
+        ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, in RowPlace row) =>
         new(Key.TryOf(key, out var named) ? named : default, new Revision(row.Number), value)
         {
             ExpiresIn = row.Expiry == 0 ? null : TimeSpan.FromMilliseconds(row.Expiry),

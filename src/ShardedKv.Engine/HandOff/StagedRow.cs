@@ -34,7 +34,8 @@ public readonly record struct StagedRow(ReadOnlyMemory<byte> Key, ReadOnlyMemory
             new($"a hand-off row is invalid: key of {row.KeyLength} bytes, value of {row.ValueLength} bytes");
     }
 
-    static StagedRow IPackedRow<StagedRow>.Unpack(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, in RowPlace row) =>
+    static StagedRow IPackedRow<StagedRow>.Unpack(
+        ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, in RowPlace row) =>
         new(key, row.Number != 0 ? (ReadOnlyMemory<byte>?)null : value);
 
     void IPackedRow<StagedRow>.AddTo(RowPacker<StagedRow> packer) =>

@@ -41,7 +41,8 @@ internal static class StagedRows
         var rows = PackedRows.Read<StagedRow>(bytes, rowsField, otherFields);
         if (rows.Size > (rows.Count == 1 ? HandOffBounds.RowBytesMax : HandOffBounds.BulkChunkBytesMax))
         {
-            throw new CoreFormatException($"a batch of hand-off rows is too large: {rows.Count} rows, {rows.Size} bytes");
+            throw new CoreFormatException(
+                $"a batch of hand-off rows is too large: {rows.Count} rows, {rows.Size} bytes");
         }
 
         return rows.KeysAscend()

@@ -50,8 +50,8 @@ public abstract class KvMultiNodeSpec : MultiNodeSpec
         patience ?? TimeSpan.FromSeconds(60));
 
     /// <summary>
-    /// Waits until the conductor's <c>Shutdown</c> has terminated this process's actor system, and then starts a new one
-    /// whose node has the same name and data. <see cref="Store"/> and <see cref="Extension"/> then belong to it.
+    /// Waits until the conductor's <c>Shutdown</c> has terminated this process's actor system, and then starts a new
+    /// one whose node has the same name and data. <see cref="Store"/> and <see cref="Extension"/> then belong to it.
     /// </summary>
     /// <param name="patience">How long to wait for the termination. Null means 60 seconds.</param>
     /// <returns>The new actor system. Use it instead of <c>Sys</c>.</returns>

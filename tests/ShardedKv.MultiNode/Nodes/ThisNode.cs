@@ -18,7 +18,8 @@ internal static class ThisNode
     public static Func<Message.Throttle, Task> Obey { get; set; } = _ => throw new MultiNodeException("The node's actor system is not up");
 
     /// <summary>Terminates this node's actor system.</summary>
-    public static Action Terminate { get; set; } = () => throw new MultiNodeException("The node's actor system is not up");
+    public static Action Terminate { get; set; } =
+        () => throw new MultiNodeException("The node's actor system is not up");
 
     public static void Start(int index)
     {

@@ -18,11 +18,11 @@ public static class CartLines
     public static readonly KvCollection<CartLine> All = new("{cart-lines}/all", ByProduct);
 
     // A rebuild empties the keys and collections whose names have this prefix.
-    private static readonly KvProjection Projection = new(ProjectionName, CartActor.Tag, async (envelope, transaction) =>
+    private static readonly KvProjection Projection = new(ProjectionName, CartActor.Tag, async (stored, transaction) =>
     {
-        if (envelope.Event is ItemAdded added)
+        if (stored.Event is ItemAdded added)
         {
-            var id = $"{envelope.PersistenceId}/{envelope.SequenceNr}";
+            var id = $"{stored.PersistenceId}/{stored.SequenceNr}";
             await All.PutAsync(transaction, id, new CartLine(added.CartId, added.Product));
         }
     })
