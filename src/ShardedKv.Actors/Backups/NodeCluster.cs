@@ -5,7 +5,6 @@ using ShardedKv.Actors.Administration;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Backups;
 using ShardedKv.Backups.Points;
-using ShardedKv.Backups.Restoring;
 using ShardedKv.Backups.Writing;
 using ShardedKv.Core.Collections;
 using ShardedKv.Core.Configurations;

@@ -1,6 +1,5 @@
 using System.IO.Pipelines;
 using ShardedKv.Actors.Exports;
-using ShardedKv.Backups.Restoring;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;

@@ -1,8 +1,7 @@
 using ShardedKv.Core.Groups;
-using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;
 
-namespace ShardedKv.Backups.Restoring;
+namespace ShardedKv.Core.Requests;
 
 /// <summary>Gives a client's request of a restore to its shard, in parts that fit into the log.</summary>
 internal static class RestoreParts
