@@ -134,7 +134,20 @@ public static class KvSharding
         return region;
     }
 
-    private static IActorRef Open(ActorSystem system, string name, StoreView store, ClusterShardingSettings settings, Func<KvPlacement, Task<IActorRef>> start) =>
-        ((ExtendedActorSystem)system).SystemActorOf(
-            Props.Create(() => new EntityDoor(name, store.Placement, start, settings.TuningParameters.BufferSize)), $"sharded-kv-entities-{Uri.EscapeDataString(name)}");
+    private static IActorRef Open(
+        ActorSystem system, string name, StoreView store, ClusterShardingSettings settings,
+        Func<KvPlacement, Task<IActorRef>> start)
+    {
+        try
+        {
+            return ((ExtendedActorSystem)system).SystemActorOf(
+                Props.Create(() => new EntityDoor(name, store.Placement, start, settings.TuningParameters.BufferSize)),
+                $"sharded-kv-entities-{Uri.EscapeDataString(name)}");
+        }
+        catch (InvalidActorNameException taken)
+        {
+            throw new InvalidActorNameException(
+                $"A shard region named '{name}' has been started already. Give each region a name of its own.", taken);
+        }
+    }
 }
