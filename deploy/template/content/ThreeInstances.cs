@@ -19,8 +19,8 @@ internal static class ThreeInstances
         // Ctrl-C reaches the instances too, and they stop in order.
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, signal => Stop(signal, StopTimeMax));
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, signal => Stop(signal, default));
-        await Task.WhenAll(Numbers.Select(number => KeepRunningAsync(number, arguments, stop.Token, kill.Token)));
-        return 0;
+        var runs = Numbers.Select(number => KeepRunningAsync(number, arguments, stop.Token, kill.Token));
+        return (await Task.WhenAll(runs)).Contains(false) ? 1 : 0;
 
         void Stop(PosixSignalContext signal, TimeSpan killAfter)
         {
@@ -30,24 +30,46 @@ internal static class ThreeInstances
         }
     }
 
-    private static async Task KeepRunningAsync(
+    /// <returns>False if the instance could not start.</returns>
+    private static async Task<bool> KeepRunningAsync(
         int number, string[] arguments, CancellationToken stop, CancellationToken kill)
     {
+        var start = new ProcessStartInfo(Environment.ProcessPath!, [.. SettingsOf(number), .. arguments])
+        {
+            RedirectStandardOutput = true,
+        };
+        var hasEverStarted = false;
         while (!stop.IsCancellationRequested)
         {
-            using (var instance = Process.Start(Environment.ProcessPath!, [.. SettingsOf(number), .. arguments]))
+            using (var instance = Process.Start(start)!)
             using (kill.Register(instance.Kill))
             {
                 Console.WriteLine($"Instance {number} is process {instance.Id}, at http://127.0.0.1:500{number}");
+                while (await instance.StandardOutput.ReadLineAsync() is { } line)
+                {
+                    hasEverStarted |= line.Contains("Application started");
+                    Console.WriteLine($"[{number}] {line}");
+                }
+
                 await instance.WaitForExitAsync();
             }
 
-            if (!stop.IsCancellationRequested)
+            if (stop.IsCancellationRequested)
             {
-                Console.WriteLine($"Instance {number} has ended, and starts again in {RestartPause.TotalSeconds} s.");
-                await Task.Delay(RestartPause, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                break;
             }
+
+            if (!hasEverStarted)
+            {
+                Console.WriteLine($"Instance {number} could not start. Is the application running already?");
+                return false;
+            }
+
+            Console.WriteLine($"Instance {number} has ended, and starts again in {RestartPause.TotalSeconds} s.");
+            await Task.Delay(RestartPause, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
+
+        return true;
     }
 
     private static string[] SettingsOf(int number) =>

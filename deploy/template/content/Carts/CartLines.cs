@@ -15,6 +15,7 @@ public static class CartLines
 
     public static readonly KvIndex<CartLine, string> ByProduct = new("product", line => line.Product);
 
+    // Names that have the same text in braces lie in one shard. With the projection's name there, it is fastest.
     public static readonly KvCollection<CartLine> All = new("{cart-lines}/all", ByProduct);
 
     // A rebuild empties the keys and collections whose names have this prefix.

@@ -6,29 +6,39 @@ namespace Starter.Web_App.Carts;
 
 public static class CartRoutes
 {
+    // Persistence IDs and indexed fields can have 1,024 bytes. Check input before it becomes an event, because a
+    // projection stops at an event that it cannot apply.
+    private const int NameLengthMax = 200;
+
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     public static void MapCarts(this WebApplication app)
     {
-        app.MapGet("/carts/{id}", (string id, IRequiredActor<CartActor> carts) => AskAsync(carts, new GetCart(id)));
-        app.MapPut(
+        var routes = app.MapGroup("").AddEndpointFilter(async (call, next) =>
+            call.Arguments.Any(argument => argument is string { Length: > NameLengthMax })
+                ? Results.Problem($"IDs and products can have up to {NameLengthMax} characters.", statusCode: 400)
+                : await next(call));
+
+        routes.MapGet("/carts/{id}", (string id, ActorRegistry actors) => AskAsync(actors, new GetCart(id)));
+        routes.MapPut(
             "/carts/{id}/items/{product}",
-            (string id, string product, IRequiredActor<CartActor> carts) => AskAsync(carts, new AddItem(id, product)));
-        app.MapGet("/products/{product}/carts", (string product, KvStore store) =>
+            (string id, string product, ActorRegistry actors) => AskAsync(actors, new AddItem(id, product)));
+        routes.MapGet("/products/{product}/carts", (string product, KvStore store) =>
             CartLines.All.FindAsync(store, CartLines.ByProduct.Is(product)).Select(line => line.Value.CartId));
     }
 
-    private static async Task<IResult> AskAsync(IRequiredActor<CartActor> carts, CartCommand command)
+    private static async Task<IResult> AskAsync(ActorRegistry actors, CartCommand command)
     {
         try
         {
-            var region = await carts.GetAsync();
-            return Results.Ok(await region.Ask<Cart>(command, Timeout));
+            // This throws if Program.cs has not registered the actor.
+            return Results.Ok(await actors.Get<CartActor>().Ask<Cart>(command, Timeout));
         }
         catch (AskTimeoutException)
         {
             // Akka.NET loses the messages that were on their way to an instance that has crashed.
-            return Results.Problem("The cart did not answer in time. Send the request again.", statusCode: 503);
+            return Results.Problem(
+                "The cart did not answer in time. Try again. If it keeps failing, the log says why.", statusCode: 503);
         }
     }
 }
