@@ -3,6 +3,8 @@ using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Core.Requests;
 
+#pragma warning disable RS0030 // It is a client of the store, and waits for it as its callers would.
+
 /// <summary>Gives a client's request of a restore to its shard, in parts that fit into the log.</summary>
 internal static class RestoreParts
 {
