@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net.NetworkInformation;
 using System.Runtime.InteropServices;
 
 namespace Starter.Web_App;
@@ -8,15 +9,23 @@ internal static class ThreeInstances
 {
     private static readonly int[] Numbers = [1, 2, 3];
     private static readonly TimeSpan RestartPause = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan StopTimeMax = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan StopTimeMax = TimeSpan.FromSeconds(3);
 
     /// <param name="arguments">Further arguments for each instance.</param>
     public static async Task<int> RunAsync(string[] arguments)
     {
+        var listeners = IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners();
+        if (listeners.FirstOrDefault(used => used.Port is (>= 5001 and <= 5003) or (>= 9081 and <= 9083)) is { } taken)
+        {
+            Console.WriteLine($"The port {taken.Port} is in use. Is the application running already?");
+            return 1;
+        }
+
         using var stop = new CancellationTokenSource();
         using var kill = new CancellationTokenSource();
 
-        // Ctrl-C reaches the instances too, and they stop in order.
+        // Ctrl-C reaches the instances too. When all leave together, the last one waits in vain for a successor. It is
+        // killed, which loses no acknowledged event.
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, signal => Stop(signal, StopTimeMax));
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, signal => Stop(signal, default));
         var runs = Numbers.Select(number => KeepRunningAsync(number, arguments, stop.Token, kill.Token));
@@ -61,7 +70,7 @@ internal static class ThreeInstances
 
             if (!hasEverStarted)
             {
-                Console.WriteLine($"Instance {number} could not start. Is the application running already?");
+                Console.WriteLine($"Instance {number} could not start. The lines above say why.");
                 return false;
             }
 

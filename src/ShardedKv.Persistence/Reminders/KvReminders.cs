@@ -60,8 +60,8 @@ public sealed class KvReminders
         return system.Settings.Setup.Get<HostedQueues>().GetOrElse(new()).Options.TryGetValue(queue, out var options)
             ? new KvReminders(system, queue, options)
             : throw new InvalidOperationException(
-                $"WithReminders has not added a queue '{queue}' here. To set reminders that other members deliver, "
-                + "use the constructor of KvReminders.");
+                $"WithReminders has not added a queue '{queue}' here. Check the name. To set reminders that other "
+                + "members deliver, use the constructor of KvReminders.");
     }
 
     /// <summary>
