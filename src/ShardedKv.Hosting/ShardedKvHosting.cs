@@ -21,10 +21,6 @@ public static class ShardedKvHosting
     /// services, whose requests would then wait in vain. The host shuts the actor system down in its turn.</summary>
     private const string HostStopsFirst = "akka.coordinated-shutdown.run-by-clr-shutdown-hook = off";
 
-    /// <summary>With Akka.Remote's default, a second process on Linux can listen on the same port. An instance that
-    /// was started twice would then pass for a restart of the running one, and get that one downed.</summary>
-    private const string PortIsNotShared = "akka.remote.dot-netty.tcp.tcp-reuse-addr = off";
-
     /// <summary>The name of the method that has added the store to each builder.</summary>
     private static readonly ConditionalWeakTable<AkkaConfigurationBuilder, string> Calls = [];
 
@@ -163,7 +159,7 @@ public static class ShardedKvHosting
             .AddHocon(OptionsConfig.Of(options), HoconAddMode.Prepend)
             .AddHocon($"{StopTimeout} = {ShardedKvExtension.DefaultConfig().GetString(StopTimeout)}", HoconAddMode.Append)
             .AddHocon(HostStopsFirst, HoconAddMode.Append)
-            .AddHocon(PortIsNotShared, HoconAddMode.Append)
+            .AddHocon(ClassicTransport.PortIsNotShared, HoconAddMode.Append)
             .AddHocon(SerializerBindings.Settings, HoconAddMode.Append)
             .AddSetup(decided)
             .WithActors(new StoreStart(options.Bootstrap, decided).Run)
@@ -206,7 +202,7 @@ public static class ShardedKvHosting
         RefuseSecondCall(builder, nameof(WithShardedKvClient));
         return builder
             .AddHocon(HostStopsFirst, HoconAddMode.Append)
-            .AddHocon(PortIsNotShared, HoconAddMode.Append)
+            .AddHocon(ClassicTransport.PortIsNotShared, HoconAddMode.Append)
             .AddHocon(SerializerBindings.Settings, HoconAddMode.Append)
             .WithActors((system, registry) => registry.Register<ShardedKvRegion>(ShardedKvClientNode.Get(system, new ShardedKvClientOptions
             {

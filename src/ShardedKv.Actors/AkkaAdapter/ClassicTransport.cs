@@ -20,6 +20,10 @@ internal static class ClassicTransport
     public const string PublicHostPath = $"{Section}.public-hostname";
     public const string FrameSizePath = $"{Section}.maximum-frame-size";
 
+    /// <summary>With Akka.Remote's default, a second process on Linux can listen on the same port. An instance that
+    /// was started twice would then pass for a restart of the running one, and get that one downed.</summary>
+    public const string PortIsNotShared = $"{Section}.tcp-reuse-addr = off";
+
     private const string AdaptersPath = $"{Section}.applied-adapters";
 
     /// <summary>The host that an actor system with these settings will tell others to connect to.</summary>
