@@ -16,6 +16,8 @@ internal sealed class ChangeClient(ClusterHttp cluster)
     /// <summary>How long one attempt takes at most; below what <see cref="NodeHttp"/> waits for an answer.</summary>
     private static readonly TimeSpan AttemptMax = TimeSpan.FromSeconds(10);
 
+    private const string InProgress = "the operation was accepted and is still in progress";
+
     /// <summary>What is known of the change while its end is not.</summary>
     private enum Known
     {
@@ -28,7 +30,7 @@ internal sealed class ChangeClient(ClusterHttp cluster)
     /// <exception cref="ChangeFailedException">It was refused, or <paramref name="patience"/> has run out; says what is known.</exception>
     public async Task<OperationDocument> RunAsync(OperationBody body, string key, TimeSpan patience, CancellationToken cancellation)
     {
-        var (known, mayArriveLater) = (Known.NotSent, false);
+        var (known, mayArriveLater, isPending) = (Known.NotSent, false, false);
         OperationDocument? explained = null;
         var route = ClusterRoutes.All.Single(route => route.Id == OperationBodyJson.KindOf(body));
         var request = (NodeRequest.To(route, OperationBodyJson.Write(body)) with { TakesTimeout = true })
@@ -42,6 +44,7 @@ internal sealed class ChangeClient(ClusterHttp cluster)
             {
                 var left = attempt.Left < AttemptMax ? attempt.Left : AttemptMax;
                 var answer = await cluster.Http.SendAsync(attempt.Node, request, left, cancellation).ConfigureAwait(false);
+                (var wasPending, isPending) = (isPending, answer is NodeAnswer.Answered { Status: 202 });
                 switch (answer)
                 {
                     case NodeAnswer.Answered { Status: 200 } done:
@@ -50,8 +53,12 @@ internal sealed class ChangeClient(ClusterHttp cluster)
                         // The same again waits on for it.
                         known = Known.Taken;
                         explained = Explained(pending.Body.Span) ?? explained;
-                        return new Verdict<OperationDocument>.Again(
-                            "the operation was accepted and is still in progress");
+                        return new Verdict<OperationDocument>.Again(InProgress);
+                    case NodeAnswer.Lost or NodeAnswer.Unreachable { IsSlow: true }
+                        when wasPending && attempt.Left <= AttemptMax:
+                        // The timeout usually cuts the last attempt short, which says nothing about the node.
+                        isPending = true;
+                        return new Verdict<OperationDocument>.Elsewhere(InProgress);
                     case NodeAnswer.Unreachable { IsLasting: true } when known == Known.NotSent && attempt.IsLast:
                         throw new ChangeFailedException(ExitCode.Unavailable, answer.Words);
                     case NodeAnswer.Lost { IsLasting: true } when known != Known.Taken && attempt.IsLast:

@@ -114,7 +114,7 @@ public class ChangeClientTests
         Assert.Equal((ExitCode.Unavailable, ExitCode.OutcomeUnknown, ExitCode.OutcomeUnknown), (unsent.Code, sent.Code, taken.Code));
         Assert.StartsWith("not done within 3 s: nothing was done.", unsent.Message, StringComparison.Ordinal);
         Assert.Matches("3 s.*unknown.*--key k", sent.Message);
-        Assert.Matches("3 s.*still working.*--key k", taken.Message);
+        Assert.Matches("3 s.*still working.*--key k.*Last response: .*still in progress$", taken.Message);
     }
 
     private static async Task<OperationDocument> RunAsync(TimeSpan patience, params Uri[] nodes)
