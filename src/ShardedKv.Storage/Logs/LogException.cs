@@ -36,8 +36,9 @@ public sealed class LogException : Exception
         LogFailure.Damaged,
         path,
         $"damage at byte {offset}: expected {expected}, found {found}",
-        "The log was left unchanged. Run 'skv repair' to see what else is damaged. Then remove this node from the "
-        + "cluster and let it join with an empty directory, to copy the data from the other replicas",
+        "The log was left unchanged. 'skv repair' reports such damage, but cannot repair it. If this node's groups "
+        + "have a majority without it, move its data and its log aside, and start it with empty directories. It then "
+        + "copies the data from the other replicas",
         inner)
         {
             Offset = offset,
