@@ -40,13 +40,26 @@ public class BrokenLinkSpec : ShopSpec
 
         var status = await Extension.StatusAsync(TimeSpan.FromSeconds(5));
         Assert.Empty(status.DeadMembers ?? []);
+
+        // The puts would also succeed if the blackhole had left the store's link alone.
+        await AwaitAssertAsync(
+            async () => Assert.Contains(
+                $"{_shops.First.Name} and {_shops.Second.Name} cannot reach each other directly, "
+                    + $"so their messages go through {_shops.Third.Name}",
+                Assert.Single(await LinkWarningsAsync()),
+                StringComparison.Ordinal),
+            Patience);
         EnterBarrier("served");
 
         await RunOnAsync(() => TestConductor.PassThrough(_shops.First, _shops.Second, Direction.Both), _shops.First);
         EnterBarrier("healed");
+        await AwaitAssertAsync(async () => Assert.Empty(await LinkWarningsAsync()), Patience);
         Assert.Equal("during", await GetAsync($"{_shops.First.Name}/0"));
         EnterBarrier("read");
     }
+
+    private async Task<IReadOnlyList<string>> LinkWarningsAsync() =>
+        (await Extension.StatusAsync(TimeSpan.FromSeconds(5))).LinkWarnings ?? [];
 
     /// <summary>The keys lie in all groups. The deadline is too short to wait for a link or for an election.</summary>
     private async Task PutAllAsync(string value)

@@ -11,8 +11,6 @@ namespace ShardedKv.MultiNode.Tests;
 [Trait("Category", "Long")]
 public class FailoverSpec : ShopSpec
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
-
     private readonly ThreeShops _shops;
 
     public FailoverSpec()

@@ -10,7 +10,7 @@ namespace ShardedKv.MultiNode.Tests;
 /// <summary>An application's actor systems, which form one cluster and keep their data in one store.</summary>
 public abstract class ShopSpec : KvMultiNodeSpec
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    protected static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     protected ShopSpec(ThreeShops config, Type type)
         : base(config, type) => Akka.Cluster.Cluster.Get(Sys).Join(Node(Roles[0]).Address);
