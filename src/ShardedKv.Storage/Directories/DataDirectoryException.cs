@@ -33,6 +33,7 @@ public sealed class DataDirectoryException : Exception
         DataDirectoryRefusal.Damaged,
         path,
         reason,
-        "Do not repair it by hand: remove this node from the cluster, then let it join with an empty directory",
+        "Do not repair it by hand. If this node's groups have a majority without it, move its data and its log aside, "
+        + "and start it with empty directories. It then copies the data from the other replicas",
         inner);
 }
