@@ -188,19 +188,19 @@ public sealed class KvClient(KvClientOptions options)
         var sent = KvExchange.Of(request)
             .With(StoreHeaders.SessionToken, with?.SessionToken ?? KvExchange.TokenOf(request))
             .With(StoreHeaders.LockToken, request.Holding?.ToString());
-        if (request is not KvWrite write)
+        if (request is not (KvWrite or ReleaseLock))
         {
             return KvExchange.Read(request, await _cluster.SendAsync(sent with { IsRepeatable = true }, timeout, cancellation).ConfigureAwait(false));
         }
 
-        var given = with?.IdempotencyKey ?? write.Id?.ToString();
+        var given = with?.IdempotencyKey ?? request.Identity?.Id.ToString();
         var key = given ?? Guid.NewGuid().ToString("n");
         try
         {
             var named = sent.With(StoreHeaders.IdempotencyKey, key) with { IsRepeatable = true };
             if (given is not null)
             {
-                named = named.With(StoreHeaders.WriteNumber, HeaderOf(write.Number));
+                named = named.With(StoreHeaders.WriteNumber, HeaderOf(request.Identity?.Number));
                 return KvExchange.Read(request, await _cluster.SendAsync(named, timeout, cancellation).ConfigureAwait(false)) with { IdempotencyKey = given };
             }
 

@@ -56,6 +56,23 @@ public sealed class LockTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_delayed_attempt_of_a_release_leaves_the_holders_next_grant_alone()
+    {
+        using var network = new DelayingFirstRelease();
+        using var client = new KvClient(new KvClientOptions([_node.Address]) { Handler = network });
+        var acquire = new AcquireLock(Name, LockHolder.New(), TimeSpan.FromMinutes(1));
+        Assert.IsType<LockHeld>((await client.AskAsync(acquire)).Reply);
+        Assert.IsType<LockReleased>((await client.AskAsync(new ReleaseLock(Name, acquire.Holder))).Reply);
+        var again = Assert.IsType<LockHeld>((await client.AskAsync(acquire)).Reply);
+
+        await network.DeliverAsync();
+
+        Assert.Equal(again.Token, Assert.IsType<LockTaken>((await client.AskAsync(new GetLock(Name))).Reply).By);
+        Assert.IsType<LockReleased>((await client.AskAsync(new ReleaseLock(Name, acquire.Holder))).Reply);
+        Assert.IsType<NotFound>((await client.AskAsync(new GetLock(Name))).Reply);
+    }
+
+    [Fact]
     public async Task Who_gives_up_leaves_the_line()
     {
         await using var held = await _client.LockAsync(Name);
@@ -64,5 +81,37 @@ public sealed class LockTests : IAsyncLifetime
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => _client.LockAsync(Name, cancellation: patience.Token));
 
         Assert.Equal(1, Assert.IsType<LockTaken>((await _client.AskAsync(new GetLock(Name))).Reply).Ahead);
+    }
+
+    /// <summary>Keeps the first release, as a node behind a partition does, and leaves the client without an answer.
+    /// </summary>
+    private sealed class DelayingFirstRelease() : DelegatingHandler(new SocketsHttpHandler())
+    {
+        private HttpRequestMessage? _delayed;
+
+        public async Task DeliverAsync()
+        {
+            Assert.NotNull(_delayed);
+            using var response = await base.SendAsync(_delayed, CancellationToken.None);
+            response.EnsureSuccessStatusCode();
+        }
+
+        protected override async Task<HttpResponseMessage> SendAsync(
+            HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            var body = request.Content is null ? "" : await request.Content.ReadAsStringAsync(cancellationToken);
+            if (_delayed is not null || !body.Contains("\"release\"", StringComparison.Ordinal))
+            {
+                return await base.SendAsync(request, cancellationToken);
+            }
+
+            _delayed = new HttpRequestMessage(request.Method, request.RequestUri) { Content = new StringContent(body) };
+            foreach (var (name, values) in request.Headers)
+            {
+                _delayed.Headers.TryAddWithoutValidation(name, values);
+            }
+
+            throw new HttpRequestException(HttpRequestError.ResponseEnded);
+        }
     }
 }

@@ -96,6 +96,13 @@ public abstract record KvRequest
     /// <summary>The same request for another holder, if it is one that names a lock's holder.</summary>
     internal virtual KvRequest WithHolder(LockHolder holder) => this;
 
+    /// <summary>What lets a shard recognize this request when it arrives again through another node. It is null if the
+    /// request has no ID.</summary>
+    internal virtual (RequestId Id, WriteNumber? Number)? Identity => null;
+
+    /// <summary>The same request with an ID, if it is a write of keys or a <see cref="ReleaseLock"/>.</summary>
+    internal virtual KvRequest WithIdentity(RequestId id, WriteNumber? number) => this;
+
     /// <summary>The hash that decides the request's shard.</summary>
     internal virtual RoutingKey PlaceBy(KeyHashing hashing) => RoutingKey.Of(Key.Span, hashing);
 
@@ -182,6 +189,11 @@ public abstract record KvWrite : KvRequest
     internal WriteNumber? Number { get; init; }
 
     public sealed override bool IsWrite => true;
+
+    internal sealed override (RequestId Id, WriteNumber? Number)? Identity => Id is { } id ? (id, Number) : null;
+
+    internal sealed override KvRequest WithIdentity(RequestId id, WriteNumber? number) =>
+        this with { Id = id, Number = number };
 
     /// <summary>Set for a step of a larger request whose attempts differ in their bytes. Two writes under one id are
     /// then the same if this is equal.</summary>

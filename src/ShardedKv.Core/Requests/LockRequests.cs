@@ -1,4 +1,5 @@
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Meta;
 
 namespace ShardedKv.Core.Requests;
 
@@ -92,6 +93,15 @@ public sealed record ReleaseLock(Key Key, LockHolder Holder) : KvRequest(Key)
     internal bool RevokesWriter { get; init; }
 
     internal override bool IsInternalWrite => RevokesWriter;
+
+    /// <summary>A release needs an ID if it is retried through another node. The first attempt may still arrive after
+    /// the holder has acquired the lock again, and must not release it then.</summary>
+    internal override (RequestId Id, WriteNumber? Number)? Identity => GivenIdentity;
+
+    private (RequestId Id, WriteNumber? Number)? GivenIdentity { get; init; }
+
+    internal override KvRequest WithIdentity(RequestId id, WriteNumber? number) =>
+        this with { GivenIdentity = (id, number) };
 
     internal override RequestType Type => RequestTypes.ReleaseLock;
 

@@ -172,7 +172,7 @@ public sealed class PendingRequest<TClient>
             "the deadline passed while this member waited for its membership lease, or for the key's group to revoke the "
             + "writes of a member that was replaced; this attempt did nothing"),
         { WasTooStale: true } or { LocalRead.NeedsRecentData: true } => new TooStale(null),
-        { Request: KvWrite { Id: not null } } =>
+        { Request.Identity: not null } =>
             new Unavailable($"{DescribeTimeout(routes)}; this attempt did nothing{Unavailable.RetryAdvice}"),
         { IsWrite: true } => new Unavailable($"{DescribeTimeout(routes)}; nothing was done"),
         _ => new Unavailable(DescribeTimeout(routes)),

@@ -49,12 +49,12 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
             return true;
         }
 
-        if (request.Request is KvWrite { Id: { } id } write)
+        if (request.Request is { Identity: var (id, givenNumber) } write)
         {
             // A write with an ID does not use this region's session, because it may be retried through another region.
             if (request.Bytes.IsEmpty)
             {
-                request.Number = level >= FeatureLevels.WriteNumbers ? write.Number : null;
+                request.Number = level >= FeatureLevels.WriteNumbers ? givenNumber : null;
                 request.OpenedAt = (request.Number is { } known
                     ? _clients.OpenedAtOf(known.Client, request.Shard)
                     : null)

@@ -34,7 +34,7 @@ public sealed record SessionStamp(SessionId Session, LogTime OpenedAt, long Sequ
     /// <param name="number">Null if the client does not number its writes, or the cluster's feature level does not
     /// support that yet.</param>
     /// <param name="now">The shard's time, or <see cref="Unknown"/>.</param>
-    internal static SessionStamp Of(RequestId id, WriteNumber? number, KvWrite write, LogTime now)
+    internal static SessionStamp Of(RequestId id, WriteNumber? number, KvRequest write, LogTime now)
     {
         var (request, digest) = (NameOf(id, write.Key.Span), DigestOf(write));
         return number is null
@@ -54,8 +54,9 @@ public sealed record SessionStamp(SessionId Session, LogTime OpenedAt, long Sequ
 
     /// <summary>Returns the write's digest. Two writes with one ID are the same request if their digests are
     /// equal.</summary>
-    internal static RequestDigest DigestOf(KvWrite write) =>
-        new(write.RetryDigest ?? Digested(RequestCodec.Encode(ByContent(write))));
+    internal static RequestDigest DigestOf(KvRequest request) => new(request is KvWrite write
+        ? write.RetryDigest ?? Digested(RequestCodec.Encode(ByContent(write)))
+        : Digested(RequestCodec.Encode(request)));
 
     /// <summary>Derives the ID of a transaction from its request ID and its first key.</summary>
     internal static Guid TransactionId(RequestId id, Keys.Key first) =>

@@ -144,10 +144,11 @@ internal static class JsonRoutes
         Rule = RouteRule.Keys,
         Summary = "Acquire, renew, release or inspect a lock",
         Description = "Returns 200 whether or not the caller holds the lock. `acquire` waits for the lock, and "
-            + "waiting clients get it in order of arrival.",
+            + "waiting clients get it in order of arrival. Only `release` uses an `Idempotency-Key`, which keeps a "
+            + "delayed attempt from releasing the lock after the holder has acquired it again.",
         Parameters =
         [
-            Parameters.Timeout, Parameters.SessionToken,
+            Parameters.Timeout, Parameters.IdempotencyKey, Parameters.WriteNumber, Parameters.SessionToken,
             new(
                 Place.Header, StoreHeaders.LockLabel, ValueForms.Text,
                 "With `acquire`: what `GET /v1/locks` shows instead of `holder`, percent-encoded. Its first 128 bytes "
@@ -174,8 +175,8 @@ internal static class JsonRoutes
                 ],
             },
             Responses.Malformed, Responses.BodyStalled, new([ProblemTypes.LockLine, ProblemTypes.UploadRefused]),
-            Responses.TooLarge, Responses.BodyNotTaken, Responses.NotKnownYet, Responses.NothingDone,
-            Responses.OutcomeUnknown, Responses.ReadOnly,
+            Responses.TooLarge, Responses.BodyNotTaken, Responses.IdempotencyKeyReused, Responses.NotKnownYet,
+            Responses.NothingDone, Responses.OutcomeUnknown, Responses.ReadOnly,
         ],
     };
 

@@ -72,7 +72,7 @@ internal sealed record JsonForm(
             return;
         }
 
-        request = request is KvWrite write ? write with { Id = id, Number = number } : request;
+        request = id is { } given ? request.WithIdentity(given, number) : request;
         var reply = await keys.AskAsync(exchange, request, seen, target).ConfigureAwait(false);
         if (Write(reply, id is not null) is { } body)
         {

@@ -1,3 +1,4 @@
+using System.Text;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Objects;
@@ -50,6 +51,30 @@ public sealed class IsolationTests(SecuredNodes nodes)
         async Task<string> IncrementAsync(string token, int node) => (await nodes.SendAsync(
             token, "POST /v1/kv/count?op=increment", null, node,
             ("Idempotency-Key", "same"), ("Write-Number", $"{new string('a', 32)};1;0"))).Body;
+    }
+
+    [Fact]
+    public async Task A_release_with_an_idempotency_key_is_applied_once_for_each_user_through_any_node()
+    {
+        var ann = await nodes.GrantedAsync("releaser", "turn", "lock");
+        var bob = await nodes.UserAsync("releaser2", "releaser");
+        (string, string)[] key = [("Idempotency-Key", "same"), ("Write-Number", $"{new string('b', 32)};1;0")];
+
+        Assert.Contains("\"held\":true", await SendAsync(ann, "acquire", node: 0));
+        Assert.DoesNotContain("\"released\":true", await SendAsync(bob, "release", node: 0, key));
+        Assert.Contains("\"released\":true", await SendAsync(ann, "release", node: 0, key));
+        Assert.Contains("\"held\":true", await SendAsync(ann, "acquire", node: 0));
+
+        Assert.Contains("\"released\":true", await SendAsync(ann, "release", node: 1, key));
+        Assert.Contains("\"held\":true", await SendAsync(ann, "renew", node: 1));
+
+        async Task<string> SendAsync(string token, string op, int node, params (string, string)[] headers)
+        {
+            var body = $$"""{"op":"{{op}}","lock":"turn","holder":"same"}""";
+            var answer = await nodes.SendAsync(token, "POST /v1/lock", Encoding.UTF8.GetBytes(body), node, headers);
+            Assert.Equal(200, answer.Status);
+            return answer.Body;
+        }
     }
 
     [Fact]

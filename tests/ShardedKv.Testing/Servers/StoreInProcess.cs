@@ -168,8 +168,10 @@ public sealed class StoreInProcess : IStoreDoor, IKnowsAddresses, IAsyncDisposab
         lock (_gate)
         {
             var now = new LogTime(1_000_000);
-            return Apply(CommandCodec.Encode(new Command(
-                request is KvWrite { Id: { } id } write ? SessionStamp.Of(id, write.Number, write, now) : new SessionStamp(_session, now, ++_sequence, 0), request)));
+            var stamp = request.Identity is var (id, number)
+                ? SessionStamp.Of(id, number, request, now)
+                : new SessionStamp(_session, now, ++_sequence, 0);
+            return Apply(CommandCodec.Encode(new Command(stamp, request)));
         }
     }
 

@@ -20,16 +20,16 @@ internal sealed record UserScope(UInt128 Value)
 
     public RequestId Apply(RequestId id) => new(Mix(id.Value));
 
-    public KvRequest Apply(KvRequest request) => request switch
+    public KvRequest Apply(KvRequest request)
     {
-        KvWrite { Id: { } id } write => write with
+        if (request.Identity is var (id, number))
         {
-            Id = Apply(id),
-            Number = write.Number is { } number ? number with { Client = Mix(number.Client) } : null,
-        },
-        _ when request.Type.Has(OperandKinds.Holder) => request.WithHolder(Apply(request.Operands.Holder)),
-        _ => request,
-    };
+            request = request.WithIdentity(
+                Apply(id), number is null ? null : number with { Client = Mix(number.Client) });
+        }
+
+        return request.Type.Has(OperandKinds.Holder) ? request.WithHolder(Apply(request.Operands.Holder)) : request;
+    }
 
     private LockHolder Apply(LockHolder holder)
     {
