@@ -200,7 +200,7 @@ public sealed class KvClient(KvClientOptions options)
             var named = sent.With(StoreHeaders.IdempotencyKey, key) with { IsRepeatable = true };
             if (given is not null)
             {
-                named = named.With(StoreHeaders.WriteNumber, HeaderOf(request.Identity?.Number));
+                named = named.With(StoreHeaders.WriteNumber, HeaderOf((request as KvWrite)?.Number));
                 return KvExchange.Read(request, await _cluster.SendAsync(named, timeout, cancellation).ConfigureAwait(false)) with { IdempotencyKey = given };
             }
 
