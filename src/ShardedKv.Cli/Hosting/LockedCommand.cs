@@ -14,6 +14,10 @@ internal sealed class LockedCommand(string[] command, CommandSignals signals)
     /// <summary>How much longer than the command's grace this process waits for the guard to end the command.</summary>
     private static readonly TimeSpan GuardDelayMax = TimeSpan.FromSeconds(1);
 
+    /// <summary>Signals and renewals are reported on different threads. If two of them write to a new pipe at once, the
+    /// pipe can close, and the guard then ends the command.</summary>
+    private readonly Lock _sending = new();
+
     /// <param name="lasts">How long the lock lasts after each renewal.</param>
     /// <returns>What to exit with.</returns>
     public async Task<int> RunAsync(HeldLock held, TimeSpan lasts)
@@ -67,11 +71,14 @@ internal sealed class LockedCommand(string[] command, CommandSignals signals)
         return guard.Root.ExitCode;
     }
 
-    private static void Send(Stream pipe, int message)
+    private void Send(Stream pipe, int message)
     {
         try
         {
-            pipe.WriteByte((byte)message);
+            lock (_sending)
+            {
+                pipe.WriteByte((byte)message);
+            }
         }
         catch (Exception closed) when (closed is IOException or ObjectDisposedException)
         {

@@ -122,6 +122,23 @@ public sealed class LockedCommandTests : IAsyncLifetime
         Assert.Equal((7, ""), await EndAsync(skv));
     }
 
+    /// <summary>skv handles the two signals on different threads, which meet in only a few of the rounds.</summary>
+    [SkippableFact, Trait("Category", "Long")]
+    public async Task Two_signals_at_once_are_passed_on_and_do_not_end_the_command()
+    {
+        for (var round = 0; round < 40; round++)
+        {
+            using var skv = Start(
+                "trap : INT; trap 'exit 7' HUP; sleep 0.15; echo begins; while :; do sleep 0.05; done");
+            await LineAsync(skv);
+
+            Signals.Send(-skv.Id, Signals.Interrupt);
+            Signals.Send(skv.Id, signal: 1);
+
+            Assert.Equal((7, ""), await EndAsync(skv));
+        }
+    }
+
     [SkippableFact]
     public async Task A_command_that_ends_by_itself_may_leave_a_daemon_running()
     {
