@@ -135,7 +135,8 @@ public sealed class ShardedKvExtension : IExtension
             condition.TakeLastPoint = new LastPoint(this, Logging.GetLogger(system, typeof(LastPoint))).TakeAsync;
             _backups = Task.WhenAll(
                 new StartRestore(this, condition, calls, Logging.GetLogger(system, typeof(StartRestore))).RunAsync(),
-                ScheduledBackups.Start(this, condition, calls, Logging.GetLogger(system, typeof(ScheduledBackups))));
+                ScheduledBackups.Start(
+                    this, directory, condition, calls, Logging.GetLogger(system, typeof(ScheduledBackups))));
 
             LinkProbe? Probe() => opened is null ? null : new LinkProbe(opened.Links, settings, system, clock);
 

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using ShardedKv.Backups;
 using ShardedKv.Backups.Scheduling;
-using ShardedKv.Storage.Files;
+using ShardedKv.Storage;
 
 namespace ShardedKv.Actors.Backups;
 
@@ -9,13 +9,12 @@ namespace ShardedKv.Actors.Backups;
 /// ids of the cluster's last points.</summary>
 /// <remarks>Without it, a cluster that never runs for a whole interval would count no time, and keep its points for
 /// ever. The time may be lost or out of date, which only keeps points longer.</remarks>
-internal sealed class SavedSchedule(string dataDirectory, BackupPolicy policy)
+internal sealed class SavedSchedule(DataDirectory directory, BackupPolicy policy)
 {
     private const string FileName = "backup-schedule.json";
 
     private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(30);
 
-    private readonly string _path = Path.Combine(Path.GetFullPath(dataDirectory), FileName);
     private readonly Lock _gate = new();
     private volatile OwnPoint[] _own = [];
     private TimeSpan _unsaved;
@@ -23,11 +22,12 @@ internal sealed class SavedSchedule(string dataDirectory, BackupPolicy policy)
     public Task Saving { get; private set; } = Task.CompletedTask;
 
     /// <returns>Null if there is no such file, or if it is damaged.</returns>
-    public BackupSchedule? Read()
+    public static BackupSchedule? Read(string dataDirectory)
     {
         try
         {
-            var saved = File.Exists(_path) ? BackupJson.Decode<BackupSchedule?>(File.ReadAllBytes(_path)) : null;
+            var path = Path.Combine(dataDirectory, FileName);
+            var saved = File.Exists(path) ? BackupJson.Decode<BackupSchedule?>(File.ReadAllBytes(path)) : null;
             return saved is { Holds.IsDefault: false, Damaged.IsDefault: false }
                 ? saved with { Failures = 0, Failure = null, PruningFailure = null }
                 : null;
@@ -62,7 +62,11 @@ internal sealed class SavedSchedule(string dataDirectory, BackupPolicy policy)
             lock (_gate)
             {
                 var schedule = scheduler.Schedule;
-                Durably.Replace(_path, BackupJson.Encode(schedule));
+                if (!directory.TryReplace(FileName, BackupJson.Encode(schedule)))
+                {
+                    return false;
+                }
+
                 _own = [.. schedule.Own ?? []];
                 return true;
             }

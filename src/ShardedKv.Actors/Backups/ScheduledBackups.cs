@@ -9,14 +9,15 @@ using ShardedKv.Backups.Targets;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
+using ShardedKv.Storage;
 
 namespace ShardedKv.Actors.Backups;
 
 /// <summary>Measures the time for the <see cref="BackupScheduler"/>, runs it while this node leads the meta group, and
 /// shares its schedule with the other nodes.</summary>
 internal sealed class ScheduledBackups(
-    ShardedKvExtension node, NodeCondition condition, NodeCalls calls, BackupSettings settings, ILoggingAdapter log)
-    : IBackupObserver
+    ShardedKvExtension node, DataDirectory directory, NodeCondition condition, NodeCalls calls, BackupSettings settings,
+    ILoggingAdapter log) : IBackupObserver
 {
     private const string NoTarget =
         "sharded-kv.backup.target is not set there; give all nodes the same sharded-kv.backup settings";
@@ -30,16 +31,17 @@ internal sealed class ScheduledBackups(
 
     private readonly BackupInstruments _instruments = new(node.Meter, settings.Policy.Interval);
     private readonly PointRequests _requests = new();
-    private readonly SavedSchedule _saved = new(node.Settings.DataDirectory, settings.Policy);
+    private readonly SavedSchedule _saved = new(directory, settings.Policy);
     private string _address = "";
     private long _choice;
 
     /// <returns>It completes when the node has ended, and the work on the target with it.</returns>
-    public static Task Start(ShardedKvExtension node, NodeCondition condition, NodeCalls calls, ILoggingAdapter log)
+    public static Task Start(
+        ShardedKvExtension node, DataDirectory directory, NodeCondition condition, NodeCalls calls, ILoggingAdapter log)
     {
         if (node.Settings.Backup is { } settings)
         {
-            return new ScheduledBackups(node, condition, calls, settings, log).RunAsync();
+            return new ScheduledBackups(node, directory, condition, calls, settings, log).RunAsync();
         }
 
         calls.Handle(NodeCallKind.BackUpShard, _ => throw new BackupTargetException(NoTarget));
@@ -80,7 +82,7 @@ internal sealed class ScheduledBackups(
         {
             ExchangeAsync = cancellation => ExchangeAsync(scheduler, cancellation),
         };
-        scheduler.Follow(_saved.Read() ?? scheduler.Schedule);
+        scheduler.Follow(SavedSchedule.Read(directory.Path) ?? scheduler.Schedule);
         _address = repository.Address;
         var uploads = new ShardUploads(node, repository, settings.Policy.BytesPerSecond, ended.Token);
         Serve(scheduler, uploads);

@@ -141,6 +141,21 @@ public sealed class DataDirectory : IDisposable
     /// <returns>The state of the last <see cref="SaveMeta"/>; null when there was none, or it is damaged: any peer tells it again.</returns>
     public byte[]? LoadMeta() => DirectoryDisk.Use(Path, () => KeptMetaFile.Read(Path));
 
+    /// <summary>Durably replaces a file of the directory.</summary>
+    /// <returns>False if the directory has been closed. It may then belong to another process or user.</returns>
+    internal bool TryReplace(string name, ReadOnlySpan<byte> bytes)
+    {
+        lock (gate)
+        {
+            if (!disposed)
+            {
+                Durably.Replace(System.IO.Path.Combine(Path, name), bytes);
+            }
+
+            return !disposed;
+        }
+    }
+
     /// <summary>Keeps what this node has promised while its cluster is founded, in the place of what was there.</summary>
     public void SaveGathering(string text)
     {

@@ -151,9 +151,8 @@ public sealed class EmbeddedBackupTests : IDisposable
         var settings = Settings("keep-for = 8s");
         await using var cluster = await TestCluster.StartAsync(1, groups: 1, settings: settings);
         var first = await cluster[0].Operator.BackUpAsync();
-        var saved = new SavedSchedule(cluster.DirectoryOf(0), cluster[0].Settings.Backup!.Policy);
         await TestCluster.UntilAsync(() =>
-            Task.FromResult(saved.Read() is { } schedule && schedule.Newest == first.Id
+            Task.FromResult(SavedSchedule.Read(cluster.DirectoryOf(0)) is { } schedule && schedule.Newest == first.Id
                 && schedule.SinceNewest() > measured));
 
         await cluster.StopAsync(0);
@@ -208,8 +207,7 @@ public sealed class EmbeddedBackupTests : IDisposable
         var point = await cluster[0].Operator.BackUpAsync();
 
         using var repository = new BackupRepository(new DirectoryTarget(Target), null);
-        var saved = Enumerable.Range(0, 3)
-            .Select(node => new SavedSchedule(cluster.DirectoryOf(node), cluster[node].Settings.Backup!.Policy).Read());
+        var saved = Enumerable.Range(0, 3).Select(node => SavedSchedule.Read(cluster.DirectoryOf(node)));
         Assert.InRange(saved.Count(schedule => schedule?.Own?.Any(own => own.Id == point.Id) == true), 2, 3);
         Assert.True(repository.ManifestOf(repository.Points(null, default)[^1], default).IsAnnounced);
     }

@@ -33,6 +33,18 @@ public sealed class DataDirectoryTests : IDisposable
     }
 
     [Fact]
+    public void A_closed_directory_takes_no_more_files()
+    {
+        var directory = DataDirectory.Open(Root, N1);
+        Assert.True(directory.TryReplace("note", "first"u8));
+
+        directory.Dispose();
+
+        Assert.False(directory.TryReplace("note", "second"u8));
+        Assert.Equal("first", File.ReadAllText(Path.Combine(Root, "note")));
+    }
+
+    [Fact]
     public void A_new_directory_is_made_with_an_incarnation_that_stays()
     {
         IncarnationId incarnation;
