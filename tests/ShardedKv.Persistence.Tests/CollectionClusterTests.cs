@@ -100,7 +100,7 @@ public sealed class CollectionClusterTests
     }
 
     /// <remarks>The test above writes such a file if SKV_BACKUP_FIXTURE has its path.</remarks>
-    [Theory, InlineData("266c5482")]
+    [Theory, InlineData("266c5482"), InlineData("2f52d4b")]
     public async Task A_stored_backup_is_restored_with_its_indexes_into_other_shards(string commit)
     {
         using var folder = new TestFolder();

@@ -35,6 +35,8 @@ internal sealed class StoredChanges(ActorSystem system)
         Assert.True(await new KvReminders(system, "paused").IsPausedAsync());
         Assert.Equivalent(new { Version = 3, IsPaused = true }, await Projections.GetStatusAsync(Name));
         Assert.Equal(2, Assert.Single(await Projections.ListSkippedAsync(Name)).SequenceNr);
+
+        // Events 3 and 4 are deleted, so the projection can get them only if the fixture has kept them.
         await _journal.ExpectEvents([5], highest: 5);
 
         Start();

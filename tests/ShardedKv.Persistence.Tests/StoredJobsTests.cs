@@ -14,6 +14,9 @@ public sealed class StoredJobsTests : NodeSpec
     /// <summary>The only fixture that has no <see cref="StoredShop"/>.</summary>
     private const string FirstFile = "49cdef76.tar.gz";
 
+    /// <summary>The fixtures from before feature level 52, whose collections have global indexes.</summary>
+    private static readonly string[] WithGlobalIndexes = [FirstFile, "779c931.tar.gz", "95803138.tar.gz"];
+
     private static readonly string Fixtures = Path.Combine(AppContext.BaseDirectory, "Fixtures", "Jobs");
     private static readonly DateTimeOffset Noon = new(2020, 1, 1, 12, 0, 0, TimeSpan.Zero);
     private static readonly KvIndex<int, int> Unique = new("unique", number => number) { IsUnique = true };
@@ -31,9 +34,12 @@ public sealed class StoredJobsTests : NodeSpec
     public async Task Those_of_an_earlier_version_go_on(string file)
     {
         await StoredFolder.UnpackAsync(Path.Combine(Fixtures, file), Folder);
+        var layout = WithGlobalIndexes.Contains(file) ? CollectionLayout.Global : CollectionLayout.Local;
+        Assert.Equal(layout, await LayoutOfAsync("numbers"));
         await CheckAsync();
         if (file != FirstFile)
         {
+            Assert.Equal(layout, await LayoutOfAsync("invoices"));
             await new StoredShop(System).CheckAsync();
         }
 
@@ -44,7 +50,7 @@ public sealed class StoredJobsTests : NodeSpec
     }
 
     [Fact]
-    public async Task A_collection_of_the_last_release_is_migrated_once_the_level_has_risen()
+    public async Task A_collection_with_global_indexes_is_migrated_once_the_level_has_risen()
     {
         await StoredFolder.UnpackAsync(Path.Combine(Fixtures, "779c931.tar.gz"), Folder);
         await Assert.ThrowsAsync<KvRejectedException>(() => Numbers.MigrateAsync(Store));
@@ -54,8 +60,7 @@ public sealed class StoredJobsTests : NodeSpec
         await Numbers.MigrateAsync(Store);
         await Reopen();
 
-        var definition = await new CollectionStore(Store, new(Key.FromText("numbers"))).ReadDefinitionAsync(default);
-        Assert.Equal(CollectionLayout.Local, definition?.Layout);
+        Assert.Equal(CollectionLayout.Local, await LayoutOfAsync("numbers"));
         Assert.Equal(["a", "c"], await Numbers.FindAsync(Store, Unique.All()).Select(one => one.Key).ToListAsync());
         await Numbers.DeleteAsync(Store, "c");
         await CheckAsync();
@@ -100,6 +105,9 @@ public sealed class StoredJobsTests : NodeSpec
         await ProjectAsync(2);
         Assert.Equal("1,2,", await Store.GetAsync<string>("log/a"));
     }
+
+    private async Task<CollectionLayout?> LayoutOfAsync(string collection) =>
+        (await new CollectionStore(Store, new(Key.FromText(collection))).ReadDefinitionAsync(default))?.Layout;
 
     private async Task ProjectAsync(int number)
     {
