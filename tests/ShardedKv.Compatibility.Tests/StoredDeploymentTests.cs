@@ -27,6 +27,13 @@ public sealed class StoredDeploymentTests : IDisposable
 
         await using var first = Start(0, ports);
         await using var second = Start(1, ports);
+        if (!Directory.Exists(_folder.Sub("n3")))
+        {
+            // From feature level 53 on, n3 has finished its hand-over. So it comes back with an empty directory.
+            await Task.WhenAll(first.ReadyAsync(_http), second.ReadyAsync(_http));
+            Assert.All(await GroupsAsync(first.Address), group => Assert.Equal(["n1", "n2"], VotersOf(group)));
+        }
+
         await using var third = Start(2, ports);
         await using var readOnly = Directory.Exists(_folder.Sub("n5")) ? Start(4, ports, isReadOnly: true) : null;
         RunningNode[] nodes = readOnly is null ? [first, second, third] : [first, second, third, readOnly];
@@ -36,11 +43,9 @@ public sealed class StoredDeploymentTests : IDisposable
             await new RecordedCluster(fixture).DifferentKeysAsync(_http, [.. nodes.Select(node => node.Address)]));
         var operation = Assert.Single(await FinishedOperationsAsync(first.Address));
         Assert.Equal("it was cancelled", (string?)operation!["reason"]);
-        var status = JsonNode.Parse(await _http.GetStringAsync(new Uri(first.Address, "/v1/status")))!;
-        Assert.Equal(
-            ["n1", "n2", "n3"],
-            status["groups"]![0]!["replicas"]!.AsArray().Select(replica => (string?)replica!["node"]).Order());
-        Assert.All(status["groups"]!.AsArray(), group => Assert.Equal(
+        var groups = await GroupsAsync(first.Address);
+        Assert.Equal(["n1", "n2", "n3"], VotersOf(groups[0]));
+        Assert.All(groups, group => Assert.Equal(
             readOnly is null ? [] : ["n5"],
             group!["readOnlyReplicas"]?.AsArray().Select(replica => (string?)replica!["node"]) ?? []));
     }
@@ -50,6 +55,12 @@ public sealed class StoredDeploymentTests : IDisposable
         _folder.Dispose();
         _http.Dispose();
     }
+
+    private static IEnumerable<string?> VotersOf(JsonNode? group) =>
+        group!["replicas"]!.AsArray().Select(replica => (string?)replica!["node"]).Order();
+
+    private async Task<JsonArray> GroupsAsync(Uri node) =>
+        JsonNode.Parse(await _http.GetStringAsync(new Uri(node, "/v1/status")))!["groups"]!.AsArray();
 
     private RunningNode Start(int index, (int Http, int Remote) ports, bool isReadOnly = false)
     {

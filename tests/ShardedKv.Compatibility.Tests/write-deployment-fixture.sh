@@ -79,11 +79,10 @@ sleep 12
 await group
 "$skv" cancel "$(awk 'NR > 1 {id = $1} END {print id}' "$work/operations")"
 
-# n3 has nowhere to put its replicas, so its retirement stays pending.
+# n3 has nowhere to put its replicas, so each group shrinks to two voters. That needs feature level 53.
 start 3
 ready 3
 stop TERM 3
-await n3
 rows 'the second value' 21 40
 "$skv" operations --all
 
@@ -100,6 +99,6 @@ done > "$out/keys.tsv"
 # The others are killed, so that their logs still have all of these entries.
 kill -KILL "${running[@]}"
 wait
-tar -C "$work/data" --sort=name --owner=0 --group=0 --numeric-owner -c n1 n2 n3 n5 | gzip -9n > "$out/data.tar.gz"
+tar -C "$work/data" --sort=name --owner=0 --group=0 --numeric-owner -c n1 n2 n5 | gzip -9n > "$out/data.tar.gz"
 
 du -ah "$out"
