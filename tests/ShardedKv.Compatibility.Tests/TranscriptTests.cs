@@ -40,6 +40,13 @@ public sealed class TranscriptTests : IDisposable
                 ["SKV_PROBE_SOCKET"] = _folder.Sub("probe"),
                 ["SKV_CREDENTIALS"] = _folder.Sub("credentials.json"),
             }));
+
+        if (release.Has("data-calls.txt"))
+        {
+            Differences.AreNone(
+                await HttpTranscript.DifferencesAsync(release.Transcript("data-calls.txt"), _http, node.Address));
+        }
+
         Assert.Equal(0, await node.StopAsync());
     }
 

@@ -17,6 +17,8 @@ internal sealed class Release(string commit)
 
     public string Settings(string name) => Path.Combine(Root, commit, "settings", name);
 
+    public bool Has(string name) => File.Exists(Path.Combine(Root, commit, name));
+
     public string Transcript(string name) => File.ReadAllText(Path.Combine(Root, commit, name));
 
     /// <param name="cluster">segmented-log, sqlite or postgresql.</param>
