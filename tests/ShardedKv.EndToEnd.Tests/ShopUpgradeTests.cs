@@ -16,7 +16,8 @@ public sealed class ShopUpgradeTests
     {
         using var folder = new TestFolder();
 
-        // Reminders that one release sets are mostly due when the other one runs. The older shop reads no snapshots.
+        // Reminders that one release sets are mostly due when the other one runs. The shop of 779c931f reads no
+        // snapshots.
         using var shops = new TestShops(folder.Sub("disks"), "--TimeToPay=0:00:20", "--SnapshotEvery=0");
         await shops.OpenAsync(Older);
         var (orders, paid) = (0, new HashSet<int>());

@@ -5,12 +5,15 @@
 #
 # Without one it takes all that src/docs/upgrades.md lists as running beside later ones. Each is built in a worktree below TMPDIR, which is removed at the end.
 # With --all-tests, the cluster is also rolled back, hosts are replaced, and upgrades are made with TLS and beside backups. That needs 796674c5 or a later commit.
+# From 779c931f on, --all-tests also upgrades the shop and rolls it back, and has that commit read a journal with kept events.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 source tests/upgrades/older.sh
 
 filter=FullyQualifiedName~RollingUpgradeTests
+all_tests=
 if [ "${1:-}" = --all-tests ]; then
+  all_tests=yes
   filter+=$(printf '|FullyQualifiedName~%s' RollbackTests FirstRolloutTests CertificateTests OneAddressTests TurningOnTlsTests)
   shift
 fi
@@ -29,6 +32,16 @@ clean() {
 }
 trap clean EXIT
 
+# test_applications FOLDER PROGRAM: runs the tests that need the shop or the journal of the commit in that worktree.
+test_applications() {
+  dotnet build -c Release -v quiet -nologo -p:RunAnalyzers=false "$1/tests/samples/Shop" &&
+    dotnet build -c Release -v quiet -nologo tests/samples/Shop &&
+    SKV_OLDER_SHOP=$(echo "$1"/tests/samples/Shop/bin/Release/net*) dotnet test -c Release --no-build \
+      tests/ShardedKv.EndToEnd.Tests --filter FullyQualifiedName~The_shop_is_upgraded_and_rolled_back &&
+    SKV_OLDER_PROGRAM=$2 dotnet test -c Release \
+      tests/ShardedKv.Persistence.Tests --filter FullyQualifiedName~reads_no_event_that_is_kept
+}
+
 failed=()
 for commit in "${commits[@]}"; do
   echo "== from $commit"
@@ -37,6 +50,8 @@ for commit in "${commits[@]}"; do
     failed+=("$commit")
   elif ! SKV_OLDER_PROGRAM=$program dotnet test -c Release tests/ShardedKv.EndToEnd.Tests --filter "$filter" --logger "console;verbosity=detailed"; then
     failed+=("$commit")
+  elif [ -n "$all_tests" ] && git merge-base --is-ancestor 779c931f "$commit"; then
+    test_applications "$scratch/$commit" "$program" || failed+=("$commit")
   fi
 done
 
