@@ -21,6 +21,19 @@ internal sealed class KvSnapshotStore : SnapshotStore
     public override Task<PersistenceHealthCheckResult> CheckHealthAsync(CancellationToken cancellationToken = default) =>
         _journal.CheckHealthAsync(cancellationToken);
 
+    /// <summary>Keeps a failed save from the base class, which would delete the snapshot with that sequence number.
+    /// That can be an earlier, good one, and a save here is atomic, so it leaves nothing to clean up.</summary>
+    protected override bool AroundReceive(Receive receive, object message)
+    {
+        if (message is not SaveSnapshotFailure)
+        {
+            return base.AroundReceive(receive, message);
+        }
+
+        Sender.Tell(message);
+        return true;
+    }
+
     protected override async Task<SelectedSnapshot?> LoadAsync(
         string persistenceId, SnapshotSelectionCriteria criteria, CancellationToken cancellationToken)
     {
