@@ -17,7 +17,8 @@ namespace ShardedKv.Persistence;
 /// <remarks>
 /// A live query never completes by itself, is told of new events without polling, and waits through outages. A
 /// <c>Current</c> query has everything that was acknowledged before it began, and fails if the store is unavailable for
-/// longer than the setting <c>timeout</c>.
+/// longer than the setting <c>timeout</c>. If an event adapter splits an event, only the last part has the event's
+/// offset, and the others have one less. A query that resumes from one of those gets all the parts again.
 /// </remarks>
 public sealed class KvReadJournal :
     IPersistenceIdsQuery,
@@ -73,13 +74,13 @@ public sealed class KvReadJournal :
     public Source<string, NotUsed> CurrentPersistenceIds() => Ids(isLive: false);
 
     /// <summary>The events of one persistence ID between two numbers, both inclusive. It waits for those that do not
-    /// exist yet. An envelope's offset is its sequence number.</summary>
+    /// exist yet. Its offsets are sequence numbers, so resume from the last offset plus one.</summary>
     /// <exception cref="ArgumentException">The ID is empty or longer than 1,024 bytes.</exception>
     public Source<EventEnvelope, NotUsed> EventsByPersistenceId(string persistenceId, long fromSequenceNr, long toSequenceNr) =>
         OfOneId(persistenceId, fromSequenceNr, toSequenceNr, isLive: true);
 
-    /// <summary>The stored events of one persistence ID between two numbers, both inclusive. An envelope's offset is its
-    /// sequence number.</summary>
+    /// <summary>The stored events of one persistence ID between two numbers, both inclusive. Its offsets are
+    /// sequence numbers, so resume from the last offset plus one.</summary>
     /// <exception cref="ArgumentException">The ID is empty or longer than 1,024 bytes.</exception>
     public Source<EventEnvelope, NotUsed> CurrentEventsByPersistenceId(string persistenceId, long fromSequenceNr, long toSequenceNr) =>
         OfOneId(persistenceId, fromSequenceNr, toSequenceNr, isLive: false);
@@ -132,8 +133,12 @@ public sealed class KvReadJournal :
     {
         var (persistenceId, (sequenceNr, stored), offset) = indexed;
         var payload = _payloads.Deserialize(stored.Type, stored.Payload.ToByteArray());
-        return _adapters.Get(payload.GetType()).FromJournal(payload, stored.AdapterManifest).Events.Select(
-            adapted => new EventEnvelope(Offset.Sequence(offset), persistenceId, sequenceNr, adapted, stored.Timestamp, [.. stored.Tags]));
+        object[] parts = [.. _adapters.Get(payload.GetType()).FromJournal(payload, stored.AdapterManifest).Events];
+
+        // An offset says that everything up to it has been read, which is true of an event only with its last part.
+        return parts.Select((part, index) => new EventEnvelope(
+            Offset.Sequence(index == parts.Length - 1 ? offset : offset - 1),
+            persistenceId, sequenceNr, part, stored.Timestamp, [.. stored.Tags]).AsPart(index));
     }
 
     /// <remarks>The buffer asks for the first element at once, so a current query ends at what was there when it was

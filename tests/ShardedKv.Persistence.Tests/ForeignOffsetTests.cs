@@ -2,9 +2,11 @@ using System.Collections.Immutable;
 using Akka.Persistence.Journal;
 using Akka.Persistence.Query;
 using Akka.Streams.Dsl;
+using Google.Protobuf;
 using ShardedKv.Core.Backups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Persistence.Access;
 using ShardedKv.Persistence.Formats;
 using ShardedKv.TestKit;
 using ShardedKv.Testing.Journals;
@@ -88,6 +90,27 @@ public sealed class ForeignOffsetTests : DoubleSpec
         await Assert.ThrowsAsync<KvPersistenceException>(() => NumbersAfterAsync(4));
     }
 
+    [Theory]
+    [InlineData(true), InlineData(false)]
+    public async Task A_query_resumes_inside_the_first_event_after_a_restore(bool isJumpRecorded)
+    {
+        await WriteAsync(1, 2);
+        var store = await RestoreAsync(SplitEventTests.Hocon);
+        var journal = new JournalDriver(System, "a");
+        await journal.Write(journal.Event(3, new Tagged("ab", ["x"])));
+        var part = (await AllOf(Queries.CurrentAllEvents(Offset.NoOffset())))[2];
+        if (!isJumpRecorded)
+        {
+            var state = IndexState.Parser.ParseFrom(((Found)await store.AskAsync(new Get(Index.State))).Value.Span);
+            state.Jumps.Clear();
+            var calls = new StoreCalls(store, Patience, default);
+            Assert.True(await calls.CommitAsync([], [new Put(Index.State, state.ToByteArray())]));
+        }
+
+        Assert.Equal([3L, 3], await NumbersAfterAsync(((Sequence)part.Offset).Value));
+        await Assert.ThrowsAsync<KvPersistenceException>(() => NumbersAfterAsync(((Sequence)part.Offset).Value - 1));
+    }
+
     private Task WriteAsync(int from, int to)
     {
         var journal = new JournalDriver(System, "a");
@@ -98,7 +121,7 @@ public sealed class ForeignOffsetTests : DoubleSpec
         await AllOf(Queries.CurrentEventsByTag("x", Offset.Sequence(offset)).Select(envelope => envelope.SequenceNr));
 
     /// <summary>Copies the journal into a new store as a restore does, and starts an actor system on that.</summary>
-    private async Task RestoreAsync()
+    private async Task<IKvStore> RestoreAsync(string hocon = "")
     {
         await NumbersAfterAsync(0);
         await System.Terminate();
@@ -116,6 +139,7 @@ public sealed class ForeignOffsetTests : DoubleSpec
             Assert.IsType<Restored>(await restored.AskAsync(restore));
         }
 
-        Start(store: restored);
+        Start(hocon, restored);
+        return restored;
     }
 }

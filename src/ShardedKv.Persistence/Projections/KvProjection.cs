@@ -128,7 +128,8 @@ public sealed record KvProjection
 
     /// <summary>
     /// A projection with effects outside the store, such as sending mail. The offset is stored after the handler has
-    /// succeeded, so it can get an event again after a failure, a pause or a move.
+    /// succeeded, so it can get an event again after a failure, a pause or a move. A repeat has the same
+    /// <c>PersistenceId</c>, <c>SequenceNr</c> and <see cref="KvProjectionEvents.PartIndex"/>.
     /// </summary>
     /// <param name="name">Up to 100 ASCII letters, digits, dots, hyphens and underscores.</param>
     /// <param name="tag">The tag of the events, or null for all events.</param>

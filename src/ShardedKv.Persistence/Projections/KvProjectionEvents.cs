@@ -3,17 +3,36 @@ using Akka.Persistence.Query;
 
 namespace ShardedKv.Persistence;
 
-/// <summary>Tells a projection's handler more about its event.</summary>
+/// <summary>Tells a projection's handler, or the reader of a query, more about an event.</summary>
 public static class KvProjectionEvents
 {
     private static readonly ConditionalWeakTable<EventEnvelope, object?> Replays = [];
+    private static readonly ConditionalWeakTable<EventEnvelope, object> LaterParts = [];
 
     /// <summary>Whether the projection had handled this event before its rebuild, so that its effects have happened.
     /// </summary>
     /// <param name="envelope">As the handler has got it.</param>
     public static bool IsReplay(this EventEnvelope envelope) => Replays.TryGetValue(envelope, out _);
 
+    /// <summary>
+    /// The position of this event among those that an event adapter has made of one stored event, counted from 0. They
+    /// share their <c>PersistenceId</c> and <c>SequenceNr</c>, so it takes all three to recognize a repeat.
+    /// </summary>
+    /// <param name="envelope">As the handler or the query's reader has got it.</param>
+    public static int PartIndex(this EventEnvelope envelope) =>
+        LaterParts.TryGetValue(envelope, out var index) ? (int)index : 0;
+
     internal static void MarkAsReplay(EventEnvelope envelope) => Replays.AddOrUpdate(envelope, null);
+
+    internal static EventEnvelope AsPart(this EventEnvelope envelope, int index)
+    {
+        if (index > 0)
+        {
+            LaterParts.Add(envelope, index);
+        }
+
+        return envelope;
+    }
 }
 
 /// <summary>Stands for an event that cannot be deserialized, if <see cref="KvProjection.HandlesUnreadableEvents"/> is

@@ -156,7 +156,7 @@ internal sealed class SliceWriter(HeldSlice slice, Dictionary<long, SkippedEvent
         hangs.Begin(one);
         try
         {
-            // An event adapter can make several envelopes of one event. They share its offset, and so its batch.
+            // An event adapter can make several envelopes of one event. They are always in the same batch.
             foreach (var envelope in EnvelopesOf(one))
             {
                 _stop.ThrowIfCancellationRequested();

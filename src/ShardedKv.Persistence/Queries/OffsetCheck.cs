@@ -41,13 +41,14 @@ internal static class OffsetCheck
 
     /// <summary>Looks for a jump that an earlier release has made, and has not recorded.</summary>
     /// <remarks>Deleted events also leave gaps in the index, and their offsets stay valid. So a gap proves nothing in a
-    /// journal that has deleted events.</remarks>
+    /// journal that has deleted events. The offset just before an event is valid, because its first parts have it if an
+    /// adapter splits it.</remarks>
     private static async Task<bool> WasPassedOverAsync(StoreCalls store, JournalKeys keys, long offset)
     {
         var scan = new Scan(keys.Index.AllEvents.Between(offset)) { Limit = 1 };
         var pages = await store.PagesAsync(scan).FirstOrDefaultAsync(rows => !rows.IsEmpty).ConfigureAwait(false);
         if (!pages.IsDefault && IndexPage.Parser.ParseFrom(pages[0].Value.Span).Pointers is [var first, ..]
-            && first.LastOffset - first.Count < offset)
+            && first.LastOffset - first.Count <= offset)
         {
             return false;
         }
