@@ -78,7 +78,9 @@ public sealed class ShardedKvExtension : IExtension
         ShutdownSteps.CheckTimeFor(system, Settings);
         search ??= DnsContacts.ForNode(system, Settings.Dns);
         Preloading.Run(Settings.Journal);
-        var directory = DataDirectory.Open(Settings.DataDirectory, Settings.Node);
+        var given = DecidedSettings.Of(system).GetString(PathSettings.DataDirectory).Trim();
+        var directory = DataDirectory.Open(
+            DataPlaces.Of(system).Find(PathSettings.DataDirectory, given, DataDirectory.IsUsed), Settings.Node);
         NodeMeter? made = null;
         LinkDoor? door = null;
         try

@@ -14,9 +14,9 @@ public sealed class ShardedKvOptions
     public string? NodeName { get; set; }
 
     /// <summary>
-    /// The directory for the node's identity, log and data. Only one process can use it at a time. The default is a
-    /// folder for this application in the user's local application data, and the node logs its path. Set this in
-    /// production.
+    /// The directory for the node's identity, log and data. Only one process can use it at a time. A relative path
+    /// begins at the host's content root. The default is a folder for this application and <see cref="NodeName"/> in
+    /// the user's local application data, and the node logs its path. Give a full path in production.
     /// </summary>
     public string? DataDirectory { get; set; }
 

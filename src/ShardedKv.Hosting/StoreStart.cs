@@ -16,8 +16,18 @@ internal sealed class StoreStart(KvBootstrap? bootstrap, DecidedSettings decided
     public void Run(ActorSystem system, IActorRegistry registry, IDependencyResolver services)
     {
         var settings = system.Settings.Config;
-        var plan = NodePlan.Of(settings, bootstrap, Around(system, services.GetService<IHostEnvironment>()));
-        (decided.Config, decided.Gathering) = (OptionsConfig.Of(plan), plan.Search?.Begin(system, isClient: false));
+        var host = services.GetService<IHostEnvironment>();
+        var application = host?.ApplicationName is { Length: > 0 } name ? name : system.Name;
+        var root = host?.ContentRootPath is { Length: > 0 } given ? given : AppContext.BaseDirectory;
+        var places = decided.Places = DataPlaces.Of(system) with
+        {
+            Owner = $"{application}/{settings.GetString(NodePlan.NamePath, "")}",
+            ContentRoot = Path.GetFullPath(root),
+        };
+        var plan = NodePlan.Of(settings, bootstrap, Around(system, places, application));
+        decided.Config = PathSettings.InContentRoot(settings, places)
+            .Aggregate(OptionsConfig.Of(plan), (config, moved) => config.WithText(moved.Setting, moved.Path));
+        decided.Gathering = plan.Search?.Begin(system, isClient: false);
         var log = Logging.GetLogger(system, typeof(StoreStart));
         log.Info(
             "The store's node {0} keeps its data in {1}; bootstrap nodes: {2}",
@@ -36,16 +46,18 @@ internal sealed class StoreStart(KvBootstrap? bootstrap, DecidedSettings decided
         services.GetService<IHostApplicationLifetime>()?.ApplicationStopping.Register(node.AnnounceStop);
     }
 
-    private static Surroundings Around(ActorSystem system, IHostEnvironment? host)
+    private static Surroundings Around(ActorSystem system, DataPlaces places, string application)
     {
         var address = ((ExtendedActorSystem)system).Provider.DefaultAddress;
+        var localData = Environment.GetFolderPath(
+            Environment.SpecialFolder.LocalApplicationData, Environment.SpecialFolderOption.DoNotVerify);
         return new Surroundings(
-            host?.ApplicationName is { Length: > 0 } application ? application : system.Name,
             Environment.MachineName,
             address.Host is null ? "localhost:1" : $"{address.Host}:{address.Port}",
             system.Settings.HasCluster,
-            Environment.GetFolderPath(Environment.SpecialFolder.LocalApplicationData),
-            host?.ContentRootPath ?? AppContext.BaseDirectory,
+            (directory, node) => directory is null
+                ? new DefaultDirectory(places, localData, application).Of(node)
+                : places.Find(PathSettings.DataDirectory, directory, DataDirectory.IsUsed),
             path => DataDirectory.NodeIn(path)?.Value);
     }
 }

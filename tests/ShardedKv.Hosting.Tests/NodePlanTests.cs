@@ -5,23 +5,18 @@ namespace ShardedKv.Hosting.Tests;
 
 public sealed class NodePlanTests
 {
-    private static readonly Surroundings Machine = new("Shop.Web", "till_7.lan", "10.0.0.7:9080", HasCluster: false, "/home/dave/.local/share", "/srv/shop", _ => null);
+    private static readonly Surroundings Machine =
+        new("till_7.lan", "10.0.0.7:9080", HasCluster: false, (given, _) => given ?? "/default", _ => null);
 
     [Fact]
-    public void Nothing_said_is_one_node_in_the_users_local_data()
+    public void Nothing_said_is_one_node_in_the_default_directory()
     {
         var plan = NodePlan.Of(Config.Empty, null, Machine);
 
         Assert.Equal("till-7-lan-9080", plan.Node);
-        Assert.Equal(Path.Combine("/home/dave/.local/share", "Shop.Web", "sharded-kv"), plan.DataDirectory);
+        Assert.Equal("/default", plan.DataDirectory);
         Assert.Equal(["till-7-lan-9080@10.0.0.7:9080"], plan.Nodes.AsEnumerable());
     }
-
-    [Fact]
-    public void Without_local_data_it_is_beside_the_application() =>
-        Assert.Equal(
-            Path.Combine("/srv/shop", "sharded-kv-data"),
-            NodePlan.Of(Config.Empty, null, Machine with { LocalData = "" }).DataDirectory);
 
     [Fact]
     public void A_directory_keeps_its_nodes_name_whatever_the_machine_is_called_now()
@@ -34,14 +29,14 @@ public sealed class NodePlanTests
     }
 
     [Fact]
-    public void The_nodes_name_is_looked_for_in_the_expanded_directory()
+    public void The_nodes_name_is_looked_for_in_the_directory_that_is_found()
     {
         var settings = ConfigurationFactory.ParseString("sharded-kv.node.data-directory = \"~/skv\"");
-        var expanded = Path.Join(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), "skv");
+        var around = Machine with { FindDirectory = (_, _) => "/x", NameIn = path => path == "/x" ? "n5" : null };
 
-        var plan = NodePlan.Of(settings, null, Machine with { NameIn = path => path == expanded ? "n5" : null });
+        var plan = NodePlan.Of(settings, null, around);
 
-        Assert.Equal(("n5", expanded), (plan.Node, plan.DataDirectory));
+        Assert.Equal(("n5", "/x"), (plan.Node, plan.DataDirectory));
     }
 
     [Fact]

@@ -37,10 +37,11 @@ internal static class NodeJournal
     }
 
     /// <returns>The segmented log's directory, or null if the node uses another kind of journal.</returns>
-    public static string? LogDirectory(ExtendedActorSystem system, JournalKind kind) => kind == JournalKind.SegmentedLog
-        ? SegmentedLogSettings.Read(
-            system.Settings.Config.GetConfig(SegmentedLogSettings.Section), SegmentedLogSettings.Section).Directory
-        : null;
+    public static string? LogDirectory(ExtendedActorSystem system, JournalKind kind) =>
+        kind == JournalKind.SegmentedLog ? LogSettings(system).Directory : null;
+
+    private static SegmentedLogSettings LogSettings(ExtendedActorSystem system) => SegmentedLogSettings.Read(
+        system, system.Settings.Config.GetConfig(SegmentedLogSettings.Section), SegmentedLogSettings.Section);
 
     private static void Check(DataDirectory directory, JournalKind kind)
     {
@@ -68,8 +69,7 @@ internal static class NodeJournal
     // have been lost.
     private static void PrepareLog(ExtendedActorSystem system, DataDirectory directory)
     {
-        var settings = SegmentedLogSettings.Read(
-            system.Settings.Config.GetConfig(SegmentedLogSettings.Section), SegmentedLogSettings.Section);
+        var settings = LogSettings(system);
         if (SegmentedLog.Exists(settings.Directory))
         {
             return;

@@ -138,7 +138,7 @@ public sealed class SegmentedLogJournal : AsyncWriteJournal
     {
         try
         {
-            var settings = SegmentedLogSettings.Read(_config, _name);
+            var settings = SegmentedLogSettings.Read(_system, _config, _name);
             _serializer = new EventSerializer(_system, settings.Serializer);
             var events = SegmentedLog.Open(settings.Directory, settings.Options);
             GroupCommit.BatchCompletionsOf(events);

@@ -16,6 +16,12 @@ internal sealed class DecidedSettings : Setup
     /// <summary>How the first nodes are found. Null: the settings name them.</summary>
     public GatheringOptions? Gathering { get; set; }
 
+    /// <summary>The host's surroundings. Null until the node starts.</summary>
+    public DataPlaces? Places { get; set; }
+
+    public static DataPlaces? PlacesOf(ActorSystem system) =>
+        system.Settings.Setup.Get<DecidedSettings>() is { HasValue: true, Value: var decided } ? decided.Places : null;
+
     public static GatheringOptions? GatheringOf(ActorSystem system) => system.Settings.Setup.Get<DecidedSettings>() is { HasValue: true, Value: var decided } ? decided.Gathering : null;
 
     /// <summary>Overrides the settings of a system that somebody else has made, before its node starts.</summary>

@@ -1,3 +1,4 @@
+using Akka.Actor;
 using Akka.Configuration;
 using ShardedKv.Actors.Journals;
 using ShardedKv.Storage;
@@ -14,16 +15,20 @@ internal sealed record SegmentedLogSettings(string Directory, SegmentedLogOption
     /// <param name="config">The section's contents.</param>
     /// <param name="path">The section's full path.</param>
     /// <exception cref="SettingsException">A value is missing or out of range; names the full path.</exception>
-    public static SegmentedLogSettings Read(Config config, string path)
+    public static SegmentedLogSettings Read(ActorSystem system, Config config, string path)
     {
         // A section of another name, of an application's own, has the same defaults.
         var read = new SettingsReader(
             config.WithFallback(ShardedKvSettings.Defaults.GetConfig(Section)), path, isSectionOnly: true);
-        var directory = PathSettings.Expand(read.Path("directory"), config.GetString("directory", "").Trim());
+        var (setting, text) = (read.Path("directory"), config.GetString("directory", "").Trim());
+
+        // A node without a host needs no search, because it notices a missing log. An application's own journal can
+        // start before the host has told its content root.
+        var places = path == Section ? DecidedSettings.PlacesOf(system) : DataPlaces.Of(system);
+        var directory = places?.Find(setting, text, SegmentedLog.Exists) ?? PathSettings.Expand(setting, text);
         if (directory.Length == 0)
         {
-            throw new SettingsException(
-                read.Path("directory"), "must be set to a directory that only this journal uses");
+            throw new SettingsException(setting, "must be set to a directory that only this journal uses");
         }
 
         return new SegmentedLogSettings(directory, ReadOptions(read), read.Text("serializer") is { Length: > 0 } name ? name : null);

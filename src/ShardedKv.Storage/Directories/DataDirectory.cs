@@ -93,6 +93,25 @@ public sealed class DataDirectory : IDisposable
         return DirectoryDisk.Use(fullPath, () => File.Exists(System.IO.Path.Combine(fullPath, NodeManifestFile.Name)) ? NodeManifestFile.Read(fullPath).Node : (NodeName?)null);
     }
 
+    /// <summary>Whether a node has opened the directory, even if it is damaged by now.</summary>
+    internal static bool IsUsed(string path) =>
+        File.Exists(System.IO.Path.Combine(path, FormatFile.Name))
+        || File.Exists(System.IO.Path.Combine(path, NodeManifestFile.Name));
+
+    /// <summary>Whether a running node has the directory open.</summary>
+    internal static bool IsLocked(string path)
+    {
+        try
+        {
+            DirectoryDisk.Use(path, () => DirectoryLock.Take(path)).Dispose();
+            return false;
+        }
+        catch (DataDirectoryException refused) when (refused.Kind == DataDirectoryRefusal.LockedByAnotherProcess)
+        {
+            return true;
+        }
+    }
+
     /// <summary>The file of a hosted replica's store; its directory is there.</summary>
     /// <exception cref="ArgumentException">The replica is not hosted.</exception>
     public string StorePath(GroupId group, ReplicaId replica) =>
