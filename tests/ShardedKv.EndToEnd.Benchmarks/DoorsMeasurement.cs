@@ -35,7 +35,7 @@ internal static class DoorsMeasurement
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Services.AddAkka("doors", akka => akka.AddHocon("akka.loglevel = WARNING", HoconAddMode.Append).WithShardedKv(options => options.DataDirectory = directory));
         await using var application = builder.Build();
-        application.MapShardedKv();
+        application.MapShardedKv().AllowAnonymous();
         await application.StartAsync();
 
         using var door = new ExtensionDoor(ShardedKvExtension.Get(application.Services.GetRequiredService<ActorSystem>()));

@@ -84,7 +84,7 @@ public sealed class ThreeApplications : IAsyncLifetime
         builder.Services.AddRouting().AddShardedKvStore().AddShardedKvCache(timeout: Patience);
 
         var application = _applications[start.Index] = builder.Build();
-        application.MapShardedKv();
+        application.MapShardedKv().AllowAnonymous();
         await application.StartAsync();
         return application.Services.GetRequiredService<ActorSystem>();
     }

@@ -11,13 +11,14 @@ using Microsoft.Extensions.Options;
 using ShardedKv.Actors;
 using ShardedKv.Actors.Security;
 using ShardedKv.Core.Keys;
+using ShardedKv.Node.Http.Problems;
 using ShardedKv.Node.Security;
 using ShardedKv.Node.Security.Audit;
 using ShardedKv.Node.Security.Authorization;
 
 namespace ShardedKv.Node.Hosting;
 
-/// <summary>Sets up the access control of endpoints in an application, and warns if they are open.</summary>
+/// <summary>Sets up the access control of endpoints in an application, and warns if they are open or closed.</summary>
 internal static partial class ApplicationSecurity
 {
     private const string KeyRingInBackups =
@@ -37,6 +38,14 @@ internal static partial class ApplicationSecurity
         }
     }
 
+    public static bool IsDevelopment(IServiceProvider services) =>
+        services.GetService<IHostEnvironment>()?.IsDevelopment() == true;
+
+    /// <summary>Whether the application has said who may use an endpoint. A fallback policy does not count, because it
+    /// usually admits every customer who has signed in, and was not written with the store in mind.</summary>
+    public static bool HasDecided(EndpointMetadataCollection metadata) =>
+        metadata.GetMetadata<IAuthorizeData>() is not null || metadata.GetMetadata<IAllowAnonymous>() is not null;
+
     public static AuditLog AuditOf(IServiceProvider services)
     {
         var log = services.GetRequiredService<ILoggerFactory>().CreateLogger("ShardedKv.Audit");
@@ -55,6 +64,11 @@ internal static partial class ApplicationSecurity
         services.GetService<IHostApplicationLifetime>()?.ApplicationStarted.Register(() =>
         {
             var log = services.GetRequiredService<ILoggerFactory>().CreateLogger("ShardedKv.Security");
+            if (!IsDevelopment(services) && !MetadataOf(services, marker).Any(HasDecided))
+            {
+                LogWarning(log, RequestProblems.Closed.Detail);
+                return;
+            }
 
             // A client node serves no backups.
             if (!hasPolicies

@@ -12,7 +12,7 @@ namespace ShardedKv.Node.Hosting;
 internal static class Mounts
 {
     /// <param name="ownSegments">How many segments of the matched route are the store's, not the application's.</param>
-    public static async ValueTask<Mount> OfAsync(HttpContext context, int ownSegments)
+    public static async ValueTask<Mount> OfAsync(HttpContext context, int ownSegments, bool isClosed)
     {
         var endpoint = (RouteEndpoint)context.GetEndpoint()!;
 
@@ -24,6 +24,7 @@ internal static class Mounts
         return new Mount(prefix, raw[prefix.Length..], isTls)
         {
             Context = context,
+            IsClosed = isClosed,
             AllowsOrigin = context.Request.Headers.Origin.Count > 0
                 && await AllowsOriginAsync(context, endpoint).ConfigureAwait(false),
         };

@@ -39,9 +39,11 @@ public static class ShardedKvEndpoints
     /// </summary>
     /// <remarks>
     /// <para>
-    /// The endpoints have no authentication of their own. Unless you add some, or use the overload with
-    /// <see cref="ShardedKvPolicies"/>, anyone who can reach the application can read and change every key. The
-    /// application's Data Protection key ring is not served, but it is part of the backups that they can make.
+    /// Outside the development environment, all endpoints but the health checks answer 403 until you call
+    /// <c>RequireAuthorization</c> or <c>AllowAnonymous</c> on the result or on a group around it, or use the overload
+    /// with <see cref="ShardedKvPolicies"/>. A fallback policy is not enough. Without policies, everyone who is
+    /// admitted can read and change every key. The application's Data Protection key ring is not served, but it is
+    /// part of the backups that they can make.
     /// </para>
     /// <para>
     /// They use the node in the <see cref="ActorSystem"/> that Akka.Hosting registers as a service. An application that
@@ -129,10 +131,18 @@ public static class ShardedKvEndpoints
             all.RequireAuthorization(policy => policy.RequireAssertion(_ => true));
         }
 
+        var isOpen = policies is not null || ApplicationSecurity.IsDevelopment(endpoints.ServiceProvider);
         foreach (var path in _paths)
         {
             var segments = path.AsSpan().Count('/');
-            all.Map(path, context => AnswerAsync(ApplicationOf(context), context, segments))
+
+            // A convention that opens only the health checks must not open the keys that are routed to them.
+            var isProbe = path.StartsWith("/healthz/", StringComparison.Ordinal);
+            all.Map(path, context => AnswerAsync(
+                    ApplicationOf(context),
+                    context,
+                    segments,
+                    isClosed: !isOpen && (isProbe || !ApplicationSecurity.HasDecided(context.GetEndpoint()!.Metadata))))
                 .Add(endpoint => ((RouteEndpointBuilder)endpoint).Order = Order);
         }
 
@@ -189,7 +199,8 @@ public static class ShardedKvEndpoints
         return application;
     }
 
-    private static async Task AnswerAsync(StoreApplication application, HttpContext context, int ownSegments)
+    private static async Task AnswerAsync(
+        StoreApplication application, HttpContext context, int ownSegments, bool isClosed)
     {
         // The server has it already, or makes it now.
         _ = context.Request.BodyReader;
@@ -199,7 +210,7 @@ public static class ShardedKvEndpoints
             bound.MaxRequestBodySize = null;
         }
 
-        var mount = await Mounts.OfAsync(context, ownSegments).ConfigureAwait(false);
+        var mount = await Mounts.OfAsync(context, ownSegments, isClosed).ConfigureAwait(false);
         await application.ProcessRequestAsync(new Exchange(context.Features, application.Limits, mount)).ConfigureAwait(false);
     }
 

@@ -14,6 +14,9 @@ internal sealed record Mount(string Prefix, string Target, bool IsTls)
     /// <summary>The application's CORS policy for the store allows the page that sends the request.</summary>
     public bool AllowsOrigin { get; init; }
 
+    /// <summary>The application has not said who may use the store, so only health checks are answered.</summary>
+    public bool IsClosed { get; init; }
+
     /// <summary>
     /// Where clients reach another node. The nodes of a cluster are taken to run the same application.
     /// </summary>

@@ -85,6 +85,12 @@ internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings, b
     /// <param name="fault">Why the target cannot be read; null if it can.</param>
     private Task CheckAsync(Exchange context, RequestTarget target, Problem? fault)
     {
+        // The target decides, and not the application's route, because a key with dot segments can match any route.
+        if (context.Mount is { IsClosed: true } && (fault is not null || target.Route.Rule != RouteRule.Health))
+        {
+            return context.ProblemAsync(RequestProblems.Closed).AsTask();
+        }
+
         if (_guard.Check(context) is { } stranger)
         {
             return context.ProblemAsync(stranger).AsTask();

@@ -57,7 +57,7 @@ public sealed class KeyRingApplication : IAsyncLifetime, ILoggerProvider, ILogge
         _app.UseAuthorization();
         var all = new ShardedKvPolicies { Read = "read", Write = "write", Operate = "operate" };
         _app.MapGroup("/policies").MapShardedKv(all);
-        _app.MapGroup("/open").MapShardedKv();
+        _app.MapGroup("/open").MapShardedKv().AllowAnonymous();
         _app.MapGroup("/released").MapShardedKv(all).AllowKeyRingAccess();
         _app.MapGroup("/shared").HideKeyRing("other-ring/").MapShardedKv(all);
         _app.MapGroup("/limited").MapShardedKv(new ShardedKvPolicies

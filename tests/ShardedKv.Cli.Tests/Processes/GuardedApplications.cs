@@ -77,7 +77,7 @@ public sealed class GuardedApplications : IAsyncLifetime
         app.Use((context, next) => $"Authorization: {context.Request.Headers.Authorization}" == Header
             ? next(context)
             : Results.Unauthorized().ExecuteAsync(context));
-        app.MapGroup("/store").MapShardedKv();
+        app.MapGroup("/store").MapShardedKv().AllowAnonymous();
         app.Map("/page/{**rest}", context =>
             context.Response.WriteAsJsonAsync(new Dictionary<string, bool> { ["ok"] = true }));
         await app.StartAsync();

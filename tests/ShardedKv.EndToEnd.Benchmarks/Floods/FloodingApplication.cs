@@ -40,7 +40,7 @@ internal static class FloodingApplication
             kestrel.Listen(System.Net.IPAddress.Loopback, config.GetInt("sharded-kv.http.port"));
         });
         await using var application = builder.Build();
-        application.MapShardedKv();
+        application.MapShardedKv().AllowAnonymous();
         application.MapPost(
             "/flood",
             async (string kind, int bytes, int rate, double seconds) =>

@@ -43,7 +43,7 @@ internal sealed class MappedApplication : IAsyncDisposable
         _app = builder.Build();
         _app.Use((context, next) => context.Connection.LocalPort == Address.Port ? RelayAsync(context) : next(context));
         _app.UseRouting();
-        ShardedKvEndpoints.Map(_app.MapGroup("/t/{tenant}/store"), _ => store);
+        ShardedKvEndpoints.Map(_app.MapGroup("/t/{tenant}/store"), _ => store).AllowAnonymous();
     }
 
     /// <summary>Of the relay.</summary>

@@ -170,7 +170,7 @@ public class ShardedKvEndpointsTests
 
     private static async Task<WebApplication> StartAsync(ActorSystem system, Action<WebApplication> map, string? allowedHosts = null)
     {
-        var builder = WebApplication.CreateSlimBuilder();
+        var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { EnvironmentName = "Development" });
         builder.Configuration["AllowedHosts"] = allowedHosts;
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0");

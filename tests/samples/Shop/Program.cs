@@ -47,7 +47,7 @@ app.MapHealthChecks("/health/live", new() { Predicate = check => check.Tags.Cont
 // The shop has no logins, so this opens all of its data to everyone who can reach it.
 if (settings.GetValue("Console", false))
 {
-    app.MapGroup("/store").MapShardedKv();
+    app.MapGroup("/store").MapShardedKv().AllowAnonymous();
 }
 
 await app.RunAsync();

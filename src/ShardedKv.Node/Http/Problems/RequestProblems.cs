@@ -168,6 +168,12 @@ internal static class RequestProblems
         ProblemTypes.RangeNotSatisfiable, $"The value has {length} bytes.")
     { ValueLength = length };
 
+    public static Problem Closed { get; } = new(
+        ProblemTypes.Forbidden,
+        "Outside the development environment, MapShardedKv serves only health checks until the application says who "
+        + "may use the store. Pass it ShardedKvPolicies, call RequireAuthorization() on its result or its group, or "
+        + "call AllowAnonymous() there to let everyone read and change all data.");
+
     /// <param name="origin">The page's; empty where the browser does not say.</param>
     /// <param name="isMapped">
     /// An application serves the interface, and has other settings than a stand-alone node.
