@@ -167,7 +167,7 @@ from_linux() {
 
 shop() {
   publish tests/samples/Shop win-x64 "$work/shop" --self-contained
-  TimeToPay=0:00:05 wine shop/Shop.exe --ports 22120 < /dev/null > shop.log 2>&1 &
+  ShopData=shop-data TimeToPay=0:00:05 wine shop/Shop.exe --ports 22120 < /dev/null > shop.log 2>&1 &
   order 22120 1
   expires 22120 1
   wine taskkill /f /im Shop.exe > /dev/null

@@ -15,7 +15,9 @@ if (args is ["three", ..])
 
 const string SystemName = "app";
 
-var builder = WebApplication.CreateBuilder(args);
+// The settings are beside the program, wherever it is started from.
+var builder = WebApplication.CreateBuilder(
+    new WebApplicationOptions { Args = args, ContentRootPath = AppContext.BaseDirectory });
 var remote = builder.Configuration.GetSection("Remote").Get<RemoteOptions>()!;
 var cluster = builder.Configuration.GetSection("Cluster").Get<ClusterOptions>() ?? new();
 cluster.SeedNodes ??= builder.Configuration.GetValue<int>("Store:Bootstrap:Total") == 1
@@ -39,7 +41,7 @@ app.MapCarts();
 app.MapHealthChecks("/health/ready", new() { Predicate = check => check.Tags.Contains("ready") });
 app.MapHealthChecks("/health/live", new() { Predicate = check => check.Tags.Contains("live") });
 
-// Whoever reaches the console can read and change all data. In production, pass it your authorization policies.
+// In development, the console needs no login. To have it in production, pass it your authorization policies.
 if (app.Environment.IsDevelopment())
 {
     app.MapGroup("/store").MapShardedKv();

@@ -88,7 +88,7 @@ internal static class ThreeInstances
         $"--Remote:Port=908{number}",
         .. Numbers.Select(seed => $"--Cluster:SeedNodes:{seed}=akka.tcp://app@127.0.0.1:908{seed}"),
         $"--Store:NodeName=n{number}",
-        $"--Store:DataDirectory=data/three/n{number}",
+        $"--Store:DataDirectory=~/.sharded-kv/Starter.Web-App-PROJECT-ID/three/n{number}",
         $"--Store:Bootstrap:Total={Numbers.Length}",
         $"--Store:Settings:node.http-address=http://127.0.0.1:500{number}/store",
     ];

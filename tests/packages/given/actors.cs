@@ -10,7 +10,7 @@ public static class Given
     public static readonly ActorSystem system = ActorSystem.Create("shop", """
         akka.actor.provider = remote
         akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = 9101 }
-        sharded-kv.node { name = n1, data-directory = "./data/n1" }
+        sharded-kv.node { name = n1, data-directory = "~/shop-nodes/n1" }
         sharded-kv.bootstrap.nodes = ["n1@127.0.0.1:9101"]
         """);
 

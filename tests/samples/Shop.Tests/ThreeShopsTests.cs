@@ -22,6 +22,7 @@ public sealed class ThreeShopsTests : IDisposable
         var first = FreePorts.Blocks(3).Http;
         var program = Path.Combine(AppContext.BaseDirectory, OperatingSystem.IsWindows() ? "Shop.exe" : "Shop");
         var start = new ProcessStartInfo(program, ["--ports", $"{first}"]) { WorkingDirectory = _folder.Path };
+        start.Environment["ShopData"] = _folder.Path;
 
         // Other tests may keep a shop from running for seconds, and nobody here would restart one that is declared dead.
         start.Environment["Store__Settings__failover.timeout"] = "30s";
