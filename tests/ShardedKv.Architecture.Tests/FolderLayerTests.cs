@@ -10,7 +10,7 @@ public sealed class FolderLayerTests
     {
         ["ShardedKv.Core"] =
         [
-            ["Failures"], ["Wire"], ["Keys"], ["Configurations"], ["Requests"], ["Objects"], ["Typed"],
+            ["Failures"], ["Wire"], ["Keys"], ["Configurations"], ["Requests"], ["Objects"], ["Values"], ["Typed"],
             ["Collections", "Upkeep"], ["Recoveries"], ["Status"], ["Health"], ["Operations"], ["Security"],
         ],
         ["ShardedKv.Engine"] =

@@ -77,7 +77,7 @@ internal sealed class CollectionPut<T>
         if (_store.Remembered is { Layout: CollectionLayout.Local } known && _collection.Fits(known)
             && !known.Indexes.Any(static index => index.IsUnique))
         {
-            var (_, bytes) = CollectionWriter.Checked(_store, known, _id, _payload, FieldsBy(known));
+            var (_, bytes) = CollectionWriter.Checked(_store, known, _id, _payload, FieldsBy(known, _payload));
             var put = new Put(_store.Keys.Value(_id.Span), bytes);
             if (await _store.TrySendAsync(put, cancellation).ConfigureAwait(false) is not null)
             {
@@ -92,11 +92,15 @@ internal sealed class CollectionPut<T>
 
     public async Task WriteAsync(KvTransaction transaction)
     {
+        var readAs = transaction.TypeToUpdate(_store.Keys.Value(_id.Span), _read);
         var writer = new CollectionWriter(_store, transaction);
-        var defining = DefinitionAsync(writer, transaction);
-        await Task.WhenAll(defining, writer.ReadAsync(_id)).ConfigureAwait(false);
-        var definition = await defining.ConfigureAwait(false);
-        await writer.PutAsync(definition, _id, _payload, FieldsBy(definition)).ConfigureAwait(false);
+        var (defining, reading) = (DefinitionAsync(writer, transaction), writer.ReadAsync(_id));
+        await Task.WhenAll(defining, reading).ConfigureAwait(false);
+        var (definition, stored) = (await defining.ConfigureAwait(false), await reading.ConfigureAwait(false));
+        var payload = readAs is null
+            ? _payload
+            : _store.Whole.Options.Serializer.Update(_id, readAs, stored?.Payload, _payload);
+        await writer.PutAsync(definition, _id, payload, FieldsBy(definition, payload)).ConfigureAwait(false);
     }
 
     /// <summary>Values without a definition are what a recovery or a partial restore has left. Their indexes have to be
@@ -133,7 +137,7 @@ internal sealed class CollectionPut<T>
     }
 
     /// <summary>An index that this program lacks is left out, so the value does not cover it.</summary>
-    private List<IndexFields> FieldsBy(StoredCollection definition)
+    private List<IndexFields> FieldsBy(StoredCollection definition, ReadOnlyMemory<byte> payload)
     {
         var known = new List<IndexFields>(definition.Indexes.Length);
         foreach (var stored in definition.Indexes)
@@ -144,10 +148,10 @@ internal sealed class CollectionPut<T>
             }
         }
 
-        return known.Count == definition.Indexes.Length || _payload.Length <= StoredValue.UncoveredBytesMax
+        return known.Count == definition.Indexes.Length || payload.Length <= StoredValue.UncoveredBytesMax
             ? known
             : throw new KvValueException(
-                $"The value '{TextKeys.Excerpt(_id)}' of '{_store.Name}' has {_payload.Length} bytes, but a program "
+                $"The value '{TextKeys.Excerpt(_id)}' of '{_store.Name}' has {payload.Length} bytes, but a program "
                 + $"that lacks one of its indexes can put only {StoredValue.UncoveredBytesMax}.");
     }
 }

@@ -22,6 +22,12 @@ internal sealed class CollectionReader<T>(KvCollection<T> collection, IKvStore s
             ? ValueOf(id, found)
             : default;
 
+    /// <summary>Reads a value through the transaction, whose commit then compares it.</summary>
+    public async Task<T?> GetComparedAsync(Key id) =>
+        await transaction!.GetAsync(Keys.Value(id.Span)).ConfigureAwait(false) is { } value
+            ? ValueOf(id, new Found(value, default))
+            : default;
+
     public KvEntry<T> EntryOf(Key id, Found found) =>
         new(TextKeys.TextOf(id), ValueOf(id, found), found.Revision, null);
 
@@ -58,8 +64,11 @@ internal sealed class CollectionReader<T>(KvCollection<T> collection, IKvStore s
         : transaction.WritesIn(Keys.Values)
             .ToDictionary(write => new KeyPrefix(Keys.Value([])).Remove(write.Key), write => write.Value);
 
-    private T ValueOf(Key id, Found found) =>
-        Store.Whole.Options.Serializer.Decode<T>(id, StoredValue.PayloadOf(found.Value));
+    private T ValueOf(Key id, Found found)
+    {
+        transaction?.NoteRead<T>(Keys.Value(id.Span));
+        return Store.Whole.Options.Serializer.Decode<T>(id, StoredValue.PayloadOf(found.Value));
+    }
 
     private Found? Seen(Key key, Found? stored) => transaction is null ? stored : transaction.Overlay(key, stored);
 

@@ -57,6 +57,8 @@ public sealed class KvCollection<T>
             .ConfigureAwait(false);
 
     /// <inheritdoc cref="PutAsync(IKvStore, string, T, CancellationToken)"/>
+    /// <remarks>If the transaction has read or found the value, it keeps the stored properties that
+    /// <typeparamref name="T"/> does not have.</remarks>
     public Task PutAsync(KvTransaction transaction, string id, T value)
     {
         ArgumentNullException.ThrowIfNull(transaction);
@@ -79,10 +81,7 @@ public sealed class KvCollection<T>
         ReaderOf(store).GetAsync(IdOf(id), cancellation);
 
     /// <inheritdoc cref="GetAsync(IKvStore, string, CancellationToken)"/>
-    public async Task<T?> GetAsync(KvTransaction transaction, string id) =>
-        await WriterIn(transaction).ReadAsync(IdOf(id)).ConfigureAwait(false) is { } stored
-            ? transaction.Store.Options.Serializer.Decode<T>(id, stored.Payload)
-            : default;
+    public Task<T?> GetAsync(KvTransaction transaction, string id) => ReaderIn(transaction).GetComparedAsync(IdOf(id));
 
     /// <summary>Lists all values in the order of their IDs, which are the entries' keys.</summary>
     public IAsyncEnumerable<KvEntry<T>> ListAsync(IKvStore store, CancellationToken cancellation = default) =>

@@ -1,87 +1,57 @@
-using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using System.Text.Json.Serialization.Metadata;
+using ShardedKv.Core.Values;
 
 namespace ShardedKv;
 
 /// <summary>Stores values as JSON, with System.Text.Json.</summary>
 /// <remarks>
-/// The declared type decides what is written, and a property that the stored value lacks reads as its default.
+/// A value reads back as it was written, or it is refused with the name of the member that would differ. Properties
+/// need no public setter. A subclass must be declared on its base with <see cref="JsonDerivedTypeAttribute"/>. A
+/// property that the stored value lacks reads as its default, and an update keeps those that the type lacks.
 /// </remarks>
 public sealed class KvJsonSerializer : IKvSerializer
 {
-    /// <summary>Without fields, a tuple would be stored as an empty object.</summary>
-    private static readonly JsonSerializerOptions Defaults = new(JsonSerializerDefaults.Web) { IncludeFields = true };
+    private static readonly JsonSerializerOptions Defaults = JsonFormat.DefaultOptions();
 
-    private readonly JsonSerializerOptions _options;
+    /// <summary>By their options or contexts. A program may create a view, and so a serializer, for every call.
+    /// </summary>
+    private static readonly ConditionalWeakTable<object, JsonFormat> Formats = [];
+
+    private readonly object _source;
 
     /// <summary>The default serializer: public properties and fields, with names in camel case.</summary>
-    public KvJsonSerializer() => _options = Defaults;
+    public KvJsonSerializer() => _source = Defaults;
 
-    /// <summary>A serializer with your own options.</summary>
-    public KvJsonSerializer(JsonSerializerOptions options)
-    {
-        ArgumentNullException.ThrowIfNull(options);
-        _options = options;
-    }
+    /// <summary>A serializer with your own options. Changes to them after its first use have no effect.</summary>
+    public KvJsonSerializer(JsonSerializerOptions options) =>
+        _source = options ?? throw new ArgumentNullException(nameof(options));
 
-    /// <summary>A serializer that uses no reflection, and knows only the types of the context.</summary>
+    /// <summary>A serializer that generates no code at run time, and knows only the types of the context.</summary>
     /// <remarks>
     /// Like the default serializer, it includes public fields and ignores the case of names when it reads. It writes
     /// names in camel case, unless the context has a naming policy of its own.
     /// </remarks>
-    public KvJsonSerializer(JsonSerializerContext context)
-    {
-        ArgumentNullException.ThrowIfNull(context);
-        _options = new JsonSerializerOptions(context.Options)
+    public KvJsonSerializer(JsonSerializerContext context) =>
+        _source = context ?? throw new ArgumentNullException(nameof(context));
+
+    internal JsonFormat Format => field ??= Formats.GetValue(_source, static source => new(OptionsOf(source)));
+
+    /// <inheritdoc />
+    /// <exception cref="NotSupportedException">The value would not read back as it is.</exception>
+    public ReadOnlyMemory<byte> Serialize<T>(T value) => Format.Write(value);
+
+    /// <inheritdoc />
+    public T Deserialize<T>(ReadOnlyMemory<byte> bytes) => Format.Read<T>(bytes);
+
+    private static JsonSerializerOptions OptionsOf(object source) => source is not JsonSerializerContext context
+        ? (JsonSerializerOptions)source
+        : new(context.Options)
         {
             PropertyNamingPolicy = context.Options.PropertyNamingPolicy ?? Defaults.PropertyNamingPolicy,
             PropertyNameCaseInsensitive = true,
             IncludeFields = true,
+            AllowOutOfOrderMetadataProperties = true,
         };
-    }
-
-    private static ReadOnlySpan<byte> ByteOrderMark => [0xEF, 0xBB, 0xBF];
-
-    /// <inheritdoc />
-    public ReadOnlyMemory<byte> Serialize<T>(T value) => JsonSerializer.SerializeToUtf8Bytes(value, InfoOf<T>());
-
-    /// <inheritdoc />
-    public T Deserialize<T>(ReadOnlyMemory<byte> bytes)
-    {
-        // A value can be a file that somebody saved with an editor and stored with skv.
-        var json = bytes.Span.StartsWith(ByteOrderMark) ? bytes.Span[ByteOrderMark.Length..] : bytes.Span;
-        return JsonSerializer.Deserialize(json, InfoOf<T>()) ?? throw new JsonException("The JSON value is null.");
-    }
-
-    private JsonTypeInfo<T> InfoOf<T>()
-    {
-        if (!_options.IsReadOnly)
-        {
-            Complete();
-        }
-
-        return (JsonTypeInfo<T>)_options.GetTypeInfo(typeof(T));
-    }
-
-    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "Trimming turns that switch off.")]
-    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "So does compiling ahead of time.")]
-    private void Complete()
-    {
-        if (JsonSerializer.IsReflectionEnabledByDefault)
-        {
-            _options.MakeReadOnly(populateMissingResolver: true);
-        }
-        else if (_options.TypeInfoResolver is null)
-        {
-            throw new InvalidOperationException(
-                "This program is trimmed, or has turned off JSON reflection. List your types in a "
-                + "JsonSerializerContext, and call the typed methods on store.WithSerializer(YourContext.Default).");
-        }
-        else
-        {
-            _options.MakeReadOnly();
-        }
-    }
 }

@@ -39,6 +39,9 @@ public sealed class KvTransaction
 
     /// <summary>The revisions at which lookups have found values. They count only if the value is also read.</summary>
     private Dictionary<Key, Revision>? _found;
+
+    /// <summary>The types as which the callback has read values. A put of such a type is an update.</summary>
+    private Dictionary<Key, Type>? _readAs;
     private List<Task>? _changes;
 
     /// <summary>The collections into which it has put values, each with the call that reads its definition again.
@@ -63,7 +66,18 @@ public sealed class KvTransaction
     internal CancellationToken Cancellation => _cancellation;
 
     /// <summary>The event that a projection's handler is working on; null in any other transaction.</summary>
-    internal HandledEvent? Event { get; set; }
+    internal HandledEvent? Event
+    {
+        get;
+        set
+        {
+            // Otherwise it would depend on the batch whether a put replaces or updates.
+            lock (_lock)
+            {
+                (field, _readAs) = (value, null);
+            }
+        }
+    }
 
     /// <summary>Whether this attempt is known to rest on outdated reads. It then ends as after a conflict.</summary>
     internal bool MustBeRepeated { get; set; }
@@ -76,17 +90,28 @@ public sealed class KvTransaction
     public async Task<T?> GetAsync<T>(string key)
     {
         var name = TextKeys.Of(key);
-        return await GetAsync(name).ConfigureAwait(false) is { } value
-            ? _store.Options.Serializer.Decode<T>(name, value)
-            : default;
+        if (await GetAsync(name).ConfigureAwait(false) is not { } value)
+        {
+            return default;
+        }
+
+        NoteRead<T>(name);
+        return _store.Options.Serializer.Decode<T>(name, value);
     }
 
-    /// <summary>Stores a value when the transaction commits.</summary>
+    /// <summary>Stores a value when the transaction commits. If the transaction has read the key as this type, the
+    /// value keeps the stored properties that the type does not have.</summary>
     /// <param name="expiresAfter">The key's time to live, or null for none.</param>
     public void Put<T>(string key, T value, TimeSpan? expiresAfter = null)
     {
         var name = TextKeys.Of(key);
-        var bytes = _store.Options.Serializer.Encode(name, value);
+        var serializer = _store.Options.Serializer;
+        var bytes = serializer.Encode(name, value);
+        if (TypeToUpdate(name, value) is { } readAs)
+        {
+            bytes = serializer.Update(name, readAs, Recall(name), bytes);
+        }
+
         Keep(bytes, new Put(name, bytes) { ExpiresAfter = expiresAfter });
     }
 
@@ -96,6 +121,24 @@ public sealed class KvTransaction
     /// <summary>Reads any key, and sees the transaction's own writes. A protected key gets no prefix.</summary>
     internal async Task<ReadOnlyMemory<byte>?> GetAsync(Key key) =>
         TryRecall(key, out var bytes) ? bytes : (await ReadAsync(key).ConfigureAwait(false))?.Value;
+
+    internal void NoteRead<T>(Key key)
+    {
+        lock (_lock)
+        {
+            (_readAs ??= [])[key] = typeof(T);
+        }
+    }
+
+    /// <returns>The type as which the key was read, or null if a put of this value replaces all that it holds.
+    /// </returns>
+    internal Type? TypeToUpdate<T>(Key key, T value)
+    {
+        lock (_lock)
+        {
+            return _readAs?.GetValueOrDefault(key) is { } type && type.IsInstanceOfType(value) ? type : null;
+        }
+    }
 
     /// <summary>Whether the transaction has read or written a key.</summary>
     internal bool Knows(Key key) => TryRecall(key, out _);

@@ -20,7 +20,7 @@ public static class KvUpdates
     private static readonly RetryPolicy InTurn = new() { PauseMax = RetryPolicy.Default.FirstPauseMax };
 
     /// <summary>Replaces the value of a key with a function of it, atomically. The key keeps its time to
-    /// live.</summary>
+    /// live, and the value keeps the properties that <typeparamref name="T"/> does not have.</summary>
     /// <remarks>
     /// If the new value is stored in parts, the key's time to live does not run while the parts are transferred.
     /// </remarks>
@@ -44,8 +44,9 @@ public static class KvUpdates
 
             var entry = await reads.ReadAsync(name, cancellation).ConfigureAwait(true);
             var readAt = Stopwatch.GetTimestamp();
-            var value = update(entry is null ? default : view.Options.Serializer.Decode<T>(key, entry.Value));
-            var bytes = view.Options.Serializer.Encode(name, value);
+            var serializer = view.Options.Serializer;
+            var value = update(entry is null ? default : serializer.Decode<T>(key, entry.Value));
+            var bytes = serializer.Update(name, typeof(T), entry?.Value, serializer.Encode(name, value));
             Condition unchanged = entry is null ? new IfAbsent() : new IfRevision(entry.Revision);
             if (entry?.ExpiresIn is null)
             {

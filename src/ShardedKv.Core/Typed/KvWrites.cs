@@ -54,7 +54,8 @@ public static class KvWrites
         await WriteAsync(store, key, value, new IfAbsent(), expiresAfter, cancellation).ConfigureAwait(false)
             is not null;
 
-    /// <summary>Stores a value only if the key has not changed since you read it.</summary>
+    /// <summary>Stores a value only if the key has not changed since you read it. Like any update, it keeps the stored
+    /// properties that <typeparamref name="T"/> does not have.</summary>
     /// <param name="expected">The <see cref="KvEntry{T}.Revision"/> that you read.</param>
     /// <param name="expiresAfter">The key's new time to live, or null for none.</param>
     /// <returns>False if the key has another revision, or is absent.</returns>
@@ -64,9 +65,26 @@ public static class KvWrites
         T value,
         Revision expected,
         TimeSpan? expiresAfter = null,
-        CancellationToken cancellation = default) =>
-        await WriteAsync(store, key, value, new IfRevision(expected), expiresAfter, cancellation).ConfigureAwait(false)
-            is not null;
+        CancellationToken cancellation = default)
+    {
+        var (view, name) = (KvStore.LinearizableOf(store), TextKeys.Of(key));
+        var serializer = view.Options.Serializer;
+        var bytes = serializer.Encode(name, value);
+        if (serializer.KeepsUnknown(typeof(T)))
+        {
+            // The revision may have come from another process, as an ETag does, so only the store has the old value.
+            var stored = await view.ReadAsync(name, cancellation).ConfigureAwait(false);
+            if (stored?.Revision != expected)
+            {
+                return false;
+            }
+
+            bytes = serializer.Update(name, typeof(T), stored.Value, bytes);
+        }
+
+        return await view.WriteAsync(name, bytes, new IfRevision(expected), expiresAfter, cancellation)
+            .ConfigureAwait(false) is not null;
+    }
 
     /// <summary>Deletes a key.</summary>
     /// <returns>False if the key was absent.</returns>

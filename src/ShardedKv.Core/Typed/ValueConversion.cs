@@ -1,3 +1,4 @@
+using System.Text.Json;
 using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Core.Typed;
@@ -29,6 +30,37 @@ internal static class ValueConversion
         {
             throw new KvValueException(
                 $"The {typeof(T).Name} for the key '{key}' cannot be serialized: {failure.Message}", failure);
+        }
+    }
+
+    /// <summary>Whether an update of such a value has to see the stored one, to keep what the type does not know.
+    /// </summary>
+    public static bool KeepsUnknown(this IKvSerializer serializer, Type type) =>
+        serializer is KvJsonSerializer json && type != typeof(string) && type != typeof(byte[])
+        && type != typeof(ReadOnlyMemory<byte>) && type != typeof(Memory<byte>) && json.Format.CanKeepUnknown(type);
+
+    /// <summary>Adds the properties of a stored value that its reader did not know to the value that replaces it.
+    /// </summary>
+    /// <param name="stored">Null if the key is absent.</param>
+    public static ReadOnlyMemory<byte> Update(
+        this IKvSerializer serializer, Key key, Type readAs, ReadOnlyMemory<byte>? stored, ReadOnlyMemory<byte> written)
+    {
+        try
+        {
+            return stored is { } before && serializer.KeepsUnknown(readAs)
+                ? ((KvJsonSerializer)serializer).Format.KeepUnknown(readAs, before, written)
+                : written;
+        }
+        catch (JsonException)
+        {
+            // The key held something else than this type, which the caller replaces.
+            return written;
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            throw new KvValueException(
+                $"The update of '{key}' cannot keep the properties that {readAs.Name} does not have: {failure.Message}",
+                failure);
         }
     }
 

@@ -1,0 +1,136 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+
+namespace ShardedKv.Core.Values;
+
+/// <summary>Has System.Text.Json read what it writes: members with a private setter or none, and classes whose only
+/// usable constructor is private. The names in the JSON stay the same, so values of earlier releases come back too.
+/// </summary>
+/// <param name="unchanged">The same options without these changes.</param>
+[UnconditionalSuppressMessage("Trimming", "IL2072", Justification = TypeState.TrimmedMembers)]
+[UnconditionalSuppressMessage("Trimming", "IL2075", Justification = TypeState.TrimmedMembers)]
+internal sealed class RestoringContracts(JsonSerializerOptions unchanged)
+{
+    public static bool CanCreate(JsonTypeInfo info) => info.CreateObject is not null
+        || (info.ConstructorAttributeProvider is ConstructorInfo constructor && constructor.GetParameters().Length
+            == info.Properties.Count(property => property.AssociatedParameter is { IsMemberInitializer: false }));
+
+    public static bool Shows(JsonPropertyInfo property, StateField field) =>
+        property.AttributeProvider is MemberInfo member
+        && (member.HasSameMetadataDefinitionAs(field.Member) || member.HasSameMetadataDefinitionAs(field.Field));
+
+    public void Complete(JsonTypeInfo info)
+    {
+        if (info.Kind != JsonTypeInfoKind.Object || info.Type.IsAbstract || TypeState.IsOfDotNet(info.Type)
+            || Nullable.GetUnderlyingType(info.Type) is not null)
+        {
+            return;
+        }
+
+        if (!CanCreate(info) && EmptyConstructorOf(info) is { } constructor)
+        {
+            info.CreateObject = () => constructor.Invoke(null);
+        }
+
+        for (var place = 0; place < info.Properties.Count; place++)
+        {
+            if (info.Properties[place] is { Get: not null, Set: null, IsExtensionData: false } property
+                && (property.AssociatedParameter is null || info.CreateObject is not null))
+            {
+                info.Properties[place] = WithSetter(info, property);
+            }
+        }
+    }
+
+    private static ConstructorInfo? EmptyConstructorOf(JsonTypeInfo info) =>
+        info.Type.GetConstructor(TypeState.Declared, Type.EmptyTypes);
+
+    /// <summary>A set or a dictionary that the class creates itself keeps its comparer, which JSON does not have.
+    /// </summary>
+    private static Action<object, object?> KeepingComparer(JsonPropertyInfo property, Action<object, object?> set) =>
+        !property.PropertyType.IsGenericType || !TypeState.IsOfDotNet(property.PropertyType) ? set : (owner, value) =>
+        {
+            var first = value is null ? null : property.Get!(owner);
+            var comparer = first?.GetType().GetProperty("Comparer");
+            var isOther = comparer is not null && first!.GetType() == value!.GetType()
+                && !Equals(comparer.GetValue(first), comparer.GetValue(value));
+            set(owner, isOther ? Activator.CreateInstance(first!.GetType(), value, comparer!.GetValue(first)) : value);
+        };
+
+    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "The options have the field's type.")]
+    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "The options have the field's type.")]
+    private JsonPropertyInfo WithSetter(JsonTypeInfo info, JsonPropertyInfo property)
+    {
+        var field = Array.Find(TypeState.Of(info.Type), one => Shows(property, one))?.Field;
+        var setter = (property.AttributeProvider as PropertyInfo)?.SetMethod;
+        if (setter is null && field is not null && property.CustomConverter is null
+            && IsViewOf(property.PropertyType, field.FieldType))
+        {
+            // The class's own collection takes the place of a read-only view of it, which may be of a type that cannot
+            // be created.
+            var view = property;
+            property = info.CreateJsonPropertyInfo(field.FieldType, view.Name);
+            (property.AttributeProvider, property.Order) = (view.AttributeProvider, view.Order);
+            (property.Get, property.ShouldSerialize) = (field.GetValue, view.ShouldSerialize);
+        }
+
+        if (property.CustomConverter is null && !CanRead(property.PropertyType, []))
+        {
+            // With a setter, the rest of a stored value could not be read any more.
+            return property;
+        }
+
+        if (setter is not null)
+        {
+            var invoker = MethodInvoker.Create(setter);
+            property.Set = KeepingComparer(property, (owner, value) => invoker.Invoke(owner, value));
+        }
+        else if (field is not null && property.PropertyType.IsAssignableFrom(field.FieldType))
+        {
+            property.Set = KeepingComparer(property, (owner, value) =>
+                field.SetValue(owner, value is null || field.FieldType.IsInstanceOfType(value) ? value : field.GetValue(owner)));
+        }
+
+        return property;
+    }
+
+    private bool IsViewOf(Type view, Type field) => view != field
+        && unchanged.TryGetTypeInfo(view, out var shown)
+        && shown.Kind is JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary
+        && unchanged.TryGetTypeInfo(field, out var held) && held.Kind == shown.Kind && CanRead(field, []);
+
+    private bool CanRead(Type type, HashSet<Type> seen)
+    {
+        type = Nullable.GetUnderlyingType(type) ?? type;
+        return !seen.Add(type) || (unchanged.TryGetTypeInfo(type, out var info) && info.Kind switch
+        {
+            JsonTypeInfoKind.None => true,
+            JsonTypeInfoKind.Object => CanReadObject(info, seen),
+            _ => CanReadEmpty(info) && CanRead(info.ElementType!, seen),
+        });
+    }
+
+    private bool CanReadObject(JsonTypeInfo info, HashSet<Type> seen) =>
+        info.Type.IsAbstract
+            ? info.PolymorphismOptions is not null || Subclasses.DeclarerOf(info.Type) is not null
+            : (!TypeState.IsOfDotNet(info.Type) || info.Type.IsGenericType)
+                && (CanCreate(info) || EmptyConstructorOf(info) is not null)
+                && info.Properties.All(property => property is { Set: null, AssociatedParameter: null }
+                    || property.CustomConverter is not null || CanRead(property.PropertyType, seen));
+
+    /// <summary>Only an attempt tells which collections System.Text.Json can create.</summary>
+    private static bool CanReadEmpty(JsonTypeInfo info)
+    {
+        try
+        {
+            JsonSerializer.Deserialize(info.Kind == JsonTypeInfoKind.Dictionary ? "{}"u8 : "[]"u8, info);
+            return true;
+        }
+        catch (NotSupportedException)
+        {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,265 @@
+using System.Collections;
+using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
+namespace ShardedKv.Core.Values;
+
+/// <summary>Which differences between an object and its copy count.</summary>
+internal enum Strictness
+{
+    /// <summary>Only the losses in members of type <c>object</c> or of a type parameter. This suits a library's
+    /// envelope, whose own serializer knows what matters in it.</summary>
+    Contents,
+
+    /// <summary>Members that come back empty. Whoever writes a serializer may round or convert on purpose.</summary>
+    Losses,
+
+    All,
+}
+
+/// <summary>The place where a copy differs, and the two values there.</summary>
+/// <param name="Path">Such as <c>Order.Lines[].Price</c>.</param>
+internal sealed record Difference(string Path, object? Sent, object? Copy)
+{
+    public bool IsOfType => Sent is not null && Copy is not null && Sent.GetType() != Copy.GetType();
+
+    public Difference Below(string step) => this with { Path = step + Path };
+
+    /// <summary>Names types but no values, which may be private and end up in a log.</summary>
+    public override string ToString() => $"{Path} differs" + this switch
+    {
+        { IsOfType: true } => $": its {Sent!.GetType().Name} would be read as {Copy!.GetType().Name}",
+        { Sent: string text } when !Utf8TextEncoder.IsValid(text) => ": it has half of a surrogate pair",
+        _ => "",
+    };
+}
+
+/// <summary>Compares an object with the copy that its serializer returns.</summary>
+/// <remarks><c>Equals</c> would refuse most classes and every record with a list, and it would accept an entity that has
+/// lost everything but its ID. So objects are compared field by field, and collections by their elements whatever
+/// their types.</remarks>
+internal sealed class ValueComparison
+{
+    /// <summary>Small objects are compared without a set that ends cycles.</summary>
+    private const int UntrackedObjectsMax = 200;
+
+    private static readonly ConcurrentDictionary<Type, Shape> Shapes = new();
+
+    private readonly Func<object, object, bool>? _areSame;
+    private Dictionary<object, object>? _compared;
+    private int _objects;
+
+    private ValueComparison(Func<object, object, bool>? areSame) => _areSame = areSame;
+
+    /// <param name="areSame">Accepts pairs without looking into them.</param>
+    /// <returns>Null if the copy is equal.</returns>
+    public static Difference? FirstDifference(
+        object sent, object? copy, Strictness strictness = Strictness.All, Func<object, object, bool>? areSame = null) =>
+        new ValueComparison(areSame).Compare(sent, copy, strictness)?.Below(sent.GetType().Name);
+
+    private static Shape ShapeOf(object value) => Shapes.GetOrAdd(value.GetType(), static type => new(type));
+
+    [UnconditionalSuppressMessage("Trimming", "IL2072", Justification = "A struct needs no constructor.")]
+    private static bool IsEmpty(object? value) => value switch
+    {
+        null or "" => true,
+        IEnumerable elements => !elements.Cast<object?>().Any(),
+        _ => value.GetType().IsValueType && value.Equals(RuntimeHelpers.GetUninitializedObject(value.GetType())),
+    };
+
+    /// <summary>A hash that an element of a set or a dictionary shares with its copy.</summary>
+    private static int HashOf(object? element, int depth = 3) =>
+        element is null || depth == 0 ? 0
+        : ShapeOf(element) is var shape && shape.IsScalar ? element.GetHashCode()
+        : shape.Fields.Where(field => field.IsPublic).Take(shape.IsPair ? 1 : int.MaxValue)
+            .Aggregate(0, (hash, field) => (31 * hash) + HashOf(field.ValueIn(element), depth - 1));
+
+    private static Difference? Differ(object? sent, object? copy, Strictness strictness) =>
+        strictness == Strictness.All || (strictness == Strictness.Losses && IsEmpty(copy) && !IsEmpty(sent))
+            ? new("", sent, copy)
+            : null;
+
+    private Difference? Compare(object? sent, object? copy, Strictness strictness)
+    {
+        if (ReferenceEquals(sent, copy) || sent is null)
+        {
+            // Some serializers leave null out, so that a member keeps the empty list with which it begins.
+            return sent is null && copy is not null && !(copy is IEnumerable and not string && IsEmpty(copy))
+                ? Differ(sent, copy, strictness)
+                : null;
+        }
+
+        var shape = ShapeOf(sent);
+        if (shape.IsUnchecked || (shape.EqualsIsEnough && sent.Equals(copy)))
+        {
+            return null;
+        }
+
+        return copy is null || shape.IsScalar ? Differ(sent, copy, strictness)
+            : _areSame?.Invoke(sent, copy) == true || !IsNew(sent, copy) ? null
+            : CompareObjects(sent, copy, shape, strictness);
+    }
+
+    /// <returns>False if the pair is being compared or has been, or the stack has no room to look deeper.</returns>
+    private bool IsNew(object sent, object copy)
+    {
+        if (++_objects <= UntrackedObjectsMax || sent is ValueType)
+        {
+            return true;
+        }
+
+        _compared ??= new(ReferenceEqualityComparer.Instance);
+        if (ReferenceEquals(_compared.GetValueOrDefault(sent), copy))
+        {
+            return false;
+        }
+
+        _compared[sent] = copy;
+        return RuntimeHelpers.TryEnsureSufficientExecutionStack();
+    }
+
+    private Difference? CompareObjects(object sent, object copy, Shape shape, Strictness strictness)
+    {
+        bool? areEqual = (sent, copy) switch
+        {
+            (byte[] one, byte[] other) => one.AsSpan().SequenceEqual(other),
+            (ReadOnlyMemory<byte> one, ReadOnlyMemory<byte> other) => one.Span.SequenceEqual(other.Span),
+            (Memory<byte> one, Memory<byte> other) => one.Span.SequenceEqual(other.Span),
+            (JsonElement one, JsonElement other) => one.ValueKind == other.ValueKind
+                && (one.ValueKind == JsonValueKind.Undefined || JsonElement.DeepEquals(one, other)),
+            (JsonDocument one, JsonDocument other) => JsonElement.DeepEquals(one.RootElement, other.RootElement),
+            (JsonNode one, JsonNode other) => JsonNode.DeepEquals(one, other),
+            (Exception one, Exception other) => one.GetType() == other.GetType() && one.Message == other.Message,
+            _ => null,
+        };
+        if (areEqual is not null)
+        {
+            return areEqual.Value ? null : Differ(sent, copy, strictness);
+        }
+
+        var areCollections = sent is IEnumerable && copy is IEnumerable and not string;
+        if (sent.GetType() != copy.GetType() && !(areCollections && shape.Fields is []))
+        {
+            return Differ(sent, copy, strictness);
+        }
+
+        return CompareFields(sent, copy, shape, strictness)
+            ?? (areCollections ? CompareElements((IEnumerable)sent, (IEnumerable)copy, shape, strictness) : null);
+    }
+
+    private Difference? CompareFields(object sent, object copy, Shape shape, Strictness strictness)
+    {
+        foreach (var field in shape.Fields)
+        {
+            var inField = strictness == Strictness.Contents && IsOpen(field) ? Strictness.Losses : strictness;
+            if (Compare(field.ValueIn(sent), field.ValueIn(copy), inField) is { } difference
+                && (field.IsPublic || !shape.IsOpaque || !sent.Equals(copy)))
+            {
+                return difference.Below($".{field.Name}");
+            }
+        }
+
+        return null;
+
+        static bool IsOpen(StateField field) => field.Field.FieldType == typeof(object)
+            || field.Field.DeclaringType!.GenericTypeArguments.Any(
+                argument => argument == field.Field.FieldType && !TypeState.IsOfDotNet(field.Field.DeclaringType));
+    }
+
+    private Difference? CompareElements(IEnumerable sent, IEnumerable copy, Shape shape, Strictness strictness)
+    {
+        var (elements, copies) = (sent.Cast<object?>().ToList(), copy.Cast<object?>().ToList());
+        if (elements.Count != copies.Count)
+        {
+            return Differ(elements, copies, strictness)?.Below(".Count");
+        }
+
+        ILookup<int, object?>? byHash = null;
+        for (var place = 0; place < elements.Count; place++)
+        {
+            var element = elements[place];
+            if (byHash is null && Compare(element, copies[place], strictness) is var inPlace
+                && (inPlace is null || !shape.IsUnordered))
+            {
+                if (inPlace is null)
+                {
+                    continue;
+                }
+
+                return inPlace.Below("[]");
+            }
+
+            byHash ??= copies.ToLookup(one => HashOf(one));
+            if (Search(element, byHash[HashOf(element)], copies[place], strictness) is { } difference)
+            {
+                return difference.Below("[]");
+            }
+        }
+
+        return null;
+    }
+
+    /// <param name="inPlace">Shows what differs, if no copy has the element's hash.</param>
+    /// <returns>Null if one of the candidates is equal.</returns>
+    private Difference? Search(object? element, IEnumerable<object?> candidates, object? inPlace, Strictness strictness)
+    {
+        Difference? difference = null;
+        foreach (var candidate in strictness == Strictness.All ? candidates.DefaultIfEmpty(inPlace) : candidates)
+        {
+            // A pair that has differed must not count as compared.
+            if ((difference = new ValueComparison(_areSame).Compare(element, candidate, strictness)) is null)
+            {
+                break;
+            }
+        }
+
+        return difference;
+    }
+
+    /// <summary>How objects of one type are compared.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = TypeState.TrimmedMembers)]
+    private sealed class Shape
+    {
+        public Shape(Type type)
+        {
+            var isCollection = type.IsAssignableTo(typeof(IEnumerable));
+            IsUnchecked = TypeState.IsUnchecked(type) || type.IsAssignableTo(typeof(Delegate));
+            IsScalar = PlainTypes.IsScalar(type) || type.IsAssignableTo(typeof(Type))
+                || (isCollection && type.IsAssignableTo(typeof(IConvertible)));
+            EqualsIsEnough = IsScalar || (TypeState.IsOfDotNet(type) && !type.IsGenericType && !isCollection);
+            IsPair = type.Name == "KeyValuePair`2";
+            IsUnordered = !type.Name.Contains("Sorted", StringComparison.Ordinal) && Array.Exists(
+                type.GetInterfaces(),
+                one => one.Name is "IDictionary" or "IDictionary`2" or "IReadOnlyDictionary`2" or "ISet`1"
+                    or "IReadOnlySet`1" || type.Name == "ConcurrentBag`1");
+
+            // A collection's other fields hold its elements.
+            Fields = IsScalar ? [] : Array.FindAll(TypeState.Of(type), field => !field.IsIgnored && (!isCollection
+                || (field is { IsAutomatic: true, IsPublic: true } && IsOwnCode(field.Field.DeclaringType!))));
+            IsOpaque = !Array.Exists(Fields, field => field.IsAutomatic);
+        }
+
+        public bool IsUnchecked { get; }
+
+        public bool IsScalar { get; }
+
+        public bool EqualsIsEnough { get; }
+
+        public bool IsPair { get; }
+
+        public bool IsUnordered { get; }
+
+        /// <summary>Whether it is the kind of type that can hold one value in several ways, such as a number of any
+        /// size. Its <c>Equals</c> then decides about its private fields.</summary>
+        public bool IsOpaque { get; }
+
+        public StateField[] Fields { get; }
+
+        /// <summary>The compiler's iterators have public fields.</summary>
+        private static bool IsOwnCode(Type type) =>
+            !TypeState.IsOfDotNet(type) && !type.IsDefined(typeof(CompilerGeneratedAttribute), inherit: false);
+    }
+}
