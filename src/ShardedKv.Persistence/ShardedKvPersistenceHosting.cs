@@ -70,6 +70,20 @@ public static class ShardedKvPersistenceHosting
         }
     }
 
+    /// <summary>Gives events, snapshots and the messages of reminders stable names, under which all journals store them
+    /// as JSON. Each call adds to the names of earlier ones.</summary>
+    /// <example><c>akka.WithEventTypes(types => types.Add&lt;ItemAdded&gt;("item-added"))</c></example>
+    public static AkkaConfigurationBuilder WithEventTypes(
+        this AkkaConfigurationBuilder builder, Action<KvEventTypes> configure)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ArgumentNullException.ThrowIfNull(configure);
+        var known = builder.Setups.OfType<KvEventTypes>().FirstOrDefault();
+        var types = known ?? new();
+        configure(types);
+        return known is null ? builder.AddSetup(types) : builder;
+    }
+
     /// <summary>
     /// Returns the plugin IDs of a journal that <see cref="WithShardedKvPersistence"/> has added, and the values for
     /// Akka.Cluster.Sharding's <c>ShardOptions</c>.

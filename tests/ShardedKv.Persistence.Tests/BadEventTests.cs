@@ -116,6 +116,7 @@ public sealed class BadEventTests : ProjectionSpec
     }
 
     /// <summary>It can be serialized, but not deserialized, like an event whose class is gone.</summary>
+    [KvUnchecked]
     private sealed class Unreadable(int price)
     {
         public int Price { get; } = price < 0 ? price : throw new TypeLoadException("The class is gone.");

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Delivery;
+using Akka.Event;
 using Akka.Persistence;
 using Akka.Persistence.Delivery;
 using Akka.Util;
@@ -46,6 +47,20 @@ public sealed class DeliveryTests : DoubleSpec
         var again = await consumer.Expect<ConsumerController.Delivery<string>>();
         Assert.Equal(("book", 1L), (again.Message, again.SeqNr));
         Assert.Equal(2, (await producer.Expect<ProducerController.RequestNext<string>>()).CurrentSeqNr);
+    }
+
+    [Fact]
+    public async Task Without_that_serializer_the_durable_queue_does_not_take_a_message_and_logs_what_to_set()
+    {
+        var log = new Probe(Start("akka.loglevel = WARNING"));
+        System.EventStream.Subscribe(log.Ref, typeof(Error));
+        var (producer, _) = Connect(System);
+
+        (await producer.Expect<ProducerController.RequestNext<string>>()).SendNextTo.Tell("book");
+
+        var logged = (await log.Expect<Error>()).ToString();
+        Assert.Contains("Set akka.actor.provider = cluster", logged, StringComparison.Ordinal);
+        Assert.Empty((await new JournalDriver(System, "queue").Replay()).Events);
     }
 
     private static (Probe Producer, Probe Consumer) Connect(ActorSystem system)

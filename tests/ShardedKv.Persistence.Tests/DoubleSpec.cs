@@ -26,10 +26,11 @@ public abstract class DoubleSpec : IAsyncLifetime
 
     public Task DisposeAsync() => Task.WhenAll(_systems.Select(system => system.Terminate()));
 
-    protected ActorSystem Start(string hocon = "", IKvStore? store = null)
+    protected ActorSystem Start(string hocon = "", IKvStore? store = null, KvEventTypes? types = null)
     {
         var config = $"{NodeSpec.Plugins}akka.loglevel = OFF\nakka.stdout-loglevel = OFF\n{hocon}";
-        _systems.Add(ActorSystem.Create("shop", BootstrapSetup.Create().WithConfig(config).And(new KvPersistenceSetup(store ?? Store))));
+        var setup = BootstrapSetup.Create().WithConfig(config).And(new KvPersistenceSetup(store ?? Store));
+        _systems.Add(ActorSystem.Create("shop", types is null ? setup : setup.And(types)));
         return _systems[^1];
     }
 

@@ -8,6 +8,8 @@ namespace ShardedKv.Persistence.Tests;
 /// feature level, at which it creates collections with global indexes.</summary>
 internal sealed class LevelStore(IKvStore store, bool hasLocalIndexes = true) : IKvStore, ITellsLevel
 {
+    public int Level { get; set; } = FeatureLevels.LocalIndexes - (hasLocalIndexes ? 0 : 1);
+
     /// <summary>Runs between each reply and its caller.</summary>
     public Func<KvRequest, Task> After { get; set; } = _ => Task.CompletedTask;
 
@@ -18,6 +20,5 @@ internal sealed class LevelStore(IKvStore store, bool hasLocalIndexes = true) : 
         return reply;
     }
 
-    public Task<int?> GetLevelAsync(CancellationToken cancellation) =>
-        Task.FromResult<int?>(FeatureLevels.LocalIndexes - (hasLocalIndexes ? 0 : 1));
+    public Task<int?> GetLevelAsync(CancellationToken cancellation) => Task.FromResult<int?>(Level);
 }

@@ -183,7 +183,7 @@ public sealed class ReminderTests : ReminderSpec
             ("AttemptsMax", () => Task.FromResult(Options with { AttemptsMax = 0 })),
             ("1024 bytes", () => queue.SetAsync("", "m", AtOnce)),
             ("limit is 65536", () => queue.SetAsync("a", new byte[65_537], AtOnce)),
-            ("would arrive as", () => queue.SetAsync("a", DayOfWeek.Friday, AtOnce)),
+            ("Wrap it in a record", () => queue.SetAsync("a", DayOfWeek.Friday, AtOnce)),
             ("cannot be stored", () => queue.SetAsync("a", new MemoryStream(), AtOnce)),
         ];
 

@@ -200,6 +200,10 @@ public static class FeatureLevels
     /// <summary>One part of a restore can be as large as a whole request of <c>skv restore</c>.</summary>
     internal const int BulkRestores = 54;
 
+    /// <summary>Events, snapshots and reminders can be stored under the names of <c>KvEventTypes</c>. No entry needs it:
+    /// the last release could not read them.</summary>
+    internal const int EventNames = 55;
+
     /// <summary>By default, the levels up to this one take effect as soon as all nodes know them, as earlier releases
     /// have promised. Every higher level first waits, so that a release can be rolled back.</summary>
     internal const int LastImmediate = ParallelCommits;
@@ -209,6 +213,6 @@ public static class FeatureLevels
         "upgrade all nodes; if `skv health` then shows a waiting feature level, `skv raise-level` ends the wait";
 
     /// <summary>The highest level that this program applies; new clusters begin at it.</summary>
-    public const int Known = BulkRestores;
+    public const int Known = EventNames;
 #pragma warning restore RS0016
 }

@@ -32,6 +32,7 @@ internal static class CopyTargets
         var journal = ShardedKvPersistence.Get(system).JournalOf(config);
         var open = await journal.OpenAsync().ConfigureAwait(false);
         var payloads = new Payloads((ExtendedActorSystem)system, config.GetString("serializer"));
+        await payloads.LearnLevelAsync(open.Store.Store, open.Store.Cancellation).ConfigureAwait(false);
         return new OwnJournal(open.Store, journal, payloads);
     }
 

@@ -1,11 +1,12 @@
 using Akka.Persistence;
+using ShardedKv.Core.Values;
 using ShardedKv.Persistence.Formats;
 
 namespace ShardedKv.Persistence.Copying;
 
 /// <summary>Completes the copy of one persistence ID, and verifies it.</summary>
 internal sealed class EntityCopy(
-    string id, PluginClient source, PluginClient target, ICopyTarget writer, Payloads payloads, CopyTotals totals)
+    string id, PluginClient source, PluginClient target, ICopyTarget writer, CopyTotals totals)
 {
     private const int EventsAtOnce = 200;
 
@@ -69,7 +70,7 @@ internal sealed class EntityCopy(
 
     private async Task<bool> IsInTargetAsync(SelectedSnapshot snapshot) =>
         await target.LoadAsync(id, snapshot.Metadata.SequenceNr).ConfigureAwait(false) is { } copy
-        && copy.Metadata.SequenceNr == snapshot.Metadata.SequenceNr && AreSame(copy.Snapshot, snapshot.Snapshot);
+        && copy.Metadata.SequenceNr == snapshot.Metadata.SequenceNr && AreSame(snapshot.Snapshot, copy.Snapshot);
 
     private async Task VerifyEventsAsync(long highest)
     {
@@ -99,7 +100,7 @@ internal sealed class EntityCopy(
         }
     }
 
-    private string? DifferenceOf(CopiedEvent? original, CopiedEvent? copy) =>
+    private static string? DifferenceOf(CopiedEvent? original, CopiedEvent? copy) =>
         copy is null || original?.SequenceNr < copy.SequenceNr ? $"it lacks event {original!.SequenceNr}"
         : original is null || original.SequenceNr > copy.SequenceNr
             ? $"it has event {copy.SequenceNr}, which the source lacks; if that has just been deleted, run the copy again"
@@ -108,8 +109,8 @@ internal sealed class EntityCopy(
         : !original.Tags.SequenceEqual(copy.Tags) ? $"its event {copy.SequenceNr} has other tags"
         : null;
 
-    private bool AreSame(object one, object other) => one.GetType() == other.GetType()
-        && (one.Equals(other) || payloads.Serialize(one).Bytes.AsSpan().SequenceEqual(payloads.Serialize(other).Bytes));
+    private static bool AreSame(object one, object other) => one.GetType() == other.GetType()
+        && (one.Equals(other) || ValueComparison.FirstDifference(one, other, areSame: RoundTrip.AreSameActors) is null);
 
     private KvPersistenceException Different(string how) => new($"The target differs from the source for '{id}': {how}.");
 }

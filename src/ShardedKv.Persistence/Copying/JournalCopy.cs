@@ -2,7 +2,6 @@ using Akka.Actor;
 using Akka.Persistence.Query;
 using Akka.Streams.Dsl;
 using ShardedKv.Persistence.Copying;
-using ShardedKv.Persistence.Formats;
 
 namespace ShardedKv.Persistence;
 
@@ -54,12 +53,11 @@ public static class JournalCopy
             await new OrderedCopy(from, to, writer, totals).RunAsync(events, cancellation).ConfigureAwait(false);
         }
 
-        var payloads = new Payloads((ExtendedActorSystem)system, defaultSerializer: null);
         var parallel = new ParallelOptions { MaxDegreeOfParallelism = IdsAtOnce, CancellationToken = cancellation };
         await Parallel.ForEachAsync(
             IdsAsync(from, options.MorePersistenceIds),
             parallel,
-            async (id, _) => await new EntityCopy(id, from, to, writer, payloads, totals).RunAsync().ConfigureAwait(false))
+            async (id, _) => await new EntityCopy(id, from, to, writer, totals).RunAsync().ConfigureAwait(false))
             .ConfigureAwait(false);
         await writer.FinishAsync().ConfigureAwait(false);
         return totals.Report;

@@ -4,27 +4,72 @@ using Akka.Persistence;
 using Akka.Persistence.Journal;
 using Akka.Serialization;
 using Google.Protobuf;
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Typed;
 
 namespace ShardedKv.Persistence.Formats;
 
-/// <summary>Turns events and snapshots into bytes and back, with the actor system's serializers.</summary>
+/// <summary>Turns events, snapshots and reminders' messages into bytes and back, and refuses those that would not come
+/// back.</summary>
 /// <param name="defaultSerializer">The name of the serializer for types without a binding; null for Akka's own.</param>
 internal sealed class Payloads(ExtendedActorSystem system, string? defaultSerializer)
 {
     public const int TagsMax = 128;
 
-    /// <summary>Actor references are written with their full addresses.</summary>
-    public (PayloadType Type, byte[] Bytes) Serialize(object payload)
+    private const int AkkaJsonId = 1;
+
+    private readonly NamedTypes _named = NamedTypes.Of(system);
+    private volatile bool _usesNames;
+
+    /// <summary>To be awaited before each write. It learns whether the cluster's level allows stable names yet.
+    /// </summary>
+    public async ValueTask LearnLevelAsync(IKvStore store, CancellationToken cancellation)
     {
-        var serializer = system.Serialization.FindSerializerForType(payload.GetType(), defaultSerializer);
-        var bytes = Serialization.WithTransport(
-            system, (serializer, payload), static work => work.serializer.ToBinary(work.payload));
-        var manifest = Serialization.ManifestFor(serializer, payload) ?? "";
-        return (new PayloadType { SerializerId = serializer.Identifier, Manifest = manifest }, bytes);
+        if (_usesNames || _named.Names.Count == 0)
+        {
+            return;
+        }
+
+        // A guess could store the name of a class that the application believes it may change.
+        var retries = new RetryLoop(RetryPolicy.Default, KvStore.Of(store).Timeout);
+        int? level;
+        while ((level = await ITellsLevel.OfAsync(store, cancellation).ConfigureAwait(false)) is null)
+        {
+            var pause = retries.NextPause() ?? throw KvFailures.Of(
+                "The write", new Unavailable("the cluster has not told its feature level"));
+            await Task.Delay(pause, cancellation).ConfigureAwait(false);
+        }
+
+        _usesNames |= level >= FeatureLevels.EventNames;
     }
 
-    public object Deserialize(PayloadType type, byte[] bytes) =>
-        system.Serialization.Deserialize(bytes, type.SerializerId, type.Manifest);
+    /// <summary>Actor references are written with their full addresses.</summary>
+    /// <exception cref="NotSupportedException">The payload would not come back, or cannot be written.</exception>
+    public (PayloadType Type, byte[] Bytes) Serialize(object payload)
+    {
+        var type = payload.GetType();
+        try
+        {
+            return _usesNames && _named.Names.TryGetValue(type, out var name)
+                ? (new PayloadType { SerializerId = NamedTypes.SerializerId, Manifest = name }, _named.Write(payload))
+                : SerializeWithAkka(payload);
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            var wait = !_usesNames && _named.Names.ContainsKey(type)
+                ? $" Its name is used from feature level {FeatureLevels.EventNames} on: {FeatureLevels.Remedy}."
+                : "";
+            throw new NotSupportedException($"The {type.Name} cannot be stored. {failure.Message}{wait}", failure);
+        }
+    }
+
+    public object Deserialize(PayloadType type, byte[] bytes) => type.SerializerId switch
+    {
+        NamedTypes.SerializerId => _named.Read(type.Manifest, bytes),
+        AkkaJsonId => system.Serialization.Deserialize(_named.WithPresentClasses(bytes), AkkaJsonId, type.Manifest),
+        _ => system.Serialization.Deserialize(bytes, type.SerializerId, type.Manifest),
+    };
 
     /// <exception cref="ArgumentException">The event has too many tags, or an invalid one.</exception>
     public NumberedEvent ToStored(IPersistentRepresentation persistent)
@@ -65,6 +110,21 @@ internal sealed class Payloads(ExtendedActorSystem system, string? defaultSerial
         ActorRefs.NoSender,
         numbered.Event.Writer,
         numbered.Event.Timestamp);
+
+    private (PayloadType Type, byte[] Bytes) SerializeWithAkka(object payload)
+    {
+        var serializer = system.Serialization.FindSerializerForType(payload.GetType(), defaultSerializer);
+        var bytes = Serialization.WithTransport(
+            system, (serializer, payload), static work => work.serializer.ToBinary(work.payload));
+        var manifest = Serialization.ManifestFor(serializer, payload) ?? "";
+        var type = new PayloadType { SerializerId = serializer.Identifier, Manifest = manifest };
+        if (serializer is not ByteArraySerializer && _named.IsChecked(payload.GetType()))
+        {
+            RoundTrip.Check(payload, serializer, () => Deserialize(type, bytes));
+        }
+
+        return (type, bytes);
+    }
 
     /// <summary>A parsed field has an array of its own, which needs no copy.</summary>
     private static byte[] ArrayOf(ByteString bytes) =>

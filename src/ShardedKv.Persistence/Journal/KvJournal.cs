@@ -101,6 +101,7 @@ internal sealed class KvJournal : AsyncWriteJournal
                 runs.Add(_journal.Writes.RunAsync(writes[first].PersistenceId, async () =>
                 {
                     var open = await _journal.OpenAsync().ConfigureAwait(false);
+                    await _payloads.LearnLevelAsync(open.Store.Store, open.Store.Cancellation).ConfigureAwait(false);
                     await open.Writer.WriteAsync(
                         new ArraySegment<AtomicWrite>(writes)[run],
                         persistent => _payloads.ToStored(adapt(persistent)),

@@ -221,12 +221,15 @@ public sealed class KvReminders
         string name, object message, KvSchedule schedule, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(schedule);
-        var (type, bytes) = Serialize(Checked(name), message ?? throw new ArgumentNullException(nameof(message)));
+        ArgumentNullException.ThrowIfNull(message);
+        Checked(name);
         return async transaction =>
         {
             // A handler's transaction goes on to the next event, so the event is read before the first await.
             var (cause, change) = (transaction.Event, new ReminderChange(transaction, Keys, name));
             var now = await NowAsync(cancellation).ConfigureAwait(false);
+            await _payloads.LearnLevelAsync(transaction.Store, cancellation).ConfigureAwait(false);
+            var (type, bytes) = Serialize(name, message);
             var row = new ReminderRow { Type = type, Payload = ByteString.CopyFrom(bytes), Repeats = schedule.Repeats };
             (row.Id, row.Due) = (Random.Shared.NextInt64(), schedule.FirstAfter(now));
 
@@ -271,29 +274,16 @@ public sealed class KvReminders
         try
         {
             var (type, bytes) = message is Task or Delegate or INoSerializationVerificationNeeded
-                ? throw new NotSupportedException("Such an object cannot leave its process.")
+                ? throw new NotSupportedException($"A {message.GetType().Name} cannot leave its process.")
                 : _payloads.Serialize(message);
-
-            // Akka's JSON serializer writes many objects that it cannot read.
-            var read = bytes.Length <= MessageBytesMax
-                ? _payloads.Deserialize(type, bytes)
+            return bytes.Length <= MessageBytesMax
+                ? (type, bytes)
                 : throw new NotSupportedException($"It has {bytes.Length} bytes, and the limit is {MessageBytesMax}.");
-            if (message is ValueType && read.GetType() != message.GetType())
-            {
-                throw new NotSupportedException($"It would arrive as {read.GetType().Name}. Wrap it in a record.");
-            }
-
-            return MessageComparison.FirstDifference(message, read) is { } path
-                ? throw new NotSupportedException(
-                    $"It does not come back equal from its serializer, because {path} differs. Give each member an "
-                    + "exact type and a setter or a constructor parameter, or bind another serializer.")
-                : (type, bytes);
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (NotSupportedException failure)
         {
             throw new ArgumentException(
-                $"The {message.GetType().Name} of the reminder '{QuotedText.Excerpt(name)}' cannot be stored: "
-                + failure.GetBaseException().Message,
+                $"The message of the reminder '{QuotedText.Excerpt(name)}' is refused. {failure.Message}",
                 nameof(message),
                 failure);
         }

@@ -46,11 +46,13 @@ internal sealed class KvSnapshotStore : SnapshotStore
     }
 
     protected override Task SaveAsync(SnapshotMetadata metadata, object snapshot, CancellationToken cancellationToken) =>
-        InTurnAsync(metadata.PersistenceId, rows =>
+        InTurnAsync(metadata.PersistenceId, async rows =>
         {
+            var store = (await _journal.OpenAsync().ConfigureAwait(false)).Store;
+            await _payloads.LearnLevelAsync(store.Store, store.Cancellation).ConfigureAwait(false);
             var (type, bytes) = _payloads.Serialize(snapshot);
             var stored = new StoredSnapshot(metadata.SequenceNr, metadata.Timestamp.Ticks, type, bytes);
-            return rows.SaveAsync(stored, _journal.Settings.InlineBytesMax);
+            await rows.SaveAsync(stored, _journal.Settings.InlineBytesMax).ConfigureAwait(false);
         });
 
     protected override Task DeleteAsync(SnapshotMetadata metadata, CancellationToken cancellationToken)
