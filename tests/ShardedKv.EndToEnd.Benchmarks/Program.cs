@@ -57,6 +57,13 @@ switch (args)
             return 0;
         }
 
+    case ["checks", .. var rest] when Count(rest, otherwise: 20, max: 1_000) is { } rounds:
+        {
+            using var folder = new TestFolder(Environment.CurrentDirectory);
+            await ChecksMeasurement.RunAsync(rounds, folder.Sub("data"), Console.Out);
+            return 0;
+        }
+
     case ["cuts"]:
         {
             using var folder = new TestFolder(Environment.CurrentDirectory);
@@ -307,7 +314,7 @@ switch (args)
             RemindersMeasurement.Usage, RequestIdsMeasurement.Usage, InstancesRun.Usage, KubernetesRun.Usage,
             CutsMeasurement.Usage, BackupsMeasurement.Usage, SecurityMeasurement.Usage, PeersOptions.Usage,
             BalanceMeasurement.Usage, TopKeysMeasurement.Usage, NetworkOptions.Usage, SoakOptions.Usage,
-            DataPagesMeasurement.Usage, BulkOptions.Usage));
+            DataPagesMeasurement.Usage, BulkOptions.Usage, ChecksMeasurement.Usage));
         return 1;
 }
 
