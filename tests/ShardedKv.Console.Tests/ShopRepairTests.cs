@@ -92,7 +92,7 @@ public sealed class ShopRepairTests(BackedUpCluster console)
         await page.Field("Reminder begins with").FillAsync("43");
         await page.Button("Find").ClickAsync();
         await page.Link("43").ClickAsync();
-        await page.SaysAsync("Shop.Orders.ExpireOrder");
+        await page.SaysAsync("expire-order");
         await page.Button("Run now…").ClickAsync();
         await ConfirmAsync(page, "will be delivered now instead", "Run now");
         await shop.UntilAsync("GET orders/43", "\"expiredAt\":\"2");

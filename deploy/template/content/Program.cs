@@ -31,6 +31,7 @@ builder.Services.AddAkka(SystemName, akka => akka
     .WithShardedKv(builder.Configuration.GetSection("Store"))
     .WithShardedKvFailover()
     .WithShardedKvPersistence()
+    .WithCartEvents()
     .WithCartLines()
     .WithShardRegionNearStore<CartActor>("carts", (_, _, _) => CartActor.PropsOf, CartActor.Messages));
 builder.Services.AddShardedKvStore();

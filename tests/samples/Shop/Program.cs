@@ -27,6 +27,12 @@ builder.Services.AddAkka("shop", akka => akka
     .WithShardedKv(settings.GetSection("Store"))
     .WithShardRegionNearStore<CartActor>("carts", (_, _, services) => id => services.Props<CartActor>(id), AddProduct.ToCart)
     .WithShardedKvPersistence(journal => journal.KeepsDeletedEvents = true)
+    .WithEventTypes(types => types
+        .Add<ItemOrdered>("item-ordered")
+        .Add<OrderShipped>("order-shipped")
+        .Add<Billing>("billing")
+        .Add<Order>("order-snapshot")
+        .Add<ExpireOrder>("expire-order"))
     .WithProjection(SalesProjection.Of(settings.GetValue("SalesVersion", 2)))
     .WithProjection(PlacedOrders.ProjectionIn)
     .WithCollection(PlacedOrders.All)

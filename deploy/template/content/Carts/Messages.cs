@@ -10,7 +10,3 @@ public sealed record GetCart(string CartId) : CartCommand(CartId);
 
 /// <summary>The answer to every command.</summary>
 public sealed record Cart(string Id, string[] Products);
-
-/// <summary>An event. It is stored with the names of its type, namespace and assembly, so read "Evolving events" in the
-/// manual before you change it, move it or rename the project.</summary>
-public sealed record ItemAdded(string CartId, string Product);

@@ -39,5 +39,5 @@ public sealed class CartTests : Akka.Hosting.TestKit.TestKit
     }
 
     protected override void ConfigureAkka(AkkaConfigurationBuilder builder, IServiceProvider provider) =>
-        builder.WithShardedKvTestStore(_store).WithCartLines();
+        builder.WithShardedKvTestStore(_store).WithCartEvents().WithCartLines();
 }
