@@ -36,7 +36,7 @@ public sealed class KvEventTypes : Setup
         if (WrittenNames.TryGetValue(typeof(T), out var other) && other != name)
         {
             throw new ArgumentException(
-                $"{typeof(T).Name} is already stored as '{other}'. Use AddForReading to read another name as this type.",
+                $"{typeof(T).Name} is already stored as '{other}'. AddForReading can give it a second name.",
                 nameof(name));
         }
 
@@ -63,8 +63,8 @@ public sealed class KvEventTypes : Setup
 
     /// <summary>Reads a class that you have renamed or moved as this type, in whatever Akka.NET's default serializer
     /// has stored. That serializer also names the classes of an event's members.</summary>
-    /// <param name="fullName">The old name with its namespace, and without its assembly: <c>Shop.Carts.ItemAdded</c>, or
-    /// <c>Shop.Cart+ItemAdded</c> for a nested class.</param>
+    /// <param name="fullName">The old name with its namespace, and without its assembly: <c>Shop.Carts.ItemAdded</c>,
+    /// or <c>Shop.Cart+ItemAdded</c> for a nested class.</param>
     /// <exception cref="ArgumentException">The name has an assembly, or is already taken.</exception>
     public KvEventTypes AddFormerClass<T>(string fullName)
     {
@@ -74,8 +74,8 @@ public sealed class KvEventTypes : Setup
             : Claim<T>(TypesByFormerClass, fullName);
     }
 
-    /// <summary>Does what <see cref="KvUncheckedAttribute"/> does, for an event, a snapshot or a message whose class you
-    /// cannot change. It also applies to derived classes.</summary>
+    /// <summary>Does what <see cref="KvUncheckedAttribute"/> does, for an event, a snapshot or a message whose class
+    /// you cannot change. It also applies to derived classes.</summary>
     public KvEventTypes AddUnchecked<T>()
     {
         UncheckedTypes.Add(typeof(T));

@@ -200,8 +200,8 @@ public static class FeatureLevels
     /// <summary>One part of a restore can be as large as a whole request of <c>skv restore</c>.</summary>
     internal const int BulkRestores = 54;
 
-    /// <summary>Events, snapshots and reminders can be stored under the names of <c>KvEventTypes</c>. No entry needs it:
-    /// the last release could not read them.</summary>
+    /// <summary>Events, snapshots and reminders can be stored under the names of <c>KvEventTypes</c>. No entry needs
+    /// it: the last release could not read them.</summary>
     internal const int EventNames = 55;
 
     /// <summary>By default, the levels up to this one take effect as soon as all nodes know them, as earlier releases

@@ -12,7 +12,9 @@ internal sealed class JsonFormat
 {
     private readonly JsonSerializerOptions _options;
     private readonly Func<object, object, bool>? _areSame;
-    private readonly ConcurrentDictionary<Type, Contract> _contracts = new();
+
+    /// <summary>They are not found by their types, because a hot reload gives a type a new contract.</summary>
+    private readonly ConcurrentDictionary<JsonTypeInfo, Contract> _contracts = new();
 
     /// <param name="given">They are copied.</param>
     /// <param name="areSame">Accepts an object's copy without looking into it.</param>
@@ -56,7 +58,8 @@ internal sealed class JsonFormat
     }
 
     public T Read<T>(ReadOnlyMemory<byte> bytes) =>
-        JsonSerializer.Deserialize(TextOf(bytes).Span, (JsonTypeInfo<T>)_options.GetTypeInfo(typeof(T))) ?? throw IsNull();
+        JsonSerializer.Deserialize(TextOf(bytes).Span, (JsonTypeInfo<T>)_options.GetTypeInfo(typeof(T)))
+        ?? throw IsNull();
 
     public object Read(ReadOnlyMemory<byte> bytes, Type type) =>
         JsonSerializer.Deserialize(TextOf(bytes).Span, _options.GetTypeInfo(type)) ?? throw IsNull();
@@ -162,13 +165,14 @@ internal sealed class JsonFormat
         contract.IsTrusted = contract.IsPlain;
     }
 
-    private Contract ContractOf(Type type) => _contracts.GetOrAdd(type, static (type, options) => new(type, options), _options);
+    private Contract ContractOf(Type type) => _contracts.GetOrAdd(_options.GetTypeInfo(type), static own => new(own));
 
     private sealed class Contract
     {
-        public Contract(Type type, JsonSerializerOptions options)
+        public Contract(JsonTypeInfo own)
         {
-            (Own, IsPlain) = (options.GetTypeInfo(type), PlainTypes.IsPlain(type, options));
+            var (type, options) = (own.Type, own.Options);
+            (Own, IsPlain) = (own, PlainTypes.IsPlain(type, options));
             var ignoresDiscriminator = Own is { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null }
                 && (Own.UnmappedMemberHandling ?? options.UnmappedMemberHandling) == JsonUnmappedMemberHandling.Skip
                 && !Own.Properties.Any(property => property.IsExtensionData);

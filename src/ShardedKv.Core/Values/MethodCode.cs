@@ -17,8 +17,8 @@ internal static class MethodCode
     private static readonly Dictionary<short, OpCode> Codes = typeof(OpCodes).GetFields()
         .Select(field => (OpCode)field.GetValue(null)!).ToDictionary(code => code.Value);
 
-    /// <returns>Its instructions without those that do nothing. There are none if the method is abstract, or the program
-    /// was compiled ahead of time.</returns>
+    /// <returns>Its instructions without those that do nothing. There are none if the method is abstract, or the
+    /// program was compiled ahead of time.</returns>
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "Trimmed code is the code that runs.")]
     public static List<Instruction> Of(MethodBase? method)
     {

@@ -61,8 +61,9 @@ internal static class PlainTypes
             return false;
         }
 
-        return Nullable.GetUnderlyingType(type) is { } underlying ? IsPlain(underlying, options, seen) : info.Kind switch
+        return info.Kind switch
         {
+            _ when Nullable.GetUnderlyingType(type) is { } underlying => IsPlain(underlying, options, seen),
             JsonTypeInfoKind.None => IsScalar(type) || type == typeof(byte[]),
             JsonTypeInfoKind.Object => IsPlainObject(info, seen),
             _ => (type.IsSZArray || (type.IsGenericType && Collections.Contains(type.GetGenericTypeDefinition())))
@@ -93,8 +94,8 @@ internal static class PlainTypes
             && info is { OnDeserializing: null, OnDeserialized: null, PreferredPropertyObjectCreationHandling: null }
             && RestoringContracts.CanCreate(info)
             && (info.CreateObject is not null || OnlyStoresArguments(info.ConstructorAttributeProvider as MethodBase))
-            && read.TrueForAll(property => IsCopied(property, fields) && IsPlain(property.PropertyType, info.Options, seen))
-            && fields.All(field => field.IsIgnored || read.Exists(property => RestoringContracts.Shows(property, field)));
+            && read.TrueForAll(one => IsCopied(one, fields) && IsPlain(one.PropertyType, info.Options, seen))
+            && fields.All(field => field.IsIgnored || read.Exists(one => RestoringContracts.Shows(one, field)));
     }
 
     private static bool IsCopied(JsonPropertyInfo property, StateField[] fields) =>

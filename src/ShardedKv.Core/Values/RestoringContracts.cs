@@ -18,8 +18,7 @@ internal sealed class RestoringContracts(JsonSerializerOptions unchanged)
             == info.Properties.Count(property => property.AssociatedParameter is { IsMemberInitializer: false }));
 
     public static bool Shows(JsonPropertyInfo property, StateField field) =>
-        property.AttributeProvider is MemberInfo member
-        && (member.HasSameMetadataDefinitionAs(field.Member) || member.HasSameMetadataDefinitionAs(field.Field));
+        IsOf(property, field.Member) || IsOf(property, field.Field);
 
     public void Complete(JsonTypeInfo info)
     {
@@ -44,6 +43,9 @@ internal sealed class RestoringContracts(JsonSerializerOptions unchanged)
         }
     }
 
+    private static bool IsOf(JsonPropertyInfo property, MemberInfo member) =>
+        (property.AttributeProvider as MemberInfo)?.HasSameMetadataDefinitionAs(member) == true;
+
     private static ConstructorInfo? EmptyConstructorOf(JsonTypeInfo info) =>
         info.Type.GetConstructor(TypeState.Declared, Type.EmptyTypes);
 
@@ -64,6 +66,11 @@ internal sealed class RestoringContracts(JsonSerializerOptions unchanged)
     private JsonPropertyInfo WithSetter(JsonTypeInfo info, JsonPropertyInfo property)
     {
         var field = Array.Find(TypeState.Of(info.Type), one => Shows(property, one))?.Field;
+        if (field is not null && info.Properties.Any(other => other.Set is not null && IsOf(other, field)))
+        {
+            return property;
+        }
+
         var setter = (property.AttributeProvider as PropertyInfo)?.SetMethod;
         if (setter is null && field is not null && property.CustomConverter is null
             && IsViewOf(property.PropertyType, field.FieldType))
@@ -89,8 +96,14 @@ internal sealed class RestoringContracts(JsonSerializerOptions unchanged)
         }
         else if (field is not null && property.PropertyType.IsAssignableFrom(field.FieldType))
         {
+            // Behind an interface, the field may need another class than the one that was read.
             property.Set = KeepingComparer(property, (owner, value) =>
-                field.SetValue(owner, value is null || field.FieldType.IsInstanceOfType(value) ? value : field.GetValue(owner)));
+            {
+                if (value is null || field.FieldType.IsInstanceOfType(value))
+                {
+                    field.SetValue(owner, value);
+                }
+            });
         }
 
         return property;

@@ -23,18 +23,15 @@ internal static class Subclasses
             return;
         }
 
-        if (!type.IsInterface)
+        var (own, isCollection) = (info.OnSerializing, info.Kind != JsonTypeInfoKind.Object);
+        info.OnSerializing = value =>
         {
-            var own = info.OnSerializing;
-            info.OnSerializing = value =>
+            own?.Invoke(value);
+            if (value.GetType() != type && (!isCollection || ValueComparison.HasFields(value)))
             {
-                own?.Invoke(value);
-                if (value.GetType() != type)
-                {
-                    PlainTypes.NoteSurprise();
-                }
-            };
-        }
+                PlainTypes.NoteSurprise();
+            }
+        };
 
         var family = FamilyOf(info);
         if (family.Exists(one => one.DerivedType != type))

@@ -21,8 +21,6 @@ internal sealed record StateField(FieldInfo Field, PropertyInfo? Property, bool 
 
     /// <summary>Whether it is a public field or an auto-property, as classes that only carry data have them.</summary>
     public bool IsAutomatic => Field.IsPublic || Field.Name.EndsWith(">k__BackingField", StringComparison.Ordinal);
-
-    public object? ValueIn(object owner) => IsDirect ? Field.GetValue(owner) : Property!.GetValue(owner);
 }
 
 /// <summary>Finds the fields that hold a type's data. Caches and delegates are not among them.</summary>
@@ -39,6 +37,8 @@ internal static class TypeState
 
     public static StateField[] Of(Type type) => Known.GetOrAdd(
         type, static type => [.. DeclaredBy(type), .. type.BaseType is { } parent ? Of(parent) : []]);
+
+    public static void Forget() => Known.Clear();
 
     public static bool IsOfDotNet(Type type) => type.Namespace?.Split('.')[0] == "System";
 
@@ -57,9 +57,10 @@ internal static class TypeState
             type.GetProperties(Declared), one => one.GetMethod?.GetParameters() is [] && !one.PropertyType.IsByRefLike);
         foreach (var field in type.GetFields(Declared).Where(one => CanHoldData(one.FieldType)))
         {
-            var property = field.IsPublic ? null
-                : Array.Find(properties, one => AreNamesakes(one.Name, field.Name))
-                    ?? Array.Find(properties, one => one.GetMethod!.IsPublic && Returns(one, field));
+            // A namesake may compute something from a field that another property shows as it is.
+            var property = field.IsPublic ? null : properties
+                .Where(one => AreNamesakes(one.Name, field.Name) || (one.GetMethod!.IsPublic && Returns(one, field)))
+                .MaxBy(one => (Returns(one, field), one.CanWrite, AreNamesakes(one.Name, field.Name)));
             if (!IsOfDotNet(type))
             {
                 if (field.IsPublic || property?.SetMethod is not null || !IsCache(field))

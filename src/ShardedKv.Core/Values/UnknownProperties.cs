@@ -10,7 +10,8 @@ internal static class UnknownProperties
 {
     /// <param name="info">The type as which <paramref name="stored"/> was read.</param>
     /// <returns><paramref name="written"/> itself if there is nothing to keep.</returns>
-    public static ReadOnlyMemory<byte> Keep(JsonTypeInfo info, ReadOnlyMemory<byte> stored, ReadOnlyMemory<byte> written)
+    public static ReadOnlyMemory<byte> Keep(
+        JsonTypeInfo info, ReadOnlyMemory<byte> stored, ReadOnlyMemory<byte> written)
     {
         var options = info.Options;
         var syntax = new JsonDocumentOptions
@@ -28,7 +29,8 @@ internal static class UnknownProperties
         var root = JsonNode.Parse(written.Span, documentOptions: syntax)!;
         restore(root);
         var merged = new MemoryStream(written.Length);
-        using (var writer = new Utf8JsonWriter(merged, new() { Encoder = options.Encoder, Indented = options.WriteIndented }))
+        var style = new JsonWriterOptions { Encoder = options.Encoder, Indented = options.WriteIndented };
+        using (var writer = new Utf8JsonWriter(merged, style))
         {
             root.WriteTo(writer);
         }
@@ -37,15 +39,16 @@ internal static class UnknownProperties
     }
 
     /// <returns>What adds the unknown properties to the same place of the new value; null if there are none.</returns>
-    private static Action<JsonNode?>? Find(JsonElement stored, JsonTypeInfo info) => (info.Kind, stored.ValueKind) switch
+    private static Action<JsonNode?>? Find(JsonElement stored, JsonTypeInfo info) => stored.ValueKind switch
     {
-        (JsonTypeInfoKind.Object, JsonValueKind.Object) => FindInObject(stored, info),
-        (JsonTypeInfoKind.Dictionary, JsonValueKind.Object) => FindInDictionary(stored, info),
-        (JsonTypeInfoKind.Enumerable, JsonValueKind.Array) => FindInArray(stored, info),
+        JsonValueKind.Object when info.Kind == JsonTypeInfoKind.Object => FindInObject(stored, info),
+        JsonValueKind.Object when info.Kind == JsonTypeInfoKind.Dictionary => FindInDictionary(stored, info),
+        JsonValueKind.Array when info.Kind == JsonTypeInfoKind.Enumerable => FindInArray(stored, info),
         _ => null,
     };
 
-    private static Action<JsonNode?>? FindBelow(JsonProperty stored, Type type, JsonSerializerOptions options, string? name)
+    private static Action<JsonNode?>? FindBelow(
+        JsonProperty stored, Type type, JsonSerializerOptions options, string? name)
     {
         if (stored.Value.ValueKind is not (JsonValueKind.Object or JsonValueKind.Array)
             || Find(stored.Value, InfoOf(type, options)) is not { } restore)
@@ -60,8 +63,9 @@ internal static class UnknownProperties
     private static Action<JsonNode?>? FindInObject(JsonElement stored, JsonTypeInfo declared)
     {
         var discriminator = declared.PolymorphismOptions?.TypeDiscriminatorPropertyName;
-        var info = SubclassOf(
-            declared, discriminator is not null && stored.TryGetProperty(discriminator, out var kind) ? kind.ToString() : null);
+        var info = discriminator is not null && stored.TryGetProperty(discriminator, out var kind)
+            ? SubclassOf(declared, kind.ToString())
+            : declared;
         Action<JsonNode?>? restore = null;
         foreach (var property in stored.EnumerateObject())
         {
@@ -72,7 +76,7 @@ internal static class UnknownProperties
                     : null;
             }
             else if ((info == declared || !property.NameEquals(discriminator))
-                && !info.Properties.Any(one => one.IsExtensionData))
+                && !info.Properties.Any(static one => one.IsExtensionData))
             {
                 restore += written => Add((JsonObject)written!, property);
             }

@@ -38,8 +38,8 @@ internal sealed record Difference(string Path, object? Sent, object? Copy)
 }
 
 /// <summary>Compares an object with the copy that its serializer returns.</summary>
-/// <remarks><c>Equals</c> would refuse most classes and every record with a list, and it would accept an entity that has
-/// lost everything but its ID. So objects are compared field by field, and collections by their elements whatever
+/// <remarks><c>Equals</c> would refuse most classes and every record with a list, and it would accept an entity that
+/// has lost everything but its ID. So objects are compared field by field, and collections by their elements whatever
 /// their types.</remarks>
 internal sealed class ValueComparison
 {
@@ -49,7 +49,7 @@ internal sealed class ValueComparison
     private static readonly ConcurrentDictionary<Type, Shape> Shapes = new();
 
     private readonly Func<object, object, bool>? _areSame;
-    private Dictionary<object, object>? _compared;
+    private Dictionary<object, (object Copy, Difference? Found)>? _compared;
     private int _objects;
 
     private ValueComparison(Func<object, object, bool>? areSame) => _areSame = areSame;
@@ -57,8 +57,13 @@ internal sealed class ValueComparison
     /// <param name="areSame">Accepts pairs without looking into them.</param>
     /// <returns>Null if the copy is equal.</returns>
     public static Difference? FirstDifference(
-        object sent, object? copy, Strictness strictness = Strictness.All, Func<object, object, bool>? areSame = null) =>
+        object sent, object? copy, Strictness strictness, Func<object, object, bool>? areSame) =>
         new ValueComparison(areSame).Compare(sent, copy, strictness)?.Below(sent.GetType().Name);
+
+    /// <summary>Whether a collection has data besides its elements.</summary>
+    public static bool HasFields(object collection) => ShapeOf(collection).Fields.Length > 0;
+
+    public static void Forget() => Shapes.Clear();
 
     private static Shape ShapeOf(object value) => Shapes.GetOrAdd(value.GetType(), static type => new(type));
 
@@ -74,8 +79,8 @@ internal sealed class ValueComparison
     private static int HashOf(object? element, int depth = 3) =>
         element is null || depth == 0 ? 0
         : ShapeOf(element) is var shape && shape.IsScalar ? element.GetHashCode()
-        : shape.Fields.Where(field => field.IsPublic).Take(shape.IsPair ? 1 : int.MaxValue)
-            .Aggregate(0, (hash, field) => (31 * hash) + HashOf(field.ValueIn(element), depth - 1));
+        : shape.Fields.Where(field => field is { IsPublic: true, IsDirect: true }).Take(shape.IsPair ? 1 : int.MaxValue)
+            .Aggregate(0, (hash, field) => (31 * hash) + HashOf(field.Field.GetValue(element), depth - 1));
 
     private static Difference? Differ(object? sent, object? copy, Strictness strictness) =>
         strictness == Strictness.All || (strictness == Strictness.Losses && IsEmpty(copy) && !IsEmpty(sent))
@@ -99,26 +104,30 @@ internal sealed class ValueComparison
         }
 
         return copy is null || shape.IsScalar ? Differ(sent, copy, strictness)
-            : _areSame?.Invoke(sent, copy) == true || !IsNew(sent, copy) ? null
-            : CompareObjects(sent, copy, shape, strictness);
+            : _areSame?.Invoke(sent, copy) == true ? null
+            : ++_objects <= UntrackedObjectsMax || sent is ValueType ? CompareObjects(sent, copy, shape, strictness)
+            : CompareOnce(sent, copy, shape, strictness);
     }
 
-    /// <returns>False if the pair is being compared or has been, or the stack has no room to look deeper.</returns>
-    private bool IsNew(object sent, object copy)
+    /// <summary>A pair that is still being compared counts as equal, which ends a cycle. So does one for which the
+    /// stack has no room.</summary>
+    private Difference? CompareOnce(object sent, object copy, Shape shape, Strictness strictness)
     {
-        if (++_objects <= UntrackedObjectsMax || sent is ValueType)
-        {
-            return true;
-        }
-
         _compared ??= new(ReferenceEqualityComparer.Instance);
-        if (ReferenceEquals(_compared.GetValueOrDefault(sent), copy))
+        if (_compared.TryGetValue(sent, out var known) && ReferenceEquals(known.Copy, copy))
         {
-            return false;
+            return known.Found;
         }
 
-        _compared[sent] = copy;
-        return RuntimeHelpers.TryEnsureSufficientExecutionStack();
+        _compared[sent] = (copy, null);
+        if (RuntimeHelpers.TryEnsureSufficientExecutionStack()
+            && CompareObjects(sent, copy, shape, strictness) is { } found)
+        {
+            _compared[sent] = (copy, found);
+            return found;
+        }
+
+        return null;
     }
 
     private Difference? CompareObjects(object sent, object copy, Shape shape, Strictness strictness)
@@ -147,7 +156,7 @@ internal sealed class ValueComparison
         }
 
         return CompareFields(sent, copy, shape, strictness)
-            ?? (areCollections ? CompareElements((IEnumerable)sent, (IEnumerable)copy, shape, strictness) : null);
+            ?? (areCollections ? CompareElements((IEnumerable)sent, (IEnumerable)copy, strictness) : null);
     }
 
     private Difference? CompareFields(object sent, object copy, Shape shape, Strictness strictness)
@@ -155,7 +164,7 @@ internal sealed class ValueComparison
         foreach (var field in shape.Fields)
         {
             var inField = strictness == Strictness.Contents && IsOpen(field) ? Strictness.Losses : strictness;
-            if (Compare(field.ValueIn(sent), field.ValueIn(copy), inField) is { } difference
+            if (CompareField(sent, copy, field, inField) is { } difference
                 && (field.IsPublic || !shape.IsOpaque || !sent.Equals(copy)))
             {
                 return difference.Below($".{field.Name}");
@@ -169,7 +178,18 @@ internal sealed class ValueComparison
                 argument => argument == field.Field.FieldType && !TypeState.IsOfDotNet(field.Field.DeclaringType));
     }
 
-    private Difference? CompareElements(IEnumerable sent, IEnumerable copy, Shape shape, Strictness strictness)
+    private Difference? CompareField(object sent, object copy, StateField field, Strictness strictness)
+    {
+        var value = field.Field.GetValue(sent);
+        var difference = Compare(value, field.Field.GetValue(copy), strictness);
+
+        // A getter may fill an empty field, and a setter may hold the same value in another form.
+        return difference is not null && !field.IsDirect && (value is null || field.Property!.CanWrite)
+            ? Compare(field.Property!.GetValue(sent), field.Property.GetValue(copy), strictness)
+            : difference;
+    }
+
+    private Difference? CompareElements(IEnumerable sent, IEnumerable copy, Strictness strictness)
     {
         var (elements, copies) = (sent.Cast<object?>().ToList(), copy.Cast<object?>().ToList());
         if (elements.Count != copies.Count)
@@ -180,37 +200,36 @@ internal sealed class ValueComparison
         ILookup<int, object?>? byHash = null;
         for (var place = 0; place < elements.Count; place++)
         {
-            var element = elements[place];
-            if (byHash is null && Compare(element, copies[place], strictness) is var inPlace
-                && (inPlace is null || !shape.IsUnordered))
+            if (Compare(elements[place], copies[place], strictness) is not { } difference)
             {
-                if (inPlace is null)
-                {
-                    continue;
-                }
+                continue;
+            }
 
-                return inPlace.Below("[]");
+            if (!ShapeOf(sent).IsUnordered && !ShapeOf(copy).IsUnordered)
+            {
+                return difference.Below("[]");
             }
 
             byHash ??= copies.ToLookup(one => HashOf(one));
-            if (Search(element, byHash[HashOf(element)], copies[place], strictness) is { } difference)
+            if (Search(elements[place], byHash[HashOf(elements[place])], difference, strictness) is { } remaining)
             {
-                return difference.Below("[]");
+                return remaining.Below("[]");
             }
         }
 
         return null;
     }
 
-    /// <param name="inPlace">Shows what differs, if no copy has the element's hash.</param>
+    /// <param name="inPlace">How the element differs from the copy in its place.</param>
     /// <returns>Null if one of the candidates is equal.</returns>
-    private Difference? Search(object? element, IEnumerable<object?> candidates, object? inPlace, Strictness strictness)
+    private Difference? Search(
+        object? element, IEnumerable<object?> candidates, Difference inPlace, Strictness strictness)
     {
-        Difference? difference = null;
-        foreach (var candidate in strictness == Strictness.All ? candidates.DefaultIfEmpty(inPlace) : candidates)
+        // An element that its serializer may change can have another hash afterwards.
+        var difference = strictness == Strictness.All ? inPlace : null;
+        foreach (var candidate in candidates)
         {
-            // A pair that has differed must not count as compared.
-            if ((difference = new ValueComparison(_areSame).Compare(element, candidate, strictness)) is null)
+            if ((difference = Compare(element, candidate, strictness)) is null)
             {
                 break;
             }

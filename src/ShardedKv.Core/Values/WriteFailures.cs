@@ -32,7 +32,8 @@ internal static class WriteFailures
         return "";
     }
 
-    private static IEnumerable<(string Step, Func<object?> Read)> PartsOf(object value, JsonSerializerOptions options) =>
+    private static IEnumerable<(string Step, Func<object?> Read)> PartsOf(
+        object value, JsonSerializerOptions options) =>
         value is IList or IDictionary && value is not ValueType
             ? ((value as IDictionary)?.Values ?? (IEnumerable)value).Cast<object?>()
                 .Select(element => ("[]", (Func<object?>)(() => element)))

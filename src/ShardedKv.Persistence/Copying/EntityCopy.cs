@@ -110,7 +110,8 @@ internal sealed class EntityCopy(
         : null;
 
     private static bool AreSame(object one, object other) => one.GetType() == other.GetType()
-        && (one.Equals(other) || ValueComparison.FirstDifference(one, other, areSame: RoundTrip.AreSameActors) is null);
+        && (one.Equals(other)
+            || ValueComparison.FirstDifference(one, other, Strictness.All, RoundTrip.AreSameActors) is null);
 
     private KvPersistenceException Different(string how) => new($"The target differs from the source for '{id}': {how}.");
 }

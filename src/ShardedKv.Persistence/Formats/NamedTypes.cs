@@ -31,7 +31,8 @@ internal sealed partial class NamedTypes
     private NamedTypes(ExtendedActorSystem system)
     {
         var given = system.Settings.Setup.Get<KvEventTypes>().GetOrElse(new());
-        (_system, _types, Names) = (system, given.TypesByName.ToFrozenDictionary(), given.WrittenNames.ToFrozenDictionary());
+        _system = system;
+        (_types, Names) = (given.TypesByName.ToFrozenDictionary(), given.WrittenNames.ToFrozenDictionary());
         (_formerClasses, _unchecked) = (given.TypesByFormerClass.ToFrozenDictionary(), [.. given.UncheckedTypes]);
         _json = new(() => new(WithActors(given.JsonOptions), RoundTrip.AreSameActors));
     }
@@ -42,13 +43,15 @@ internal sealed partial class NamedTypes
     public static NamedTypes Of(ExtendedActorSystem system) => OfSystems.GetValue(system, static one => new(one));
 
     public bool IsChecked(Type type) => _checked.GetOrAdd(
-        type, static (type, exempt) => !TypeState.IsUnchecked(type) && !Array.Exists(exempt, type.IsAssignableTo), _unchecked);
+        type,
+        static (type, exempt) => !TypeState.IsUnchecked(type) && !Array.Exists(exempt, type.IsAssignableTo),
+        _unchecked);
 
     /// <exception cref="NotSupportedException">It would not come back.</exception>
     public byte[] Write(object payload) => Serialization.WithTransport(
         _system,
-        (Types: this, Payload: payload),
-        static work => work.Types._json.Value.WriteExactType(work.Payload, work.Types.IsChecked(work.Payload.GetType())));
+        (Json: _json.Value, Payload: payload, IsChecked: IsChecked(payload.GetType())),
+        static work => work.Json.WriteExactType(work.Payload, work.IsChecked));
 
     public object Read(string name, byte[] bytes) => _json.Value.Read(
         bytes,
@@ -78,7 +81,7 @@ internal sealed partial class NamedTypes
     {
         Converters =
         {
-            new TextConverter<IActorRef>(Serialization.SerializedActorPath, path => _system.Provider.ResolveActorRef(path)),
+            new TextConverter<IActorRef>(Serialization.SerializedActorPath, _system.Provider.ResolveActorRef),
             new TextConverter<ActorPath>(path => path.ToSerializationFormat(), ActorPath.Parse),
             new TextConverter<Address>(address => address.ToString(), Address.Parse),
         },

@@ -44,11 +44,8 @@ internal static class RoundTrip
     /// <summary>Hyperion, like the default serializer, is meant to copy any object exactly.</summary>
     private static Strictness StrictnessFor(Serializer serializer) =>
         serializer is NewtonSoftJsonSerializer || serializer.GetType().Name == "HyperionSerializer" ? Strictness.All
-        : IsOfAkka(serializer) ? Strictness.Contents
+        : serializer.GetType().Namespace?.StartsWith("Akka.", StringComparison.Ordinal) == true ? Strictness.Contents
         : Strictness.Losses;
-
-    private static bool IsOfAkka(object value) =>
-        value.GetType().Assembly.GetName().Name?.Split('.')[0] == nameof(Akka);
 
     private static string RemedyFor(object payload, Serializer serializer) =>
         serializer is not NewtonSoftJsonSerializer ? $"Its serializer is {serializer.GetType().Name}."

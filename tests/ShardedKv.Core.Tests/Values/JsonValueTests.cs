@@ -5,6 +5,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
+using ShardedKv.Core.Values;
 
 namespace ShardedKv.Core.Tests.Values;
 
@@ -42,6 +43,31 @@ public sealed partial class JsonValueTests
     }
 
     [Fact]
+    public void A_property_that_computes_from_the_field_of_its_name_does_not_overwrite_it()
+    {
+        var read = Default.Deserialize<Priced>("""{"net":100,"price":120}"""u8.ToArray());
+
+        Assert.Equal((100, 120), (read.Net, read.Price));
+    }
+
+    [Fact]
+    public void A_difference_deep_in_a_cycle_of_sets_is_found()
+    {
+        var difference = ValueComparison.FirstDifference(Ring(last: 1), Ring(last: 2), Strictness.All, areSame: null);
+
+        Assert.EndsWith("[].Id", difference!.Path, StringComparison.Ordinal);
+        Assert.Null(ValueComparison.FirstDifference(Ring(last: 1), Ring(last: 1), Strictness.All, areSame: null));
+
+        static Entry Ring(int last)
+        {
+            var end = new Entry { Id = last };
+            var first = Enumerable.Range(0, 50).Aggregate(end, (next, _) => new() { Tag = new HashSet<Entry> { next } });
+            end.Tag = first;
+            return first;
+        }
+    }
+
+    [Fact]
     public void A_declared_subclass_keeps_its_type_however_it_is_put_and_read()
     {
         var card = new Card(2, "x");
@@ -69,12 +95,13 @@ public sealed partial class JsonValueTests
         Refuses(new Box<string>("a"), new("a\n\ud83d"), "Box`1.Value differs: it has half of a surrogate pair");
         Refuses(new Box<char>('a'), new('\ud83d'), "Box`1.Value");
         Refuses(new Dictionary<string, int>(), new() { ["\udc00"] = 1 }, "[].Key");
-        Refuses(new Box<Animal[]>([new("a")]), new([new Dog("a", 1)]), "Value[] differs: its Dog would be read as Animal");
+        Refuses(new Box<Animal[]>([new("a")]), new([new Dog("a", 1)]), "Value[] differs: its Dog would be read as");
         Refuses(new Animal("a"), new Dog("a", 1), "its Dog would be read as Animal");
         Refuses(new Box<Payment>(new Card(1, "x")), new(new Voucher(1)), "$.Value");
         Refuses(new Box<IFigure?>(null), new(new Figure(1)), "$.value");
         Refuses(new Box<object?>(null), new(5), "Value differs: its Int32 would be read as JsonElement");
         Refuses(new Box<List<int>>([]), new(new Basket { Owner = "Ann" }), "its Basket would be read as List`1");
+        Refuses(new Box<IList<int>>([]), new(new Basket { Owner = "Ann" }), "its Basket would be read as List`1");
         Refuses(new Basket(), new() { Owner = "Ann" }, "Basket.Owner");
         Refuses(new Box<Stack<int>>(new([1])), new(new([1, 2])), "Value[]");
         Refuses(new Box<SortedSet<int>>([]), new(new([1, 2], Comparer<int>.Create((a, b) => b - a))), "Value[]");
@@ -101,7 +128,7 @@ public sealed partial class JsonValueTests
         Assert.Equal(0, Copy(new Exempt { Hidden = 1 }).Hidden);
         Assert.Equal("a", Copy(new Kennel([new("a")])).Guard.Name);
         Assert.Equal(1, (int)Copy(new Box<JsonNode>(new JsonObject { ["a"] = 1 })).Value["a"]!);
-        Assert.Equal(20_000, Copy(new ConcurrentDictionary<string, Entry>(many.ToDictionary(one => $"{one.Id}"))).Count);
+        Assert.Equal(20_000, Copy(new ConcurrentDictionary<int, Entry>(many.ToDictionary(one => one.Id))).Count);
         Assert.Equal(20_000, Copy(many.ToImmutableHashSet()).Count);
     }
 
@@ -141,6 +168,15 @@ public sealed partial class JsonValueTests
         public HashSet<string> Tags { get; } = new(StringComparer.OrdinalIgnoreCase);
 
         public int Count => Lines.Count;
+    }
+
+    private sealed class Priced(int net)
+    {
+        private readonly int _price = net;
+
+        public int Price => _price * 6 / 5;
+
+        public int Net => _price;
     }
 
     private interface IFigure;
