@@ -69,16 +69,23 @@ public sealed class TurningOnTlsTests : IDisposable
     private static Uri HttpsOf(TestNode node) => new($"https://{node.Address.Authority}");
 
     /// <summary>Waits until the node reaches all others and has the writes that were made while it was away.</summary>
+    /// <remarks>Writes go on, so a follower can be behind its leader in every status. It has to reach the commits of
+    /// the first one.</remarks>
     private static async Task<ClusterStatus> CaughtUpAsync(TestNode node, HttpClient http)
     {
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        ClusterStatus? first = null;
         while (!patience.IsCancellationRequested)
         {
             try
             {
                 await http.GetStringAsync(new Uri(HttpsOf(node), "/healthz/ready"));
                 var status = StatusJson.Read(await http.GetByteArrayAsync(new Uri(HttpsOf(node), "/v1/status")));
-                if (StatusClient.CaughtUp(status, node.Name) && status.Nodes.All(row => row.Reachable))
+                first ??= StatusClient.HasLeaders(status) ? status : null;
+                var groups = status.Groups
+                    .Zip(first?.Groups ?? status.Groups, (now, then) => now with { Commit = then.Commit });
+                if (StatusClient.CaughtUp(status with { Groups = [.. groups] }, node.Name)
+                    && status.Nodes.All(row => row.Reachable))
                 {
                     return status;
                 }
