@@ -35,17 +35,20 @@ internal static class ChecksMeasurement
             akka => akka.AddHocon("akka.loglevel = WARNING", HoconAddMode.Prepend)
                 .WithShardedKv(options => options.DataDirectory = folder)
                 .WithShardedKvPersistence()
-                .WithEventTypes(types => types.Add<ItemAdded>("item-added").Add<UncheckedNamed>("unchecked-1")))).Build();
+                .WithEventTypes(types => types.Add<ItemAdded>("item-added").Add<UncheckedNamed>("unchecked-1"))))
+            .Build();
         await host.StartAsync();
-        var (system, store) = (host.Services.GetRequiredService<ActorSystem>(), host.Services.GetRequiredService<KvStore>());
+        var system = host.Services.GetRequiredService<ActorSystem>();
+        var store = host.Services.GetRequiredService<KvStore>();
         var plain = store.WithSerializer(new PlainJson());
         var lines = new KvCollection<CartLine>("lines", new KvIndex<CartLine, string>("product", line => line.Product));
         var actors = Enumerable.Range(0, CallersMax)
             .Select(caller => system.ActorOf(Props.Create(() => new Writer($"cart-{caller}")))).ToArray();
         var small = new CartLine("17", "book");
-        var large = new Cart([.. Enumerable.Range(0, 100).Select(line => new CartLine($"{line}", "a book about actors"))]);
+        var large = new Cart([.. Enumerable.Range(0, 100).Select(line => new CartLine($"{line}", "a thick book"))]);
 
-        await output.WriteLineAsync("| Write | Callers | Checked, a second | Unchecked | Ratio |\n|---|---|---|---|---|");
+        await output.WriteLineAsync(
+            "| Write | Callers | Checked, a second | Unchecked | Ratio |\n|---|---|---|---|---|");
         await PutsAsync("Put of a record", small);
         await CompareAsync(
             "Put into a collection",
@@ -55,7 +58,8 @@ internal static class ChecksMeasurement
         await PutsAsync("Put of a record that is read back", new Validated<CartLine>(small));
         await PutsAsync("Put of 100 records that are read back", new Validated<Cart>(large));
         await EventsAsync("Persist of a named event", new ItemAdded("17", "book"), new UncheckedNamed("17", "book"));
-        await EventsAsync("The same, beside Akka's serializer", new ItemAdded("17", "book"), new Unchecked("17", "book"));
+        await EventsAsync(
+            "The same, beside Akka's serializer", new ItemAdded("17", "book"), new Unchecked("17", "book"));
         await EventsAsync("Persist with Akka's serializer", new Unnamed("17", "book"), new Unchecked("17", "book"));
         await host.StopAsync();
 
@@ -129,7 +133,8 @@ internal static class ChecksMeasurement
     /// <summary>System.Text.Json by itself.</summary>
     private sealed class PlainJson : IKvSerializer
     {
-        private static readonly JsonSerializerOptions Options = new(JsonSerializerDefaults.Web) { IncludeFields = true };
+        private static readonly JsonSerializerOptions Options =
+            new(JsonSerializerDefaults.Web) { IncludeFields = true };
 
         public ReadOnlyMemory<byte> Serialize<T>(T value) => JsonSerializer.SerializeToUtf8Bytes(value, Options);
 

@@ -68,7 +68,8 @@ public sealed class EventCheckTests : DoubleSpec
         var system = Start(types: new KvEventTypes().AddUnchecked<Stamped>());
         var (journal, cached) = (new JournalDriver(system, "a"), new Cached("a"));
         _ = cached.Upper();
-        object[] events = [cached, new WithList { Items = null }, new Exempt(), new Stamped(), system.DeadLetters, 5, 5L];
+        object[] events =
+            [cached, new WithList { Items = null }, new Exempt(), new Stamped(), system.DeadLetters, 5, 5L];
 
         await journal.Write([.. events.Select((one, place) => journal.Event(place + 1, one))]);
 

@@ -21,7 +21,8 @@ public sealed class EventTypeTests : DoubleSpec
     {
         var journal = new JournalDriver(Start(types: new KvEventTypes().Add<Before>("ordered")), "a");
         await journal.Write(journal.Event(1, new Before([new("book")])));
-        await Snapshots.Ask<SaveSnapshotSuccess>(new SaveSnapshot(new("a", 1, default), new Before([new("pen")])), Patience);
+        await Snapshots.Ask<SaveSnapshotSuccess>(
+            new SaveSnapshot(new("a", 1, default), new Before([new("pen")])), Patience);
         await new KvReminders(System, "q").SetAsync("r", new Before([new("lamp")]), KvSchedule.After(Patience));
 
         journal = new JournalDriver(Start(types: new KvEventTypes().Add<After>("ordered")), "a");
@@ -51,7 +52,8 @@ public sealed class EventTypeTests : DoubleSpec
         journal = new JournalDriver(Start(types: types), "a");
         await journal.Write(journal.Event(3, new After([new("named")])));
 
-        Assert.Equal(["array", looksLikeAType, "named"], (await journal.Replay()).Events.Select(one => ProductOf(one.Payload)));
+        var (events, _) = await journal.Replay();
+        Assert.Equal(["array", looksLikeAType, "named"], events.Select(one => ProductOf(one.Payload)));
     }
 
     [Fact]

@@ -6,8 +6,8 @@ using ShardedKv.Testing.Processes;
 namespace ShardedKv.Persistence.Tests;
 
 /// <summary>The events and snapshots that earlier versions stored under stable names open whole.</summary>
-/// <remarks>Each file in Fixtures/Names is the data directory of a node, and is named after the commit that wrote it. To
-/// add one, run this class in a clone of that commit, with SKV_NAMES_FIXTURE set to the file's path.</remarks>
+/// <remarks>Each file in Fixtures/Names is the data directory of a node, and is named after the commit that wrote it.
+/// To add one, run this class in a clone of that commit, with SKV_NAMES_FIXTURE set to the file's path.</remarks>
 public sealed class StoredNamesTests : IDisposable
 {
     private static readonly string Fixtures = Path.Combine(AppContext.BaseDirectory, "Fixtures", "Names");

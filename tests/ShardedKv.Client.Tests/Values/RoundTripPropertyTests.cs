@@ -48,8 +48,8 @@ public sealed class RoundTripPropertyTests(EveryStore stores)
             akka.persistence.sharded-kv.name = shapes-{offset}
             akka.loglevel = OFF
             """;
-        var system = ActorSystem.Create(
-            "shapes", BootstrapSetup.Create().WithConfig(config).And(new KvPersistenceSetup(StoreOf(store))).And(types));
+        var setup = BootstrapSetup.Create().WithConfig(config).And(new KvPersistenceSetup(StoreOf(store))).And(types);
+        var system = ActorSystem.Create("shapes", setup);
         var test = new EventTest(system, random, hasNames);
         try
         {
@@ -91,7 +91,8 @@ public sealed class RoundTripPropertyTests(EveryStore stores)
             }
         }
 
-        public void SawBothOutcomes() => Assert.True(_stored > 0 && _refused > 0, $"{_stored} stored, {_refused} refused");
+        public void SawBothOutcomes() =>
+            Assert.True(_stored > 0 && _refused > 0, $"{_stored} stored, {_refused} refused");
 
         /// <returns>What each way to read it gives, or why it was refused.</returns>
         protected abstract Task<(object?[] Copies, Exception? Refusal)> StoreAsync<T>(T value);
@@ -124,8 +125,8 @@ public sealed class RoundTripPropertyTests(EveryStore stores)
     {
         protected override async Task<(object?[], Exception?)> StoreAsync<T>(T value)
         {
-            var (journal, snapshots) = (
-                new JournalDriver(system, NextId), Akka.Persistence.Persistence.Instance.Apply(system).SnapshotStoreFor(null));
+            var journal = new JournalDriver(system, NextId);
+            var snapshots = Akka.Persistence.Persistence.Instance.Apply(system).SnapshotStoreFor(null);
             var written = (await journal.Send(new AtomicWrite(journal.Event(1, value))))[1];
             var saved = await snapshots.Ask(new SaveSnapshot(new(NextId, 1, DateTime.UtcNow), value), Patience);
 

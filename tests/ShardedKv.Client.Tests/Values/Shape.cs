@@ -17,7 +17,7 @@ internal interface IShapeTest
 internal abstract class Shape
 {
     private static readonly string?[] Texts =
-        [null, "", "book", "Köln \"<b>\" \\ \n", "Привет 😀", "2020-01-02T03:04:05+02:00", "half \ud83d"];
+        [null, "", "book", "Köln \"<b>\" \\ \n", "Привет 😀", "2020-01-02T03:04:05+02:00"];
 
     private static readonly string[] Documents = ["1.50", "\"ä\"", "[1,{\"a\":null}]", "{\"$\":\"I1\",\"b\":[true]}"];
 
@@ -26,7 +26,7 @@ internal abstract class Shape
         var shape = Leaf(random);
         for (var depth = random.Next(3); depth > 0; depth--)
         {
-            shape = shape.InCollection(random) is var collection && random.Next(2) == 0 ? collection : shape.InObject(random);
+            shape = random.Next(2) == 0 ? shape.InCollection(random) : shape.InObject(random);
         }
 
         return shape.InObject(random);
@@ -50,7 +50,8 @@ internal abstract class Shape
         5 => new Shape<DateTimeOffset>(
             random => new(new(2020, 1, 2, 3, 4, 5, TimeSpan.FromHours(random.Next(3)))), time => $"{time:O}"),
         6 => new Shape<string?>(
-            random => Pick(random, Texts) is var text ? new(text, text != Texts[^1]) : null!, text => $"'{text ?? "-"}'"),
+            random => random.Next(8) == 0 ? new("half \ud83d", false) : new(Pick(random, Texts)),
+            text => $"'{text ?? "-"}'"),
         7 => new Shape<JsonElement>(random => new(Element(random)), TextOf),
         8 => new Shape<object?>(
             random => Pick<Sample<object?>>(
@@ -129,7 +130,8 @@ internal sealed class Shape<T>(Func<Random, Sample<T>> next, Func<T, string> des
         random => next(random) is var inner ? new(wrap(inner.Value), isSound && inner.IsSound) : null!,
         outer => outer is null ? "null" : $"{outer.GetType().Name}({describe(unwrap(outer))})");
 
-    private Shape<TMany> Many<TMany>(Func<T[], TMany> wrap, Func<TMany, IEnumerable<T>> unwrap, bool isSound = true) => new(
+    private Shape<TMany> Many<TMany>(
+        Func<T[], TMany> wrap, Func<TMany, IEnumerable<T>> unwrap, bool isSound = true) => new(
         random =>
         {
             // The first is left out. It lets an empty collection of a type that cannot be read be refused.

@@ -10,7 +10,8 @@ public sealed class SharedValueTests
 {
     private static readonly KvIndex<OldUser, string> ByName = new("name", user => user.Name);
     private static readonly KvCollection<OldUser> OldUsers = new("users", ByName);
-    private static readonly KvCollection<NewUser> NewUsers = new("users", new KvIndex<NewUser, string>("name", user => user.Name));
+    private static readonly KvCollection<NewUser> NewUsers =
+        new("users", new KvIndex<NewUser, string>("name", user => user.Name));
 
     private readonly KvTestRegion _store = new();
 
@@ -72,7 +73,8 @@ public sealed class SharedValueTests
             Array.ForEach(keys[1..], key => transaction.Put(key, new OldUser("Bea")));
         });
 
-        await Assert.AllAsync(keys, async key => Assert.Equal("""{"name":"Bea"}""", await _store.GetAsync<string>(key)));
+        await Assert.AllAsync(
+            keys, async key => Assert.Equal("""{"name":"Bea"}""", await _store.GetAsync<string>(key)));
         Assert.Null((await NewUsers.GetAsync(_store, "1"))!.Phone);
     }
 

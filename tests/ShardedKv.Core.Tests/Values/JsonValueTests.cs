@@ -61,7 +61,8 @@ public sealed partial class JsonValueTests
         static Entry Ring(int last)
         {
             var end = new Entry { Id = last };
-            var first = Enumerable.Range(0, 50).Aggregate(end, (next, _) => new() { Tag = new HashSet<Entry> { next } });
+            var first = Enumerable.Range(0, 50)
+                .Aggregate(end, (next, _) => new() { Tag = new HashSet<Entry> { next } });
             end.Tag = first;
             return first;
         }
