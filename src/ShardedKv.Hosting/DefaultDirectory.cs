@@ -35,13 +35,15 @@ internal sealed record DefaultDirectory(DataPlaces Places, string LocalData, str
                 + "If this is that node, give it its earlier name. Otherwise set a directory for it");
         }
 
-        // An empty directory that is there already may be a container's volume.
+        // An empty directory that is there already may be a container's volume. Data that lies in an earlier content
+        // root stays in use, but that in another user's folder is not this user's.
         return Places.Choose(
             PathSettings.DataDirectory,
             key: "",
             own,
             () => ofAnyNode.Except(used).FirstOrDefault(Directory.Exists) ?? New(node),
-            DataDirectory.IsUsed);
+            DataDirectory.IsUsed,
+            follows: noted => Path.GetFileName(noted) == Path.GetFileName(InContentRoot));
     }
 
     private string PlaceOf(string? node) =>

@@ -156,6 +156,16 @@ public sealed class SurroundingsTests : IDisposable
     }
 
     [LinuxFact]
+    public async Task Default_data_in_an_earlier_content_root_stays_in_use_from_another_one()
+    {
+        Environment.SetEnvironmentVariable(DataHome, _folder["home"]);
+        await CountStartAsync(from: "a", root: "a", In(_folder["a/sharded-kv-data"]));
+
+        Assert.Equal(2, await CountStartAsync(from: "a", root: "a", _ => { }));
+        Assert.Equal(3, await CountStartAsync(from: "b", root: "b", _ => { }));
+    }
+
+    [LinuxFact]
     public async Task Each_named_node_has_its_own_default_directory_but_a_renamed_one_does_not_start_empty()
     {
         Environment.SetEnvironmentVariable(DataHome, Made("home"));

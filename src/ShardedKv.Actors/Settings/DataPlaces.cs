@@ -9,7 +9,8 @@ namespace ShardedKv.Actors.Settings;
 /// <remarks>
 /// Earlier releases chose other places, and the one that has data stays in use. No place can be derived that is the
 /// same for every user, home and working directory. So a note beside the program says where its data is, and a start
-/// that would begin empty elsewhere is refused. The note is not followed, because installations can share a program.
+/// that would begin empty elsewhere is refused. As a rule the note is not followed, because installations can share a
+/// program.
 /// </remarks>
 /// <param name="Owner">Tells the applications and nodes apart that run from one program folder.</param>
 /// <param name="ContentRoot">Where relative paths begin.</param>
@@ -44,9 +45,15 @@ internal sealed record DataPlaces(string Owner, string ContentRoot, string Worki
     /// <param name="key">Is the same at all starts that mean the same data.</param>
     /// <param name="used">The places that have data.</param>
     /// <param name="fresh">Gives the place for new data.</param>
+    /// <param name="follows">Whether a noted place can be used although the surroundings no longer lead there.</param>
     /// <exception cref="SettingsException">Several places have data, or none has and the noted one does.</exception>
     public string Choose(
-        string setting, string key, IEnumerable<string> used, Func<string> fresh, Func<string, bool> hasData)
+        string setting,
+        string key,
+        IEnumerable<string> used,
+        Func<string> fresh,
+        Func<string, bool> hasData,
+        Func<string, bool>? follows = null)
     {
         var name = SHA256.HashData(Encoding.UTF8.GetBytes($"{Owner}\n{setting}\n{key}"));
         var note = Path.Combine(ProgramFolder, $".sharded-kv-{Convert.ToHexStringLower(name, 0, 8)}");
@@ -57,6 +64,7 @@ internal sealed record DataPlaces(string Owner, string ContentRoot, string Worki
             [var one, var other, ..] => throw new SettingsException(
                 setting,
                 $"could mean '{one}' or '{other}', and both have data. Set it to the full path of the one to use"),
+            [] when noted is { Length: > 0 } && follows?.Invoke(noted) == true && hasData(noted) => noted,
             [] when noted is { Length: > 0 } && (IsForbidden(noted) || hasData(noted)) => throw new SettingsException(
                 setting,
                 $"leads to a place without data, but this program has kept its data in '{noted}'. The working "
