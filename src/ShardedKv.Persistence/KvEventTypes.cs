@@ -63,15 +63,15 @@ public sealed class KvEventTypes : Setup
 
     /// <summary>Reads a class that you have renamed or moved as this type, in whatever Akka.NET's default serializer
     /// has stored. That serializer also names the classes of an event's members.</summary>
-    /// <param name="fullName">The old name with its namespace, and without its assembly: <c>Shop.Carts.ItemAdded</c>,
-    /// or <c>Shop.Cart+ItemAdded</c> for a nested class.</param>
+    /// <param name="fullName">The old name with its namespace, and without its assembly: <c>Shop.Carts.ItemAdded</c>.
+    /// </param>
     /// <exception cref="ArgumentException">The name has an assembly, or is already taken.</exception>
     public KvEventTypes AddFormerClass<T>(string fullName)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(fullName);
         return fullName.AsSpan().ContainsAny(",[ ")
             ? throw new ArgumentException($"'{fullName}' must be only a namespace and a class.", nameof(fullName))
-            : Claim<T>(TypesByFormerClass, fullName);
+            : Claim<T>(TypesByFormerClass, fullName.Replace('+', '.'));
     }
 
     /// <summary>Does what <see cref="KvUncheckedAttribute"/> does, for an event, a snapshot or a message whose class

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text;
 using Akka.Actor;
 using Akka.Persistence;
@@ -69,7 +70,10 @@ public sealed class EventCheckTests : DoubleSpec
         var (journal, cached) = (new JournalDriver(system, "a"), new Cached("a"));
         _ = cached.Upper();
         object[] events =
-            [cached, new WithList { Items = null }, new Exempt(), new Stamped(), system.DeadLetters, 5, 5L];
+        [
+            cached, new WithList { Items = null }, new Unset(default), new Exempt(), new Stamped(), system.DeadLetters,
+            5, 5L,
+        ];
 
         await journal.Write([.. events.Select((one, place) => journal.Event(place + 1, one))]);
 
@@ -81,9 +85,9 @@ public sealed class EventCheckTests : DoubleSpec
     {
         var journal = new JournalDriver(Start(OwnSerializer), "a");
 
-        await journal.Write(journal.Event(1, new Measure(1.26, Unit: null)));
+        await journal.Write(journal.Event(1, new Measure(1.26, Unit: null)), journal.Event(2, new Measure(0.01, " ")));
 
-        Assert.Contains("Measure.Unit differs", await RefusalAsync(journal, 2, new Measure(1, "kg")));
+        Assert.Contains("Measure.Unit differs", await RefusalAsync(journal, 3, new Measure(1, "kg")));
     }
 
     private static async Task<string> RefusalAsync(JournalDriver journal, long number, object payload) => Assert
@@ -91,6 +95,8 @@ public sealed class EventCheckTests : DoubleSpec
         .Cause.Message;
 
     public sealed record Ordered(IReadOnlyList<string> Products);
+
+    public sealed record Unset(ImmutableArray<int> Items);
 
     public sealed record Measure(double Amount, string? Unit);
 

@@ -47,7 +47,8 @@ public sealed class EventTypeTests : DoubleSpec
             journal.Event(1, new Before(new[] { new OldLine("array") })),
             journal.Event(2, new Before(new List<OldLine> { new(looksLikeAType) })));
         var types = new KvEventTypes().Add<After>("ordered")
-            .AddFormerClass<After>(typeof(Before).FullName!).AddFormerClass<NewLine>(typeof(OldLine).FullName!);
+            .AddFormerClass<After>(typeof(Before).FullName!.Replace('+', '.'))
+            .AddFormerClass<NewLine>(typeof(OldLine).FullName!);
 
         journal = new JournalDriver(Start(types: types), "a");
         await journal.Write(journal.Event(3, new After([new("named")])));
@@ -91,6 +92,18 @@ public sealed class EventTypeTests : DoubleSpec
     }
 
     [Fact]
+    public async Task A_named_snapshot_can_hold_unconfirmed_deliveries()
+    {
+        var actor = new Probe(Start(types: new KvEventTypes().Add<Sending>("sending"))).Ref;
+        var state = new Sending(1, new(13, [new(5, actor.Path, new OldLine("parcel"))]));
+
+        await Snapshots.Ask<SaveSnapshotSuccess>(new SaveSnapshot(new("a", 1, default), state), Patience);
+
+        var load = new LoadSnapshot("a", SnapshotSelectionCriteria.Latest, long.MaxValue);
+        Assert.Equal(state, (await Snapshots.Ask<LoadSnapshotResult>(load, Patience)).Snapshot.Snapshot);
+    }
+
+    [Fact]
     public void Calls_add_up_and_a_name_or_a_type_cannot_be_taken_twice()
     {
         var akka = new AkkaConfigurationBuilder(new ServiceCollection(), "shop")
@@ -113,6 +126,8 @@ public sealed class EventTypeTests : DoubleSpec
     public sealed record OldLine(string Product);
 
     public sealed record NewLine(string Product);
+
+    public sealed record Sending(int Count, AtLeastOnceDeliverySnapshot Deliveries);
 
     public sealed record Subscribed(IActorRef Actor, ActorPath Path, Address Home);
 }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Values;
 
 namespace ShardedKv.Core.Typed;
 
@@ -29,7 +30,8 @@ internal static class ValueConversion
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             throw new KvValueException(
-                $"The {typeof(T).Name} for the key '{key}' cannot be serialized: {failure.Message}", failure);
+                $"The {TypeState.NameOf(typeof(T))} for the key '{key}' cannot be serialized: {failure.Message}",
+                failure);
         }
     }
 

@@ -84,12 +84,18 @@ internal sealed class JsonFormat
 
     private static JsonException IsNull() => new("The JSON value is null.");
 
+    private static string ConstructorAdviceFor(Exception failure) =>
+        failure.Message.Contains("constructor", StringComparison.Ordinal)
+            ? " Give that class a constructor without parameters, which may be private."
+            : "";
+
     private static string RemedyFor(Difference difference) => difference switch
     {
         { Sent: string text } when !Utf8TextEncoder.IsValid(text) => "Do not cut a text inside a character",
         { IsOfType: true, Copy: JsonElement } => "Declare its exact type, or JsonElement, instead of object",
         { IsOfType: true } => "Declare the subclass on its base with [JsonDerivedType], or use its exact type",
-        _ => "Make it a public property of a type that System.Text.Json can read",
+        { IsPrivate: true } => "Show it in a public property",
+        _ => "Give it a setter, and a type or a converter with which System.Text.Json keeps all of it",
     };
 
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "Trimming turns that switch off.")]
@@ -126,7 +132,7 @@ internal sealed class JsonFormat
         }
         catch (Exception failure) when (failure is not (JsonException or NotSupportedException or OutOfMemoryException))
         {
-            var path = value!.GetType().Name + WriteFailures.PathIn(value, _options);
+            var path = TypeState.NameOf(value!.GetType()) + WriteFailures.PathIn(value, _options);
             throw new NotSupportedException($"{path} cannot be written. {failure.Message}", failure);
         }
 
@@ -152,7 +158,8 @@ internal sealed class JsonFormat
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            throw new NotSupportedException($"It could not be read again. {failure.Message}", failure);
+            throw new NotSupportedException(
+                $"It could not be read again. {failure.Message}{ConstructorAdviceFor(failure)}", failure);
         }
 
         if (ValueComparison.FirstDifference(value, copy, Strictness.All, _areSame) is { } difference)

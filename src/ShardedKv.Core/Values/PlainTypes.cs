@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Reflection;
-using System.Reflection.Emit;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -92,8 +91,9 @@ internal static class PlainTypes
         var read = info.Properties.Where(one => one.Set is not null || one.AssociatedParameter is not null).ToList();
         return (!TypeState.IsOfDotNet(info.Type) || info.Type.Name.StartsWith("ValueTuple`", StringComparison.Ordinal))
             && info is { OnDeserializing: null, OnDeserialized: null, PreferredPropertyObjectCreationHandling: null }
-            && RestoringContracts.CanCreate(info)
-            && (info.CreateObject is not null || OnlyStoresArguments(info.ConstructorAttributeProvider as MethodBase))
+            && Constructors.CanCreate(info)
+            && (info.CreateObject is not null
+                || Constructors.OnlyStoresArguments(info.ConstructorAttributeProvider as MethodBase))
             && read.TrueForAll(one => IsCopied(one, fields) && IsPlain(one.PropertyType, info.Options, seen))
             && fields.All(field => field.IsIgnored || read.Exists(one => RestoringContracts.Shows(one, field)));
     }
@@ -102,62 +102,5 @@ internal static class PlainTypes
         property is { Get: not null, ShouldSerialize: null, ObjectCreationHandling: null, IsExtensionData: false }
         && IsBuiltIn(property.CustomConverter)
         && Array.Find(fields, field => RestoringContracts.Shows(property, field)) is { IsDirect: true } state
-        && (state.Property?.SetMethod is not { } setter || OnlyStoresArguments(setter));
-
-    /// <summary>Whether a constructor or a setter puts each argument into the field of its name, or hands it to another
-    /// such method, and does nothing else with the object. It may give other fields their first values.</summary>
-    private static bool OnlyStoresArguments(MethodBase? method)
-    {
-        if (method is null || method.DeclaringType == typeof(object))
-        {
-            return method is not null;
-        }
-
-        var (names, code) = (NamesOfArguments(method), MethodCode.Of(method));
-        var (loaded, stored) = (new List<string>(), new HashSet<string>());
-        foreach (var step in code)
-        {
-            var isOwn = step.Member?.DeclaringType?.IsAssignableFrom(method.DeclaringType) == true;
-            if (step.Argument is { } argument && step.Code.StackBehaviourPush == StackBehaviour.Push1)
-            {
-                loaded.AddRange(argument == 0 ? [] : [names[argument - 1]]);
-            }
-            else if (step.Code == OpCodes.Stfld && isOwn && loaded.Count <= 1)
-            {
-                // A field of an argument's name must get that argument, and no other field may.
-                if (loaded.SingleOrDefault() != names.Find(name => TypeState.AreNamesakes(name, step.Member!.Name)))
-                {
-                    return false;
-                }
-
-                stored.UnionWith(loaded);
-                loaded.Clear();
-            }
-            else if (step.Code == OpCodes.Call && isOwn && step.Member is MethodBase { IsStatic: false } called)
-            {
-                var wanted = NamesOfArguments(called);
-                if (loaded.Count != wanted.Count || !loaded.Zip(wanted, TypeState.AreNamesakes).All(same => same)
-                    || !OnlyStoresArguments(called))
-                {
-                    return false;
-                }
-
-                stored.UnionWith(loaded);
-                loaded.Clear();
-            }
-            else if (loaded.Count > 0 || step.Argument is not null || (isOwn && step.Code != OpCodes.Ldsfld)
-                || step.Code.FlowControl is FlowControl.Cond_Branch or FlowControl.Throw)
-            {
-                return false;
-            }
-        }
-
-        return code.Count > 0 && stored.Count == names.Count;
-    }
-
-    /// <summary>A setter's argument counts as having the name of its property.</summary>
-    private static List<string> NamesOfArguments(MethodBase method) =>
-        method.Name.StartsWith("set_", StringComparison.Ordinal)
-            ? [method.Name["set_".Length..]]
-            : [.. method.GetParameters().Select(parameter => parameter.Name ?? "")];
+        && (state.Property?.SetMethod is not { } setter || Constructors.OnlyStoresArguments(setter));
 }

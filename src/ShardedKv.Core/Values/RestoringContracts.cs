@@ -1,22 +1,19 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
+using System.Reflection.Emit;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
 namespace ShardedKv.Core.Values;
 
-/// <summary>Has System.Text.Json read what it writes: members with a private setter or none, and classes whose only
-/// usable constructor is private. The names in the JSON stay the same, so values of earlier releases come back too.
+/// <summary>Has System.Text.Json read what it writes: members with a private setter or none, and classes without a
+/// constructor that it would use. The names in the JSON stay the same, so values of earlier releases come back too.
 /// </summary>
 /// <param name="unchanged">The same options without these changes.</param>
 [UnconditionalSuppressMessage("Trimming", "IL2072", Justification = TypeState.TrimmedMembers)]
 [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = TypeState.TrimmedMembers)]
 internal sealed class RestoringContracts(JsonSerializerOptions unchanged)
 {
-    public static bool CanCreate(JsonTypeInfo info) => info.CreateObject is not null
-        || (info.ConstructorAttributeProvider is ConstructorInfo constructor && constructor.GetParameters().Length
-            == info.Properties.Count(property => property.AssociatedParameter is { IsMemberInitializer: false }));
-
     public static bool Shows(JsonPropertyInfo property, StateField field) =>
         IsOf(property, field.Member) || IsOf(property, field.Field);
 
@@ -28,9 +25,9 @@ internal sealed class RestoringContracts(JsonSerializerOptions unchanged)
             return;
         }
 
-        if (!CanCreate(info) && EmptyConstructorOf(info) is { } constructor)
+        if (!Constructors.CanCreate(info) && Constructors.FactoryOf(info.Type) is { } factory)
         {
-            info.CreateObject = () => constructor.Invoke(null);
+            info.CreateObject = factory;
         }
 
         for (var place = 0; place < info.Properties.Count; place++)
@@ -46,9 +43,6 @@ internal sealed class RestoringContracts(JsonSerializerOptions unchanged)
     private static bool IsOf(JsonPropertyInfo property, MemberInfo member) =>
         (property.AttributeProvider as MemberInfo)?.HasSameMetadataDefinitionAs(member) == true;
 
-    private static ConstructorInfo? EmptyConstructorOf(JsonTypeInfo info) =>
-        info.Type.GetConstructor(TypeState.Declared, Type.EmptyTypes);
-
     /// <summary>A set or a dictionary that the class creates itself keeps its comparer, which JSON does not have.
     /// </summary>
     private static Action<object, object?> KeepingComparer(JsonPropertyInfo property, Action<object, object?> set) =>
@@ -61,45 +55,37 @@ internal sealed class RestoringContracts(JsonSerializerOptions unchanged)
             set(owner, isOther ? Activator.CreateInstance(first!.GetType(), value, comparer!.GetValue(first)) : value);
         };
 
-    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "The options have the field's type.")]
-    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "The options have the field's type.")]
+    /// <summary>A setter that only checks its value is passed by, because old data need not pass today's checks.
+    /// </summary>
+    private static bool NeedsSetter(MethodInfo setter, StateField? state) => state is not { IsDirect: true }
+        || MethodCode.Of(setter).Exists(step => step.Code == OpCodes.Stfld && step.Member != state.Field);
+
     private JsonPropertyInfo WithSetter(JsonTypeInfo info, JsonPropertyInfo property)
     {
-        var field = Array.Find(TypeState.Of(info.Type), one => Shows(property, one))?.Field;
-        if (field is not null && info.Properties.Any(other => other.Set is not null && IsOf(other, field)))
-        {
-            return property;
-        }
-
+        var state = Array.Find(TypeState.Of(info.Type), one => Shows(property, one));
         var setter = (property.AttributeProvider as PropertyInfo)?.SetMethod;
-        if (setter is null && field is not null && property.CustomConverter is null
-            && IsViewOf(property.PropertyType, field.FieldType))
-        {
-            // The class's own collection takes the place of a read-only view of it, which may be of a type that cannot
-            // be created.
-            var view = property;
-            property = info.CreateJsonPropertyInfo(field.FieldType, view.Name);
-            (property.AttributeProvider, property.Order) = (view.AttributeProvider, view.Order);
-            (property.Get, property.ShouldSerialize) = (field.GetValue, view.ShouldSerialize);
-        }
-
+        var isView = setter is null && state is not null && IsViewOf(property, state);
+        property = isView ? AsField(info, property, state!.Field) : property;
         if (property.CustomConverter is null && !CanRead(property.PropertyType, []))
         {
             // With a setter, the rest of a stored value could not be read any more.
             return property;
         }
 
-        if (setter is not null)
+        if (setter is not null && NeedsSetter(setter, state))
         {
             var invoker = MethodInvoker.Create(setter);
             property.Set = KeepingComparer(property, (owner, value) => invoker.Invoke(owner, value));
         }
-        else if (field is not null && property.PropertyType.IsAssignableFrom(field.FieldType))
+        else if (state is { Field: var field } && (state.IsDirect || isView)
+            && !info.Properties.Any(other => other.Set is not null && IsOf(other, field))
+            && (setter is not null || !Constructors.Computes(info, field)))
         {
             // Behind an interface, the field may need another class than the one that was read.
             property.Set = KeepingComparer(property, (owner, value) =>
             {
-                if (value is null || field.FieldType.IsInstanceOfType(value))
+                var isLock = field.FieldType == typeof(object) && field.GetValue(owner)?.GetType() == typeof(object);
+                if (!isLock && (value is null ? state.IsDirect : field.FieldType.IsInstanceOfType(value)))
                 {
                     field.SetValue(owner, value);
                 }
@@ -109,10 +95,25 @@ internal sealed class RestoringContracts(JsonSerializerOptions unchanged)
         return property;
     }
 
-    private bool IsViewOf(Type view, Type field) => view != field
-        && unchanged.TryGetTypeInfo(view, out var shown)
+    /// <summary>The class's own collection takes the place of a view of it, which may be a copy, or of a type that
+    /// cannot be created.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "The options have the field's type.")]
+    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "The options have the field's type.")]
+    private static JsonPropertyInfo AsField(JsonTypeInfo info, JsonPropertyInfo view, FieldInfo field)
+    {
+        var property = info.CreateJsonPropertyInfo(field.FieldType, view.Name);
+        (property.AttributeProvider, property.Order) = (view.AttributeProvider, view.Order);
+        (property.Get, property.ShouldSerialize) = (field.GetValue, view.ShouldSerialize);
+        return property;
+    }
+
+    private bool IsViewOf(JsonPropertyInfo view, StateField state) =>
+        view.CustomConverter is null && (!state.IsDirect || view.PropertyType != state.Field.FieldType)
+        && unchanged.TryGetTypeInfo(view.PropertyType, out var shown)
         && shown.Kind is JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary
-        && unchanged.TryGetTypeInfo(field, out var held) && held.Kind == shown.Kind && CanRead(field, []);
+        && unchanged.TryGetTypeInfo(state.Field.FieldType, out var held)
+        && (held.Kind, held.KeyType, held.ElementType) == (shown.Kind, shown.KeyType, shown.ElementType)
+        && CanRead(held.Type, []);
 
     private bool CanRead(Type type, HashSet<Type> seen)
     {
@@ -129,7 +130,7 @@ internal sealed class RestoringContracts(JsonSerializerOptions unchanged)
         info.Type.IsAbstract
             ? info.PolymorphismOptions is not null || Subclasses.DeclarerOf(info.Type) is not null
             : (!TypeState.IsOfDotNet(info.Type) || info.Type.IsGenericType)
-                && (CanCreate(info) || EmptyConstructorOf(info) is not null)
+                && (Constructors.CanCreate(info) || Constructors.FactoryOf(info.Type) is not null)
                 && info.Properties.All(property => property is { Set: null, AssociatedParameter: null }
                     || property.CustomConverter is not null || CanRead(property.PropertyType, seen));
 

@@ -23,7 +23,7 @@ internal sealed record StateField(FieldInfo Field, PropertyInfo? Property, bool 
     public bool IsAutomatic => Field.IsPublic || Field.Name.EndsWith(">k__BackingField", StringComparison.Ordinal);
 }
 
-/// <summary>Finds the fields that hold a type's data. Caches and delegates are not among them.</summary>
+/// <summary>Finds the fields that hold a type's data. Caches, delegates, locks, clocks and loggers do not.</summary>
 [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = TrimmedMembers)]
 [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = TrimmedMembers)]
 internal static class TypeState
@@ -37,6 +37,16 @@ internal static class TypeState
 
     public static StateField[] Of(Type type) => Known.GetOrAdd(
         type, static type => [.. DeclaredBy(type), .. type.BaseType is { } parent ? Of(parent) : []]);
+
+    /// <summary>Whether every field of a type holds data that has to come back.</summary>
+    public static bool HasOnlyData(Type? type) => type is null
+        || (type.GetFields(Declared).Length == DeclaredBy(type).Count(field => !field.IsIgnored)
+            && HasOnlyData(type.BaseType));
+
+    /// <summary>Such as <c>List&lt;Line&gt;</c>.</summary>
+    public static string NameOf(Type type) => type.GenericTypeArguments is []
+        ? type.Name
+        : $"{type.Name.Split('`')[0]}<{string.Join(", ", type.GenericTypeArguments.Select(NameOf))}>";
 
     public static void Forget() => Known.Clear();
 
@@ -61,24 +71,23 @@ internal static class TypeState
             var property = field.IsPublic ? null : properties
                 .Where(one => AreNamesakes(one.Name, field.Name) || (one.GetMethod!.IsPublic && Returns(one, field)))
                 .MaxBy(one => (Returns(one, field), one.CanWrite, AreNamesakes(one.Name, field.Name)));
-            if (!IsOfDotNet(type))
+            if (IsOfDotNet(type))
             {
-                if (field.IsPublic || property?.SetMethod is not null || !IsCache(field))
-                {
-                    var isDirect = property is null || Returns(property, field);
-                    yield return new(field, property, isDirect, IsIgnored(field) || IsIgnored(property));
-                }
-            }
-            else if (field.IsPublic || field.IsInitOnly || property is not null)
-            {
-                // The other fields of .NET's own types are versions and buffers, and some of their getters throw.
+                // Some getters of .NET's own types throw.
                 yield return new(field, property, IsDirect: true, IsIgnored: false);
+            }
+            else if (field.IsPublic || property?.SetMethod is not null || !IsCache(field))
+            {
+                var isDirect = property is null || Returns(property, field);
+                yield return new(field, property, isDirect, IsIgnored(field) || IsIgnored(property));
             }
         }
     }
 
-    private static bool CanHoldData(Type type) =>
-        !type.IsAssignableTo(typeof(Delegate)) && !type.IsPointer && type.Name != "Lazy`1";
+    private static bool CanHoldData(Type type) => !type.IsAssignableTo(typeof(Delegate)) && !type.IsPointer
+        && type.Namespace != "System.Threading"
+        && type.Name is not ("Lazy`1" or "TimeProvider" or "IServiceProvider" or "ILogger" or "ILogger`1"
+            or "ILoggingAdapter");
 
     /// <summary>A debug build passes the result through a variable, and jumps to the return.</summary>
     private static bool Returns(PropertyInfo property, FieldInfo field) =>

@@ -2,8 +2,10 @@ using System.Collections;
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
 
 namespace ShardedKv.Core.Values;
 
@@ -18,23 +20,6 @@ internal enum Strictness
     Losses,
 
     All,
-}
-
-/// <summary>The place where a copy differs, and the two values there.</summary>
-/// <param name="Path">Such as <c>Order.Lines[].Price</c>.</param>
-internal sealed record Difference(string Path, object? Sent, object? Copy)
-{
-    public bool IsOfType => Sent is not null && Copy is not null && Sent.GetType() != Copy.GetType();
-
-    public Difference Below(string step) => this with { Path = step + Path };
-
-    /// <summary>Names types but no values, which may be private and end up in a log.</summary>
-    public override string ToString() => $"{Path} differs" + this switch
-    {
-        { IsOfType: true } => $": its {Sent!.GetType().Name} would be read as {Copy!.GetType().Name}",
-        { Sent: string text } when !Utf8TextEncoder.IsValid(text) => ": it has half of a surrogate pair",
-        _ => "",
-    };
 }
 
 /// <summary>Compares an object with the copy that its serializer returns.</summary>
@@ -58,7 +43,7 @@ internal sealed class ValueComparison
     /// <returns>Null if the copy is equal.</returns>
     public static Difference? FirstDifference(
         object sent, object? copy, Strictness strictness, Func<object, object, bool>? areSame) =>
-        new ValueComparison(areSame).Compare(sent, copy, strictness)?.Below(sent.GetType().Name);
+        new ValueComparison(areSame).Compare(sent, copy, strictness)?.Below(TypeState.NameOf(sent.GetType()));
 
     /// <summary>Whether a collection has data besides its elements.</summary>
     public static bool HasFields(object collection) => ShapeOf(collection).Fields.Length > 0;
@@ -68,11 +53,21 @@ internal sealed class ValueComparison
     private static Shape ShapeOf(object value) => Shapes.GetOrAdd(value.GetType(), static type => new(type));
 
     [UnconditionalSuppressMessage("Trimming", "IL2072", Justification = "A struct needs no constructor.")]
+    private static bool IsDefault(object value) =>
+        value is ValueType && value.Equals(RuntimeHelpers.GetUninitializedObject(value.GetType()));
+
+    /// <summary>An <c>ImmutableArray</c> that was never set cannot be enumerated.</summary>
+    private static IEnumerable<object?> ElementsOf(IEnumerable collection) =>
+        IsDefault(collection) ? [] : collection.Cast<object?>();
+
+    /// <summary>What a serializer may round or trim to nothing counts as empty too.</summary>
     private static bool IsEmpty(object? value) => value switch
     {
-        null or "" => true,
-        IEnumerable elements => !elements.Cast<object?>().Any(),
-        _ => value.GetType().IsValueType && value.Equals(RuntimeHelpers.GetUninitializedObject(value.GetType())),
+        null or (> -1f and < 1f) or (> -1d and < 1d) or (> -1m and < 1m) => true,
+        TimeSpan time => time.Duration() < TimeSpan.FromSeconds(1),
+        string text => string.IsNullOrWhiteSpace(text),
+        IEnumerable elements => !ElementsOf(elements).Any(),
+        _ => IsDefault(value),
     };
 
     /// <summary>A hash that an element of a set or a dictionary shares with its copy.</summary>
@@ -141,6 +136,7 @@ internal sealed class ValueComparison
                 && (one.ValueKind == JsonValueKind.Undefined || JsonElement.DeepEquals(one, other)),
             (JsonDocument one, JsonDocument other) => JsonElement.DeepEquals(one.RootElement, other.RootElement),
             (JsonNode one, JsonNode other) => JsonNode.DeepEquals(one, other),
+            (StringBuilder one, StringBuilder other) => one.Equals(other),
             (Exception one, Exception other) => one.GetType() == other.GetType() && one.Message == other.Message,
             _ => null,
         };
@@ -167,7 +163,10 @@ internal sealed class ValueComparison
             if (CompareField(sent, copy, field, inField) is { } difference
                 && (field.IsPublic || !shape.IsOpaque || !sent.Equals(copy)))
             {
-                return difference.Below($".{field.Name}");
+                // The private parts of .NET's own types would tell the reader nothing.
+                return field.IsPublic ? difference.Below($".{field.Name}")
+                    : TypeState.IsOfDotNet(field.Field.DeclaringType!) ? new("", sent, copy)
+                    : difference.Below($".{field.Name}") with { IsPrivate = true };
             }
         }
 
@@ -183,6 +182,12 @@ internal sealed class ValueComparison
         var value = field.Field.GetValue(sent);
         var difference = Compare(value, field.Field.GetValue(copy), strictness);
 
+        if (difference is { Path: "", Copy: null } && IsEmpty(value)
+            && field.Member.IsDefined(typeof(JsonExtensionDataAttribute), inherit: false))
+        {
+            return null;
+        }
+
         // A getter may fill an empty field, and a setter may hold the same value in another form.
         return difference is not null && !field.IsDirect && (value is null || field.Property!.CanWrite)
             ? Compare(field.Property!.GetValue(sent), field.Property.GetValue(copy), strictness)
@@ -191,10 +196,15 @@ internal sealed class ValueComparison
 
     private Difference? CompareElements(IEnumerable sent, IEnumerable copy, Strictness strictness)
     {
-        var (elements, copies) = (sent.Cast<object?>().ToList(), copy.Cast<object?>().ToList());
+        var (elements, copies) = (ElementsOf(sent).ToList(), ElementsOf(copy).ToList());
         if (elements.Count != copies.Count)
         {
             return Differ(elements, copies, strictness)?.Below(".Count");
+        }
+
+        if (sent.GetType() == copy.GetType() && IsDefault(copy) && !IsDefault(sent))
+        {
+            return Differ(sent, copy, strictness);
         }
 
         ILookup<int, object?>? byHash = null;
@@ -245,7 +255,8 @@ internal sealed class ValueComparison
         public Shape(Type type)
         {
             var isCollection = type.IsAssignableTo(typeof(IEnumerable));
-            IsUnchecked = TypeState.IsUnchecked(type) || type.IsAssignableTo(typeof(Delegate));
+            IsUnchecked = TypeState.IsUnchecked(type) || type.IsAssignableTo(typeof(Delegate))
+                || type == typeof(object);
             IsScalar = PlainTypes.IsScalar(type) || type.IsAssignableTo(typeof(Type))
                 || (isCollection && type.IsAssignableTo(typeof(IConvertible)));
             EqualsIsEnough = IsScalar || (TypeState.IsOfDotNet(type) && !type.IsGenericType && !isCollection);

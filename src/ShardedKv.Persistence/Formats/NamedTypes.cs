@@ -7,6 +7,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.RegularExpressions;
 using Akka.Actor;
+using Akka.Persistence;
 using Akka.Serialization;
 using ShardedKv.Core.Values;
 
@@ -65,7 +66,7 @@ internal sealed partial class NamedTypes
             Encoding.UTF8.GetString(json),
             property => ClassWithAssembly().Replace(
                 property.Value,
-                name => _formerClasses.GetValueOrDefault(name.Groups["class"].Value) is { } type
+                name => _formerClasses.GetValueOrDefault(name.Groups["class"].Value.Replace('+', '.')) is { } type
                     ? $"{type.FullName}{name.Groups["ranks"]}, {type.Assembly.GetName().Name}"
                     : name.Value)));
 
@@ -84,8 +85,14 @@ internal sealed partial class NamedTypes
             new TextConverter<IActorRef>(Serialization.SerializedActorPath, _system.Provider.ResolveActorRef),
             new TextConverter<ActorPath>(path => path.ToSerializationFormat(), ActorPath.Parse),
             new TextConverter<Address>(address => address.ToString(), Address.Parse),
+            WithAkka<AtLeastOnceDeliverySnapshot>(),
         },
     };
+
+    /// <summary>Its members can be any messages, which only Akka's serializers can tell apart.</summary>
+    private TextConverter<T> WithAkka<T>() => new(
+        value => Convert.ToBase64String(_system.Serialization.Serialize(value)),
+        text => _system.Serialization.FindSerializerForType(typeof(T)).FromBinary<T>(Convert.FromBase64String(text)));
 
     private sealed class TextConverter<T>(Func<T, string> write, Func<string, T> read) : JsonConverter<T>
     {

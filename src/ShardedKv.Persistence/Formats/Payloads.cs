@@ -7,6 +7,7 @@ using Google.Protobuf;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Typed;
+using ShardedKv.Core.Values;
 
 namespace ShardedKv.Persistence.Formats;
 
@@ -57,10 +58,8 @@ internal sealed class Payloads(ExtendedActorSystem system, string? defaultSerial
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            var wait = !_usesNames && _named.Names.ContainsKey(type)
-                ? $" Its name is used from feature level {FeatureLevels.EventNames} on: {FeatureLevels.Remedy}."
-                : "";
-            throw new NotSupportedException($"The {type.Name} cannot be stored. {failure.Message}{wait}", failure);
+            throw new NotSupportedException(
+                $"The {TypeState.NameOf(type)} cannot be stored. {failure.Message}", failure);
         }
     }
 
@@ -120,7 +119,8 @@ internal sealed class Payloads(ExtendedActorSystem system, string? defaultSerial
         var type = new PayloadType { SerializerId = serializer.Identifier, Manifest = manifest };
         if (serializer is not ByteArraySerializer && _named.IsChecked(payload.GetType()))
         {
-            RoundTrip.Check(payload, serializer, () => Deserialize(type, bytes));
+            var hasName = _named.Names.ContainsKey(payload.GetType());
+            RoundTrip.Check(payload, serializer, hasName, () => Deserialize(type, bytes));
         }
 
         return (type, bytes);

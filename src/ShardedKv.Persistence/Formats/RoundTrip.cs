@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Serialization;
 using Akka.Util;
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.Values;
 
 namespace ShardedKv.Persistence.Formats;
@@ -16,8 +17,9 @@ internal static class RoundTrip
     public static bool AreSameActors(object sent, object copy) =>
         (sent, copy) is (IActorRef, IActorRef) || (sent is ISurrogated && sent.Equals(copy));
 
+    /// <param name="hasName">Whether its type has a name that waits for the feature level.</param>
     /// <exception cref="NotSupportedException">The payload would not come back.</exception>
-    public static void Check(object payload, Serializer serializer, Func<object> read)
+    public static void Check(object payload, Serializer serializer, bool hasName, Func<object> read)
     {
         object copy;
         try
@@ -27,7 +29,7 @@ internal static class RoundTrip
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             throw new NotSupportedException(
-                $"It could not be read again. {failure.Message} {RemedyFor(payload, serializer)}", failure);
+                $"It could not be read again. {failure.Message} {RemedyFor(payload, serializer, hasName)}", failure);
         }
 
         var strictness = StrictnessFor(serializer);
@@ -37,7 +39,7 @@ internal static class RoundTrip
                 $"It would not read back as it was written, because {difference}. "
                 + (payload is ValueType && difference.Sent == payload
                     ? "Wrap it in a record."
-                    : $"{RemedyFor(payload, serializer)} {OptOut}"));
+                    : $"{RemedyFor(payload, serializer, hasName)} {OptOut}"));
         }
     }
 
@@ -47,10 +49,13 @@ internal static class RoundTrip
         : serializer.GetType().Namespace?.StartsWith("Akka.", StringComparison.Ordinal) == true ? Strictness.Contents
         : Strictness.Losses;
 
-    private static string RemedyFor(object payload, Serializer serializer) =>
-        serializer is not NewtonSoftJsonSerializer ? $"Its serializer is {serializer.GetType().Name}."
+    private static string RemedyFor(object payload, Serializer serializer, bool hasName) =>
+        hasName ? $"Its name is used only from feature level {FeatureLevels.EventNames} on: {FeatureLevels.Remedy}."
+        : StrictnessFor(serializer) == Strictness.Contents
+            ? "Names do not apply inside Akka.NET's own types, so use properties with setters, or bind a serializer."
+        : serializer is not NewtonSoftJsonSerializer ? $"Its serializer is {serializer.GetType().Name}."
         : payload.GetType().Namespace == "Akka.Delivery"
             ? "Set akka.actor.provider = cluster, which brings the serializer for Akka.Delivery."
-        : "Akka.NET's default serializer cannot store it. Give its type a name with WithEventTypes, or use arrays, "
-            + "lists and properties with setters.";
+        : "It has Akka.NET's default serializer. Give its type a name with WithEventTypes, or use arrays, lists and "
+            + "properties with setters.";
 }

@@ -50,7 +50,7 @@ internal sealed class KvSnapshotStore : SnapshotStore
         {
             var store = (await _journal.OpenAsync().ConfigureAwait(false)).Store;
             await _payloads.LearnLevelAsync(store.Store, store.Cancellation).ConfigureAwait(false);
-            var (type, bytes) = _payloads.Serialize(snapshot);
+            var (type, bytes) = Serialize(snapshot);
             var stored = new StoredSnapshot(metadata.SequenceNr, metadata.Timestamp.Ticks, type, bytes);
             await rows.SaveAsync(stored, _journal.Settings.InlineBytesMax).ConfigureAwait(false);
         });
@@ -64,6 +64,20 @@ internal sealed class KvSnapshotStore : SnapshotStore
 
     protected override Task DeleteAsync(string persistenceId, SnapshotSelectionCriteria criteria, CancellationToken cancellationToken) =>
         InTurnAsync(persistenceId, rows => rows.DeleteAsync(criteria));
+
+    private (PayloadType Type, byte[] Bytes) Serialize(object snapshot)
+    {
+        try
+        {
+            return _payloads.Serialize(snapshot);
+        }
+        catch (NotSupportedException refusal)
+        {
+            throw new NotSupportedException(
+                $"{refusal.Message} If the actor goes on changing this object, give SaveSnapshot a copy of it.",
+                refusal.InnerException);
+        }
+    }
 
     private Task InTurnAsync(string persistenceId, Func<SnapshotRows, Task> work) =>
         _journal.Snapshots.RunAsync(persistenceId, async () =>

@@ -10,45 +10,9 @@ using ShardedKv.Core.Values;
 namespace ShardedKv.Core.Tests.Values;
 
 /// <summary>A value reads back as it was written, or is refused with the name of the member.</summary>
-public sealed partial class JsonValueTests
+public sealed class JsonValueTests
 {
     private static readonly KvJsonSerializer Default = new();
-
-    public static TheoryData<string> Serializers => ["default", "options", "context"];
-
-    [Theory, MemberData(nameof(Serializers))]
-    public void Members_without_a_public_setter_are_read_from_what_earlier_releases_stored(string name)
-    {
-        var stored = """{"balance":30,"lines":["a","b"],"notes":["n"],"tags":["Red"],"count":2}"""u8.ToArray();
-        KvJsonSerializer serializer = name switch
-        {
-            "options" => new(new JsonSerializerOptions(JsonSerializerDefaults.Web)),
-            "context" => new(Context.Default),
-            _ => new(),
-        };
-
-        var account = serializer.Deserialize<Account>(stored);
-
-        Assert.Equal((30, "a b", "n"), (account.Balance, string.Join(' ', account.Lines), account.Notes.Single()));
-        Assert.Contains("RED", account.Tags);
-        Assert.Equal(stored, serializer.Serialize(account).ToArray());
-    }
-
-    [Fact]
-    public void A_member_that_cannot_be_read_does_not_make_an_old_value_unreadable()
-    {
-        var read = Default.Deserialize<WithUnreadable>("""{"id":7,"figure":{"size":1}}"""u8.ToArray());
-
-        Assert.Equal(7, read.Id);
-    }
-
-    [Fact]
-    public void A_property_that_computes_from_the_field_of_its_name_does_not_overwrite_it()
-    {
-        var read = Default.Deserialize<Priced>("""{"net":100,"price":120}"""u8.ToArray());
-
-        Assert.Equal((100, 120), (read.Net, read.Price));
-    }
 
     [Fact]
     public void A_difference_deep_in_a_cycle_of_sets_is_found()
@@ -93,27 +57,29 @@ public sealed partial class JsonValueTests
     [Fact]
     public void What_would_not_come_back_is_refused_with_its_member_also_after_a_good_value_of_the_type()
     {
-        Refuses(new Box<string>("a"), new("a\n\ud83d"), "Box`1.Value differs: it has half of a surrogate pair");
-        Refuses(new Box<char>('a'), new('\ud83d'), "Box`1.Value");
+        Refuses(new Box<string>("a"), new("a\n\ud83d"), "Box<String>.Value differs: it has half of a surrogate pair");
+        Refuses(new Box<char>('a'), new('\ud83d'), ">.Value");
         Refuses(new Dictionary<string, int>(), new() { ["\udc00"] = 1 }, "[].Key");
         Refuses(new Box<Animal[]>([new("a")]), new([new Dog("a", 1)]), "Value[] differs: its Dog would be read as");
         Refuses(new Animal("a"), new Dog("a", 1), "its Dog would be read as Animal");
         Refuses(new Box<Payment>(new Card(1, "x")), new(new Voucher(1)), "$.Value");
         Refuses(new Box<IFigure?>(null), new(new Figure(1)), "$.value");
         Refuses(new Box<object?>(null), new(5), "Value differs: its Int32 would be read as JsonElement");
-        Refuses(new Box<List<int>>([]), new(new Basket { Owner = "Ann" }), "its Basket would be read as List`1");
-        Refuses(new Box<IList<int>>([]), new(new Basket { Owner = "Ann" }), "its Basket would be read as List`1");
+        Refuses(new Box<List<int>>([]), new(new Basket { Owner = "Ann" }), "its Basket would be read as List<Int32>");
+        Refuses(new Box<IList<int>>([]), new(new Basket { Owner = "Ann" }), "its Basket would be read as List<Int32>");
         Refuses(new Basket(), new() { Owner = "Ann" }, "Basket.Owner");
         Refuses(new Box<Stack<int>>(new([1])), new(new([1, 2])), "Value[]");
         Refuses(new Box<SortedSet<int>>([]), new(new([1, 2], Comparer<int>.Create((a, b) => b - a))), "Value[]");
-        Refuses(new Box<BigInteger>(0), new(5), "Box`1.Value");
+        Refuses(new Box<BigInteger>(0), new(5), ">.Value");
+        Refuses(new Box<StringBuilder?>(null), new(new("hello")), "Box<StringBuilder>.Value differs.");
+        Refuses(new Box<Random?>(null), new(new(1)), "Box<Random>.Value differs.");
         Refuses(new Adult(30), new Adult(30) with { Age = 3 }, "could not be read again");
         Refuses(new Doubled(0), new(1), "Doubled.Number");
         Refuses(new Swapped(1, 1), new(1, 2), "Swapped.");
         Refuses(new LeftOut(), new() { IsOn = false }, "LeftOut.IsOn");
         Refuses(new Login(), new Login().With("secret"), "Login._password");
         Refuses(new Entity(), new() { Score = 1 }, "Entity.Score");
-        Refuses(new Box<JsonElement>(JsonElement.Parse("1")), new(default), "Box`1.Value cannot be written");
+        Refuses(new Box<JsonElement>(JsonElement.Parse("1")), new(default), ">.Value cannot be written");
         Refuses(new Box<Box<ImmutableArray<int>>[]>([]), new([new(default)]), "Value[].Value cannot be written");
         Refuses(new Kennel([new("a")]), new([]), "Kennel.Guard cannot be written");
     }
@@ -126,6 +92,7 @@ public sealed partial class JsonValueTests
         var many = Enumerable.Range(0, 20_000).Select(number => new Entry { Id = number }).ToArray();
 
         Assert.Equal("a", Copy(cached).Text);
+        Assert.Equal(1, Copy(new Service(TimeProvider.System) { Id = 1, Rest = [] }).Id);
         Assert.Equal(0, Copy(new Exempt { Hidden = 1 }).Hidden);
         Assert.Equal("a", Copy(new Kennel([new("a")])).Guard.Name);
         Assert.Equal(1, (int)Copy(new Box<JsonNode>(new JsonObject { ["a"] = 1 })).Value["a"]!);
@@ -135,7 +102,7 @@ public sealed partial class JsonValueTests
 
     [Theory]
     [InlineData(typeof(Box<IReadOnlyList<Animal>>), true), InlineData(typeof(Payment), true)]
-    [InlineData(typeof(Account), true), InlineData(typeof((int, string)), true), InlineData(typeof(Box<Guid?>), true)]
+    [InlineData(typeof((int, string)), true), InlineData(typeof(Box<Guid?>), true)]
     [InlineData(typeof(Dictionary<string, DayOfWeek[]>), true), InlineData(typeof(Dog), true)]
     [InlineData(typeof(Box<object>), false), InlineData(typeof(Adult), false), InlineData(typeof(Login), false)]
     [InlineData(typeof(Swapped), false), InlineData(typeof(Box<Doubled>), false)]
@@ -153,43 +120,9 @@ public sealed partial class JsonValueTests
         Assert.Contains(expected, refusal.Message, StringComparison.Ordinal);
     }
 
-    [JsonSerializable(typeof(Account))]
-    private sealed partial class Context : JsonSerializerContext;
-
-    private sealed class Account
-    {
-        private readonly List<string> _entries = [];
-
-        public int Balance { get; private set; }
-
-        public List<string> Lines { get; } = ["first"];
-
-        public IReadOnlyList<string> Notes => _entries;
-
-        public HashSet<string> Tags { get; } = new(StringComparer.OrdinalIgnoreCase);
-
-        public int Count => Lines.Count;
-    }
-
-    private sealed class Priced(int net)
-    {
-        private readonly int _price = net;
-
-        public int Price => _price * 6 / 5;
-
-        public int Net => _price;
-    }
-
     private interface IFigure;
 
     private sealed record Figure(int Size) : IFigure;
-
-    private sealed class WithUnreadable
-    {
-        public int Id { get; private set; }
-
-        public IFigure Figure { get; } = new Figure(1);
-    }
 
     private sealed record Box<T>(T Value);
 
@@ -300,6 +233,23 @@ public sealed partial class JsonValueTests
         }
 
         public override int GetHashCode() => _hash != 0 ? _hash : _hash = Text.GetHashCode(StringComparison.Ordinal);
+    }
+
+    private sealed class Service(TimeProvider? clock)
+    {
+        public readonly object Sync = new();
+
+        public Service()
+            : this(null)
+        {
+        }
+
+        public int Id { get; set; }
+
+        [JsonExtensionData]
+        public Dictionary<string, JsonElement>? Rest { get; set; }
+
+        public DateTimeOffset? Now() => clock?.GetUtcNow();
     }
 
     [KvUnchecked]

@@ -1,0 +1,169 @@
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace ShardedKv.Core.Tests.Values;
+
+/// <summary>Which members without a public setter get their stored values, and which the class decides itself.
+/// </summary>
+public sealed partial class RestoredMemberTests
+{
+    private static readonly KvJsonSerializer Default = new();
+
+    [Theory, InlineData("default"), InlineData("options"), InlineData("context")]
+    public void Members_without_a_public_setter_are_read_from_what_earlier_releases_stored(string name)
+    {
+        var stored = """{"balance":30,"lines":["a","b"],"notes":["n"],"tags":["Red"],"count":2}"""u8.ToArray();
+        KvJsonSerializer serializer = name switch
+        {
+            "options" => new(new JsonSerializerOptions(JsonSerializerDefaults.Web)),
+            "context" => new(Context.Default),
+            _ => new(),
+        };
+
+        var account = serializer.Deserialize<Account>(stored);
+
+        Assert.Equal((30, "a b", "n"), (account.Balance, string.Join(' ', account.Lines), account.Notes.Single()));
+        Assert.Contains("RED", account.Tags);
+        Assert.Equal(stored, serializer.Serialize(account).ToArray());
+        Assert.True(Default.Format.IsPlain(typeof(Account)));
+    }
+
+    [Fact]
+    public void What_earlier_releases_could_read_stays_readable()
+    {
+        var read = Read<Awkward>("""{"id":7,"figure":{"size":1},"email":null,"tags":null,"names":["a"]}""");
+
+        read.AddTag("t");
+        Assert.Equal((7, null, "t"), (read.Id, read.Email, read.Tags!.Single()));
+    }
+
+    [Fact]
+    public void A_property_that_computes_from_a_field_does_not_overwrite_it()
+    {
+        var read = Read<Priced>("""{"net":100,"price":120,"label":"of 100"}""");
+
+        Assert.Equal((100, 120, false), (read.Net, read.Price, read.HasLabel()));
+    }
+
+    [Fact]
+    public void Constants_and_results_of_the_arguments_are_computed_anew_and_everything_else_comes_back()
+    {
+        var id = Guid.NewGuid();
+
+        var read = Read<Row>($$"""
+            {"count":5,"price":10,"total":10,"limit":1,"firstPrice":7,"id":"{{id}}","until":"2020-01-01T00:00:00Z"}
+            """);
+
+        Assert.Equal((50, 99, 7, id, 2020), (read.Total, read.Limit, read.FirstPrice, read.Id, read.Until.Year));
+        Assert.Contains(
+            "Row.Total differs",
+            Assert.Throws<NotSupportedException>(() => Default.Serialize(read with { Count = 6 })).Message);
+    }
+
+    [Fact]
+    public void A_class_needs_no_public_constructor_if_one_takes_all_of_its_fields()
+    {
+        Assert.Equal(Email.Of("a@b"), Default.Deserialize<Email>(Default.Serialize(Email.Of("a@b"))));
+        Assert.Equal(["x"], Default.Deserialize<Copying>(Default.Serialize(new Copying(["x"]))).Lines);
+        Assert.Contains(
+            "Give that class a constructor without parameters",
+            Assert.Throws<NotSupportedException>(() => Default.Serialize(WithLock.Of(1))).Message);
+    }
+
+    private static T Read<T>(string json) => Default.Deserialize<T>(Encoding.UTF8.GetBytes(json));
+
+    [JsonSerializable(typeof(Account))]
+    private sealed partial class Context : JsonSerializerContext;
+
+    private sealed class Account
+    {
+        private readonly List<string> _entries = [];
+
+        public int Balance { get; private set; }
+
+        public List<string> Lines { get; } = ["first"];
+
+        public IReadOnlyList<string> Notes => _entries;
+
+        public HashSet<string> Tags { get; } = new(StringComparer.OrdinalIgnoreCase);
+
+        public int Count => Lines.Count;
+    }
+
+    private interface IFigure;
+
+    private sealed record Figure(int Size) : IFigure;
+
+    private sealed class Awkward
+    {
+        private readonly List<string> _tags = [];
+        private readonly List<Figure> _names = [];
+
+        public int Id { get; private set; }
+
+        public IFigure Figure { get; } = new Figure(1);
+
+        public string? Email { get; private set => field = value ?? throw new ArgumentNullException(nameof(value)); }
+
+        public List<string>? Tags => _tags.Count == 0 ? null : _tags;
+
+        public IEnumerable<string> Names => _names.Select(figure => $"{figure}");
+
+        public void AddTag(string tag) => _tags.Add(tag);
+    }
+
+    private sealed class Priced(int net)
+    {
+        private readonly int _price = net;
+        private string? _label;
+
+        public int Price => _price * 6 / 5;
+
+        public int Net => _price;
+
+        public string Label => _label ?? $"of {Net}";
+
+        public bool HasLabel() => _label is not null;
+
+        public void Call(string label) => _label = label;
+    }
+
+    private sealed record Row(int Count, int Price)
+    {
+        public int Total { get; } = Count * Price;
+
+        public int Limit { get; } = 99;
+
+        public int FirstPrice { get; } = Price;
+
+        public Guid Id { get; } = Guid.NewGuid();
+
+        public DateTime Until { get; } = DateTime.UtcNow.AddDays(Count);
+    }
+
+    private sealed record Email
+    {
+        private Email(string text) => Text = text;
+
+        public string Text { get; }
+
+        public static Email Of(string text) => new(text);
+    }
+
+    private sealed class Copying(IEnumerable<string> lines)
+    {
+        public IReadOnlyList<string> Lines { get; } = [.. lines];
+    }
+
+    private sealed class WithLock
+    {
+        private WithLock(int number) => Number = number;
+
+        public int Number { get; }
+
+        internal Lock Gate { get; } = new();
+
+        public static WithLock Of(int number) => new(number);
+    }
+}
