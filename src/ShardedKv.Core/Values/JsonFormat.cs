@@ -95,7 +95,8 @@ internal sealed class JsonFormat
         { IsOfType: true, Copy: JsonElement } => "Declare its exact type, or JsonElement, instead of object",
         { IsOfType: true } => "Declare the subclass on its base with [JsonDerivedType], or use its exact type",
         { IsPrivate: true } => "Show it in a public property",
-        _ => "Give it a setter, and a type or a converter with which System.Text.Json keeps all of it",
+        _ => "It needs a setter, and a type or a converter with which System.Text.Json keeps all of it. If it is"
+            + " computed, compute it in its getter",
     };
 
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "Trimming turns that switch off.")]

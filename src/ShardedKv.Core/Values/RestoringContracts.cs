@@ -14,6 +14,8 @@ namespace ShardedKv.Core.Values;
 [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = TypeState.TrimmedMembers)]
 internal sealed class RestoringContracts(JsonSerializerOptions unchanged)
 {
+    private static readonly string[] KeepingQueries = ["To", "As", "Any", "Where", "Order", "Then"];
+
     public static bool Shows(JsonPropertyInfo property, StateField field) =>
         IsOf(property, field.Member) || IsOf(property, field.Field);
 
@@ -60,12 +62,20 @@ internal sealed class RestoringContracts(JsonSerializerOptions unchanged)
     private static bool NeedsSetter(MethodInfo setter, StateField? state) => state is not { IsDirect: true }
         || MethodCode.Of(setter).Exists(step => step.Code == OpCodes.Stfld && step.Member != state.Field);
 
+    /// <summary>Whether a getter shows only the elements of its field. It may copy, wrap, filter or sort them.
+    /// </summary>
+    private static bool KeepsElements(StateField state) => MethodCode.Of(state.Property?.GetMethod).TrueForAll(
+        step => step.Member is not { DeclaringType: { } owner } member || member == state.Field
+            || (owner == typeof(Enumerable)
+                ? KeepingQueries.Any(start => member.Name.StartsWith(start, StringComparison.Ordinal))
+                : !owner.IsAssignableFrom(state.Field.DeclaringType) && member.Name is not ("Add" or "Insert")));
+
     private JsonPropertyInfo WithSetter(JsonTypeInfo info, JsonPropertyInfo property)
     {
         var state = Array.Find(TypeState.Of(info.Type), one => Shows(property, one));
         var setter = (property.AttributeProvider as PropertyInfo)?.SetMethod;
-        var isView = setter is null && state is not null && IsViewOf(property, state);
-        property = isView ? AsField(info, property, state!.Field) : property;
+        var isView = setter is null && state is { IsCollection: true } && KeepsElements(state);
+        property = isView && CanReplace(property, state!) ? AsField(info, property, state!.Field) : property;
         if (property.CustomConverter is null && !CanRead(property.PropertyType, []))
         {
             // With a setter, the rest of a stored value could not be read any more.
@@ -75,11 +85,19 @@ internal sealed class RestoringContracts(JsonSerializerOptions unchanged)
         if (setter is not null && NeedsSetter(setter, state))
         {
             var invoker = MethodInvoker.Create(setter);
-            property.Set = KeepingComparer(property, (owner, value) => invoker.Invoke(owner, value));
+            property.Set = KeepingComparer(property, (owner, value) =>
+            {
+                // A member that was never set has not passed its setter before, which may refuse null.
+                if (value is not null || property.Get!(owner) is not null)
+                {
+                    invoker.Invoke(owner, value);
+                }
+            });
         }
         else if (state is { Field: var field } && (state.IsDirect || isView)
+            && property.PropertyType.IsAssignableFrom(field.FieldType)
             && !info.Properties.Any(other => other.Set is not null && IsOf(other, field))
-            && (setter is not null || !Constructors.Computes(info, field)))
+            && (setter is not null || !Constructors.Computes(info, state)))
         {
             // Behind an interface, the field may need another class than the one that was read.
             property.Set = KeepingComparer(property, (owner, value) =>
@@ -107,7 +125,7 @@ internal sealed class RestoringContracts(JsonSerializerOptions unchanged)
         return property;
     }
 
-    private bool IsViewOf(JsonPropertyInfo view, StateField state) =>
+    private bool CanReplace(JsonPropertyInfo view, StateField state) =>
         view.CustomConverter is null && (!state.IsDirect || view.PropertyType != state.Field.FieldType)
         && unchanged.TryGetTypeInfo(view.PropertyType, out var shown)
         && shown.Kind is JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary

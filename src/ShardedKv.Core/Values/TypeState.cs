@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
@@ -18,6 +19,9 @@ internal sealed record StateField(FieldInfo Field, PropertyInfo? Property, bool 
     public string Name => Member.Name.Split('>')[0].TrimStart('<');
 
     public bool IsPublic => Field.IsPublic || Property?.GetMethod?.IsPublic == true;
+
+    public bool IsCollection =>
+        Field.FieldType != typeof(string) && Field.FieldType.IsAssignableTo(typeof(IEnumerable));
 
     /// <summary>Whether it is a public field or an auto-property, as classes that only carry data have them.</summary>
     public bool IsAutomatic => Field.IsPublic || Field.Name.EndsWith(">k__BackingField", StringComparison.Ordinal);
@@ -89,10 +93,20 @@ internal static class TypeState
         && type.Name is not ("Lazy`1" or "TimeProvider" or "IServiceProvider" or "ILogger" or "ILogger`1"
             or "ILoggingAdapter");
 
-    /// <summary>A debug build passes the result through a variable, and jumps to the return.</summary>
-    private static bool Returns(PropertyInfo property, FieldInfo field) =>
-        MethodCode.Of(property.GetMethod) is [{ Argument: 0 }, var load, .. var rest] && load.Member == field
-        && rest.TrueForAll(step => step.Code.Name is "ret" or "stloc.0" or "ldloc.0" or "br.s");
+    /// <summary>Whether a getter returns a field as it is. It may throw instead, as a failed result's value does.
+    /// </summary>
+    private static bool Returns(PropertyInfo property, FieldInfo field)
+    {
+        // A debug build passes the result through a variable, and jumps to the return.
+        var code = MethodCode.Of(property.GetMethod);
+        var load = code.FindLastIndex(step => step.Code == OpCodes.Ldfld && step.Member == field);
+        return load > 0 && code[load - 1].Argument == 0
+            && (load == 1 || code.Exists(step => step.Code == OpCodes.Throw))
+            && code.Count(step => step.Code == OpCodes.Ret) == 1
+            && code.Skip(load + 1).TakeWhile(step => step.Code != OpCodes.Ret).All(IsReturn);
+
+        static bool IsReturn(Instruction step) => step.Code.Name!.Split('.')[0] is "stloc" or "ldloc" or "br";
+    }
 
     /// <summary>A cache has that name, or a getter or a similar method fills it from other members when it is empty.
     /// </summary>

@@ -33,6 +33,7 @@ public sealed partial class RestoredMemberTests
     public void What_earlier_releases_could_read_stays_readable()
     {
         var read = Read<Awkward>("""{"id":7,"figure":{"size":1},"email":null,"tags":null,"names":["a"]}""");
+        Assert.Equal(["all"], Read<Awkward>("""{"choices":["all"],"code":null}""").Choices);
 
         read.AddTag("t");
         Assert.Equal((7, null, "t"), (read.Id, read.Email, read.Tags!.Single()));
@@ -59,6 +60,21 @@ public sealed partial class RestoredMemberTests
         Assert.Contains(
             "Row.Total differs",
             Assert.Throws<NotSupportedException>(() => Default.Serialize(read with { Count = 6 })).Message);
+    }
+
+    [Fact]
+    public void A_result_is_computed_anew_whatever_code_computes_it()
+    {
+        var read = Read<Invoice>("""{"count":5,"lines":[1,2],"text":"old","doubled":0,"sum":0,"due":{"size":0}}""");
+
+        Assert.Equal(("5 items", 10, 3, new Figure(5)), (read.Text, read.Doubled, read.Sum, read.Due));
+    }
+
+    [Fact]
+    public void A_guarded_getter_gets_its_value_back_and_a_fixed_instance_is_not_copied()
+    {
+        Assert.Equal(7, Default.Deserialize<Result>(Default.Serialize(Result.Of(7))).Value);
+        Assert.Throws<NotSupportedException>(() => Default.Serialize(Color.Red));
     }
 
     [Fact]
@@ -98,6 +114,7 @@ public sealed partial class RestoredMemberTests
     private sealed class Awkward
     {
         private readonly List<string> _tags = [];
+        private readonly List<string> _choices = [];
         private readonly List<Figure> _names = [];
 
         public int Id { get; private set; }
@@ -109,6 +126,10 @@ public sealed partial class RestoredMemberTests
         public List<string>? Tags => _tags.Count == 0 ? null : _tags;
 
         public IEnumerable<string> Names => _names.Select(figure => $"{figure}");
+
+        public IEnumerable<string> Choices => _choices.Prepend("all");
+
+        public string? Code { get => field?.ToUpperInvariant(); private set => field = value!.Trim(); }
 
         public void AddTag(string tag) => _tags.Add(tag);
     }
@@ -140,6 +161,55 @@ public sealed partial class RestoredMemberTests
         public Guid Id { get; } = Guid.NewGuid();
 
         public DateTime Until { get; } = DateTime.UtcNow.AddDays(Count);
+    }
+
+    private sealed class Invoice
+    {
+        public Invoice(int count, int[] lines)
+        {
+            ArgumentOutOfRangeException.ThrowIfNegative(count);
+            (Count, Lines) = (count, lines);
+            Text = $"{Count} items";
+            Doubled = Twice(count);
+            Sum = lines.Sum(line => line);
+            Due = new(count);
+        }
+
+        public int Count { get; }
+
+        public int[] Lines { get; }
+
+        public string Text { get; }
+
+        public int Doubled { get; }
+
+        public int Sum { get; }
+
+        public Figure Due { get; }
+
+        private static int Twice(int number) => 2 * number;
+    }
+
+    private sealed class Result
+    {
+        private readonly int _value;
+
+        private Result(bool isOk, int value) => (IsOk, _value) = (isOk, value);
+
+        public bool IsOk { get; }
+
+        public int Value => IsOk ? _value : throw new InvalidOperationException("It has failed.");
+
+        public static Result Of(int value) => new(true, value);
+    }
+
+    private sealed class Color
+    {
+        public static readonly Color Red = new("red");
+
+        private Color(string name) => Name = name;
+
+        public string Name { get; }
     }
 
     private sealed record Email
