@@ -29,7 +29,7 @@ public sealed class ShopRepairTests(BackedUpCluster console)
         await page.Link("order-42").ClickAsync();
         await page.SaysAsync("Events 11 to 13 of 13");
         await Expect(page.Main.GetByRole(AriaRole.Article))
-            .ToContainTextAsync(["Snapshot 10", "book", "book", "\"Customer\": \"dave miller\""]);
+            .ToContainTextAsync(["Snapshot 10", "book", "book", "\"customer\": \"dave miller\""]);
         var download = await page.Page.RunAndWaitForDownloadAsync(() => page.Link("Export").ClickAsync());
         await download.SaveAsAsync(folder.Sub(download.SuggestedFilename));
 
