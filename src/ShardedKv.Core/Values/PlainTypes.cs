@@ -102,5 +102,6 @@ internal static class PlainTypes
         property is { Get: not null, ShouldSerialize: null, ObjectCreationHandling: null, IsExtensionData: false }
         && IsBuiltIn(property.CustomConverter)
         && Array.Find(fields, field => RestoringContracts.Shows(property, field)) is { IsDirect: true } state
+        && property.PropertyType == state.Field.FieldType
         && (state.Property?.SetMethod is not { } setter || Constructors.OnlyStoresArguments(setter));
 }

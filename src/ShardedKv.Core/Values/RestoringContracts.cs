@@ -47,10 +47,10 @@ internal sealed class RestoringContracts(JsonSerializerOptions unchanged)
 
     /// <summary>A set or a dictionary that the class creates itself keeps its comparer, which JSON does not have.
     /// </summary>
-    private static Action<object, object?> KeepingComparer(JsonPropertyInfo property, Action<object, object?> set) =>
-        !property.PropertyType.IsGenericType || !TypeState.IsOfDotNet(property.PropertyType) ? set : (owner, value) =>
+    private static Action<object, object?> KeepingComparer(StateField? state, Action<object, object?> set) =>
+        state is not { IsCollection: true } || !TypeState.IsOfDotNet(state.Field.FieldType) ? set : (owner, value) =>
         {
-            var first = value is null ? null : property.Get!(owner);
+            var first = value is null ? null : state.Field.GetValue(owner);
             var comparer = first?.GetType().GetProperty("Comparer");
             var isOther = comparer is not null && first!.GetType() == value!.GetType()
                 && !Equals(comparer.GetValue(first), comparer.GetValue(value));
@@ -85,7 +85,7 @@ internal sealed class RestoringContracts(JsonSerializerOptions unchanged)
         if (setter is not null && NeedsSetter(setter, state))
         {
             var invoker = MethodInvoker.Create(setter);
-            property.Set = KeepingComparer(property, (owner, value) =>
+            property.Set = KeepingComparer(state, (owner, value) =>
             {
                 // A member that was never set has not passed its setter before, which may refuse null.
                 if (value is not null || property.Get!(owner) is not null)
@@ -100,7 +100,7 @@ internal sealed class RestoringContracts(JsonSerializerOptions unchanged)
             && (setter is not null || !Constructors.Computes(info, state)))
         {
             // Behind an interface, the field may need another class than the one that was read.
-            property.Set = KeepingComparer(property, (owner, value) =>
+            property.Set = KeepingComparer(state, (owner, value) =>
             {
                 var isLock = field.FieldType == typeof(object) && field.GetValue(owner)?.GetType() == typeof(object);
                 if (!isLock && (value is null ? state.IsDirect : field.FieldType.IsInstanceOfType(value)))

@@ -30,6 +30,16 @@ public sealed partial class RestoredMemberTests
     }
 
     [Fact]
+    public void A_set_that_a_context_cannot_restore_is_refused_also_after_an_empty_one()
+    {
+        var serializer = new KvJsonSerializer(Context.Default);
+        serializer.Serialize(new Tagged());
+
+        Assert.Throws<NotSupportedException>(() => serializer.Serialize(new Tagged().With(1)));
+        Assert.Equal([1], Default.Deserialize<Tagged>(Default.Serialize(new Tagged().With(1))).Tags);
+    }
+
+    [Fact]
     public void What_earlier_releases_could_read_stays_readable()
     {
         var read = Read<Awkward>("""{"id":7,"figure":{"size":1},"email":null,"tags":null,"names":["a"]}""");
@@ -89,7 +99,7 @@ public sealed partial class RestoredMemberTests
 
     private static T Read<T>(string json) => Default.Deserialize<T>(Encoding.UTF8.GetBytes(json));
 
-    [JsonSerializable(typeof(Account))]
+    [JsonSerializable(typeof(Account)), JsonSerializable(typeof(Tagged))]
     private sealed partial class Context : JsonSerializerContext;
 
     private sealed class Account
@@ -105,6 +115,19 @@ public sealed partial class RestoredMemberTests
         public HashSet<string> Tags { get; } = new(StringComparer.OrdinalIgnoreCase);
 
         public int Count => Lines.Count;
+    }
+
+    private sealed class Tagged
+    {
+        private readonly HashSet<int> _tags = [];
+
+        public IReadOnlyCollection<int> Tags => _tags;
+
+        public Tagged With(int tag)
+        {
+            _tags.Add(tag);
+            return this;
+        }
     }
 
     private interface IFigure;
