@@ -84,11 +84,6 @@ internal sealed class JsonFormat
 
     private static JsonException IsNull() => new("The JSON value is null.");
 
-    private static string ConstructorAdviceFor(Exception failure) =>
-        failure.Message.Contains("constructor", StringComparison.Ordinal)
-            ? " Give that class a constructor without parameters, which may be private."
-            : "";
-
     private static string RemedyFor(Difference difference) => difference switch
     {
         { Sent: string text } when !Utf8TextEncoder.IsValid(text) => "Do not cut a text inside a character",
@@ -160,7 +155,9 @@ internal sealed class JsonFormat
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             throw new NotSupportedException(
-                $"It could not be read again. {failure.Message}{ConstructorAdviceFor(failure)}", failure);
+                $"It could not be read again. {failure.Message} If a class cannot be created, give it a constructor "
+                + "without parameters, which may be private.",
+                failure);
         }
 
         if (ValueComparison.FirstDifference(value, copy, Strictness.All, _areSame) is { } difference)

@@ -93,7 +93,7 @@ public sealed partial class RestoredMemberTests
         Assert.Equal(Email.Of("a@b"), Default.Deserialize<Email>(Default.Serialize(Email.Of("a@b"))));
         Assert.Equal(["x"], Default.Deserialize<Copying>(Default.Serialize(new Copying(["x"]))).Lines);
         Assert.Contains(
-            "Give that class a constructor without parameters",
+            "give it a constructor without parameters",
             Assert.Throws<NotSupportedException>(() => Default.Serialize(WithLock.Of(1))).Message);
     }
 
