@@ -43,6 +43,10 @@ internal interface IBackupCluster : ITakesCuts
     /// take, and has failed: send its rows in smaller parts.</returns>
     Task<long?> RestoreAsync(Restore part, CancellationToken cancellation);
 
+    /// <summary>Makes all requests but the parts of a restore wait, or ends that.</summary>
+    /// <param name="backup">As <see cref="ConfigurationDocument.HeldFor"/>.</param>
+    Task HoldAsync(string backup, bool isOn, CancellationToken cancellation);
+
     /// <returns>The users, roles and tokens, as <see cref="Core.Security.SavedAccess"/> writes them.</returns>
     Task<byte[]> SaveUsersAsync(CancellationToken cancellation);
 

@@ -12,7 +12,10 @@ internal sealed record OptionNames(
         "RestoreOptions.SkipDamaged", "ListBackupsAsync")
     {
         Users = "RestoreOptions.Users",
+        Paused = "RestoreOptions.Paused",
     };
 
     public string Users { get; init; } = "--users";
+
+    public string Paused { get; init; } = "--paused";
 }

@@ -16,7 +16,6 @@ namespace ShardedKv.Persistence;
 internal sealed record OpenJournal(StoreCalls Store, EventWriter Writer, IndexInterest Interest);
 
 /// <summary>What the plugins of one journal share in an actor system.</summary>
-/// <remarks>It writes nothing before its first use, so that a backup can be restored into a running cluster.</remarks>
 internal sealed class JournalAccess
 {
     private static readonly TimeSpan HealthTimeout = TimeSpan.FromSeconds(2);
@@ -30,6 +29,7 @@ internal sealed class JournalAccess
     private readonly StoreComparison? _stores;
     private readonly Lock _lock = new();
     private Task<OpenJournal>? _opening;
+    private volatile bool _hasRecovered;
 
     public JournalAccess(ActorSystem system, JournalSettings settings, string path)
     {
@@ -77,6 +77,25 @@ internal sealed class JournalAccess
         return _stores is null || (opening.IsCompleted && _stores.IsClear) ? opening : CompareAsync(opening, _stores);
     }
 
+    /// <summary>Opens the journal for a recovery. The process's first one leaves a mark before it reads. So either a
+    /// restore finds the mark and is refused, or the mark and the recovery wait for that restore.</summary>
+    public async Task<OpenJournal> OpenToRecoverAsync(string persistenceId)
+    {
+        var open = await OpenAsync().ConfigureAwait(false);
+        if (!_hasRecovered)
+        {
+            var mark = new Transaction([], [new Put(Keys.Of(persistenceId).Partition.Recovered, default)], []);
+
+            // A member that cannot write must still recover its actors.
+            var reply = await (open.Store with { WaitsForSpace = false }).AskAsync(mark).ConfigureAwait(false);
+            _hasRecovered = reply is TransactionDone or ReadOnly or Rejected
+                ? true
+                : throw KvPersistenceException.Of("Cannot read from the store", reply);
+        }
+
+        return open;
+    }
+
     public async Task<PersistenceHealthCheckResult> CheckHealthAsync(CancellationToken cancellation)
     {
         if ((_separate?.Store ?? StoreSearch.Find(_system, Settings.Start)) is not { } store)
@@ -88,6 +107,12 @@ internal sealed class JournalAccess
         {
             _ = OpenAsync();
             return new(PersistenceHealthStatus.Unhealthy, failure.Message, failure);
+        }
+
+        // The host stays ready, because the rest of the backup may come through its load balancer.
+        if (KvReadiness.IsRestoring(store) && !KvReadiness.IsStarting(store))
+        {
+            return new(PersistenceHealthStatus.Degraded, "The journal waits for the restore of a backup.");
         }
 
         var replies = await Task.WhenAll(Keys.Partitions.Select(
@@ -167,7 +192,7 @@ internal sealed class JournalAccess
             throw new KvPersistenceException(problem);
         }
 
-        var store = new StoreCalls(found, Settings.Timeout, _terminated);
+        var store = new StoreCalls(found, Settings.Timeout, _terminated) { WaitsForRestore = true };
         await JournalLayout.PrepareAsync(store, Keys, isSeparate: _separate is not null).ConfigureAwait(false);
         await ConfigureKeepingAsync(store).ConfigureAwait(false);
         var log = Logging.GetLogger(_system, typeof(Indexer));

@@ -1,9 +1,80 @@
 using System.Security.Cryptography;
+using ShardedKv.Backups.Restoring;
+using ShardedKv.Backups.Single;
+using ShardedKv.Core.Keys;
+using Xunit.Abstractions;
 
 namespace ShardedKv.EndToEnd.Tests;
 
-public sealed class ShopRestoreTests
+public sealed class ShopRestoreTests(ITestOutputHelper output)
 {
+    private const int Orders = 20_000;
+
+    /// <summary>With its checkout, an order has one event more.</summary>
+    private const int ItemsEach = 9;
+
+    [Fact]
+    public async Task The_backup_of_200_000_events_makes_a_running_shop_an_exact_copy()
+    {
+        using var folder = new TestFolder();
+        var sales = $$"""{"book":{{Orders * ItemsEach}}}""";
+        using (var source = await OpenAsync("source", 1))
+        {
+            await Parallel.ForAsync(0, Orders, new ParallelOptions { MaxDegreeOfParallelism = 64 }, async (order, _) =>
+            {
+                foreach (var line in Enumerable.Range(0, ItemsEach))
+                {
+                    await source.SendAsync(HttpMethod.Put, 0, $"orders/{order}/{line}/book");
+                }
+
+                await source.SendAsync(HttpMethod.Post, 0, $"orders/{order}/checkout/c{order % 1_000}");
+            });
+            await source.SalesAreAsync(sales);
+            await source.UntilAsync("the last order is billed", async () =>
+                (await SkvAsync(source, "collections")).Contains($" {Orders} ", StringComparison.Ordinal));
+            await SkvAsync(source, "backup", "--out", folder.Sub("backup"));
+        }
+
+        var expected = await DataOfAsync(folder.Sub("backup"));
+        foreach (var instances in (int[])[1, 3])
+        {
+            using var copy = await OpenAsync($"copy of {instances}", instances);
+            await copy.UntilAsync("the projections run", async () =>
+                (await SkvAsync(copy, "projections")).Contains("billing", StringComparison.Ordinal));
+
+            output.WriteLine(await SkvAsync(copy, "restore", "--from", folder.Sub("backup")));
+
+            Assert.Equal(sales, await copy.GetAsync(instances - 1, "sales"));
+            await SkvAsync(copy, "backup", "--out", folder.Sub($"backup of {instances}"));
+            Assert.Equal(expected, await DataOfAsync(folder.Sub($"backup of {instances}")));
+            Assert.Contains("c17", await copy.GetAsync(0, "orders/17"), StringComparison.Ordinal);
+            await copy.SendAsync(HttpMethod.Put, null, "orders/new/1/book");
+            await copy.SendAsync(HttpMethod.Post, null, "orders/new/checkout/ann");
+            await copy.SalesAreAsync($$"""{"book":{{(Orders * ItemsEach) + 1}}}""");
+            await copy.UntilAsync("the new order is billed", async () =>
+                (await copy.GetAsync(0, "customers/ann/orders")).Contains("new", StringComparison.Ordinal));
+            Assert.DoesNotContain("projection", await SkvAsync(copy, "health"), StringComparison.Ordinal);
+        }
+
+        async Task<TestShops> OpenAsync(string disks, int instances)
+        {
+            var shops = new TestShops(folder.Sub(disks), "--Console=true", "--TimeToPay=1.00:00:00", "--SnapshotEvery=0")
+            {
+                Instances = instances,
+            };
+            try
+            {
+                await shops.OpenAsync(TestShops.Built);
+                return shops;
+            }
+            catch
+            {
+                shops.Dispose();
+                throw;
+            }
+        }
+    }
+
     [SkippableFact]
     public async Task The_shop_loses_all_its_disks_and_comes_back_from_S3_with_its_projection()
     {
@@ -43,5 +114,27 @@ public sealed class ShopRestoreTests
         await shops.SalesAreAsync("""{"book":2,"pen":1}""");
 
         int Points() => shops.Lines.Count(line => line.Contains("Backed up", StringComparison.Ordinal));
+    }
+
+    private static async Task<string> SkvAsync(TestShops shops, params string[] arguments)
+    {
+        var (code, printed, errors) = await SkvProcess.RunAsync([.. arguments, "-a", $"{shops.Address(0, "store/")}"]);
+        Assert.True(code == 0, errors + printed);
+        return printed;
+    }
+
+    /// <summary>All rows with their revisions, except for the outboxes and the other notes that jobs keep rewriting.
+    /// </summary>
+    private static async Task<List<string>> DataOfAsync(string directory)
+    {
+        var backup = BackupDirectory.Open(directory).Read();
+        var rows = await backup.Shards.Keys.ToAsyncEnumerable().SelectMany(shard => backup.ReadAsync(shard, default))
+            .SelectMany(block => block.Where(row => !IsNote(row.Key))
+                .Select(row => $"{row.Key} {row.Revision} {Convert.ToHexString(row.Value.Span)}").ToList())
+            .ToListAsync();
+        return [.. rows.Order(StringComparer.Ordinal)];
+
+        static bool IsNote(Key key) =>
+            ApplicationKey.TryRead(key, out var read) && !read.IsOfQueue && read.Kind is 'c' or 'o' or 'q' or 'r' or 'x';
     }
 }

@@ -3,7 +3,7 @@ using System.Diagnostics;
 
 namespace ShardedKv.EndToEnd.Tests;
 
-/// <summary>Three processes of the shop sample, whose embedded store has no HTTP API.</summary>
+/// <summary>Processes of the shop sample, by default three.</summary>
 /// <param name="disks">Each shop keeps its data in a folder below this one.</param>
 internal sealed class TestShops(string disks, params string[] settings) : IDisposable
 {
@@ -25,7 +25,9 @@ internal sealed class TestShops(string disks, params string[] settings) : IDispo
 
     public IEnumerable<string> Lines => _lines;
 
-    private static IEnumerable<int> Hosts => Enumerable.Range(0, Count);
+    public int Instances { get; init; } = Count;
+
+    private IEnumerable<int> Hosts => Enumerable.Range(0, Instances);
 
     /// <summary>Starts all shops, and waits until they are healthy.</summary>
     public Task OpenAsync(string build) => Task.WhenAll([.. Hosts.Select(host => StartAsync(host, build))]);
@@ -64,7 +66,7 @@ internal sealed class TestShops(string disks, params string[] settings) : IDispo
         {
             try
             {
-                using var request = new HttpRequestMessage(method, Address(host ?? Random.Shared.Next(Count), path));
+                using var request = new HttpRequestMessage(method, Address(host ?? Random.Shared.Next(Instances), path));
                 using var answer = await _customer.SendAsync(request);
                 text = await answer.Content.ReadAsStringAsync();
                 return (int)answer.StatusCode < 500;
@@ -76,6 +78,8 @@ internal sealed class TestShops(string disks, params string[] settings) : IDispo
         });
         return text;
     }
+
+    public Uri Address(int host, string path) => new($"http://127.0.0.1:{_ports.Http + host}/{path}");
 
     public Task<string> GetAsync(int host, string path) => SendAsync(HttpMethod.Get, host, path);
 
@@ -102,6 +106,7 @@ internal sealed class TestShops(string disks, params string[] settings) : IDispo
             $"--Remote:Port={_ports.Remote + host}",
             .. Hosts.Select(seed => $"--Cluster:SeedNodes:{seed}=akka.tcp://shop@127.0.0.1:{_ports.Remote + seed}"),
             $"--Store:DataDirectory={Path.Combine(disks, $"{host}")}",
+            $"--Store:Bootstrap:Total={Instances}",
             "--Store:Shards=4",
             "--Store:Settings:failover.timeout=30s",
             .. Settings,
@@ -113,6 +118,4 @@ internal sealed class TestShops(string disks, params string[] settings) : IDispo
         shop.BeginOutputReadLine();
         return UntilAsync($"shop {host} is healthy", async () => await GetAsync(host, "health") == "Healthy");
     }
-
-    private Uri Address(int host, string path) => new($"http://127.0.0.1:{_ports.Http + host}/{path}");
 }

@@ -1,9 +1,6 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Security.Cryptography;
-using System.Text.RegularExpressions;
-using Akka.Actor;
-using Akka.Persistence;
 using Akka.Persistence.Query;
 using Akka.Streams.Dsl;
 using ShardedKv.Actors;
@@ -19,19 +16,8 @@ namespace ShardedKv.Persistence.Tests;
 
 /// <summary>Embedded clusters with <c>sharded-kv.backup.restore-on-start</c>, and a directory as their target.
 /// </summary>
-public sealed class RestoreOnStartTests : IAsyncLifetime, IDisposable
+public sealed class RestoreOnStartTests : RestoreSpec
 {
-    private const string On = "backup.restore-on-start = on";
-
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
-
-    private readonly TestFolder _folder = new();
-    private readonly List<ActorSystem> _systems = [];
-    private LinkNetwork _network = new();
-    private int _disks;
-
-    private string Target => _folder.Sub("target");
-
     [Fact]
     public async Task The_same_settings_start_empty_and_then_find_the_newest_data_after_each_of_two_disasters()
     {
@@ -103,7 +89,7 @@ public sealed class RestoreOnStartTests : IAsyncLifetime, IDisposable
         var production = await ReadyAsync();
         await production.Store.PutAsync("owner", "ann");
         await production.Operator.BackUpAsync();
-        (_disks, _network) = (_disks + 1, new LinkNetwork());
+        (Disks, Network) = (Disks + 1, new LinkNetwork());
 
         await BackUpAndLoseAsync(await ReadyAsync(On), "staging");
 
@@ -150,9 +136,9 @@ public sealed class RestoreOnStartTests : IAsyncLifetime, IDisposable
     public async Task A_client_node_and_its_persistent_actor_and_query_wait_for_a_mount_that_is_missing()
     {
         var node = await ReadyAsync();
-        Assert.Equal(1, await CountAsync(_systems[0]));
+        Assert.Equal(1, await CountAsync(Systems[0]));
         await BackUpAndLoseAsync(node, "ann");
-        Directory.Move(Target, _folder.Sub("unmounted"));
+        Directory.Move(Target, Folder.Sub("unmounted"));
 
         Start(On);
         var system = Create("web", "akka.persistence.sharded-kv.start = client", nodes: 1);
@@ -164,7 +150,7 @@ public sealed class RestoreOnStartTests : IAsyncLifetime, IDisposable
         Assert.IsType<NodeHealth.NotServing>(await client.HealthAsync());
         Assert.IsType<Unavailable>(
             await client.Store.AskAsync(new Put(Key.FromText("owner"), new byte[1]), TimeSpan.FromMilliseconds(100)));
-        Directory.Move(_folder.Sub("unmounted"), Target);
+        Directory.Move(Folder.Sub("unmounted"), Target);
 
         Assert.Equal(2, await counted);
         Assert.Single(await events.WaitAsync(Patience));
@@ -179,7 +165,7 @@ public sealed class RestoreOnStartTests : IAsyncLifetime, IDisposable
         var node = Start(On, akka: "akka.persistence.sharded-kv { start-timeout = 0s, timeout = 3s }");
         await ReasonAsync(node.Store, "there is no such directory");
 
-        var counted = CountAsync(_systems[0]);
+        var counted = CountAsync(Systems[0]);
         await Assert.ThrowsAsync<KvUnavailableException>(() => node.Store.WaitUntilReadyAsync(TimeSpan.FromSeconds(4)));
         Directory.CreateDirectory(Target);
 
@@ -196,7 +182,7 @@ public sealed class RestoreOnStartTests : IAsyncLifetime, IDisposable
         await source.Operator.BackUpAsync();
         var newer = await BackUpAndLoseAsync(source, "bob");
         var manifest = Directory.GetFiles(Target, $"{newer.Id}.after.*", SearchOption.AllDirectories).Single();
-        File.Move(manifest, _folder.Sub("newer"));
+        File.Move(manifest, Folder.Sub("newer"));
 
         // The only replica of one group is on a node whose disk counts as full, so the restore stops halfway.
         const string Spread = "groups = 3, replication-factor = 1";
@@ -206,7 +192,7 @@ public sealed class RestoreOnStartTests : IAsyncLifetime, IDisposable
         await ReasonAsync(full.Store, @"\(restoring: [1-9]\d? of 101 rows\)");
         await StopAsync();
         Assert.Empty(Directory.GetFiles(Target, "hold.*", SearchOption.AllDirectories));
-        File.Move(_folder.Sub("newer"), manifest);
+        File.Move(Folder.Sub("newer"), manifest);
 
         var store = Enumerable.Range(1, 3).Select(number => Start(Spread, number, nodes: 3)).ToList()[2].Store;
         await store.WaitUntilReadyAsync(Patience);
@@ -284,7 +270,7 @@ public sealed class RestoreOnStartTests : IAsyncLifetime, IDisposable
         await using (var lost = await StartProgramAsync("lost", settings))
         {
             var (_, _, errors) =
-                await SkvProcess.RunAsync(["backup", "--out", _folder.Sub("single"), "-a", $"{lost.Addresses[0]}"]);
+                await SkvProcess.RunAsync(["backup", "--out", Folder.Sub("single"), "-a", $"{lost.Addresses[0]}"]);
             Assert.Equal(hasUsers, errors.Contains("is not encrypted", StringComparison.Ordinal));
             await AddAnnAsync(lost);
             http.DefaultRequestHeaders.Authorization = ann;
@@ -333,36 +319,8 @@ public sealed class RestoreOnStartTests : IAsyncLifetime, IDisposable
         Assert.Contains(message, failure.Message, StringComparison.Ordinal);
     }
 
-    public Task InitializeAsync() => Task.FromResult(Directory.CreateDirectory(Target));
-
-    public Task DisposeAsync() => StopAsync();
-
-    public void Dispose() => _folder.Dispose();
-
-    private static string Choose(string id) => $"backup.restore-on-start = \"{id}\"";
-
-    private static Task<long> CountAsync(ActorSystem system) =>
-        system.ActorOf(Props.Create(() => new Counter())).Ask<long>("count", Patience);
-
-    /// <summary>Waits until the store gives such a reason for not being ready.</summary>
-    private static async Task<string> ReasonAsync(IKvStore store, string pattern)
-    {
-        using var patience = new CancellationTokenSource(Patience);
-        while (true)
-        {
-            var unready = await Assert.ThrowsAsync<KvUnavailableException>(
-                () => store.WaitUntilReadyAsync(TimeSpan.FromMilliseconds(100)));
-            if (Regex.IsMatch(unready.Message, pattern))
-            {
-                return unready.Message;
-            }
-
-            Assert.False(patience.IsCancellationRequested, $"Waited for '{pattern}', but: {unready.Message}");
-        }
-    }
-
     private Task<RunningCluster> StartProgramAsync(string folder, string settings) => RunningCluster.StartAsync(
-        _folder.Sub(folder), FreePorts.Blocks(1), "--nodes", "1", "--shards", "2",
+        Folder.Sub(folder), FreePorts.Blocks(1), "--nodes", "1", "--shards", "2",
         "--set", $"sharded-kv={{backup.target = \"{Target}\", backup.interval = 1s, {settings}}}");
 
     /// <summary>Waits for two scheduled points, because one may have been begun already.</summary>
@@ -380,73 +338,7 @@ public sealed class RestoreOnStartTests : IAsyncLifetime, IDisposable
 
     private string KeySetting(string name)
     {
-        File.WriteAllText(_folder.Sub(name), Convert.ToBase64String(RandomNumberGenerator.GetBytes(32)));
-        return $"backup.encryption-key-file = \"{_folder.Sub(name).Replace('\\', '/')}\"";
-    }
-
-    private async Task<BackupInfo> BackUpAndLoseAsync(ShardedKvExtension node, string owner)
-    {
-        await node.Store.PutAsync("owner", owner);
-        var point = await node.Operator.BackUpAsync().WaitAsync(Patience);
-        await LoseAsync();
-        return point;
-    }
-
-    /// <summary>The next nodes start with empty data directories.</summary>
-    private Task LoseAsync()
-    {
-        _disks++;
-        return StopAsync();
-    }
-
-    private async Task StopAsync()
-    {
-        await Task.WhenAll(_systems.Select(system => system.Terminate()));
-        _systems.Clear();
-        _network = new LinkNetwork();
-    }
-
-    private async Task<ShardedKvExtension> ReadyAsync(string settings = "")
-    {
-        var node = Start(settings);
-        await node.Store.WaitUntilReadyAsync(Patience);
-        return node;
-    }
-
-    private ShardedKvExtension Start(string settings, int number = 1, int nodes = 1, string akka = "")
-    {
-        var directory = _folder.Sub($"disks{_disks}/n{number}");
-        var config = $$"""
-            {{akka}}
-            sharded-kv {
-              node { name = n{{number}}, data-directory = "{{directory.Replace('\\', '/')}}" }
-              shards = 6
-              journal.segmented-log { segment-bytes = 8MiB, write-bytes-max = 4MiB }
-              backup { target = "{{Target.Replace('\\', '/')}}", interval = 36500d, write-hold-max = 1s }
-              {{settings}}
-            }
-            """;
-        return ShardedKvExtension.Get(Create($"n{number}", config, nodes));
-    }
-
-    private ActorSystem Create(string name, string settings, int nodes)
-    {
-        var founders = string.Join(',', Enumerable.Range(1, nodes).Select(number => $"\"n{number}@n{number}:1\""));
-        var config = NodeSpec.Plugins + $$"""
-            akka { loglevel = OFF, stdout-loglevel = OFF }
-            sharded-kv.bootstrap.nodes = [{{founders}}]
-            {{settings}}
-            """;
-        var system = ActorSystem.Create(
-            "shop", BootstrapSetup.Create().WithConfig(config).And(_network.NodeSetup($"{name}:1")));
-        _systems.Add(system);
-        return system;
-    }
-
-    private sealed class Counter : ReceivePersistentActor
-    {
-        public Counter() => Command<string>(text => Persist(text, _ => Sender.Tell(LastSequenceNr)));
-
-        public override string PersistenceId => "counter";
+        File.WriteAllText(Folder.Sub(name), Convert.ToBase64String(RandomNumberGenerator.GetBytes(32)));
+        return $"backup.encryption-key-file = \"{Folder.Sub(name).Replace('\\', '/')}\"";
     }
 }

@@ -122,7 +122,10 @@ internal sealed class NodeOperator(ShardedKvExtension node, ClusterRecovery reco
         state.Limits,
         state.Configurations,
         state.Placements.ToImmutableSortedDictionary(placed => placed.Key, placed => placed.Value.Replicas.Select(replica => replica.Node).ToImmutableArray()),
-        state.Operations);
+        state.Operations)
+    {
+        HeldFor = state.Origin.HeldFor,
+    };
 
     /// <param name="silence">What is said instead, by the reason.</param>
     private async Task<T> AnsweredAsync<T>(Task<T> answer, Func<string, T> silence)

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Text;
+using ShardedKv.Actors.Controller;
 using ShardedKv.Backups;
 using ShardedKv.Backups.Points;
 using ShardedKv.Backups.Targets;
@@ -9,6 +10,7 @@ using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Meta;
+using ShardedKv.Engine.Routing;
 
 namespace ShardedKv.Actors.Backups;
 
@@ -27,6 +29,12 @@ internal sealed class ClusterOrigin(ShardedKvExtension node)
 
     /// <summary>The node's own copy; null until it knows its cluster's shards.</summary>
     public MetaState? Known => node.Access.Known.State is { Configurations.IsEmpty: false } state ? state : null;
+
+    /// <summary>Whether an operator's restore holds the cluster, and may write through this node.</summary>
+    public bool TakesHeldRows => Known is { Origin.HeldFor: not null } && !RefusesWrites;
+
+    private bool RefusesWrites =>
+        node.Settings.Region.Router.RefusesWrites && Known?.IsReadOnly(node.Settings.Node) != false;
 
     public static ImmutableArray<Ancestor> AncestorsOf(OriginRecord origin) =>
         OriginLines.Read(Encoding.UTF8.GetString(origin.Ancestors.Span).Split('\n'));
@@ -58,6 +66,49 @@ internal sealed class ClusterOrigin(ShardedKvExtension node)
         // The beginning of a repeated restore must not replace what the end of the first has recorded.
         bool IsAdopted(OriginRecord origin) => origin.Point == point
             && (ancestors.All(OriginLines.IsId) || origin.Ancestors.Span.SequenceEqual(change.Ancestors.Span));
+    }
+
+    /// <summary>Holds the cluster for an operator's restore, or ends that hold. It can be repeated.</summary>
+    /// <param name="backup">As <see cref="OriginRecord.HeldFor"/>.</param>
+    /// <returns>Null if it is done, and otherwise the failure.</returns>
+    public async Task<KvReply?> HoldAsync(string backup, bool isOn, CancellationToken cancellation)
+    {
+        if (backup.Length > 0 && PointId.Parse(backup) is null && !OriginLines.IsId(backup))
+        {
+            return new Rejected(RejectReason.Malformed, "the point of a hold must be empty, or the id of a backup");
+        }
+
+        if (RefusesWrites)
+        {
+            return RequestRules.WritesRefused;
+        }
+
+        // This node's own copy could lack the hold that is to end, or the end of the one before.
+        if (await node.ConfirmedMetaAsync(Patience).ConfigureAwait(false)
+            is not MetaConfirmation.Confirmed { State: var state })
+        {
+            return new Unavailable("the meta group has no leader");
+        }
+
+        if (state.FeatureLevel < FeatureLevels.HeldRestores)
+        {
+            return new Rejected(
+                RejectReason.FeatureLevel,
+                $"a hold needs feature level {FeatureLevels.HeldRestores}: {FeatureLevels.Remedy}");
+        }
+
+        var change = ChangeOf(isOn ? OriginStep.Hold : OriginStep.Release, backup) with { Holds = state.Origin.Holds };
+        var wanted = state.Origin.After(change);
+        if (isOn && wanted.HeldFor != backup)
+        {
+            return new Rejected(RejectReason.ShardWritten, "another restore is under way");
+        }
+
+        var isKnown = await ChangeAsync(
+            change,
+            origin => origin.Holds > wanted.Holds || (origin.Holds, origin.HeldFor) == (wanted.Holds, wanted.HeldFor),
+            cancellation).ConfigureAwait(false);
+        return isKnown ? null : new Unavailable("the meta group did not record the hold or its end in time");
     }
 
     /// <summary>Gives the cluster that is being copied the time to leave its next sign of life in this one's target.

@@ -165,10 +165,17 @@ internal sealed class NodeCluster(ShardedKvExtension node, NodeCalls calls, stri
         async () =>
         {
             var reply = await RestoreParts.AskAsync(
-                part with { IsOfStart = IsOfStart }, one => node.Store.AskAsync(one, null, cancellation))
-                .ConfigureAwait(false);
+                part with { IsOfStart = IsOfStart || node.Origin.TakesHeldRows },
+                one => node.Store.AskAsync(one, null, cancellation)).ConfigureAwait(false);
             return reply is Restored restored ? restored.Rows : throw FailureOf(reply);
         },
+        cancellation);
+
+    public Task HoldAsync(string backup, bool isOn, CancellationToken cancellation) => RetryAsync(
+        isOn ? "the cluster could not be held for the restore" : "the restore's hold could not be ended",
+        async () => await node.Origin.HoldAsync(backup, isOn, cancellation).ConfigureAwait(false) is { } failure
+            ? throw FailureOf(failure)
+            : true,
         cancellation);
 
     public Task<byte[]> SaveUsersAsync(CancellationToken cancellation) =>

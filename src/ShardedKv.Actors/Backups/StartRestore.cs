@@ -45,7 +45,7 @@ internal sealed class StartRestore(
     };
 
     private bool IsInCharge => condition.LeadsMetaGroup && !node.Ended.IsCompleted
-        && _origin.Known is { Origin.IsRestoring: true };
+        && _origin.Known is { Origin.IsAwaited: true };
 
     /// <summary>Call once. It ends when the cluster serves and can be entered, or with the node.</summary>
     public async Task RunAsync()
@@ -53,7 +53,7 @@ internal sealed class StartRestore(
         var wasRestoring = false;
         while (await Task.WhenAny(node.Ended, Task.Delay(LookInterval)).ConfigureAwait(false) != node.Ended)
         {
-            if (node.Access.Known.State?.Origin is { IsRestoring: false } origin)
+            if (node.Access.Known.State?.Origin is { IsAwaited: false } origin)
             {
                 LogEnd(origin, wasRestoring);
                 if (origin.Point.Length > 0)
@@ -76,13 +76,13 @@ internal sealed class StartRestore(
     {
         if (wasRestoring && origin.Point.Length > 0)
         {
-            log.Info("The cluster has been restored from restore point {0}", origin.Point);
+            log.Info("The cluster has been restored from {0}", origin.Point);
         }
         else if (wasRestoring)
         {
             log.Info("The cluster has started empty, because the target of its backups was empty");
         }
-        else if (node.Settings.Backup?.RestoreOnStart is not null)
+        else if (node.Settings.StartRestore.Choice is not null)
         {
             log.Info("{0} has no effect: it applies only while a cluster is founded", StartChoice.Setting);
         }
@@ -139,9 +139,19 @@ internal sealed class StartRestore(
     {
         var begun = _origin.Known!.Origin.Point;
         _hasBegun = begun.Length > 0;
-        var settings = node.Settings.Backup ?? throw Lacks("sharded-kv.backup.target");
-        var choice = settings.RestoreOnStart ?? (_hasBegun ? StartChoice.Newest : throw Lacks(StartChoice.Setting));
-        var source = BackupSource.Open(settings.Target, null, settings.Key, StartChoice.Names);
+        var (settings, own) = (node.Settings.StartRestore, node.Settings.Backup);
+        var choice = settings.Choice ?? (_hasBegun ? StartChoice.Newest : throw Lacks(StartChoice.Setting));
+        if (choice.Place is not null && own is not null)
+        {
+            await Blocking.RunAsync(() =>
+            {
+                using var target = BackupSource.Open(own.Target, null, own.Key, StartChoice.Names);
+                choice.CheckTarget(target, cancellation);
+            }).ConfigureAwait(false);
+        }
+
+        var place = choice.Place ?? own?.Target ?? throw Lacks("sharded-kv.backup.target");
+        var source = BackupSource.Open(place, null, settings.Key ?? own?.Key, StartChoice.Names);
         try
         {
             if (await Blocking.RunAsync(() => choice.Read(source, begun, cancellation)).ConfigureAwait(false)
@@ -170,12 +180,16 @@ internal sealed class StartRestore(
             "Restoring {0} of cluster {1} from {2}", point, stored.Configuration.Cluster, source.Repository.Address);
         var steps = new RestoreProgress(log, TimeProvider.System);
         _progress = () => steps.Text is { } step ? $"the new cluster is being restored from {point} ({step})" : null;
-        var job = new RestoreJob(source, new RestoreOptions(), steps.ShowAsync, warning =>
+        var options = new RestoreOptions { Paused = node.Settings.StartRestore.IsPaused };
+        var job = new RestoreJob(source, options, steps.ShowAsync, warning =>
         {
             Warn(warning);
             return Task.CompletedTask;
-        });
-        var users = node.Settings.Backup!.RestoresUsersOnStart ? new UsersRestore(stored, overwrite: true) : null;
+        })
+        {
+            IsOfStart = true,
+        };
+        var users = node.Settings.StartRestore.RestoresUsers ? new UsersRestore(stored, overwrite: true) : null;
         var backup = await job.VerifyAsync(stored, cluster, cancellation).ConfigureAwait(false);
 
         // The users come before the choice, from which a leader without that setting could finish the restore.
@@ -201,8 +215,9 @@ internal sealed class StartRestore(
         var sourceHasHadTime = _origin.AwaitSourceAsync(stored.Ancestors, cancellation);
         await NodeBackups.LoadAsync(job, backup, cluster, cancellation).ConfigureAwait(false);
         await sourceHasHadTime.ConfigureAwait(false);
-        var finish = ClusterOrigin.ChangeOf(OriginStep.Finish, point, OriginLines.Of(stored.Ancestors));
-        await RecordAsync(finish, origin => !origin.IsRestoring, cancellation).ConfigureAwait(false);
+        var ancestors = stored.Point is null ? [$"{stored.Configuration.Cluster}"] : OriginLines.Of(stored.Ancestors);
+        var finish = ClusterOrigin.ChangeOf(OriginStep.Finish, point, ancestors);
+        await RecordAsync(finish, origin => !origin.IsAwaited, cancellation).ConfigureAwait(false);
 
         void Warn(string warning) => log.Warning("{0}", warning);
     }
@@ -211,7 +226,7 @@ internal sealed class StartRestore(
     private async Task<string> DecideAsync(OriginStep step, string point, CancellationToken cancellation)
     {
         await RecordAsync(
-            ClusterOrigin.ChangeOf(step, point), origin => !origin.IsRestoring || origin.Point.Length > 0, cancellation)
+            ClusterOrigin.ChangeOf(step, point), origin => !origin.IsAwaited || origin.Point.Length > 0, cancellation)
             .ConfigureAwait(false);
         return _origin.Known!.Origin.Point;
     }
@@ -241,6 +256,8 @@ internal sealed class StartRestore(
             $"If sharded-kv.backup.target is right, {StartOver}, and with sharded-kv.limits that fit the backup",
         BackupFailure.Refused or BackupFailure.Invalid =>
             "Restart the nodes once the settings in sharded-kv.backup are corrected",
+        BackupFailure.Unavailable when node.Settings.StartRestore.Choice?.Place is { } place =>
+            $"Check that all nodes run, have room on their disks, and can read {place}",
         BackupFailure.Unavailable when !_hasBegun =>
             "Check that all nodes can read sharded-kv.backup.target. For a first start, it must exist and be empty",
         _ => "Check that all nodes run, have room on their disks, and can read sharded-kv.backup.target",

@@ -23,7 +23,7 @@ internal static class NodeIdentity
             LinkAddress = links?.Address ?? "",
             IsReadOnly = settings.IsReadOnly,
             IsTemporary = settings.IsReadOnly && settings.IsTemporary,
-            RestoresOnStart = settings.Backup?.RestoreOnStart is not null,
+            RestoresOnStart = settings.StartRestore.Choice is not null,
         };
 
     private static string AddressOf(ActorSystem system, ILinkTransport? links)

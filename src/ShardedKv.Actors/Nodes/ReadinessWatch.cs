@@ -24,7 +24,7 @@ internal sealed class ReadinessWatch(IActorRef node, Task<string> ended, NodeGat
 
     public bool IsStarting => gate.Start.Reason is not null && FinalReason is null;
 
-    public bool IsRestoring => gate.Start.IsRestoring && IsStarting;
+    public bool IsRestoring => gate.Start.IsRestoring && FinalReason is null;
 
     /// <summary>Why the node will never serve requests, or null if it still may.</summary>
     private string? FinalReason => ended.IsCompletedSuccessfully ? ended.Result : gate.DeathReason ?? gate.ClosedReason;

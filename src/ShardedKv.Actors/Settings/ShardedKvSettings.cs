@@ -126,6 +126,8 @@ internal sealed record ShardedKvSettings
     /// <summary>Null if no backups are scheduled. A client has none.</summary>
     public BackupSettings? Backup { get; init; }
 
+    public StartRestoreSettings StartRestore { get; init; } = new();
+
     /// <summary>Bytes; 0: the disk's room is not looked at.</summary>
     public required long DiskFreeBytesMin { get; init; }
 
@@ -146,6 +148,7 @@ internal sealed record ShardedKvSettings
         Read(system, mayNameNoNode: discovers, running) with
         {
             Backup = BackupSettings.Read(new SettingsReader(system.WithFallback(ReadDefaults()), Root)),
+            StartRestore = StartRestoreSettings.Read(new SettingsReader(system.WithFallback(ReadDefaults()), Root)),
         };
 
     private static ShardedKvSettings Read(Config system, bool mayNameNoNode, Address? running = null)

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
-using System.Text;
 using ShardedKv.Core.Backups;
 using ShardedKv.Core.Collections;
 using ShardedKv.Core.Keys;
@@ -12,11 +11,13 @@ namespace ShardedKv.Backups.Restoring;
 /// </summary>
 /// <remarks>A restore keeps the keys that the backup lacks. In a journal those would be events that their actors no
 /// longer know, and that queries show in the wrong order.</remarks>
-internal sealed class BackedUpJournals
+internal sealed class BackedUpJournals(BackedUpJobs jobs)
 {
     private readonly ConcurrentDictionary<string, byte[]> _layouts = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<Key, Revision> _tips = [];
     private readonly ConcurrentDictionary<string, Key> _collections = new(StringComparer.Ordinal);
+
+    public BackedUpJobs Jobs => jobs;
 
     /// <summary>Whether any row of a journal has been seen.</summary>
     public bool AreThere { get; private set; }
@@ -26,9 +27,14 @@ internal sealed class BackedUpJournals
     /// <summary>Whether a collection needs <see cref="Core.Groups.FeatureLevels.LocalIndexes"/>.</summary>
     public bool HasLocalIndexes { get; private set; }
 
+    /// <returns>Null if the backup has no such journal.</returns>
+    public byte[]? LayoutOf(string journal) => _layouts.GetValueOrDefault(journal);
+
+    public bool HasCollection(string name) => _collections.ContainsKey(name);
+
     /// <summary>From any thread.</summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    public void Saw(ReadOnlySpan<BackupRow> rows)
+    public void Saw(int shard, ReadOnlySpan<BackupRow> rows)
     {
         foreach (var row in rows)
         {
@@ -47,27 +53,18 @@ internal sealed class BackedUpJournals
                 (HasCollections, HasLocalIndexes) = (true, true);
             }
 
-            // Collections and reminders have a dot in place of a journal's name.
-            if (row.Key.Span[(ReservedKeys.Prefix.Length + 1)..] is [(byte)'.', ..])
+            if (!ApplicationKey.TryRead(row.Key, out var key))
             {
                 continue;
             }
 
-            AreThere = true;
-
-            // A key has a letter, the journal's name, a hash tag, and a letter for the kind of row.
-            var rest = row.Key.Span[(ReservedKeys.Prefix.Length + 1)..];
-            if (rest.IndexOf((byte)'{') is not (> 0 and var open) || rest.IndexOf((byte)'}') != rest.Length - 2)
+            jobs.Saw(shard, row, key);
+            AreThere |= !key.IsOfQueue;
+            if (key is { Kind: 'l', IsOfIndex: true })
             {
-                continue;
+                _layouts[key.Journal] = row.Value.ToArray();
             }
-
-            var name = Encoding.UTF8.GetString(rest[..open]);
-            if (row.Key == PersistenceKeys.LayoutOf(name))
-            {
-                _layouts[name] = row.Value.ToArray();
-            }
-            else
+            else if (key is { Kind: 't', IsOfQueue: false })
             {
                 _tips[Key.Of(row.Key.Span.ToArray())] = row.Revision;
             }

@@ -26,7 +26,12 @@ internal sealed class BackupSurvey(ConfigurationDocument configuration, Key? pre
     public IReadOnlyDictionary<int, OtherPlaces> Places { get; } = configuration.Shards.ToDictionary(
         shard => shard.Shard, _ => new OtherPlaces(configuration.Limits.Hashing));
 
-    public BackedUpJournals Journals { get; } = new();
+    public BackedUpJournals Journals { get; } = new(new BackedUpJobs(DateTimeOffset.UtcNow));
+
+    public BackedUpJobs Jobs => Journals.Jobs;
+
+    /// <summary>Whether it has rows that an application would act on while they are only partly restored.</summary>
+    public bool IsOfApplication => Journals.AreThere || Journals.HasCollections || Jobs.AreThere;
 
     /// <summary>The rows to restore, including the parts of large values.</summary>
     public long Rows => Prefix is null ? _rows : Keys + Prefix.RowsOfLargeValues;
@@ -58,7 +63,7 @@ internal sealed class BackupSurvey(ConfigurationDocument configuration, Key? pre
         Places[shard].Saw(rows.AsSpan());
         if (Prefix is null)
         {
-            Journals.Saw(rows.AsSpan());
+            Journals.Saw(shard, rows.AsSpan());
         }
 
         lock (_gate)

@@ -10,10 +10,18 @@ internal sealed class RestoreJob(BackupSource source, RestoreOptions options, Sh
     private const int KeysShownMax = 10;
 
     private readonly HashSet<int>? _shards = options.Shards?.Select(shard => shard.Value).ToHashSet();
+    private RestoreRun? _run;
+
+    /// <inheritdoc cref="RestoreRun.IsOfStart"/>
+    public bool IsOfStart { get; init; }
 
     /// <summary>Is given the id of a backup and its <see cref="OriginLines"/>, and returns why it has failed, or null.
     /// It is null if the caller records the origin itself.</summary>
     public Func<string, string[], Task<string?>>? RecordOrigin { get; init; }
+
+    private string HoldNote => _run is { IsHolding: true }
+        ? " The cluster serves nothing until the restore is complete, or you give up with `skv restore --abandon`."
+        : "";
 
     /// <param name="cluster">The cluster that it will be restored into; null if it is only verified.</param>
     public async Task<VerifiedBackup> VerifyAsync(IBackupCluster? cluster, CancellationToken cancellation)
@@ -35,6 +43,11 @@ internal sealed class RestoreJob(BackupSource source, RestoreOptions options, Sh
     public async Task<VerifiedBackup> VerifyAsync(
         StoredBackup stored, IBackupCluster? cluster, CancellationToken cancellation)
     {
+        if (options.Paused && (options.Prefix is not null || _shards is not null))
+        {
+            throw new BackupException(BackupFailure.Invalid, $"{source.Names.Paused} is for a restore of all keys.");
+        }
+
         // A backup without users is refused before it is read.
         _ = UsersOf(stored);
         var needed = await NeededAsync(stored, cluster, cancellation).ConfigureAwait(false);
@@ -59,6 +72,11 @@ internal sealed class RestoreJob(BackupSource source, RestoreOptions options, Sh
             await warn(
                 $"The backup lacks parts of {keys.Count} large values, which cannot be read after a restore: "
                 + string.Join(", ", keys.Take(KeysShownMax))).ConfigureAwait(false);
+        }
+
+        if (_shards is null && backup.Survey.Jobs.DescribeDue(options.Paused ? null : source.Names.Paused) is { } due)
+        {
+            await warn(due).ConfigureAwait(false);
         }
 
         return backup;
@@ -130,9 +148,9 @@ internal sealed class RestoreJob(BackupSource source, RestoreOptions options, Sh
             ? $"The backup also has users, roles and tokens. To restore them, run it again with {source.Names.Users}."
             : null;
 
-    public string HowToResume(VerifiedBackup backup) => backup.Stored.Point is { } point
+    public string HowToResume(VerifiedBackup backup) => (backup.Stored.Point is { } point
         ? $"To resume, run it again with {source.Names.At} {point}."
-        : "To resume, run it again.";
+        : "To resume, run it again.") + HoldNote;
 
     private UsersRestore? UsersOf(StoredBackup backup) => options.Users ? new(backup, options.Overwrite) : null;
 
@@ -141,13 +159,14 @@ internal sealed class RestoreJob(BackupSource source, RestoreOptions options, Sh
     {
         try
         {
-            var run = new RestoreRun(cluster, show)
+            _run = new RestoreRun(cluster, show)
             {
+                IsOfStart = IsOfStart,
                 Shards = _shards,
                 Warn = warn,
                 BeginInEmpty = () => RecordSourcesAsync(backup.Stored),
             };
-            var result = await run.RunAsync(backup, options.Overwrite, cancellation).ConfigureAwait(false);
+            var result = await _run.RunAsync(backup, options.Overwrite, cancellation).ConfigureAwait(false);
             await RecordOriginAsync(backup, result).ConfigureAwait(false);
             return _shards is null || result.Rows > 0 ? result : throw new BackupException(
                 BackupFailure.Refused,
@@ -159,6 +178,10 @@ internal sealed class RestoreJob(BackupSource source, RestoreOptions options, Sh
                 BackupFailure.Unavailable,
                 $"the restore is incomplete, because {lost.Message}. {HowToResume(backup)}",
                 lost);
+        }
+        catch (BackupException failure) when (HoldNote.Length > 0)
+        {
+            throw new BackupException(failure.Failure, $"{failure.Message.TrimEnd('.')}.{HoldNote}", failure);
         }
     }
 

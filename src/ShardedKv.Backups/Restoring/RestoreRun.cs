@@ -12,11 +12,10 @@ namespace ShardedKv.Backups.Restoring;
 /// <summary>Loads a verified backup into a cluster that runs, whatever its shard map, and holds the result against the backup.</summary>
 internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
 {
-    /// <summary>Looked at, or read back, at once; a node gives as many.</summary>
-    private const int ExportsAtOnce = 4;
-
     /// <summary>Written to at once, one request under way in each.</summary>
     private const int ShardsAtOnce = 16;
+
+    private readonly TargetShards _target = new(cluster, show);
 
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
@@ -25,14 +24,28 @@ internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
 
     public Func<string, Task> Warn { get; init; } = _ => Task.CompletedTask;
 
-    /// <summary>Is called before the first row is written, if nothing else was ever written to the cluster.</summary>
+    /// <summary>Is called before the first row is written, if the cluster has no data.</summary>
     public Func<Task> BeginInEmpty { get; init; } = () => Task.CompletedTask;
+
+    /// <summary>Whether the cluster was founded for this restore, and so waits for it already.</summary>
+    public bool IsOfStart { get; init; }
+
+    /// <summary>Whether the cluster waits for this restore, also after it has failed.</summary>
+    public bool IsHolding { get; private set; }
+
+    /// <summary>The shards that something else than this restore has written to, ascending.</summary>
+    public static List<int> WrittenOf(BackupHeader[] headers, RestoreId id) =>
+    [
+        .. headers.Where(header => header.Revision.Value != 0 && header.Restored?.Id != id)
+            .Select(header => header.Shard.Value).Order(),
+    ];
 
     /// <exception cref="BackupException">The target does not take the backup.</exception>
     public async Task<RestoreResult> RunAsync(VerifiedBackup backup, bool overwrite, CancellationToken cancellation)
     {
         var target = await cluster.ConfigurationAsync(cancellation).ConfigureAwait(false);
-        Check(backup, target);
+        var isWhole = Shards is null && backup.Survey.Prefix is null;
+        RestoreRefusals.CheckCluster(backup, target, isWhole);
         if (Shards?.Except(target.Shards.Select(shard => shard.Shard)).ToList() is [var unknown, ..])
         {
             throw new BackupException(BackupFailure.Refused, $"the cluster has no shard {unknown}. Nothing was changed.");
@@ -40,102 +53,117 @@ internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
 
         var all = RestorePlan.For(backup, target, Time.GetUtcNow());
         var plans = all.RemoveAll(plan => Shards?.Contains(plan.Target.Shard) == false);
-        var headers = await HeadersAsync(plans, cancellation).ConfigureAwait(false);
+        var headers = await _target.HeadersAsync(plans, cancellation).ConfigureAwait(false);
         var (id, recordsLast) = OrderOf(backup, overwrite, headers);
-        var written = headers.Where(header => header.Revision.Value != 0 && header.Restored?.Id != id)
-            .Select(header => header.Shard.Value).Order().ToList();
-        if (!overwrite && written.Count > 0)
+        var written = WrittenOf(headers, id);
+        IsHolding = target.HeldFor is { Length: > 0 };
+        var way = IsHolding ? new Way(Holds: true, IsEmpty: !overwrite)
+            : isWhole && !IsOfStart ? await ChooseAsync(backup, target, headers, id, overwrite, cancellation)
+                .ConfigureAwait(false)
+            : overwrite || written is [] ? new Way(Holds: false, IsEmpty: written is [])
+            : throw RestoreRefusals.NotEmpty(backup, written[0]);
+        if (!way.Holds && written.Count > 0)
         {
-            throw new BackupException(
-                BackupFailure.Refused,
-                $"the cluster is not empty: {written.Count} of its {plans.Length} shards (such as shard {written[0]}) "
-                + "have been written to. Nothing was changed. "
-                + $"Restore into a new cluster, or use {backup.Stored.Names.Overwrite} to replace the keys that are "
-                + "in the backup.");
+            var kept = await KeptCollectionsAsync(backup, cancellation).ConfigureAwait(false);
+            plans = [.. plans.Select(plan => plan with { KeptCollections = kept })];
         }
 
-        if (written.Count > 0
-            && await backup.Survey.Journals.FindDivergedAsync(cluster, cancellation)
-                .ConfigureAwait(false) is { } journal)
+        if (!IsHolding && way.IsEmpty && await AreEmptyAsync(all, cancellation).ConfigureAwait(false))
         {
-            throw new BackupException(
-                BackupFailure.Refused,
-                $"the cluster's Akka.Persistence journal '{journal}' has other events or partitions than the backup's, "
-                + "and a restore would mix the two. Nothing was changed. Restore into a new cluster, before the "
-                + "application starts persistent actors, queries or shard regions that remember entities.");
+            await (target.HeldFor is null ? BeginInEmpty() : Task.CompletedTask).ConfigureAwait(false);
         }
-
-        // A restore of single shards repairs a loss, so it must not be refused.
-        var shared = written.Count == 0
-            ? []
-            : await backup.Survey.Journals.SharedCollectionsAsync(cluster, cancellation).ConfigureAwait(false);
-        if (Shards is null && shared is [var (collection, _), ..])
-        {
-            throw new BackupException(
-                BackupFailure.Refused,
-                $"the cluster and the backup both have the collection '{collection}', and a mix of the two would have "
-                + "wrong indexes. Nothing was changed. "
-                + "Restore into a new cluster, run 'skv collection drop' first, or restore only the collection with "
-                + "'skv collection restore'.");
-        }
-
-        if (written.Count == 0 && await AreEmptyAsync(all.RemoveRange(plans), cancellation).ConfigureAwait(false))
-        {
-            await BeginInEmpty().ConfigureAwait(false);
-        }
-        else if (overwrite)
+        else if (!IsHolding && overwrite)
         {
             await WarnOfLaterWritesAsync(backup.Stored, plans, headers, cancellation).ConfigureAwait(false);
         }
 
         // A node may be about to delete the very parts that the restore brings back.
-        var mayBeCleaned = backup.Survey.HasLargeValues && written.Count > 0
+        var mayBeCleaned = backup.Survey.HasLargeValues && written.Count > 0 && !way.IsEmpty && target.HeldFor is null
             && target.FeatureLevel >= FeatureLevels.Objects;
         await using var paused = mayBeCleaned
             ? await cluster.PauseCleaningAsync(cancellation).ConfigureAwait(false)
             : null;
-        var kept = shared.Where(one => one.Layout != CollectionLayout.Global).Select(one => one.Name)
-            .ToImmutableHashSet();
-        plans = [.. plans.Select(plan => plan with { KeptCollections = kept })];
-        var size = new RestoreRequestSize(mayGrow: written.Count == 0 && Shards is null);
-        var (sums, keys) = await LoadAsync(backup, plans, id, overwrite, recordsLast, size, cancellation)
+        if (way.Holds && !IsHolding)
+        {
+            await new RestoreHold(cluster, show, Time).BeginAsync(backup, plans, id, overwrite, cancellation)
+                .ConfigureAwait(false);
+            IsHolding = true;
+        }
+
+        var size = new RestoreRequestSize(mayGrow: way.Holds || (way.IsEmpty && Shards is null));
+        var mayBeWritten = overwrite || way.Holds || written.Count > 0;
+        var (sums, keys) = await LoadAsync(backup, plans, id, mayBeWritten, recordsLast, size, cancellation)
             .ConfigureAwait(false);
-        var result = await CompareAsync(backup.Stored, plans, sums, written, cancellation).ConfigureAwait(false);
+        var result = await _target.CompareAsync(backup.Stored, plans, sums, written, way.Holds, cancellation)
+            .ConfigureAwait(false);
+        if (way.Holds)
+        {
+            await ReleaseAsync(backup.Stored, result, cancellation).ConfigureAwait(false);
+        }
+
         if (backup.Survey.Journals.HasCollections && (Shards is not null || !backup.Stored.IsConsistent))
         {
             await cluster.MendCollectionsAsync(cancellation).ConfigureAwait(false);
         }
 
-        return result with { Keys = keys, WasEmpty = written.Count == 0 };
+        return result with { Keys = keys, WasEmpty = way.IsEmpty };
     }
 
-    private static void Check(VerifiedBackup backup, ConfigurationDocument target)
+    /// <summary>Decides how all keys of a backup go into a cluster that serves.</summary>
+    /// <remarks>An application's backup is loaded under a hold, even into an empty cluster, because the application
+    /// may start meanwhile. One that has been loaded without a hold, or completely, is resumed without one.</remarks>
+    private async Task<Way> ChooseAsync(
+        VerifiedBackup backup, ConfigurationDocument target, BackupHeader[] headers, RestoreId id, bool overwrite,
+        CancellationToken cancellation)
     {
-        if (target.FeatureLevel < FeatureLevels.Restores)
+        var (written, isOfApplication) = (WrittenOf(headers, id), backup.Survey.IsOfApplication);
+        var holds = target.HeldFor is not null || (isOfApplication && target.FeatureLevel >= FeatureLevels.HeldRestores
+            && (written.Count > 0 || Array.TrueForAll(headers, header => header.Restored?.Id != id)));
+        if (written.Count == 0 || (overwrite && !isOfApplication))
         {
-            throw new BackupException(
-                BackupFailure.Refused,
-                $"the cluster is at feature level {target.FeatureLevel}, "
-                + $"and a restore needs level {FeatureLevels.Restores}. Upgrade all nodes first.");
+            return new(holds, IsEmpty: written.Count == 0);
         }
 
-        if (backup.Survey.Journals.HasLocalIndexes && target.FeatureLevel < FeatureLevels.LocalIndexes)
+        var contents = await _target.ContentsAsync(backup, written, overwrite, cancellation).ConfigureAwait(false);
+        RestoreRefusals.CheckContents(backup, contents, overwrite);
+        holds &= contents.UsedJournal is null || target.HeldFor is not null;
+        if (!holds && isOfApplication)
         {
-            throw new BackupException(
-                BackupFailure.Refused,
-                $"the cluster is at feature level {target.FeatureLevel}, and the backup's collections need level "
-                + $"{FeatureLevels.LocalIndexes}: {FeatureLevels.Remedy}. Nothing was changed.");
+            RestoreRefusals.CheckWithoutHold(backup, contents, target.FeatureLevel);
         }
 
-        if (backup.Survey.KeyBytes > target.Limits.KeyBytesMax
-            || backup.Survey.ValueBytes > target.Limits.ValueBytesMax)
+        return new(holds, IsEmpty: contents.ShardWithData is null);
+    }
+
+    /// <summary>Checks that the backup can be mixed with what the cluster has.</summary>
+    /// <returns>The collections that keep their definitions.</returns>
+    private async Task<ImmutableHashSet<string>> KeptCollectionsAsync(
+        VerifiedBackup backup, CancellationToken cancellation)
+    {
+        if (await backup.Survey.Journals.FindDivergedAsync(cluster, cancellation).ConfigureAwait(false) is { } journal)
+        {
+            throw RestoreRefusals.OtherEvents(journal);
+        }
+
+        // A restore of single shards repairs a loss, so it must not be refused.
+        var shared = await backup.Survey.Journals.SharedCollectionsAsync(cluster, cancellation).ConfigureAwait(false);
+        return Shards is null && shared is [var (collection, _), ..]
+            ? throw RestoreRefusals.SharedCollection(collection)
+            : [.. shared.Where(one => one.Layout != CollectionLayout.Global).Select(one => one.Name)];
+    }
+
+    private async Task ReleaseAsync(StoredBackup backup, RestoreResult result, CancellationToken cancellation)
+    {
+        if (result.Different is [var first, ..])
         {
             throw new BackupException(
                 BackupFailure.Refused,
-                $"the backup has keys of up to {backup.Survey.KeyBytes} "
-                + $"and values of up to {backup.Survey.ValueBytes} bytes; "
-                + $"the cluster allows only {target.Limits.KeyBytesMax} and {target.Limits.ValueBytesMax} bytes.");
+                $"{result.Different.Length} shards, such as shard {first.Shard}, differ from the backup, so a client "
+                + $"has written to them during the restore. Stop it, and run this again with {backup.Names.Overwrite}.");
         }
+
+        await cluster.HoldAsync(backup.ShownId, isOn: false, cancellation).ConfigureAwait(false);
+        IsHolding = false;
     }
 
     /// <summary>An interrupted restore continues by counting rows, so each order of the rows has its own id. One that
@@ -156,12 +184,14 @@ internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
 
     /// <summary>A restore of some shards does not depend on the others, so one that does not answer counts as used.
     /// </summary>
-    private async Task<bool> AreEmptyAsync(ImmutableArray<RestorePlan> others, CancellationToken cancellation)
+    private async Task<bool> AreEmptyAsync(ImmutableArray<RestorePlan> all, CancellationToken cancellation)
     {
+        var others = all.RemoveAll(plan => Shards?.Contains(plan.Target.Shard) != false);
         try
         {
             return others.IsEmpty || Array.TrueForAll(
-                await HeadersAsync(others, cancellation).ConfigureAwait(false), header => header.Revision.Value == 0);
+                await _target.HeadersAsync(others, cancellation).ConfigureAwait(false),
+                header => header.Revision.Value == 0);
         }
         catch (BackupException)
         {
@@ -176,15 +206,9 @@ internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
     {
         var used = headers.Where(header => header.Restored is { } mark && header.Revision != mark.Last)
             .Select(header => header.Shard.Value).ToHashSet();
-        var changed = 0L;
-        await ForEachAsync(
-            plans.RemoveAll(plan => !used.Contains(plan.Target.Shard)), ExportsAtOnce,
-            async (plan, token) =>
-            {
-                var keys = await CompareKeysAsync(backup, plan, token).ConfigureAwait(false);
-                Interlocked.Add(ref changed, keys.Since + keys.Wrong);
-            },
-            cancellation).ConfigureAwait(false);
+        var changed = await _target
+            .CountChangedAsync(backup, plans.Where(plan => used.Contains(plan.Target.Shard)), cancellation)
+            .ConfigureAwait(false);
         if (changed > 0)
         {
             await Warn(
@@ -192,28 +216,6 @@ internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
                 + $"resume that restore: it replaces {changed} keys that are now changed or absent.")
                 .ConfigureAwait(false);
         }
-    }
-
-    private async Task<BackupHeader[]> HeadersAsync(ImmutableArray<RestorePlan> plans, CancellationToken cancellation)
-    {
-        var headers = new ConcurrentBag<BackupHeader>();
-        await show("looking at the cluster", plans.Length, "shards", progress => ForEachAsync(plans, ExportsAtOnce, async (plan, token) =>
-        {
-            headers.Add(await cluster.ExportAsync(plan.Target.Shard, null, HeaderAsync, token, isSummary: true)
-                .ConfigureAwait(false));
-            progress(1);
-        }, cancellation)).ConfigureAwait(false);
-        return [.. headers];
-    }
-
-    private static async Task<BackupHeader> HeaderAsync(ExportReader reader, CancellationToken cancellation)
-    {
-        while (reader.Check.Header is null)
-        {
-            await reader.MoveNextAsync(cancellation).ConfigureAwait(false);
-        }
-
-        return reader.Check.Header;
     }
 
     private async Task<(IReadOnlyDictionary<int, BackupSum> Sums, long Keys)> LoadAsync(
@@ -227,84 +229,20 @@ internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
             var shards = plans.ToDictionary(
                 plan => plan.Target.Shard,
                 plan => new ShardRestorer(cluster, backup.Stored, plan, id, overwrite, size, progress));
-            await ForEachAsync(plans, ShardsAtOnce, async (plan, token) =>
-                sums[plan.Target.Shard] =
-                    await shards[plan.Target.Shard].RunAsync(recordsLast, token).ConfigureAwait(false),
-                cancellation).ConfigureAwait(false);
-            await ForEachAsync(
-                plans, ShardsAtOnce, (plan, token) => shards[plan.Target.Shard].FinishAsync(token), cancellation)
+            var atOnce = new ParallelOptions { MaxDegreeOfParallelism = ShardsAtOnce, CancellationToken = cancellation };
+            await Parallel.ForEachAsync(shards, atOnce, async (shard, token) =>
+                sums[shard.Key] = await shard.Value.RunAsync(recordsLast, token).ConfigureAwait(false))
+                .ConfigureAwait(false);
+            await Parallel.ForEachAsync(shards.Values, atOnce, (shard, token) => shard.FinishAsync(token))
                 .ConfigureAwait(false);
             keys = shards.Values.Sum(shard => shard.Keys);
         }).ConfigureAwait(false);
         return (sums, keys);
     }
 
-    /// <summary>The nodes read their shards back and sum the rows. A shard that was written to before or meanwhile
-    /// holds more than the backup, and is compared key by key.</summary>
-    private async Task<RestoreResult> CompareAsync(
-        StoredBackup backup, ImmutableArray<RestorePlan> plans, IReadOnlyDictionary<int, BackupSum> sums,
-        List<int> written, CancellationToken cancellation)
-    {
-        var different = new ConcurrentBag<ShardDifference>();
-        var besides = new ConcurrentBag<ShardKeys>();
-        var skipped = 0;
-        await show("verifying the cluster", plans.Length, "shards", progress => ForEachAsync(plans, ExportsAtOnce, async (plan, token) =>
-        {
-            var (header, sum) = await cluster.ExportAsync(plan.Target.Shard, null, SumAsync, token, isSummary: true)
-                .ConfigureAwait(false);
-            if (written.Contains(plan.Target.Shard) || header.Restored is not { } mark || header.Revision != mark.Last)
-            {
-                var keys = await CompareKeysAsync(backup, plan, token).ConfigureAwait(false);
-                besides.Add(keys);
-                if (keys.Wrong > 0)
-                {
-                    different.Add(new ShardDifference(plan.Target.Shard, sums[plan.Target.Shard], sum));
-                }
-                else
-                {
-                    Interlocked.Increment(ref skipped);
-                }
-            }
-            else if (sum != sums[plan.Target.Shard])
-            {
-                different.Add(new ShardDifference(plan.Target.Shard, sums[plan.Target.Shard], sum));
-            }
-
-            progress(1);
-        }, cancellation)).ConfigureAwait(false);
-        var rows = sums.Values.Sum(sum => sum.Rows);
-        return new RestoreResult(rows, plans.Length, skipped, [.. different.OrderBy(difference => difference.Shard)])
-        {
-            Besides = besides.Aggregate(default(ShardKeys), (all, keys) => all + keys),
-        };
-    }
-
-    private async Task<ShardKeys> CompareKeysAsync(StoredBackup backup, RestorePlan plan, CancellationToken cancellation)
-    {
-        var all = default(ShardKeys);
-        foreach (var sources in plan.Sources.Chunk(backup.OpenShardsMax))
-        {
-            all += await cluster.ExportAsync(
-                plan.Target.Shard, null, (reader, token) => ShardComparison.RunAsync(
-                    reader, backup, plan with { Sources = [.. sources] }, token), cancellation).ConfigureAwait(false);
-        }
-
-        return all;
-    }
-
-    private static async Task<(BackupHeader Header, BackupSum Sum)> SumAsync(ExportReader reader, CancellationToken cancellation)
-    {
-        reader.Check.AcceptsSummary = true;
-        while (await reader.MoveNextAsync(cancellation).ConfigureAwait(false))
-        {
-        }
-
-        return (reader.Check.Header!, reader.Check.Sum);
-    }
-
-    private static Task ForEachAsync(
-        ImmutableArray<RestorePlan> plans, int atOnce, Func<RestorePlan, CancellationToken, ValueTask> work, CancellationToken cancellation) =>
-        Parallel.ForEachAsync(plans, new ParallelOptions { MaxDegreeOfParallelism = atOnce, CancellationToken = cancellation }, work);
+    /// <param name="Holds">Whether the cluster serves nothing during the restore.</param>
+    /// <param name="IsEmpty">Whether it has no data. It may have what an application writes at its start.</param>
+    private readonly record struct Way(bool Holds, bool IsEmpty);
 }
 
 /// <param name="Skipped">Shards that clients wrote to before or while the restore ran, and so not compared as a whole.</param>
@@ -313,7 +251,7 @@ internal sealed record RestoreResult(long Rows, int Shards, int Skipped, Immutab
     /// <summary>The restored rows without the parts of large values.</summary>
     public long Keys { get; init; }
 
-    /// <summary>Whether the shards had been written to only by this restore when it began.</summary>
+    /// <summary>Whether the shards had no other data than that of this restore when it began.</summary>
     public bool WasEmpty { get; init; }
 
     /// <summary>The backup's keys in those shards.</summary>

@@ -11,26 +11,44 @@ namespace ShardedKv.Backups.Restoring;
 internal static class ShardComparison
 {
     /// <param name="plan">With <see cref="StoredBackup.OpenShardsMax"/> sources at most.</param>
+    /// <param name="isHeld">No client may have written since the restore began, so such a write is wrong too.</param>
     public static async Task<ShardKeys> RunAsync(
-        ExportReader shard, StoredBackup backup, RestorePlan plan, CancellationToken cancellation)
+        ExportReader shard, StoredBackup backup, RestorePlan plan, bool isHeld, CancellationToken cancellation)
     {
         var keys = default(ShardKeys);
         var rows = RowsAsync(shard, cancellation).GetAsyncEnumerator(cancellation);
         await using (rows.ConfigureAwait(false))
         {
-            var isMore = await rows.MoveNextAsync().ConfigureAwait(false);
+            var isMore = await NextAsync().ConfigureAwait(false);
             await foreach (var expected in MergedAsync(backup, plan, cancellation).ConfigureAwait(false))
             {
                 while (isMore && rows.Current.Key.CompareTo(expected.Key) < 0)
                 {
-                    isMore = await rows.MoveNextAsync().ConfigureAwait(false);
+                    isMore = await NextAsync().ConfigureAwait(false);
                 }
 
-                keys += Compare(expected, isMore ? rows.Current : null, plan.Floor);
+                var one = Compare(expected, isMore ? rows.Current : null, plan.Floor);
+                keys += isHeld && one.Since > 0 && expected.ExpiresIn is null ? ShardKeys.OneWrong : one;
+            }
+
+            while (isHeld && isMore)
+            {
+                isMore = await NextAsync().ConfigureAwait(false);
             }
         }
 
         return keys;
+
+        async ValueTask<bool> NextAsync()
+        {
+            var isMore = await rows.MoveNextAsync().ConfigureAwait(false);
+            if (isHeld && isMore && rows.Current.Revision.Value > shard.Check.Header!.Restored?.Base.Value)
+            {
+                keys += ShardKeys.OneWrong;
+            }
+
+            return isMore;
+        }
     }
 
     /// <param name="next">The shard's first row that is not before the expected one; null if it has none.</param>
@@ -46,7 +64,7 @@ internal static class ShardComparison
 
         return found.Revision == expected.Revision && found.Value.Span.SequenceEqual(expected.Value.Span)
             ? new ShardKeys(Same: count, Since: 0, Wrong: 0)
-            : new ShardKeys(Same: 0, Since: 0, Wrong: 1);
+            : ShardKeys.OneWrong;
     }
 
     /// <summary>What all files have for the shard, in the order of keys.</summary>
@@ -117,6 +135,8 @@ internal static class ShardComparison
 /// <param name="Wrong">Keys that are neither: a restore that did not do what it said.</param>
 internal readonly record struct ShardKeys(long Same, long Since, long Wrong)
 {
+    public static readonly ShardKeys OneWrong = new(Same: 0, Since: 0, Wrong: 1);
+
     public static ShardKeys operator +(ShardKeys left, ShardKeys right) =>
         new(left.Same + right.Same, left.Since + right.Since, left.Wrong + right.Wrong);
 }

@@ -17,6 +17,7 @@ internal sealed record StartChoice(string? Cluster, PointId? Point, string[] Dis
     public static readonly OptionNames Names = OptionNames.CommandLine with
     {
         At = "that setting",
+        Paused = "sharded-kv.backup.restore-paused-on-start",
         Cluster = Setting,
         Overwrite = "`skv restore --overwrite` on a cluster that serves",
         SkipDamaged = $"`skv restore --skip-damaged` into a cluster that is founded without {Setting}",
@@ -26,9 +27,13 @@ internal sealed record StartChoice(string? Cluster, PointId? Point, string[] Dis
     private const int IdDigitsMin = 4;
     private const int IdDigitsShown = 8;
 
-    /// <returns>Null if the text names neither a cluster nor a point.</returns>
+    /// <summary>The path or URL of the backup; null if it is in the cluster's own target.</summary>
+    public string? Place { get; init; }
+
+    /// <returns>Null if the text names neither a place, a cluster nor a point.</returns>
     public static StartChoice? Parse(string text) => text.Split(InsteadOf, StringSplitOptions.TrimEntries) switch
     {
+        _ when text.AsSpan().ContainsAny('/', '\\') => Newest with { Place = text },
         [var one] when PointId.Parse(one) is { } point => new(null, point, []),
         [var one] when IsOfCluster(one) => new(one, null, []),
         [var one, var others] when PointId.Parse(one) is { } point
@@ -44,6 +49,14 @@ internal sealed record StartChoice(string? Cluster, PointId? Point, string[] Dis
     /// </exception>
     public StoredBackup? Read(BackupSource source, string begun, CancellationToken cancellation)
     {
+        if (Place is not null)
+        {
+            var stored = source.Read(begun.Length > 0 && !source.IsSingle ? begun : null, null, true, cancellation);
+            return begun.Length == 0 || begun == stored.ShownId ? stored : throw Invalid(
+                $"the restore of {begun} has begun, but {Place} now has {stored.Name}. Put the first one back, or "
+                + "start all nodes again with empty data directories.");
+        }
+
         var isEmpty = source.IsEmpty(cancellation);
         if (isEmpty && begun.Length == 0 && Cluster is null && Point is null)
         {
@@ -56,9 +69,8 @@ internal sealed record StartChoice(string? Cluster, PointId? Point, string[] Dis
         if (source.IsSingle)
         {
             throw Invalid(
-                $"{source.Repository.Address} has a single backup, and {Setting} is for the restore points of "
-                + "scheduled backups. Restore it with `skv restore` into a cluster that is founded without that "
-                + "setting.");
+                $"{source.Repository.Address} has a single backup, so it cannot be the target of scheduled backups. "
+                + $"Set {Setting} to its path instead of on, and give the target another directory or none.");
         }
 
         var points = source.Points(cancellation);
@@ -75,6 +87,19 @@ internal sealed record StartChoice(string? Cluster, PointId? Point, string[] Dis
         }
 
         return source.Read(Point?.ToString(), Cluster, withDescendants: true, cancellation);
+    }
+
+    /// <summary>Checks the own target of a cluster that begins with <see cref="Place"/>. It blocks.</summary>
+    /// <exception cref="BackupException">It has points, which may be those of the last cluster that began so.
+    /// </exception>
+    public void CheckTarget(BackupSource target, CancellationToken cancellation)
+    {
+        if (target.IsSingle || target.Repository.Points(null, cancellation) is not [])
+        {
+            throw Invalid(
+                $"{Setting} names {Place}, but the target {target.Repository.Address} has backups too, which may be "
+                + "newer. Set it to on for the target's newest point, or give this cluster an empty target or none.");
+        }
     }
 
     private static bool IsOfCluster(string text) =>

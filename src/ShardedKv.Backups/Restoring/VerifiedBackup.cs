@@ -55,7 +55,7 @@ internal sealed record VerifiedBackup(StoredBackup Stored, BackupSurvey Survey)
 
             // An interrupted restore continues by counting rows, so other rows need another id.
             var id = lost is null ? sound.Id : RequestId.FromText($"{sound.Id:n} {string.Join(' ', damaged)}").Value;
-            sound = sound with { Id = id };
+            sound = options.Paused ? survey.Jobs.Pause(sound with { Id = id }) : sound with { Id = id };
             return new(survey.Prefix?.Of(sound) ?? sound, survey) { Lost = lost, IsAllRead = unread.Count == 0 };
         }
     }

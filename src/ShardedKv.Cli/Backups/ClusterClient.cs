@@ -131,6 +131,22 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
         return verdict is Verdict<string?>.Settled settled ? settled.Value : verdict.Said;
     }
 
+    public Task HoldAsync(string backup, bool isOn, CancellationToken cancellation)
+    {
+        var hold = new OriginDocument { Point = backup, Holds = isOn };
+        var request = NodeRequest.To(ClusterRoutes.Origin, ContractJson.Write(hold, ContractJson.Types.OriginDocument));
+        return AskAsync<bool>(
+            isOn ? "the restore's hold" : "the end of the restore's hold",
+            null,
+            async attempt => await _cluster.Http.SendAsync(attempt.Node, request, attempt.Left, cancellation)
+                .ConfigureAwait(false) switch
+            {
+                NodeAnswer.Answered { IsSuccess: true } => new Verdict<bool>.Settled(true),
+                var refusal => Refused<bool>(refusal, request.Target),
+            },
+            cancellation);
+    }
+
     /// <returns>False also if the node does not tell this caller.</returns>
     public async Task<bool> HasEncryptionKeyAsync(CancellationToken cancellation) =>
         await _cluster.SendAsync(NodeRequest.To(InspectionRoutes.Backups), patience, cancellation).ConfigureAwait(false)

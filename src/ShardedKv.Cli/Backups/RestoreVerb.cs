@@ -17,7 +17,7 @@ namespace ShardedKv.Cli.Backups;
 internal sealed class RestoreVerb
 {
     private readonly ConnectionOptions _connection = new();
-    private readonly BackupSourceOptions _source = new();
+    private readonly BackupSourceOptions _source = new("Only --abandon needs none.");
 
     private readonly Option<string> _timeout = SharedOptions.Timeout(
         "How long to retry while a shard is unavailable, for example during an election.",
@@ -53,7 +53,7 @@ internal sealed class RestoreVerb
 
     private readonly Option<bool> _overwrite = new("--overwrite")
     {
-        Description = "Allow restoring into a cluster that has been written to. "
+        Description = "Allow restoring into a cluster that has data. "
             + "Keys in the backup get the backup's values and revisions; other keys are kept.",
     };
 
@@ -68,6 +68,18 @@ internal sealed class RestoreVerb
             + "Replacing other users than your own needs --overwrite. This needs the permission administer.",
     };
 
+    private readonly Option<bool> _paused = new("--paused")
+    {
+        Description = "Pause the backup's reminders, and its projections with outside effects, so that a copy sends "
+            + "nothing. Each stays paused until you resume it.",
+    };
+
+    private readonly Option<bool> _abandon = new("--abandon")
+    {
+        Description = "Give up an interrupted restore for which the cluster waits. It then serves the part that is "
+            + "restored, whose events and read models can be incomplete.",
+    };
+
     private readonly Option<bool> _check = new("--check", "--dry-run")
     {
         Description = "Verify the whole backup without restoring it. No cluster is contacted.",
@@ -80,6 +92,7 @@ internal sealed class RestoreVerb
             "restore",
             "Restore a backup into a running cluster. "
             + "skv verifies the backup, loads it, and compares the cluster with it. "
+            + "An application that has just started waits meanwhile, and then goes on from the restored state. "
             + "The cluster can have any number of shards. Run the same command again to resume an interrupted restore. "
             + "Exit code 10 means that the backup is damaged and nothing was written. "
             + "Requests have up to 512 KiB, or 64 KiB if the cluster is in use, and get smaller if a proxy refuses "
@@ -88,7 +101,7 @@ internal sealed class RestoreVerb
         Option[] options =
         [
             verb._at, verb._prefix, verb._key64, verb._shards, verb._check, verb._overwrite, verb._skipDamaged,
-            verb._users,
+            verb._users, verb._paused, verb._abandon,
         ];
         foreach (var option in options)
         {
@@ -106,9 +119,18 @@ internal sealed class RestoreVerb
     {
         var connection = _connection.Read(arguments);
         var patience = DurationOption.Read("--timeout", arguments.GetValue(_timeout)!);
+        if (arguments.GetValue(_abandon))
+        {
+            return arguments.GetValue(_check)
+                ? throw new UsageException("--check contacts no cluster, so it does not go with --abandon.")
+                : await AbandonAsync(new ClusterClient(connection, patience), cancellation).ConfigureAwait(false);
+        }
+
         var options = new RestoreOptions
         {
-            From = _source.Read(arguments),
+            From = _source.Read(arguments) is { Target: not null } from
+                ? from
+                : throw new UsageException("Option '--from' is required."),
             At = arguments.GetValue(_at),
             Prefix = PrefixOf(arguments),
             Shards = arguments.GetValue(_shards)?.Split(',', StringSplitOptions.TrimEntries)
@@ -116,6 +138,7 @@ internal sealed class RestoreVerb
             Overwrite = arguments.GetValue(_overwrite),
             SkipDamaged = arguments.GetValue(_skipDamaged),
             Users = arguments.GetValue(_users),
+            Paused = arguments.GetValue(_paused),
         };
         using var source = _source.Open(arguments);
         using var cluster = arguments.GetValue(_check) ? null : new ClusterClient(connection, patience);
@@ -146,6 +169,23 @@ internal sealed class RestoreVerb
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
             throw new TransferException(ExitCode.Failed, $"Interrupted. {job.HowToResume(backup)}");
+        }
+    }
+
+    private static async Task<ExitCode> AbandonAsync(ClusterClient cluster, CancellationToken cancellation)
+    {
+        using (cluster)
+        {
+            var held = (await cluster.ConfigurationAsync(cancellation).ConfigureAwait(false)).HeldFor;
+            await (held is null ? Task.CompletedTask : cluster.HoldAsync(held, isOn: false, cancellation))
+                .ConfigureAwait(false);
+            await Output.LineAsync(held switch
+            {
+                null => "The cluster does not wait for `skv restore`.",
+                "" => "The cluster serves again. Nothing had been restored.",
+                _ => $"The cluster serves again, with a part of the backup {held}.",
+            }).ConfigureAwait(false);
+            return ExitCode.Ok;
         }
     }
 

@@ -21,12 +21,14 @@ internal static class JobVerbs
         DataRepairVerb.Of("dismiss-warning", RepairRoutes.DismissWarning),
     };
 
-    public static Command Reminder() => new("reminder", "Show, retry, run or cancel a reminder.")
+    public static Command Reminder() => new("reminder", "Show, retry, run or cancel a reminder, or pause a queue.")
     {
         ShowReminder(),
         DataRepairVerb.Of("retry", RepairRoutes.RetryReminders),
         DataRepairVerb.Of("run", RepairRoutes.RunReminder),
         DataRepairVerb.Of("cancel", RepairRoutes.CancelReminder),
+        DataRepairVerb.Of("pause", RepairRoutes.PauseQueue),
+        DataRepairVerb.Of("resume", RepairRoutes.ResumeQueue),
     };
 
     public static Command Projections()

@@ -8,7 +8,13 @@ namespace ShardedKv.Node.Http;
 /// of a backup.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ConfigurationDocument(
-    Guid Cluster, long Number, int FeatureLevel, LimitsDocument Limits, ImmutableArray<ShardDocument> Shards);
+    Guid Cluster, long Number, int FeatureLevel, LimitsDocument Limits, ImmutableArray<ShardDocument> Shards)
+{
+    /// <summary>The ID of the backup for whose restore an operator holds the cluster. It is empty while that restore
+    /// has written nothing, and null if there is no hold.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? HeldFor { get; init; }
+}
 
 /// <param name="SessionLifetimeMs">Milliseconds.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]

@@ -78,8 +78,9 @@ internal static class HealthJudge
         if (status.IsRestoring)
         {
             yield return Finding(
-                "restore-unfinished", Unavailable, "the new cluster serves nothing until it has restored its backup",
-                "Its nodes say how far the restore is, or why it fails.");
+                "restore-unfinished", Unavailable, "the cluster serves nothing until it has restored its backup",
+                "If `skv restore` was interrupted, run it again, or give up with `skv restore --abandon`. With "
+                + "restore-on-start, the nodes say how far the restore is, or why it fails.");
         }
 
         foreach (var move in Serving.Frozen(status))

@@ -18,6 +18,10 @@ internal static class PersistenceKeys
     /// <summary>Follows <see cref="ReservedKeys.Prefix"/> in the keys of large values, which uploads write.</summary>
     public const byte Uploaded = (byte)'u';
 
+    /// <summary>The lifetime of the lock under which an indexer, a projection or a queue of reminders works. When its
+    /// holder crashes, the job waits about this long. When nothing is served for this long, the job stops.</summary>
+    public static readonly TimeSpan JobLockLifetime = TimeSpan.FromSeconds(4);
+
     public static bool IsProtected(ReadOnlySpan<byte> key) => KindOf(key) is Stored or Watchable;
 
     public static bool IsWatchable(ReadOnlySpan<byte> key) => KindOf(key) == Watchable;

@@ -36,6 +36,9 @@ public sealed record ClusterRecord(
     /// <summary>How many finished operations the cluster remembers.</summary>
     public const int FinishedMax = 64;
 
+    /// <inheritdoc cref="Node.Http.ConfigurationDocument.HeldFor"/>
+    internal string? HeldFor { get; init; }
+
     /// <summary>Returns the newest shard map, or <see cref="Configuration.Empty"/> if none was published yet.</summary>
     public Configuration LastConfiguration() => Configurations.IsEmpty ? Configuration.Empty : Configurations[^1];
 

@@ -18,6 +18,9 @@ internal static class ConfigurationDocuments
         var shards = last.Shards.Select(
             shard => new ShardDocument(shard.Shard.Value, shard.Range.First, shard.Range.End, shard.Group.Value));
         return new ConfigurationDocument(
-            record.Cluster.Value, last.Number.Value, record.FeatureLevel, limitsDocument, [.. shards]);
+            record.Cluster.Value, last.Number.Value, record.FeatureLevel, limitsDocument, [.. shards])
+        {
+            HeldFor = record.HeldFor,
+        };
     }
 }

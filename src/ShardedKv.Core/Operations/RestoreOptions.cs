@@ -29,4 +29,8 @@ public sealed record RestoreOptions
     /// the backup are valid again. Replacing a user or role that the cluster has needs <see cref="Overwrite"/>.
     /// </summary>
     public bool Users { get; init; }
+
+    /// <summary>Pauses the backup's queues of reminders, and its projections with effects outside the store, so that a
+    /// copy sends nothing. Each stays paused until it is resumed.</summary>
+    public bool Paused { get; init; }
 }

@@ -204,6 +204,9 @@ public static class FeatureLevels
     /// it: the last release could not read them.</summary>
     internal const int EventNames = 55;
 
+    /// <summary>The meta group can hold a running cluster back while an operator restores a backup into it.</summary>
+    internal const int HeldRestores = 56;
+
     /// <summary>By default, the levels up to this one take effect as soon as all nodes know them, as earlier releases
     /// have promised. Every higher level first waits, so that a release can be rolled back.</summary>
     internal const int LastImmediate = ParallelCommits;
@@ -213,6 +216,6 @@ public static class FeatureLevels
         "upgrade all nodes; if `skv health` then shows a waiting feature level, `skv raise-level` ends the wait";
 
     /// <summary>The highest level that this program applies; new clusters begin at it.</summary>
-    public const int Known = EventNames;
+    public const int Known = HeldRestores;
 #pragma warning restore RS0016
 }

@@ -42,8 +42,8 @@ public sealed record Restore(
     /// <summary>The same rows, in the form in which the store handles them.</summary>
     internal PackedRows Packed { get => rows.Packed; init => rows = new(value); }
 
-    /// <summary>It is of the restore that a new cluster begins with, for which all other requests wait. This is never
-    /// encoded, so only the node that leads that restore can set it.</summary>
+    /// <summary>It is of the restore for which all other requests wait. This is never encoded, so only a node can set
+    /// it.</summary>
     internal bool IsOfStart { get; init; }
 
     internal override bool IsInternalWrite => IsOfStart;

@@ -27,7 +27,7 @@ public sealed record ClusterStatus(
     /// <summary>The feature level that is in effect. It is null if the node does not know or report it.</summary>
     public int? FeatureLevel { get; init; }
 
-    /// <summary>True while a new cluster restores a backup at its start, and serves nothing yet.</summary>
+    /// <summary>True while the cluster serves nothing, because a backup is being restored.</summary>
     public bool IsRestoring { get; init; }
 
     /// <summary>

@@ -6,8 +6,8 @@ internal interface IReportsReadiness
     /// <summary>The store has not served requests yet, and may still begin to.</summary>
     bool IsStarting { get; }
 
-    /// <summary>The store is starting, and waits for the restore that its cluster was founded for. That may take hours,
-    /// so limits on the wait for a start do not count this time.</summary>
+    /// <summary>The store serves nothing until a backup has been restored. That may take hours, so the time limits of
+    /// persistent actors do not count this time.</summary>
     bool IsRestoring { get; }
 
     /// <summary>Finds out whether the store serves requests now.</summary>

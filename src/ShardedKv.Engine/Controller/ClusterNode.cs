@@ -138,6 +138,7 @@ internal sealed class ClusterNode<TAsker>
         // A read-only node saves every state, because it has to route by it after a restart without any voter.
         // A node must also know from its start that its cluster was restored, because that one never yields.
         var isRestored = (Meta is { Origin.IsRestoring: true } && !meta.Origin.IsRestoring)
+            || meta.Origin.HeldFor != Meta?.Origin.HeldFor
             || meta.Origin.Point != (Meta?.Origin.Point ?? "");
 
         // An older version that is started here learns from the saved state that it must not serve. Otherwise only its

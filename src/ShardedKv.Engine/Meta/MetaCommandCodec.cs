@@ -23,6 +23,7 @@ public static class MetaCommandCodec
         RestoreMeta restore => restore.State.FeatureLevel,
         DropReplica or SubmitOperation { Body: Cancel or Drain { Retirement: not null } } => FeatureLevels.Deployments,
         PlaceReplica { IsStandby: true } => FeatureLevels.SmallClusters,
+        ChangeOrigin { Step: OriginStep.Hold or OriginStep.Release } => FeatureLevels.HeldRestores,
         ChangeOrigin => FeatureLevels.Backups,
         RegisterNode { Node.IsReadOnly: true } => FeatureLevels.ReadOnlyNodes,
         ReplaceAccess => FeatureLevels.Logins,

@@ -181,7 +181,9 @@ public sealed class PendingRequest<TClient>
     /// <summary>Names the group that was asked last, and its nodes.</summary>
     private string GroupIn(RoutingView routes) => Target is null ? "the key's group" : routes.Describe(Group);
 
-    private string DescribeTimeout(RoutingView routes) => IsShardMoving
+    private string DescribeTimeout(RoutingView routes) => !IsStarted && routes is { IsKnown: true, IsOpen: false }
+        ? "the cluster serves nothing until the restore of a backup has ended"
+        : IsShardMoving
         ? $"{GroupIn(routes)} did not serve the moving shard {Shard} before the deadline"
         : $"no leader answered for {GroupIn(routes)} before the deadline";
 

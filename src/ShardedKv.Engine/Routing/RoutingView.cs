@@ -14,7 +14,7 @@ internal sealed class RoutingView
     /// <summary>No request can be sent until this is true.</summary>
     public bool IsKnown => Configuration.Number.Value != 0;
 
-    /// <summary>Whether the cluster is known, and is not waiting for the restore for which it was founded.</summary>
+    /// <summary>Whether the cluster is known, and is not waiting for a restore.</summary>
     public bool IsOpen => IsKnown && !Meta.Origin.IsRestoring;
 
     public MetaState Meta => _meta ?? throw new InvalidOperationException("The cluster is not known yet.");
@@ -30,7 +30,7 @@ internal sealed class RoutingView
         IsOpen || (IsKnown && request is Restore { IsOfStart: true } or ReleaseLock { RevokesWriter: true });
 
     /// <summary>Applies a state of the meta group, unless it is no newer than the present one.</summary>
-    /// <returns>True if the state has a newer configuration, or ends the restore at the cluster's start.</returns>
+    /// <returns>True if the state has a newer configuration, or ends the wait for a restore.</returns>
     public bool Update(MetaState meta)
     {
         if (_meta is not null && meta.Version <= _meta.Version)

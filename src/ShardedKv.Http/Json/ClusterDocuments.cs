@@ -83,6 +83,11 @@ internal sealed class OriginDocument
         + "the name of its newest manifest and `alive/CLUSTER/STAMP` for its sign of life.")]
     [JsonRequired]
     public string[] Ancestors { get; set; } = [];
+
+    [Field("If present, no origin is recorded. True makes all requests but the parts of a restore wait, and false ends "
+        + "that. The point is empty until the restore writes.")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? Holds { get; set; }
 }
 
 [Document("Keep", "The choice between two histories.")]

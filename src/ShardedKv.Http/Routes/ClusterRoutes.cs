@@ -120,7 +120,8 @@ internal static class ClusterRoutes
         Rule = RouteRule.Restore,
         Summary = "Record where the cluster was restored from",
         Description = "`skv restore` sends this before it writes to an empty cluster, and again after a complete "
-            + "restore of a point. The cluster's own restore points then count as newer than those of its ancestors.",
+            + "restore of a point. The cluster's own restore points then count as newer than those of its ancestors. "
+            + "With `holds`, it keeps an application waiting during the restore.",
         Body = new(typeof(OriginDocument))
         {
             Example = """

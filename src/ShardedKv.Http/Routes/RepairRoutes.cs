@@ -153,11 +153,20 @@ internal static class RepairRoutes
         "/v1/reminders/cancel", "cancelReminder", "Delete a waiting or failed reminder",
         "A message that is on its way can still arrive.", Queue, Reminder, Confirm);
 
+    public static readonly HttpRoute PauseQueue = Repair(
+        "/v1/reminders/pause", "pauseReminders", "Pause a queue of reminders",
+        "The pause lasts across restarts. A message that is on its way still arrives.", Queue);
+
+    public static readonly HttpRoute ResumeQueue = Repair(
+        "/v1/reminders/resume", "resumeReminders", "Let a queue of reminders go on",
+        "What has fallen due meanwhile is delivered now.", Queue);
+
     public static readonly ImmutableArray<HttpRoute> All =
     [
         ExportEntity, ImportEntity, RestoreEntity, EraseEntity, ExportCollection, ImportCollection, RestoreCollection,
         DropCollection, DropIndex, MigrateCollection, PutValue, DeleteValue, PauseProjection, ResumeProjection,
         SkipEvent, RebuildProjection, DeleteProjection, DismissWarning, RetryReminders, RunReminder, CancelReminder,
+        PauseQueue, ResumeQueue,
     ];
 
     private static ImmutableArray<Response> Failures =>

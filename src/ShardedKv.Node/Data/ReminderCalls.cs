@@ -12,7 +12,7 @@ using static ShardedKv.Node.Data.DataCall;
 
 namespace ShardedKv.Node.Data;
 
-/// <summary>Lists, shows, retries, runs and cancels reminders.</summary>
+/// <summary>Lists, shows, retries, runs and cancels reminders, and pauses their queues.</summary>
 internal static class ReminderCalls
 {
     private const int ChangesAtOnce = 64;
@@ -114,6 +114,20 @@ internal static class ReminderCalls
         return await ChangeAsync(call, change => change.CancelAsync(searches: true)).ConfigureAwait(false)
             ? new() { Count = 1, Message = $"The reminder {name} has been deleted." }
             : throw Missing($"The reminder {name} has just been delivered or cancelled.");
+    }
+
+    public static async Task<RepairDocument> SetPauseAsync(DataCall call, bool isPaused)
+    {
+        var (keys, queue) = (call.Queue(), call[QueryNames.Queue]!);
+        if (await call.Store.GetAsync(keys.Known).ConfigureAwait(false) is null
+            && await call.Store.FirstAsync(new Scan(ReminderKeys.OfQueues(queue + "}"))).ConfigureAwait(false) is null)
+        {
+            throw Missing($"There is no queue of reminders named '{queue}'.");
+        }
+
+        await call.View.TransactAsync(attempt => ReminderChange.SetPauseAsync(attempt, keys, isPaused), call.Cancellation)
+            .ConfigureAwait(false);
+        return new() { Count = 1, Message = $"The queue '{queue}' {(isPaused ? "is paused" : "has been resumed")}." };
     }
 
     private static string NameIn(DataCall call)

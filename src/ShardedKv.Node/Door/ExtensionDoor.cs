@@ -29,7 +29,9 @@ internal sealed class ExtensionDoor(ShardedKvExtension extension)
     /// <inheritdoc />
     public Task<KvReply> AskAsync(
         KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default) =>
-        extension.AskAsync(request, deadline ?? extension.Settings.Region.Deadline, RequestDoor.Http, cancellation);
+        extension.AskAsync(
+            request is Restore part ? part with { IsOfStart = extension.Origin.TakesHeldRows } : request,
+            deadline ?? extension.Settings.Region.Deadline, RequestDoor.Http, cancellation);
 
     /// <inheritdoc />
     public Task<ClusterStatus> StatusAsync(TimeSpan wait) => extension.Operator.StatusAsync(wait);
@@ -136,8 +138,10 @@ internal sealed class ExtensionDoor(ShardedKvExtension extension)
             await extension.Operator.BackUpAsync(new() { Full = isFull }, cancellation).ConfigureAwait(false));
 
     /// <inheritdoc />
-    public Task<KvReply?> RecordOriginAsync(string point, string[] ancestors, CancellationToken cancellation) =>
-        extension.Origin.AdoptAsync(point, ancestors, cancellation);
+    public Task<KvReply?> RecordOriginAsync(OriginDocument origin, CancellationToken cancellation) =>
+        origin.Holds is { } holds
+            ? extension.Origin.HoldAsync(origin.Point, holds, cancellation)
+            : extension.Origin.AdoptAsync(origin.Point, origin.Ancestors, cancellation);
 
     /// <inheritdoc />
     public BackupSource? OpenBackups(OptionNames names) =>

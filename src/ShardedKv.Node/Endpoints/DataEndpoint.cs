@@ -56,6 +56,8 @@ internal sealed class DataEndpoint(IStoreDoor door, HttpSettings settings)
         Repair(RepairRoutes.RetryReminders, ReminderCalls.RetryAsync),
         Repair(RepairRoutes.RunReminder, ReminderCalls.RunAsync),
         Repair(RepairRoutes.CancelReminder, ReminderCalls.CancelAsync),
+        Repair(RepairRoutes.PauseQueue, call => ReminderCalls.SetPauseAsync(call, isPaused: true)),
+        Repair(RepairRoutes.ResumeQueue, call => ReminderCalls.SetPauseAsync(call, isPaused: false)),
     ];
 
     private static async Task PutAsync(DataExchange request)

@@ -16,6 +16,8 @@ internal static class ClusterNotes
                 "The feature level, which determines the requests and formats that all nodes support."),
             [nameof(ConfigurationDocument.Limits)] = new("The cluster's limits."),
             [nameof(ConfigurationDocument.Shards)] = new("The shards with their groups."),
+            [nameof(ConfigurationDocument.HeldFor)] = new(
+                "Only while a restore holds the cluster: the backup's id, or nothing before the first row is written."),
         },
         new(typeof(LimitsDocument), "Limits", "The limits that the cluster was created with.")
         {

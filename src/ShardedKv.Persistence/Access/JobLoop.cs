@@ -12,9 +12,6 @@ internal sealed class JobTakenOverException() : Exception("Its stored state has 
 /// <param name="job">Begins a sentence in the log, such as "The projection 'sales'".</param>
 internal sealed class JobLoop(string job, ILoggingAdapter log)
 {
-    /// <summary>When the holder of a job's lock crashes, the job waits about this long.</summary>
-    private static readonly TimeSpan LockLifetime = TimeSpan.FromSeconds(4);
-
     /// <summary>An outage is logged when it has lasted this long, and then at this interval.</summary>
     private static readonly TimeSpan OutageWarningAfter = TimeSpan.FromSeconds(30);
 
@@ -35,7 +32,7 @@ internal sealed class JobLoop(string job, ILoggingAdapter log)
     public static async Task HoldAsync(
         IKvStore store, Key key, Func<CancellationToken, Task> work, CancellationToken stop)
     {
-        var held = await store.LockAsync(key, LockLifetime, stop).ConfigureAwait(false);
+        var held = await store.LockAsync(key, PersistenceKeys.JobLockLifetime, stop).ConfigureAwait(false);
         await using var releasing = held.ConfigureAwait(false);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stop, held.Lost);
         await work(end.Token).ConfigureAwait(false);

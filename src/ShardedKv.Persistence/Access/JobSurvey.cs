@@ -65,7 +65,7 @@ internal sealed record JobSurvey(
             "Check that a member delivers each queue, and see that member's log."),
         .. About(
             "reminders-paused", Note, "these queues of reminders are paused",
-            Queues.Where(one => one.IsPaused).Select(one => one.Queue), "Call KvReminders.ResumeAsync to go on."),
+            Queues.Where(one => one.IsPaused).Select(one => one.Queue), "'skv reminder resume' lets one go on."),
     ];
 
     private static HealthFinding[] About(

@@ -24,13 +24,29 @@ internal sealed record StoreCalls(IKvStore Store, TimeSpan Timeout, Cancellation
     /// <summary>If false, a write fails at once while the disks are full.</summary>
     public bool WaitsForSpace { get; init; } = true;
 
+    /// <summary>It is false for operators, who want an answer.</summary>
+    public bool WaitsForRestore { get; init; }
+
     public StoreCalls WithoutTimeout => this with { Timeout = TimeSpan.MaxValue };
 
     /// <summary>A write whose time has run out in a queue still gets one attempt of a millisecond.</summary>
-    /// <returns>The store's decision, or its last reply when no time is left for another attempt.</returns>
-    public Task<KvReply> AskAsync(KvRequest request) => new RetryLoop(
-        WaitsForSpace ? Policy : Impatient, TimeSpan.FromTicks(Math.Max(Timeout.Ticks, TimeSpan.TicksPerMillisecond)))
-        .AskAsync(Store, request, Cancellation);
+    /// <returns>The store's decision, or its last reply when no time is left for another attempt. The time begins anew
+    /// while a backup is restored.</returns>
+    public async Task<KvReply> AskAsync(KvRequest request)
+    {
+        var policy = WaitsForSpace ? Policy : Impatient;
+        var time = TimeSpan.FromTicks(Math.Max(Timeout.Ticks, TimeSpan.TicksPerMillisecond));
+        while (true)
+        {
+            var reply = await new RetryLoop(policy, time).AskAsync(Store, request, Cancellation).ConfigureAwait(false);
+            if (!WaitsForRestore || !policy.IsTemporary(reply) || !KvReadiness.IsRestoring(Store))
+            {
+                return reply;
+            }
+
+            await Task.Delay(policy.PauseMax, Cancellation).ConfigureAwait(false);
+        }
+    }
 
     public async Task<TReply> ExpectAsync<TReply>(KvRequest request)
         where TReply : KvReply
@@ -92,7 +108,7 @@ internal sealed record StoreCalls(IKvStore Store, TimeSpan Timeout, Cancellation
     public static Compare Unchanged(Key key, Revision? read) =>
         new(key, read is { } revision ? new IfRevision(revision) : new IfAbsent());
 
-    private static Found? FoundIn(KvRequest request, KvReply reply) =>
+    public static Found? FoundIn(KvRequest request, KvReply reply) =>
         reply is NotFound ? null : reply as Found ?? throw FailureOf(request, reply);
 
     private static KvPersistenceException FailureOf(KvRequest request, KvReply reply) =>

@@ -20,6 +20,10 @@ internal sealed class PartitionKeys(int number, KeySpace space)
     /// <summary>An empty value that is written whenever deleted events are gone for good.</summary>
     public Key LastDeletion { get; } = space.Stored('c');
 
+    /// <summary>An empty value that each process writes before its first recovery. It keeps a restore from replacing
+    /// the journal under an actor.</summary>
+    public Key Recovered { get; } = space.Stored('v');
+
     public KeyRange Outbox => KeyRange.Prefix(space.Watchable('o'));
 
     public KeyRange EventRows => KeyRange.Prefix(space.Stored('e'));

@@ -30,7 +30,7 @@ internal sealed class KvJournal : AsyncWriteJournal
         string persistenceId, long fromSequenceNr, CancellationToken cancellationToken)
     {
         await _journal.Writes.WhenDone(persistenceId).ConfigureAwait(false);
-        var open = await _journal.OpenAsync().ConfigureAwait(false);
+        var open = await _journal.OpenToRecoverAsync(persistenceId).ConfigureAwait(false);
         return await open.Store.GetNumberAsync(_journal.Keys.Of(persistenceId).Head).ConfigureAwait(false) ?? 0;
     }
 

@@ -108,10 +108,18 @@ internal sealed record ProjectionRows(StoreCalls Store, ProjectionKeys Keys)
         .FirstOrDefaultAsync(pointer => pointer.LastOffset > offset);
 
     /// <returns>Null if no member has started the projection, or it was deleted.</returns>
-    public async Task<StoredProjection?> ReadAsync() =>
-        await Store.GetAsync(Keys.Control).ConfigureAwait(false) is { } found
-        ? new(ProjectionRow.Parser.ParseFrom(found.Value.Span), found.Revision)
-        : null;
+    public async Task<StoredProjection?> ReadAsync() => (await ReadWithShardAsync().ConfigureAwait(false)).Stored;
+
+    /// <summary>Also gives the revision that the projection's shard had.</summary>
+    public async Task<(StoredProjection? Stored, long ShardRevision)> ReadWithShardAsync()
+    {
+        var get = new Get(Keys.Control);
+        var reply = await Store.AskAsync(get).ConfigureAwait(false);
+        StoredProjection? stored = StoreCalls.FoundIn(get, reply) is { } found
+            ? new(ProjectionRow.Parser.ParseFrom(found.Value.Span), found.Revision)
+            : null;
+        return (stored, reply.Mark?.Revision.Value ?? 0);
+    }
 
     public async Task<SliceRow[]> SlicesAsync(StoredProjection stored) =>
         Array.ConvertAll(await FindSlicesAsync(stored).ConfigureAwait(false), SliceIn);
@@ -207,7 +215,7 @@ internal sealed record ProjectionRows(StoreCalls Store, ProjectionKeys Keys)
     public async Task WaitForChangeAsync(StoredProjection read)
     {
         var changed = new ChangeSignal(Store, KeyRange.Only(Keys.Control));
-        while ((await ReadAsync().ConfigureAwait(false))?.Revision == read.Revision)
+        while (await ReadAsync().ConfigureAwait(false) == read)
         {
             await changed.WaitAsync().ConfigureAwait(false);
         }

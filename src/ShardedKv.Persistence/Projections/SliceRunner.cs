@@ -37,7 +37,10 @@ internal sealed class SliceRunner(HeldSlice slice, JournalKeys journal, ILogging
 
     public async Task RunAsync(IndexInterest interest, Action progress)
     {
-        var stored = slice.Stored;
+        // A restore can bring another row with the same revision, which the comparisons of the commits would miss.
+        var stored = await _rows.ReadAsync().ConfigureAwait(false) == slice.Stored
+            ? slice.Stored
+            : throw new JobTakenOverException();
         await slice.Notes.AdoptAsync(slice.Number, journal).ConfigureAwait(false);
         var start = await _rows.ReadSliceAsync(slice.Number).ConfigureAwait(false);
         var skips = await new SkippedEvents(_rows).ListAsync(start.Offset)

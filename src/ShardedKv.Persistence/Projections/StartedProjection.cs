@@ -1,3 +1,4 @@
+using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Persistence.Formats;
 using ShardedKv.Persistence.Index;
@@ -5,14 +6,16 @@ using ShardedKv.Persistence.Index;
 namespace ShardedKv.Persistence.Projections;
 
 /// <summary>A projection that this member has started. It is stored at its first use, and only then, so that a running
-/// member does not bring a deleted one back.</summary>
+/// member does not bring a deleted one back. After the restore of a backup that lacks it, it is new again.</summary>
 /// <param name="forget">Is called when the projection turns out to be deleted.</param>
 internal sealed class StartedProjection(
     KvProjection definition, JournalAccess journal, Action<StartedProjection> forget)
 {
-    private readonly long _startedAt = Stamps.Next();
     private readonly TaskCompletionSource _deleted = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private volatile bool _wasStored;
+    private long _startedAt = Stamps.Next();
+
+    /// <summary>The revision of its shard when it was last found there; 0 if it has not been.</summary>
+    private long _foundAt;
 
     public KvProjection Definition => definition;
 
@@ -21,17 +24,20 @@ internal sealed class StartedProjection(
     /// <returns>Null if the projection has been deleted.</returns>
     public async Task<StoredProjection?> ReadAsync(ProjectionRows rows)
     {
-        var wasStored = _wasStored;
-        var stored = Deleted.IsCompleted ? null : await rows.ReadAsync().ConfigureAwait(false);
-        if (stored is null && !wasStored && !Deleted.IsCompleted)
+        var foundAt = Volatile.Read(ref _foundAt);
+        var (stored, now) = Deleted.IsCompleted ? default : await rows.ReadWithShardAsync().ConfigureAwait(false);
+        var isRestored = foundAt > 0 && now - foundAt >= IndexProgress.RevisionJumpMin;
+        if (stored is null && (foundAt == 0 || isRestored) && !Deleted.IsCompleted)
         {
+            // The restored events are older than the restore's hold, which has lasted longer than a job's lock.
+            _startedAt = Math.Max(_startedAt, isRestored ? Stamps.Next() - PersistenceKeys.JobLockLifetime.Ticks : 0);
             var row = definition.ToRow();
             row.StartOffset = definition.StartsAtEnd ? await EndAsync(rows).ConfigureAwait(false) : row.StartOffset;
             await rows.CreateAsync(row, journal.Keys).ConfigureAwait(false);
-            stored = await rows.ReadAsync().ConfigureAwait(false);
+            (stored, now) = await rows.ReadWithShardAsync().ConfigureAwait(false);
         }
 
-        _wasStored = true;
+        Volatile.Write(ref _foundAt, Math.Max(1, now));
         if (stored is null)
         {
             End();

@@ -155,11 +155,11 @@ public sealed class KvReminders
                 $"The queue '{Queue}' cannot be paused at the cluster's feature level: {FeatureLevels.Remedy}");
         }
 
-        await WritePauseAsync([], cancellation).ConfigureAwait(false);
+        await SetPauseAsync(true, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Ends a pause. The reminders that have fallen due meanwhile are delivered now.</summary>
-    public Task ResumeAsync(CancellationToken cancellation = default) => WritePauseAsync(null, cancellation);
+    public Task ResumeAsync(CancellationToken cancellation = default) => SetPauseAsync(false, cancellation);
 
     /// <summary>Returns whether the queue waits for <see cref="ResumeAsync"/>.</summary>
     public async Task<bool> IsPausedAsync(CancellationToken cancellation = default) => await TransactAsync(
@@ -260,14 +260,8 @@ public sealed class KvReminders
     private async Task<bool> HasLevelAsync(CancellationToken cancellation) => await JobsLevel
         .IsReachedAsync(await StoreAsync(cancellation).ConfigureAwait(false), cancellation).ConfigureAwait(false);
 
-    private Task<bool> WritePauseAsync(byte[]? value, CancellationToken cancellation) => TransactAsync(
-        transaction =>
-        {
-            transaction.Write(Keys.Paused, value);
-            transaction.Write(Keys.PauseSignal, value);
-            return Task.FromResult(true);
-        },
-        cancellation);
+    private Task<bool> SetPauseAsync(bool isPaused, CancellationToken cancellation) =>
+        TransactAsync(transaction => ReminderChange.SetPauseAsync(transaction, Keys, isPaused), cancellation);
 
     private (PayloadType Type, byte[] Bytes) Serialize(string name, object message)
     {

@@ -8,6 +8,15 @@ internal sealed class ReminderChange(KvTransaction transaction, ReminderKeys key
 {
     private KvStore Store => KvStore.LinearizableOf(transaction.Store).WithoutPrefix();
 
+    /// <summary>Pauses or resumes a whole queue.</summary>
+    public static Task<bool> SetPauseAsync(KvTransaction transaction, ReminderKeys keys, bool isPaused)
+    {
+        byte[]? value = isPaused ? [] : null;
+        transaction.Write(keys.Paused, value);
+        transaction.Write(keys.PauseSignal, value);
+        return Task.FromResult(true);
+    }
+
     public async Task<bool> SetAsync(ReminderRow row)
     {
         var state = await ReadAsync(name).ConfigureAwait(false);

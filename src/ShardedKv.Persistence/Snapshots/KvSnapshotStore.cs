@@ -38,8 +38,11 @@ internal sealed class KvSnapshotStore : SnapshotStore
         string persistenceId, SnapshotSelectionCriteria criteria, CancellationToken cancellationToken)
     {
         StoredSnapshot? found = null;
-        await InTurnAsync(persistenceId, async rows => found = await rows.NewestAsync(criteria).ConfigureAwait(false))
-            .ConfigureAwait(false);
+        await InTurnAsync(persistenceId, async rows =>
+        {
+            await _journal.OpenToRecoverAsync(persistenceId).ConfigureAwait(false);
+            found = await rows.NewestAsync(criteria).ConfigureAwait(false);
+        }).ConfigureAwait(false);
         return found is null ? null : new SelectedSnapshot(
             new SnapshotMetadata(persistenceId, found.SequenceNr, new DateTime(found.Timestamp, DateTimeKind.Utc)),
             _payloads.Deserialize(found.Type, found.Bytes));

@@ -39,6 +39,9 @@ internal sealed class EmptyCluster(ConfigurationDocument configuration) : IBacku
     public Task KeepCutAsync(int shard, string cut, CancellationToken cancellation) =>
         throw new NotSupportedException();
 
+    public Task HoldAsync(string backup, bool isOn, CancellationToken cancellation) =>
+        throw new NotSupportedException();
+
     public Task<byte[]> SaveUsersAsync(CancellationToken cancellation) => throw new NotSupportedException();
 
     public Task<AccessRestoredDocument> RestoreUsersAsync(

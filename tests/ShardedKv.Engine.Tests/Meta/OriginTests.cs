@@ -163,6 +163,37 @@ public sealed class OriginTests
         Assert.Equal((false, "p1"), (meta.State.Origin.IsRestoring, meta.State.Origin.Point));
     }
 
+    [Fact]
+    public void A_hold_belongs_to_one_restore_and_a_late_copy_of_it_does_nothing()
+    {
+        var meta = MetaUnderTest.Initialized();
+        Change(meta, OriginStep.Adopt, "origin");
+
+        Change(meta, OriginStep.Hold, "");
+        Change(meta, OriginStep.Hold, "p1");
+        Change(meta, OriginStep.Hold, "p2");
+        Change(meta, OriginStep.Release, "");
+        Change(meta, OriginStep.Finish, "origin");
+        meta.Reopen();
+        Assert.True(meta.State.Origin is { IsRestoring: true, HeldFor: "p1", Obstacle: null });
+
+        Change(meta, OriginStep.Release, "p1");
+        meta.Reopen();
+        Change(meta, OriginStep.Hold, "");
+        Assert.Equal((false, "origin"), (meta.State.Origin.IsRestoring, meta.State.Origin.Point));
+    }
+
+    [Fact]
+    public void An_operator_can_neither_hold_nor_release_a_cluster_that_restores_at_its_start()
+    {
+        var meta = Restoring();
+
+        Change(meta, OriginStep.Hold, "");
+        Change(meta, OriginStep.Release, "");
+
+        Assert.True(meta.State.Origin.IsAwaited);
+    }
+
     private static MetaUnderTest Restoring()
     {
         var (meta, settings) = (new MetaUnderTest(), MetaUnderTest.Settings(nodes: 1, shards: 1));

@@ -42,7 +42,7 @@ internal sealed class MemoryDoor : IStoreDoor, IExportsCuts, IInspectsNodes, IRe
         KeyRange range, CancellationToken cancellation) =>
         Task.FromResult<(IEnumerable<HotKey>, NodeName[])>(([new HotKey("cart/17"u8.ToArray(), 8, 1)], [new("n3")]));
 
-    public Task<KvReply?> RecordOriginAsync(string point, string[] ancestors, CancellationToken cancellation) =>
+    public Task<KvReply?> RecordOriginAsync(OriginDocument origin, CancellationToken cancellation) =>
         Task.FromResult<KvReply?>(null);
 
     public Task<SettingsDocument?> SettingsAsync(NodeName? name, CancellationToken cancellation) =>

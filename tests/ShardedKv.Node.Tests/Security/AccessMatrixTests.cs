@@ -35,6 +35,7 @@ public sealed class AccessMatrixTests(SecuredNodes nodes)
         ("read+write backup+read+write",
             "pauseProjection resumeProjection skipEvent rebuildProjection deleteProjection"),
         ("read+write backup+read+write", "dismissWarning retryReminders runReminder cancelReminder"),
+        ("read+write backup+read+write", "pauseReminders resumeReminders"),
         ("backup+read+write", "restoreEntity restoreCollection"),
         ("lock", "listLocks"),
         ("write backup+write", "putKey changeKey deleteKey putKey64 changeKey64 deleteKey64"),

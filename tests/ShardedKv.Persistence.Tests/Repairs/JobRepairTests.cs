@@ -74,7 +74,11 @@ public sealed class JobRepairTests(RepairedNode node)
         await node.SkvAsync(0, "reminder", "retry", "mail");
         await receiver.Expect("hello");
 
+        await node.SkvAsync(1, "reminder", "pause", "post");
+        await node.SkvAsync(0, "reminder", "pause", "mail");
         await node.SkvAsync(0, "reminder", "run", "mail", "daily", "--yes");
+        Assert.True(await queue.IsPausedAsync());
+        await node.SkvAsync(0, "reminder", "resume", "mail");
         await receiver.Expect("again");
         await DoubleSpec.UntilAsync(async () => (await queue.FindAsync("daily"))?.OccurrenceId == next.OccurrenceId);
         Assert.Contains("It repeats", await node.SkvAsync(0, "reminder", "cancel", "mail", "daily", "--yes"),

@@ -49,7 +49,7 @@ internal sealed class OriginEndpoint(IStoreDoor door)
     private async Task<Problem?> RecordAsync(OriginDocument origin, CancellationToken cancellation)
     {
         var failure = door is IRecordsOrigin cluster
-            ? await cluster.RecordOriginAsync(origin.Point, origin.Ancestors, cancellation).ConfigureAwait(false)
+            ? await cluster.RecordOriginAsync(origin, cancellation).ConfigureAwait(false)
             : new Rejected(RejectReason.FeatureLevel, "this store cannot record an origin");
         return failure is null ? null : ReplyProblems.Of(failure);
     }
