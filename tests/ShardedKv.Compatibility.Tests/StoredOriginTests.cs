@@ -32,6 +32,11 @@ public sealed class StoredOriginTests : IDisposable
             $"sharded-kv.bootstrap.nodes=[\"n1@127.0.0.1:{ports.Remote}\"]",
             $"sharded-kv.backup={{target=\"{target}\",encryption-key-file=\"{key}\",restore-on-start=on,interval=1s}}");
         await node.ReadyAsync(_http);
+        if (archive.Contains("held", StringComparison.Ordinal))
+        {
+            var abandoned = await SkvProcess.RunAsync("restore", "--abandon", "--address", $"{node.Address}");
+            Assert.Contains("part of the backup 20270131T020000123Z-7f3a", abandoned.Output, StringComparison.Ordinal);
+        }
 
         Differences.AreNone(
             await new RecordedCluster(Path.Combine(Backup, "points")).DifferentKeysAsync(_http, [node.Address]));

@@ -19,9 +19,12 @@ trap '[ -z "$node" ] || kill -KILL "$node"; wait; rm -rf "$work"' EXIT
 rm -rf "$out"
 mkdir -p "$out"
 
-# keep NAME TEXT: founds a cluster, and kills it when its readiness has the text, so that its log keeps all entries.
+skv=$clone/src/ShardedKv.Cli/bin/Release/net10.0/skv
+
+# keep NAME TEXT [COMMAND]: founds a cluster, and runs the command when its readiness has the text. Then it kills the
+# node, so that its log keeps all entries.
 keep() {
-  SKV_DATA=$work/$1 "$clone/src/ShardedKv.Cli/bin/Release/net10.0/skv" node \
+  SKV_DATA=$work/$1 "$skv" node \
     --config "$clone/hocon/three-nodes/n1.conf" \
     --set "sharded-kv.http.port=$port" --set "akka.remote.dot-netty.tcp.port=$((port + 1))" \
     --set "sharded-kv.bootstrap.nodes=[\"n1@127.0.0.1:$((port + 1))\"]" \
@@ -35,6 +38,7 @@ keep() {
     sleep 1
   done
   grep "$2" "$work/answer"
+  "${3:-true}"
   kill -KILL "$node"
   wait "$node" || node=
   tar -C "$work/$1" --sort=name --owner=0 --group=0 --numeric-owner -c n1 | gzip -9n > "$out/$1.tar.gz"
@@ -44,5 +48,14 @@ keep waiting 'there is no such directory'
 mkdir "$work/points"
 tar -C "$work/points" -xzf "$points/points/data.tar.gz"
 keep restored '^ready$'
+
+# Leaves a hold that has ended, and the one of a restore that was interrupted.
+hold() {
+  "$skv" raise-level --yes --address "127.0.0.1:$port"
+  for step in '"","holds":true' '"","holds":false' '"","holds":true' '"20270131T020000123Z-7f3a","holds":true'; do
+    curl -fsS -X PUT -d "{\"ancestors\":[],\"point\":$step}" "http://127.0.0.1:$port/v1/origin"
+  done
+}
+[ "$2" -lt 56 ] || keep held '^ready$' hold
 
 du -ah "$out"

@@ -17,7 +17,7 @@ public sealed class ShopRestoreTests(ITestOutputHelper output)
     public async Task The_backup_of_200_000_events_makes_a_running_shop_an_exact_copy()
     {
         using var folder = new TestFolder();
-        var sales = $$"""{"book":{{Orders * ItemsEach}}}""";
+        var sales = $$"""{"book":{{(Orders * ItemsEach) + 1}}}""";
         using (var source = await OpenAsync("source", 1))
         {
             await Parallel.ForAsync(0, Orders, new ParallelOptions { MaxDegreeOfParallelism = 64 }, async (order, _) =>
@@ -29,9 +29,10 @@ public sealed class ShopRestoreTests(ITestOutputHelper output)
 
                 await source.SendAsync(HttpMethod.Post, 0, $"orders/{order}/checkout/c{order % 1_000}");
             });
+            await source.SendAsync(HttpMethod.Put, 0, "orders/last/1/book");
+            await source.SendAsync(HttpMethod.Post, 0, "orders/last/checkout/bob");
             await source.SalesAreAsync(sales);
-            await source.UntilAsync("the last order is billed", async () =>
-                (await SkvAsync(source, "collections")).Contains($" {Orders} ", StringComparison.Ordinal));
+            await IsBilledAsync(source, "bob", "last");
             await SkvAsync(source, "backup", "--out", folder.Sub("backup"));
         }
 
@@ -50,9 +51,8 @@ public sealed class ShopRestoreTests(ITestOutputHelper output)
             Assert.Contains("c17", await copy.GetAsync(0, "orders/17"), StringComparison.Ordinal);
             await copy.SendAsync(HttpMethod.Put, null, "orders/new/1/book");
             await copy.SendAsync(HttpMethod.Post, null, "orders/new/checkout/ann");
-            await copy.SalesAreAsync($$"""{"book":{{(Orders * ItemsEach) + 1}}}""");
-            await copy.UntilAsync("the new order is billed", async () =>
-                (await copy.GetAsync(0, "customers/ann/orders")).Contains("new", StringComparison.Ordinal));
+            await copy.SalesAreAsync($$"""{"book":{{(Orders * ItemsEach) + 2}}}""");
+            await IsBilledAsync(copy, "ann", "new");
             Assert.DoesNotContain("projection", await SkvAsync(copy, "health"), StringComparison.Ordinal);
         }
 
@@ -115,6 +115,10 @@ public sealed class ShopRestoreTests(ITestOutputHelper output)
 
         int Points() => shops.Lines.Count(line => line.Contains("Backed up", StringComparison.Ordinal));
     }
+
+    private static Task IsBilledAsync(TestShops shops, string customer, string order) => shops.UntilAsync(
+        $"the order {order} is billed",
+        async () => (await shops.GetAsync(0, $"customers/{customer}/orders")).Contains(order, StringComparison.Ordinal));
 
     private static async Task<string> SkvAsync(TestShops shops, params string[] arguments)
     {

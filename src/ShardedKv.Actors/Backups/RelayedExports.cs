@@ -5,7 +5,8 @@ using ShardedKv.Core.Operations;
 
 namespace ShardedKv.Actors.Backups;
 
-/// <summary>Fetches exports for HTTP clients from the nodes that this node reaches only through relays.</summary>
+/// <summary>Fetches exports for HTTP clients from the nodes that have no HTTP address, or that this node reaches only
+/// through relays.</summary>
 /// <remarks>Relays do not carry HTTP, so a request to such a node's HTTP address would only wait for its timeout.
 /// </remarks>
 internal sealed class RelayedExports(NodeCluster cluster, NodeCalls calls)
@@ -13,8 +14,8 @@ internal sealed class RelayedExports(NodeCluster cluster, NodeCalls calls)
     /// <param name="elsewhere">What this node has answered by itself.</param>
     /// <param name="write">Takes the pieces of the export in order. If it is null, the cut is only kept alive.</param>
     /// <returns>
-    /// Null if the whole export was written. It is <paramref name="elsewhere"/> if the link to the shard's node is
-    /// direct, or if HTTP is still worth a try. Any answer may follow a part of the export.
+    /// Null if the whole export was written. It is <paramref name="elsewhere"/> if the shard's node can be asked by
+    /// HTTP, or if that is still worth a try. Any answer may follow a part of the export.
     /// </returns>
     public async Task<ExportAnswer?> FetchAsync(
         int shard, string? cut, ExportAnswer.Elsewhere elsewhere, Func<ReadOnlyMemory<byte>, Task>? write,
@@ -24,7 +25,7 @@ internal sealed class RelayedExports(NodeCluster cluster, NodeCalls calls)
         {
             var from = await (cut is null ? cluster.HostOfAsync(shard, 0, cancellation)
                 : cluster.KeeperOfAsync(cut, cancellation)).ConfigureAwait(false);
-            if (!calls.IsRelayed(from))
+            if (elsewhere.HttpAddress is not null && !calls.IsRelayed(from))
             {
                 return elsewhere;
             }

@@ -148,7 +148,7 @@ internal sealed class ClusterShell : INodeSurroundings
     public void ReadState(TimeSpan wait, Action<MetaConfirmation> answered) =>
         Ask(cluster => cluster.AskState(answer => answered((MetaConfirmation)answer), wait));
 
-    public void Propose(ReplaceAccess change) => Ask(cluster => cluster.Propose(change));
+    public void Propose(MetaCommand change) => Ask(cluster => cluster.Propose(change));
 
     public void Confirmed(MetaRead read, MetaState state) =>
         Run(_core.TellCluster(cluster => cluster.Confirmed(read.Asker, read.Question, state)));

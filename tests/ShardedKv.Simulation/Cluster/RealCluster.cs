@@ -136,6 +136,10 @@ internal sealed class RealCluster
             _operator.Begin();
             Deployer?.Begin();
             new Administrators(_world, _world.Source("administrators")).Begin();
+            if (_world.Scenario.HasRestoreHolds)
+            {
+                new RestoreHolds(_world, _world.Source("restore holds")).Begin();
+            }
         }
     }
 

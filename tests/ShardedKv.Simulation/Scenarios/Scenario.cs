@@ -76,6 +76,9 @@ internal sealed record Scenario
     /// restore either.</summary>
     public bool HasRestore => Mixed is { RaiseAt: null } && Cluster is null && VariesCommits && Seed % 8 == 3;
 
+    /// <summary>Whether an operator's restores hold the cluster now and then.</summary>
+    public bool HasRestoreHolds => Worlds == WorldKind.Cluster && VariesCommits && Seed % 8 == 3;
+
     /// <summary>Null: a stand-in replaces the meta group.</summary>
     public ClusterProfile? Cluster { get; init; }
 
