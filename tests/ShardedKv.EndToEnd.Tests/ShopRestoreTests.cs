@@ -58,7 +58,8 @@ public sealed class ShopRestoreTests(ITestOutputHelper output)
 
         async Task<TestShops> OpenAsync(string disks, int instances)
         {
-            var shops = new TestShops(folder.Sub(disks), "--Console=true", "--TimeToPay=1.00:00:00", "--SnapshotEvery=0")
+            var shops = new TestShops(
+                folder.Sub(disks), "--Console=true", "--TimeToPay=1.00:00:00", "--SnapshotEvery=0")
             {
                 Instances = instances,
             };
@@ -118,7 +119,8 @@ public sealed class ShopRestoreTests(ITestOutputHelper output)
 
     private static Task IsBilledAsync(TestShops shops, string customer, string order) => shops.UntilAsync(
         $"the order {order} is billed",
-        async () => (await shops.GetAsync(0, $"customers/{customer}/orders")).Contains(order, StringComparison.Ordinal));
+        async () =>
+            (await shops.GetAsync(0, $"customers/{customer}/orders")).Contains(order, StringComparison.Ordinal));
 
     private static async Task<string> SkvAsync(TestShops shops, params string[] arguments)
     {
@@ -138,7 +140,7 @@ public sealed class ShopRestoreTests(ITestOutputHelper output)
             .ToListAsync();
         return [.. rows.Order(StringComparer.Ordinal)];
 
-        static bool IsNote(Key key) =>
-            ApplicationKey.TryRead(key, out var read) && !read.IsOfQueue && read.Kind is 'c' or 'o' or 'q' or 'r' or 'x';
+        static bool IsNote(Key key) => ApplicationKey.TryRead(key, out var read)
+            && !read.IsOfQueue && read.Kind is 'c' or 'o' or 'q' or 'r' or 'x';
     }
 }

@@ -66,7 +66,8 @@ internal sealed class TestShops(string disks, params string[] settings) : IDispo
         {
             try
             {
-                using var request = new HttpRequestMessage(method, Address(host ?? Random.Shared.Next(Instances), path));
+                using var request =
+                    new HttpRequestMessage(method, Address(host ?? Random.Shared.Next(Instances), path));
                 using var answer = await _customer.SendAsync(request);
                 text = await answer.Content.ReadAsStringAsync();
                 return (int)answer.StatusCode < 500;

@@ -132,12 +132,13 @@ public sealed class RestoreIntoApplicationTests : RestoreSpec
         if (!isAtStart)
         {
             var report = await copy.Node.Operator.RestoreAsync(FromBackup with { Paused = true });
-            Assert.Matches("restored paused.*'empty'.*'q'.*'mail'", Assert.Single(report.Warnings));
+            Assert.Matches("restored paused.*'q'.*'mail'", Assert.Single(report.Warnings));
         }
 
         await GoesOnAsync(copy);
 
-        Assert.True(await new KvReminders(copy.System, "empty").IsPausedAsync());
+        var unknown = new ReminderInbox("not in the backup").Start(copy.System);
+        await DoubleSpec.UntilAsync(() => unknown.IsPausedAsync());
         Assert.True((await copy.Projections.GetStatusAsync("mail"))!.IsPaused);
         Assert.Equal((0, 0), (copy.Inbox.Count, copy.Mail.Count));
         await copy.Queue.ResumeAsync();
@@ -190,13 +191,10 @@ public sealed class RestoreIntoApplicationTests : RestoreSpec
         Assert.Equal(restored, await copy.Node.Store.GetAsync<string>("owner"));
     }
 
-    /// <summary>The source has two reminders, of which one is due, and a queue that is empty.</summary>
+    /// <summary>The source has two reminders, of which one is due.</summary>
     private async Task BackUpSourceAsync()
     {
         var source = await OpenAsync(delivers: false);
-        var empty = new ReminderInbox("empty");
-        await empty.Start(source.System).SetAsync("first", "hello", KvSchedule.After(TimeSpan.Zero));
-        await empty.AnswerAsync();
         await Task.WhenAll(Enumerable.Range(0, Entities).Select(id => new JournalDriver(source.System, $"p{id}"))
             .Select(journal => journal.WriteTogether(journal.Events(1, EventsEach))));
         await CountAsync(source.System);
@@ -204,7 +202,6 @@ public sealed class RestoreIntoApplicationTests : RestoreSpec
         await source.Queue.SetAsync("due", "now", KvSchedule.After(TimeSpan.Zero));
         await source.Queue.SetAsync("later", "tomorrow", KvSchedule.After(TimeSpan.FromDays(1)));
         await source.Node.Store.PutAsync("owner", "ann");
-        await DoubleSpec.UntilAsync(async () => await new KvReminders(source.System, "empty").FindAsync("first") is null);
         await source.Node.Operator.BackUpAsync(new() { Directory = Backup });
         await LoseAsync();
     }

@@ -263,7 +263,7 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
             return new NodeHealth.NotServing(restore);
         }
 
-        return _meta is null or { Configurations.IsEmpty: true, Origin.HeldFor: null }
+        return _meta is null || _meta.Configurations.IsEmpty
             ? new NodeHealth.NotServing("waiting for the store's nodes to form their cluster")
             : _network.AddTo(new NodeHealth.Serving(), _peers.Reachable);
     }

@@ -44,7 +44,8 @@ internal readonly ref struct ApplicationKey
         var (open, close) = (parts.IndexOf((byte)'{'), parts.IndexOf((byte)'}'));
 
         // Collections and reminders have a dot and a letter in place of a journal's name.
-        var isRead = open > 0 && close > open && close + 1 < parts.Length && parts is not [(byte)'.', not (byte)'r', ..];
+        var isRead = open > 0 && close > open && close + 1 < parts.Length
+            && parts is not [(byte)'.', not (byte)'r', ..];
         read = isRead ? new(parts, open, close) : default;
         return isRead;
     }

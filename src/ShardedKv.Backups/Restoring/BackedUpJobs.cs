@@ -29,9 +29,9 @@ internal sealed class BackedUpJobs(DateTimeOffset now)
     /// <summary>Whether the backup has a projection or a reminder.</summary>
     public bool AreThere { get; private set; }
 
-    public void Saw(int shard, BackupRow row, ApplicationKey key)
+    public void Saw(BackupRow row, ApplicationKey key)
     {
-        if (!key.IsOfQueue && key.Kind is not ('P' or 'S' or 'x'))
+        if (key.IsOfQueue ? key.Kind == 'a' : key.Kind is not ('P' or 'S' or 'x'))
         {
             return;
         }
@@ -40,7 +40,7 @@ internal sealed class BackedUpJobs(DateTimeOffset now)
         {
             if (key.IsOfQueue)
             {
-                var queue = _queues.GetValueOrDefault(key.Name) ?? (_queues[key.Name] = new(shard, row.Revision));
+                var queue = _queues.GetValueOrDefault(key.Name) ?? (_queues[key.Name] = new());
                 queue.IsPaused |= key.Kind == 'g';
                 queue.Waiting += key.Kind == 'd' ? 1 : 0;
                 queue.Due += key.Kind == 'd' && BinaryPrimitives.ReadInt64BigEndian(key.Rest) <= now.UtcTicks ? 1 : 0;
@@ -71,7 +71,7 @@ internal sealed class BackedUpJobs(DateTimeOffset now)
         List<string> jobs =
         [
             .. from queue in _queues
-               where !queue.Value.IsPaused && (queue.Value.Waiting > 0 || option is null)
+               where !queue.Value.IsPaused && queue.Value.Waiting > 0
                select $"the queue '{queue.Key}', with {queue.Value.Due} of its {queue.Value.Waiting} reminders due now",
             .. from effect in _effects
                select $"the projection '{effect.Name}', which has outside effects for its events after offset "
@@ -81,7 +81,8 @@ internal sealed class BackedUpJobs(DateTimeOffset now)
             + (jobs.Count > NamesMax ? $"; and {jobs.Count - NamesMax} more" : "");
         return jobs is [] ? null
             : option is null
-            ? $"These are restored paused: {listed}. `skv reminder resume` and `skv projection resume` start them."
+            ? $"All queues and outside effects are restored paused, including {listed}. `skv reminder resume` and "
+                + "`skv projection resume` start them."
             : $"These go on once the application runs on the restored data: {listed}. For a copy, use {option}.";
     }
 
@@ -89,7 +90,7 @@ internal sealed class BackedUpJobs(DateTimeOffset now)
     public StoredBackup Pause(StoredBackup backup) => backup with
     {
         Id = RequestId.FromText($"{backup.Id:n} paused").Value,
-        ReadAsync = (shard, cancellation) => PausedAsync(shard, backup.ReadAsync(shard, cancellation)),
+        ReadAsync = (shard, cancellation) => PausedAsync(PausesIn(backup, shard), backup.ReadAsync(shard, cancellation)),
     };
 
     private static long NumberIn(BackupRow row, int field)
@@ -106,26 +107,38 @@ internal sealed class BackedUpJobs(DateTimeOffset now)
             ? row with { Value = (byte[])[.. row.Value.Span, IsPausedField << 3, 1] }
             : row;
 
-    private async IAsyncEnumerable<ImmutableArray<BackupRow>> PausedAsync(
-        int shard, IAsyncEnumerable<ImmutableArray<BackupRow>> blocks)
+    /// <param name="pauses">They are merged in, and replace rows with the same keys.</param>
+    private static async IAsyncEnumerable<ImmutableArray<BackupRow>> PausedAsync(
+        List<BackupRow> pauses, IAsyncEnumerable<ImmutableArray<BackupRow>> blocks)
     {
-        var pauses = _queues.Where(queue => queue.Value.Shard == shard && !queue.Value.IsPaused)
-            .SelectMany(queue => ApplicationKey.PauseOf(queue.Key), (queue, key) => new BackupRow(
-                key, queue.Value.Revision, default))
-            .OrderBy(row => row.Key).ToList();
         await foreach (var block in blocks.Where(block => !block.IsEmpty).ConfigureAwait(false))
         {
-            var within = pauses.TakeWhile(pause => pause.Key < block[^1].Key).ToList();
+            var within = pauses.TakeWhile(pause => pause.Key <= block[^1].Key).ToList();
             pauses.RemoveRange(0, within.Count);
             var rows = block.Select(Paused);
-            yield return [.. within is [] ? rows : rows.Concat(within).OrderBy(row => row.Key)];
+            yield return [.. within is [] ? rows : within.UnionBy(rows, row => row.Key).OrderBy(row => row.Key)];
         }
 
         yield return [.. pauses];
     }
 
-    /// <param name="Revision">That of one of its rows.</param>
-    private sealed record Queue(int Shard, Revision Revision)
+    /// <summary>The rows that pause the queues, as far as they belong into a shard of the backup, ascending.</summary>
+    private List<BackupRow> PausesIn(StoredBackup backup, int shard)
+    {
+        var range = backup.Configuration.Shards.First(one => one.Shard == shard).Range;
+        var marks = _queues.Keys.Append("").Select(queue =>
+            RowOf(PersistenceKeys.RestoredPaused(queue)) with { ExpiresIn = PersistenceKeys.RestoredPauseLifetime });
+        return
+        [
+            .. _queues.Keys.SelectMany(ApplicationKey.PauseOf).Select(RowOf).Concat(marks)
+                .Where(row => range.Contains(RoutingKey.Of(row.Key.Span, backup.Configuration.Limits.Hashing)))
+                .OrderBy(row => row.Key),
+        ];
+
+        static BackupRow RowOf(Key key) => new(key, new Revision(1), default);
+    }
+
+    private sealed class Queue
     {
         public bool IsPaused { get; set; }
 

@@ -34,7 +34,7 @@ internal sealed class BackedUpJournals(BackedUpJobs jobs)
 
     /// <summary>From any thread.</summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    public void Saw(int shard, ReadOnlySpan<BackupRow> rows)
+    public void Saw(ReadOnlySpan<BackupRow> rows)
     {
         foreach (var row in rows)
         {
@@ -58,7 +58,7 @@ internal sealed class BackedUpJournals(BackedUpJobs jobs)
                 continue;
             }
 
-            jobs.Saw(shard, row, key);
+            jobs.Saw(row, key);
             AreThere |= !key.IsOfQueue;
             if (key is { Kind: 'l', IsOfIndex: true })
             {

@@ -63,7 +63,7 @@ internal sealed class BackupSurvey(ConfigurationDocument configuration, Key? pre
         Places[shard].Saw(rows.AsSpan());
         if (Prefix is null)
         {
-            Journals.Saw(shard, rows.AsSpan());
+            Journals.Saw(rows.AsSpan());
         }
 
         lock (_gate)

@@ -64,12 +64,12 @@ internal sealed class RestoreHold(IBackupCluster cluster, ShowProgress show, Tim
     private async Task RemoveAsync(RestorePlan plan, List<Key> keys, CancellationToken cancellation)
     {
         const int keysAtOnce = (Restore.BytesMax - RestoreCodec.HeadBytesMax) / (2 * Key.BytesMax);
-        var (id, done) = (new RestoreId(Guid.NewGuid()), 0);
+        var (id, done, atOnce) = (new RestoreId(Guid.NewGuid()), 0, TimeSpan.FromMilliseconds(1));
         foreach (var some in keys.Chunk(keysAtOnce))
         {
             var part = new Restore(
                 id, new ShardId(plan.Target.Shard), plan.Target.Range, plan.Restart, done, Overwrite: true,
-                [.. some.Select(key => new BackupRow(key, new(1), default) { ExpiresIn = TimeSpan.FromMilliseconds(1) })]);
+                [.. some.Select(key => new BackupRow(key, new(1), default) { ExpiresIn = atOnce })]);
             await cluster.RestoreAsync(part, cancellation).ConfigureAwait(false);
             done += some.Length;
         }

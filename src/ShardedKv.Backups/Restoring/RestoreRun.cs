@@ -159,7 +159,8 @@ internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
             throw new BackupException(
                 BackupFailure.Refused,
                 $"{result.Different.Length} shards, such as shard {first.Shard}, differ from the backup, so a client "
-                + $"has written to them during the restore. Stop it, and run this again with {backup.Names.Overwrite}.");
+                + "has written to them during the restore. Stop it, and run this again with "
+                + $"{backup.Names.Overwrite}.");
         }
 
         await cluster.HoldAsync(backup.ShownId, isOn: false, cancellation).ConfigureAwait(false);
@@ -229,7 +230,8 @@ internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
             var shards = plans.ToDictionary(
                 plan => plan.Target.Shard,
                 plan => new ShardRestorer(cluster, backup.Stored, plan, id, overwrite, size, progress));
-            var atOnce = new ParallelOptions { MaxDegreeOfParallelism = ShardsAtOnce, CancellationToken = cancellation };
+            var atOnce =
+                new ParallelOptions { MaxDegreeOfParallelism = ShardsAtOnce, CancellationToken = cancellation };
             await Parallel.ForEachAsync(shards, atOnce, async (shard, token) =>
                 sums[shard.Key] = await shard.Value.RunAsync(recordsLast, token).ConfigureAwait(false))
                 .ConfigureAwait(false);

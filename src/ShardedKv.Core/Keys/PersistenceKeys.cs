@@ -22,6 +22,16 @@ internal static class PersistenceKeys
     /// holder crashes, the job waits about this long. When nothing is served for this long, the job stops.</summary>
     public static readonly TimeSpan JobLockLifetime = TimeSpan.FromSeconds(4);
 
+    /// <summary>How long the marks of <see cref="RestoredPaused"/> last. A queue that an application gains later is
+    /// not paused.</summary>
+    public static readonly TimeSpan RestoredPauseLifetime = TimeSpan.FromDays(7);
+
+    /// <summary>An empty queue has no rows, so a restore that pauses all queues cannot name it. That restore leaves a
+    /// mark for all queues, and a queue that finds it pauses itself, unless it has a mark of its own.</summary>
+    /// <param name="queue">Empty for the mark for all queues.</param>
+    public static Key RestoredPaused(string queue) =>
+        Key.Of((byte[])[.. ReservedKeys.Prefix, Watchable, .. Encoding.UTF8.GetBytes($".r{{{queue}}}a")]);
+
     public static bool IsProtected(ReadOnlySpan<byte> key) => KindOf(key) is Stored or Watchable;
 
     public static bool IsWatchable(ReadOnlySpan<byte> key) => KindOf(key) == Watchable;

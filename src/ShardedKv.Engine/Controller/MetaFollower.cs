@@ -109,10 +109,10 @@ internal sealed class MetaFollower(
 
     /// <summary>Strips the parts of the state that only nodes need. The feature level does not wait for client nodes,
     /// so a client may run an older release, which could not decode newer kinds of operations.</summary>
-    /// <remarks>Clients get no shard map while the cluster is restoring. So even a client whose release does not know
-    /// such restores waits, as it does for a cluster that is forming.</remarks>
+    /// <remarks>Clients get no shard map while the cluster restores at its start. So even a client whose release does
+    /// not know such restores waits, as it does for a cluster that is forming.</remarks>
     private static MetaState ForClients(MetaState state) =>
-        (state.Origin.IsRestoring ? state with { Configurations = [], Planned = null, PlannedFor = null } : state) with
+        (state.Origin.IsAwaited ? state with { Configurations = [], Planned = null, PlannedFor = null } : state) with
         {
             Operations = [],
             Drained = [],

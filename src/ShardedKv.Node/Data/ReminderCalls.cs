@@ -119,13 +119,13 @@ internal static class ReminderCalls
     public static async Task<RepairDocument> SetPauseAsync(DataCall call, bool isPaused)
     {
         var (keys, queue) = (call.Queue(), call[QueryNames.Queue]!);
-        if (await call.Store.GetAsync(keys.Known).ConfigureAwait(false) is null
-            && await call.Store.FirstAsync(new Scan(ReminderKeys.OfQueues(queue + "}"))).ConfigureAwait(false) is null)
+        if (await call.Store.FirstAsync(new Scan(ReminderKeys.OfQueues(queue + "}"))).ConfigureAwait(false) is null)
         {
-            throw Missing($"There is no queue of reminders named '{queue}'.");
+            throw Missing($"No queue named '{queue}' has reminders or is paused.");
         }
 
-        await call.View.TransactAsync(attempt => ReminderChange.SetPauseAsync(attempt, keys, isPaused), call.Cancellation)
+        await call.View
+            .TransactAsync(attempt => ReminderChange.SetPauseAsync(attempt, keys, isPaused), call.Cancellation)
             .ConfigureAwait(false);
         return new() { Count = 1, Message = $"The queue '{queue}' {(isPaused ? "is paused" : "has been resumed")}." };
     }

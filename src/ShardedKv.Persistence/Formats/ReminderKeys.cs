@@ -27,10 +27,6 @@ internal sealed class ReminderKeys(string queue)
     /// <summary>An empty value for each waiting reminder, in the order of their next attempts.</summary>
     public NumberedKeys Places => new(_space.Watchable('d'));
 
-    /// <summary>An empty value that exists once a member has delivered the queue. Through it, a restore can pause the
-    /// queue even if it is empty.</summary>
-    public Key Known => _space.Watchable('a');
-
     /// <summary>Exists while the queue is paused. It sorts among the rows, so an empty queue is listed too.</summary>
     public Key Paused => _space.Stored('g');
 

@@ -77,12 +77,7 @@ internal sealed class QueueReader
         try
         {
             var rows = new ReminderRows(new StoreCalls(store, TimeSpan.MaxValue, abort.Token), queue.Keys);
-            if (await rows.Store.GetAsync(queue.Keys.Known).ConfigureAwait(false) is null)
-            {
-                await (rows.Store with { WaitsForSpace = false })
-                    .AskAsync(new Transaction([], [new Put(queue.Keys.Known, default)], [])).ConfigureAwait(false);
-            }
-
+            await rows.PauseIfRestoredAsync(queue.Queue).ConfigureAwait(false);
             await new QueueReader(queue, rows, sender, turns).LoopAsync(began, end).ConfigureAwait(false);
         }
         finally

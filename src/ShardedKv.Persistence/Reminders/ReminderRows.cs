@@ -18,6 +18,8 @@ internal sealed record ReminderRows(StoreCalls Store, ReminderKeys Keys)
     /// <summary>So many of the longest rows fit into one reply.</summary>
     public const int RowsAtOnce = 100;
 
+    private static readonly TimeSpan MarkWaitMax = TimeSpan.FromSeconds(3);
+
     /// <summary>The queues that have a waiting or failed reminder, or are paused.</summary>
     public static async IAsyncEnumerable<string> QueuesAsync(StoreCalls store, string prefix, string? after)
     {
@@ -26,6 +28,20 @@ internal sealed record ReminderRows(StoreCalls Store, ReminderKeys Keys)
             .ConfigureAwait(false) is { } row)
         {
             yield return after = ReminderKeys.QueueOf(row.Key);
+        }
+    }
+
+    /// <inheritdoc cref="PersistenceKeys.RestoredPaused" path="/summary"/>
+    /// <remarks>The mark for all queues may be in another group, whose outage must not stop this queue.</remarks>
+    public async Task PauseIfRestoredAsync(string queue)
+    {
+        var (all, own) = (new Get(PersistenceKeys.RestoredPaused("")), PersistenceKeys.RestoredPaused(queue));
+        if (await (Store with { Timeout = MarkWaitMax }).AskAsync(all).ConfigureAwait(false) is Found)
+        {
+            var mark = new Put(own, default) { ExpiresAfter = PersistenceKeys.RestoredPauseLifetime };
+            await Store.CommitAsync(
+                [StoreCalls.Unchanged(own, null)],
+                [mark, new Put(Keys.Paused, default), new Put(Keys.PauseSignal, default)]).ConfigureAwait(false);
         }
     }
 
