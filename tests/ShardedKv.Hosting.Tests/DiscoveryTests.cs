@@ -5,6 +5,7 @@ using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using ShardedKv.Actors;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Hosting.Tests;
@@ -14,6 +15,7 @@ public sealed class DiscoveryTests
     private const string Loopback = "akka.remote.dot-netty.tcp { hostname = \"127.0.0.1\", port = 0 }\n";
 
     private static readonly Key Owner = Key.FromText("owner");
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     [Fact]
     public async Task Members_with_the_role_found_one_cluster_a_later_one_joins_it_and_one_without_the_role_asks_it()
@@ -117,6 +119,65 @@ public sealed class DiscoveryTests
         await Task.WhenAll(hosts.Select(host => host.HealthyAsync()));
         Assert.Equal("dave"u8.ToArray(), Assert.IsType<Found>(await hosts[1].AskAsync(new Get(Owner))).Value.ToArray());
         await Task.WhenAll(hosts.Select(host => host.DisposeAsync().AsTask()));
+    }
+
+    [Theory, InlineData(false), InlineData(true), Trait("Category", "Long")]
+    public async Task An_emptied_voter_with_a_new_name_and_address_stops_when_it_finds_its_standby(bool fromCluster)
+    {
+        using var folder = new TestFolder();
+        var ports = FreePorts(3);
+        Task<TestHost> StartAsync(int node, params int[] listed) => TestHost.StartAsync(akka => akka
+            .AddHocon($$"""
+                akka.actor.provider = {{(fromCluster ? "cluster" : "remote")}}
+                akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{ports[node]}} }
+                akka.cluster.seed-nodes = ["akka.tcp://shop@127.0.0.1:{{ports[listed[0]]}}"]
+                akka.discovery.method = config
+                akka.discovery.config.services.shop.endpoints = [
+                  {{string.Join(", ", listed.Select(one => $"\"127.0.0.1:{ports[one]}\""))}}
+                ]
+                """, HoconAddMode.Prepend)
+            .WithShardedKv(options =>
+            {
+                options.DataDirectory = folder[$"{node}"];
+                options.Bootstrap =
+                    fromCluster ? KvBootstrap.FromCluster(nodes: 1) : KvBootstrap.FromDiscovery("shop", nodes: 1);
+            }));
+
+        await using (var voter = await StartAsync(0, 0))
+        {
+            await voter.HealthyAsync();
+            Assert.IsType<Done>(await voter.AskAsync(new Put(Owner, "dave"u8.ToArray())));
+            await using var second = await StartAsync(1, 0, 1);
+            await second.HealthyAsync();
+        }
+
+        await using (var alone = await StartAsync(2, 2))
+        {
+            await alone.HealthyAsync();
+            Assert.IsType<Done>(await alone.AskAsync(new Put(Owner, "erin"u8.ToArray())));
+        }
+
+        await using var empty = await StartAsync(2, 2, 1);
+        await using var standby = await StartAsync(1, 2, 1);
+
+        await Task.WhenAll(NamesRecoveryAsync(empty), NamesRecoveryAsync(standby));
+        Assert.IsType<Unavailable>(await empty.AskAsync(new Get(Owner)));
+        var cluster = ShardedKvExtension.Get(standby.System).Operator;
+        var planned = Assert.IsType<RecoveryAnswer.Planned>(await cluster.PlanRecoveryAsync(Patience));
+        Assert.IsType<RecoveryAnswer.Recovered>(await cluster.RecoverAsync(planned.Plan, Patience));
+        var found = Assert.IsType<Found>(await standby.AskAsync(new Get(Owner)));
+        Assert.Equal("dave"u8.ToArray(), found.Value.ToArray());
+    }
+
+    private static async Task NamesRecoveryAsync(TestHost host)
+    {
+        using var patience = new CancellationTokenSource(Patience);
+        while (await host.HealthAsync() is var health
+            && health.Description?.Contains("skv recover", StringComparison.Ordinal) != true)
+        {
+            Assert.False(patience.IsCancellationRequested, health.Description);
+            await Task.Delay(100);
+        }
     }
 
     private static async Task<Guid?> ClusterOf(TestHost host) => (await ShardedKvExtension.Get(host.System).StatusAsync(TimeSpan.FromSeconds(1))).Cluster;

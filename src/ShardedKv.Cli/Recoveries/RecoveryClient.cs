@@ -3,6 +3,7 @@ using ShardedKv.Actors.Status;
 using ShardedKv.Cli.Terminal;
 using ShardedKv.Client;
 using ShardedKv.Client.Http;
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.Operations;
 using ShardedKv.Http.Json;
 using ShardedKv.Http.Problems;
@@ -88,8 +89,11 @@ internal sealed class RecoveryClient(KvClientOptions options, TimeSpan patience)
         var views = await Task.WhenAll(
             announced.Union(_cluster.Nodes.Given).Select(node => StatusAsync(node, cancellation)))
                 .ConfigureAwait(false);
+
+        // A node that has come back without its data has no history, and waits for this recovery to admit it.
         var running = views.Where(other => other?.Cluster == view?.Cluster && other?.Cluster is not null)
             .SelectMany(other => other!.Nodes.Where(node => node.Self))
+            .Where(node => node is not { History: null, SupportedLevel: >= FeatureLevels.Histories })
             .Select(node => node.Name)
             .Intersect(plan.LostNodes.Select(node => node.Value))
             .ToList();

@@ -57,7 +57,10 @@ internal sealed class ClusterEntry
     {
         (this.self, this.bootstrapNodes, this.candidate) = (self, bootstrapNodes, candidate);
         (this.directory, this.restoresOnStart) = (directory, restoresOnStart);
-        Histories = new KnownHistories(self, directory, history ?? new(null, HasReplicas: false), effects.Enqueue);
+        Histories = new KnownHistories(self, directory, history ?? new(null, HasReplicas: false), effects.Enqueue)
+        {
+            RestoresOnStart = restoresOnStart,
+        };
         var isNamed = bootstrapNodes.Contains(self.Name) && !(self.IsReadOnly && kept is null);
         WaitingFor = isNamed
             ? "the other bootstrap nodes"
@@ -134,6 +137,7 @@ internal sealed class ClusterEntry
     /// <summary>Passes a peer's hello to the <see cref="Bootstrapper"/>, if this node has one.</summary>
     public void PeerSeen(NodeHello hello)
     {
+        Histories.PeerSeen(hello.Node);
         bootstrapper?.PeerSeen(hello);
         DrainBootstrapperEffects();
     }
@@ -207,7 +211,11 @@ internal sealed class ClusterEntry
     }
 
     /// <summary>Call when a peer is no longer reachable.</summary>
-    public void PeerLost(NodeName peer) => bootstrapper?.PeerLost(peer);
+    public void PeerLost(NodeName peer)
+    {
+        Histories.PeerLost(peer);
+        bootstrapper?.PeerLost(peer);
+    }
 
     /// <summary>Handles the bootstrap record that a peer has sent.</summary>
     public void BootstrapReceived(NodeName from, BootstrapRecord record)
@@ -264,13 +272,19 @@ internal sealed class ClusterEntry
     /// node is drained or outdated.
     /// </summary>
     /// <returns>True if the caller should save the state and then pass it to <see cref="Apply"/>. False if the state
-    /// is not newer, belongs to another history of this cluster or needs a newer version, or if <see cref="Joiner"/>
-    /// refuses it.</returns>
+    /// is not newer, belongs to another cluster or history or needs a newer version, or if <see cref="Joiner"/> refuses
+    /// it.</returns>
     public bool CheckState(MetaState meta)
     {
         // Applying the state of another history would delete replicas that may have the only copies of some writes.
         if (!IsNewer(meta) || (meta.Cluster == Record?.Cluster && !Histories.Meet(meta)))
         {
+            return false;
+        }
+
+        if (Record is { } own && own.Cluster != meta.Cluster)
+        {
+            Refuse($"a peer sent the state of cluster {meta.Cluster}, but this node belongs to cluster {own.Cluster}");
             return false;
         }
 
@@ -306,6 +320,12 @@ internal sealed class ClusterEntry
             WaitingFor =
                 "the cluster to admit this node as a new node, because its data directory is empty; "
                 + "the meta group needs a leader for that";
+        }
+
+        if (Record is null && KnownHistories.FewVotersOf(meta).Any(
+            voter => voter.Node == self.Name && voter.Incarnation != self.Incarnation && !voter.IsLeaving))
+        {
+            WaitingFor = HistoryTexts.EmptyVoter(self.Name);
         }
 
         return joiner is null || Join(joiner, meta);

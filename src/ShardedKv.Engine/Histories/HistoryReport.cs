@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Google.Protobuf;
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
@@ -25,6 +26,14 @@ internal sealed record HistoryReport(History History)
     /// <summary>True if the sender's cluster has a majority and serves, as opposed to being a few leftover
     /// nodes.</summary>
     public bool HasMajority { get; init; }
+
+    /// <summary>The names of the cluster's voters, if they are so few that it needs every one. It is empty if there are
+    /// more, or if the sender has no replica.</summary>
+    public ImmutableArray<string> FewVoters { get; init; } = [];
+
+    /// <summary>The voters without which the sender cannot serve now. If one of them has lost its disk, the sender may
+    /// have the only copy of the data, and yet can never have a majority.</summary>
+    public ImmutableArray<string> AwaitedVoters => HasMajority ? [] : FewVoters.Remove(Node);
 
     /// <summary>When the history last acknowledged a write, in milliseconds since 1970, or 0 if none is recorded. It is
     /// only shown to the operator, and affects no decision.</summary>
@@ -86,6 +95,7 @@ internal sealed record HistoryReport(History History)
         Address = message.Address,
         TimeOfDay = message.TimeOfDay == 0 ? null : message.TimeOfDay,
         HasMajority = message.HasMajority,
+        FewVoters = [.. message.FewVoters],
         LastWriteAt = message.LastWriteAt,
         IsBlank = message.IsBlank,
         Choice = message.Choice is { Other: { } other } choice
@@ -110,6 +120,7 @@ internal sealed record HistoryReport(History History)
         Address = Address,
         TimeOfDay = TimeOfDay ?? 0,
         HasMajority = HasMajority,
+        FewVoters = { FewVoters },
         LastWriteAt = LastWriteAt,
         IsBlank = IsBlank,
         Choice = Choice is null ? null : new HistoryChoiceMessage

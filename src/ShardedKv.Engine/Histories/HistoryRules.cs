@@ -45,17 +45,20 @@ internal static class HistoryRules
     /// <summary>Whether this node must stop in favor of the other history. It must if a recovery has replaced its
     /// history without naming it as a survivor, or if its cluster was created by accident beside an older one. An
     /// operator's choice to keep its history overrides both.</summary>
-    public static bool MustStop(HistoryReport own, NodeRecord self, Meeting meeting) => RelationOf(own, meeting.Other)
-        switch
-    {
-        _ when meeting.Other.IsStopped => false,
+    /// <param name="restoresOnStart">True if the node's settings make a new cluster begin with a restore.</param>
+    public static bool MustStop(
+        HistoryReport own, NodeRecord self, Meeting meeting, bool restoresOnStart = false) =>
+        RelationOf(own, meeting.Other) switch
+        {
+            _ when meeting.Other.IsStopped => false,
 
-        // A list of the lost nodes could be incomplete, so a node continues only if it is named as a survivor.
-        HistoryRelation.Predecessor => meeting.IsForThisNode && !meeting.Other.Names(self)
-            && own.History.IsReplacedBy(meeting.Other.History, own.Choice?.Rejected),
-        HistoryRelation.Unrelated => own.Choice is null && IsAccident(own, meeting),
-        _ => false,
-    };
+            // A list of the lost nodes could be incomplete, so a node continues only if it is named as a survivor.
+            HistoryRelation.Predecessor => meeting.IsForThisNode && !meeting.Other.Names(self)
+                && own.History.IsReplacedBy(meeting.Other.History, own.Choice?.Rejected),
+            HistoryRelation.Unrelated or HistoryRelation.Copy =>
+                own.Choice is null && IsAccident(own, meeting, restoresOnStart),
+            _ => false,
+        };
 
     /// <summary>Decides how much this node may communicate with a peer. The nodes of a stopped history still replicate
     /// among themselves, so that each applies its log and its data can be saved completely.</summary>
@@ -92,14 +95,23 @@ internal static class HistoryRules
             ? HistoryRelation.Same
             : own.History.To(other.History);
 
-    /// <summary>Whether empty nodes created this cluster a moment ago, only because they did not find the other, older
-    /// one.</summary>
-    private static bool IsAccident(HistoryReport own, Meeting meeting)
+    /// <summary>Whether empty nodes created this cluster only because they did not find the other, older one.</summary>
+    /// <remarks>A leftover of a larger cluster stops nothing, and neither does any cluster after the first hour. But a
+    /// standby has no majority however much data it has, and may return at any time to find its voter empty.</remarks>
+    private static bool IsAccident(HistoryReport own, Meeting meeting, bool restoresOnStart)
     {
         var (cluster, other) = (new ClusterId(own.History.Cluster), meeting.Other);
-        return own is { History: { IsRestored: false, Recoveries.IsEmpty: true }, TimeOfDay: { } now }
-            && ClusterAges.IsNew(cluster, now)
-            && meeting.IsWhereOwnClusterIsExpected && other.HasMajority
+        if (own is not { History.Recoveries.IsEmpty: true, TimeOfDay: { } now })
+        {
+            return false;
+        }
+
+        // A restore is an operator's choice, unless the node has made it by itself because its disk was empty.
+        var isChosen = own.History.IsRestored && !(restoresOnStart && !other.FewVoters.IsEmpty);
+        var hasData = other.HasMajority || !other.AwaitedVoters.IsEmpty;
+        var hasTakenItsVoter = other.AwaitedVoters.Intersect(own.FewVoters).Any();
+        return !isChosen && meeting.IsWhereOwnClusterIsExpected
+            && (hasTakenItsVoter || (hasData && ClusterAges.IsNew(cluster, now)))
             && (meeting.IsKnownOlder
                 || ClusterAges.IsOlder(new ClusterId(other.History.Cluster), other.TimeOfDay, than: cluster, now));
     }

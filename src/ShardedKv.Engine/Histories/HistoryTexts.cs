@@ -1,5 +1,6 @@
 using System.Globalization;
 using ShardedKv.Actors.Status;
+using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Health;
 
 namespace ShardedKv.Engine.Histories;
@@ -24,13 +25,30 @@ internal static class HistoryTexts
         var cause = isYield ? "This cluster was created by accident beside an older one"
             : own.Choice.IsAutomatic ? "The cluster was recovered without this node"
             : $"An operator has chosen history {other.History.Name()}";
+        var recovery = isYield && !other.AwaitedVoters.IsEmpty ? $"{Recovery(other)} " : "";
         return HealthWords.Finding(
             isYield ? "cluster-yielded" : "history-stopped",
             HealthWords.Unavailable,
             $"{cause}, and history {own.History.Name()} has stopped serving. {Comparison(own, other)}",
-            $"{Save}; after that, a node can join {other.History.Name()} with an empty data directory. "
+            $"{recovery}{Save}; after that, a node can join {other.History.Name()} with an empty data directory. "
             + $"To serve this history instead, run {Command(own, own, other)}.");
     }
+
+    /// <param name="founded">The cluster that the voter has founded, or null if it waits to be admitted.</param>
+    public static HealthFinding OfLostVoter(HistoryReport own, HistoryReport? founded) => HealthWords.Finding(
+        "voter-lost",
+        HealthWords.Unavailable,
+        founded is null
+            ? $"{Awaited(own)} has come back without its data, and the cluster cannot serve without its vote"
+            : $"The cluster cannot serve without the vote of {Awaited(own)}. {founded.Node} has started with an empty "
+                + "data directory and founded another cluster, which has stopped serving. " + Comparison(own, founded),
+        Recovery(own) + (founded is null ? "" : $" On {founded.Node}, `skv backup --as-is` saves what it has written; "
+            + "after that, it can join with an empty data directory."));
+
+    /// <summary>What a node waits for that has lost the vote on which its cluster depends.</summary>
+    public static string EmptyVoter(NodeName self) =>
+        $"an operator, because the cluster needs the vote that {self} had in another data directory. Start it with "
+        + "that directory, or else run `skv recover` at a node that has a copy, which may lack the last writes";
 
     public static HealthFinding OfMeeting(HistoryReport own, HistoryReport other) => HealthWords.Finding(
         "other-history",
@@ -52,6 +70,13 @@ internal static class HistoryTexts
     public static string Unknown(HistoryReport own, string name, IEnumerable<HistoryReport> others) =>
         $"{own.Node} has not met a history named '{name}'. It belongs to {own.History.Name()}"
         + string.Concat(others.Select(other => other.History.Name()).Distinct().Select(one => $", and has met {one}"));
+
+    private static string Awaited(HistoryReport survivor) => string.Join(" and ", survivor.AwaitedVoters);
+
+    private static string Recovery(HistoryReport survivor) =>
+        $"{survivor.Node} has a copy of history {survivor.History.Name()}, so keep its data. Start {Awaited(survivor)} "
+        + $"with its old data directory, or else run `skv recover --address {AddressOf(survivor)}`, which may lose the "
+        + "last writes.";
 
     private static string Cause(HistoryReport own) => own.Choice! switch
     {

@@ -1,6 +1,8 @@
+using System.Collections.Immutable;
 using ShardedKv.Actors.Status;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Engine.Histories;
 
@@ -30,8 +32,12 @@ internal sealed class KnownHistories(NodeRecord self, string directory, HistoryS
     private const long ForgetAfterMilliseconds = 150_000;
 
     private readonly List<(Meeting Meeting, long At)> _others = [];
+
+    // The reachable peers that have the name of a member, but not its data directory.
+    private readonly HashSet<string> _emptied = [];
     private History? _history;
     private MetaState? _state;
+    private ImmutableArray<string> _fewVoters = [];
     private long? _now;
     private bool _hasMajority;
     private bool _hasPriorData = start.HasReplicas;
@@ -39,6 +45,9 @@ internal sealed class KnownHistories(NodeRecord self, string directory, HistoryS
 
     // True if a recovery has named this node as a survivor, and the recovered state has not arrived yet.
     private bool _isSurvivor;
+
+    /// <summary>True if the node's settings make a new cluster begin with a restore.</summary>
+    public bool RestoresOnStart { get; init; }
 
     public HistoryChoice? Choice { get; private set; } = start.Saved?.Choice;
 
@@ -50,6 +59,7 @@ internal sealed class KnownHistories(NodeRecord self, string directory, HistoryS
         Address = self.Address,
         TimeOfDay = _now,
         HasMajority = _hasMajority && !IsStopped,
+        FewVoters = _fewVoters,
         LastWriteAt = _lastWriteAt,
         IsBlank = _state is null && !_hasPriorData,
         Choice = Choice,
@@ -66,8 +76,17 @@ internal sealed class KnownHistories(NodeRecord self, string directory, HistoryS
     /// <summary>The health finding about a stop or another history, or null if there is nothing to report.</summary>
     public HealthFinding? Finding => Own is not { } own ? null
         : IsStopped ? HistoryTexts.OfStop(own)
+        : LostVoter is { } lost ? lost
         : _others.OrderBy(other => other.Meeting.Other.IsStopped).Select(other => other.Meeting).FirstOrDefault()
             is { } meeting ? HistoryTexts.OfMeeting(own, meeting.Other)
+        : null;
+
+    /// <summary>The finding that a voter which this node needs has come back without its data, or null if none has.
+    /// </summary>
+    private HealthFinding? LostVoter => Own is not { AwaitedVoters.IsEmpty: false } own ? null
+        : own.AwaitedVoters.Any(_emptied.Contains) ? HistoryTexts.OfLostVoter(own, founded: null)
+        : _others.Select(one => one.Meeting.Other).FirstOrDefault(HasYielded) is { } founded
+            ? HistoryTexts.OfLostVoter(own, founded)
         : null;
 
     /// <summary>Explains that a restored cluster has replaced this node's voters, or is null if none has. A read-only
@@ -90,12 +109,33 @@ internal sealed class KnownHistories(NodeRecord self, string directory, HistoryS
     public void ApplyState(MetaState state)
     {
         _state = state;
+        var hasReplica = state.Placements.Values.SelectMany(placement => placement.Hosted)
+            .Any(replica => replica.Node == self.Name && replica.Incarnation == self.Incarnation);
+        _fewVoters = hasReplica ? [.. FewVotersOf(state).Select(voter => voter.Node.Value)] : [];
         if (_history?.Cluster == state.Cluster.Value)
         {
             var history = History.Of(state);
             (_isSurvivor, _history) = (_isSurvivor && history.To(_history) == HistoryRelation.Same, history);
         }
     }
+
+    /// <summary>Returns the voters of the meta group if it needs every one of them, and otherwise none.</summary>
+    public static IEnumerable<ReplicaPlacement> FewVotersOf(MetaState state) =>
+        state.Placements.GetValueOrDefault(MetaState.MetaGroup) is { Replicas.Length: < GroupSizes.TolerantMin } few
+            ? few.Replicas
+            : [];
+
+    /// <summary>Notes whether a peer has come back without its data, and has not founded a cluster.</summary>
+    public void PeerSeen(NodeRecord peer)
+    {
+        PeerLost(peer.Name);
+        if (_state?.Nodes.GetValueOrDefault(peer.Name) is { } known && known.Incarnation != peer.Incarnation)
+        {
+            _emptied.Add(peer.Name.Value);
+        }
+    }
+
+    public void PeerLost(NodeName peer) => _emptied.Remove(peer.Value);
 
     /// <summary>Call about once a second.</summary>
     /// <param name="now">Milliseconds since 1970.</param>
@@ -139,7 +179,7 @@ internal sealed class KnownHistories(NodeRecord self, string directory, HistoryS
             return !IsStopped;
         }
 
-        if (!IsStopped && HistoryRules.MustStop(own, self, meeting))
+        if (!IsStopped && HistoryRules.MustStop(own, self, meeting, RestoresOnStart))
         {
             Choose(new HistoryChoice(
                 WithoutChoiceAndMember(other), IsStopped: true, IsAutomatic: true, Choice?.Number ?? 0));
@@ -154,7 +194,7 @@ internal sealed class KnownHistories(NodeRecord self, string directory, HistoryS
             // Only a link shows whether a node of the older history is a survivor that is about to catch up.
             HistoryRelation.Predecessor => meeting.IsForThisNode,
             HistoryRelation.Successor => meeting.Peer is { } peer && (other.IsStopped || !HasNode(peer, other.Address)),
-            HistoryRelation.Unrelated => !meeting.MayBeIntended,
+            HistoryRelation.Unrelated => !meeting.MayBeIntended || HasYielded(other),
             _ => true,
         };
         if (isNotable)
@@ -193,6 +233,11 @@ internal sealed class KnownHistories(NodeRecord self, string directory, HistoryS
 
         bool IsNamed(HistoryReport report) => report.History.Name().Equals(name, StringComparison.OrdinalIgnoreCase);
     }
+
+    /// <summary>Whether the other history has stopped by itself in favor of this one.</summary>
+    private bool HasYielded(HistoryReport other) => other.History.Cluster != _history?.Cluster
+        && other.Choice is { IsStopped: true, IsAutomatic: true, Other.History: var favored }
+        && _history?.To(favored) == HistoryRelation.Same;
 
     private bool HasNode(IncarnationId incarnation, string address) => _state?.Nodes.Values.Any(
         node => node.Incarnation == incarnation && (address.Length == 0 || node.Address == address)) == true;
