@@ -59,7 +59,10 @@ internal static class HealthWarnings
             yield return Finding(
                 "one-voter", Warning,
                 $"only {voter.Name} votes, so only its copy of a write is certain; {other.Name} {copy}",
-                $"Add a third node. The cluster stops while {voter.Name} is down, so drain it before you remove it.");
+                "Add a third node. The cluster stops " + (status.FeatureLevel >= FeatureLevels.Switchovers
+                    && other.Replicas > 0
+                    ? $"if {voter.Name} fails, so remove it only by an orderly stop."
+                    : $"while {voter.Name} is down, so drain it before you remove it."));
         }
         else if (status.Groups.Any(group => group.Group > 0 && group.Replicas.Count(one => !one.IsLeaving) == 2)
             || status.Groups.Any(group => !group.Standbys.IsEmpty))

@@ -207,6 +207,10 @@ public static class FeatureLevels
     /// <summary>The meta group can hold a running cluster back while an operator restores a backup into it.</summary>
     internal const int HeldRestores = 56;
 
+    /// <summary>A group goes between one voter and three in one step, and an only voter that stops changes places with
+    /// its standby.</summary>
+    internal const int Switchovers = HeldRestores;
+
     /// <summary>By default, the levels up to this one take effect as soon as all nodes know them, as earlier releases
     /// have promised. Every higher level first waits, so that a release can be rolled back.</summary>
     internal const int LastImmediate = ParallelCommits;

@@ -103,7 +103,9 @@ internal sealed class ClusterNode<TAsker>
     public bool MayHaveBeenReplaced => arrival.MayHaveBeenReplaced;
 
     /// <summary>A warning that names the groups that one more failure would stop. Null if there are none.</summary>
-    public string? RedundancyWarning => Meta is null ? null : Redundancy.Warning(Meta, name, view, replicasWanted);
+    /// <param name="votersOf">As for <see cref="Redundancy.Warning"/>.</param>
+    public string? RedundancyWarning(Func<GroupId, IReadOnlyCollection<ReplicaId>?>? votersOf = null) =>
+        Meta is null ? null : Redundancy.Warning(Meta, name, view, replicasWanted, votersOf);
 
     /// <summary>Whether this node, which is stopping, may close its replicas now.</summary>
     public ShutdownDecision Departure => departure.Decide(Meta, view, arrival.MayHaveBeenReplaced);

@@ -63,7 +63,8 @@ public static class GroupPlanner
     /// sees two nodes join at once, submit the same operation.</para>
     /// <para>The join waits for unreachable nodes, because a group on them could be given shards without having a
     /// majority to serve them. It also waits until the copies of a failed join are dropped, or each retry would add to
-    /// them. A node that has only standbys gets no group, because it would vote in that group.</para>
+    /// them. A node that has only standbys gets no group before they vote, because it would vote in that
+    /// group.</para>
     /// </remarks>
     internal static SubmitOperation? Next(MetaState state, DirectorSettings settings, ControllerFacts facts)
     {
@@ -71,7 +72,7 @@ public static class GroupPlanner
             || facts.CopiesFor > state.LastConfiguration().Number
             || Missing(state, settings.ReplicationFactor, facts) is not { } join
             || (new NodeLoads(state, settings, facts) is var loads && loads.Usable.Length < join.Replicas)
-            || state.Placements.Values.Any(loads.AwaitsTwoVoters)
+            || loads.AwaitsPromotions
             || OperationRules.FaultOnSubmission(state, join) is not null)
         {
             return null;

@@ -33,9 +33,10 @@ public static class MemberDirector
         var loads = new NodeLoads(state, settings, facts);
         var changes = new PlacementChanges(state, settings, loads, groups);
         var isSingle = state.Placements.GetValueOrDefault(MetaState.MetaGroup) is { Replicas.Length: 1 };
-        return (MetaCommand?)Removal(state, settings, groups)
+        return (MetaCommand?)Removal(state, settings, loads, groups)
             ?? changes.Replace(loads.IsLost)
             ?? (isSingle && facts.MayStopTogether ? null : changes.Replace(replica => loads.IsDraining(replica.Node)))
+            ?? changes.SwitchOver(new Switchovers(state, facts, loads).Heir)
             ?? changes.ReplaceStuck()
             ?? new ReplicaDrops(state, settings, facts, loads).Next(groups)
             ?? (MetaCommand?)changes.AddMissing()
@@ -45,8 +46,9 @@ public static class MemberDirector
     }
 
     /// <summary>Removes a leaving replica from its placement once the group's membership no longer includes
-    /// it.</summary>
-    private static RemoveReplica? Removal(MetaState state, DirectorSettings settings, PlacedGroup[] groups)
+    /// it. If one voter remains, the replica stays as its standby.</summary>
+    private static RemoveReplica? Removal(
+        MetaState state, DirectorSettings settings, NodeLoads loads, PlacedGroup[] groups)
     {
         foreach (var group in groups)
         {
@@ -55,7 +57,11 @@ public static class MemberDirector
             {
                 var placement = group.Placement;
                 var request = StepId.Of(state, settings, $"remove {leaving.Replica}", placement.Version);
-                return new RemoveReplica(request, state.Epoch, placement.Group, placement.Version, leaving.Replica);
+                return new RemoveReplica(request, state.Epoch, placement.Group, placement.Version, leaving.Replica)
+                {
+                    BecomesStandby = state.FeatureLevel >= FeatureLevels.Switchovers
+                        && loads.AwaitsTwoVoters(placement) && !loads.IsLost(leaving),
+                };
             }
         }
 

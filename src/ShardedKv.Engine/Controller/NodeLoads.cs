@@ -54,6 +54,12 @@ internal sealed class NodeLoads
     public bool AwaitsTwoVoters(Placement placement) => !settings.SecondNodeVotes && placement.Staying.Count() == 1
         && SizeOf(placement) >= GroupSizes.TolerantMin && !state.Left.ContainsKey(placement.Group);
 
+    /// <summary>Whether some group still has one voter that is to get company. A group that is formed meanwhile could
+    /// give a vote to a standby that has just been lost.</summary>
+    public bool AwaitsPromotions => state.Placements.Values.Any(placement => AwaitsTwoVoters(placement)
+        || (placement.Staying.Count() > 1
+            && facts.Members.GetValueOrDefault(placement.Group) is { Members.Voters.Length: 1 }));
+
     /// <inheritdoc cref="ControllerFacts.CaughtUp"/>
     public bool HasCaughtUp(ReplicaPlacement replica) => facts.CaughtUp.Contains(replica.Replica);
 

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Controller;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Controller;
@@ -59,11 +60,12 @@ internal static class OperationDirector
     private static FormGroup? Form(
         MetaState state, Operation operation, DirectorSettings settings, ControllerFacts facts)
     {
-        var ordinal = operation.Formed.Length;
+        var (ordinal, loads) = (operation.Formed.Length, new NodeLoads(state, settings, facts));
         var chosen = operation.Body switch
         {
             Join join => join.Groups[ordinal],
-            JoinAuto join => GroupPlanner.NodesOf(new NodeLoads(state, settings, facts), join.Replicas),
+            JoinAuto { Replicas: >= GroupSizes.TolerantMin } when loads.AwaitsPromotions => null,
+            JoinAuto join => GroupPlanner.NodesOf(loads, join.Replicas),
             _ => throw new ArgumentOutOfRangeException(
                 nameof(operation), operation, "this operation does not create groups"),
         };

@@ -46,6 +46,14 @@ internal sealed class PlacementChanges(
             .Select(replica => Place(group.Placement, replica)))
         .FirstOrDefault(place => place is not null);
 
+    /// <summary>Gives the only vote of the first group that has an heir to its standby on that node.</summary>
+    public PlaceReplica? SwitchOver(Func<PlacedGroup, NodeRecord?> heirOf) => (
+        from @group in groups
+        where @group.Fact is not null && @group.Placement.Replicas.Length == 1 && IsBelowChangeLimit(@group)
+        let heir = heirOf(@group)
+        where heir is not null
+        select Place(@group.Placement, heir, @group.Placement.Replicas[0].Replica)).FirstOrDefault();
+
     /// <summary>Adds a replica to the first group that has too few, if a running node can take it.</summary>
     public PlaceReplica? AddMissing() => groups
         .Where(group => MayChange(group) && group.Placement.Staying.Count() < loads.SizeOf(group.Placement)
@@ -99,9 +107,9 @@ internal sealed class PlacementChanges(
         return null;
     }
 
-    /// <summary>Grows a group from one voter to three. Two standbys catch up first, so the group has two voters only
-    /// between their promotions. Below the feature level of standbys, the group just waits for two running
-    /// nodes.</summary>
+    /// <summary>Grows a group from one voter to three. Two standbys catch up first, and are then promoted together,
+    /// so that the group can lose either at any moment. Lower feature levels promote one at a time, and those without
+    /// standbys just wait for two running nodes.</summary>
     private PlaceReplica? TowardsThreeVoters(Placement placement)
     {
         var running = loads.Usable.Where(node => !Has(placement, node) && loads.TakesCopies(node.Name)).ToList();
@@ -113,13 +121,28 @@ internal sealed class PlacementChanges(
 
         if (standbys.Count >= 2 || placement.Standbys.Count() >= MetaRules.ReplicasMax)
         {
-            return standbys.Count(loads.HasCaughtUp) >= 2 ? Place(placement, null) : null;
+            return PromoteTwo(placement, standbys.FindAll(loads.HasCaughtUp));
         }
 
         var others = NodesOf(placement).Concat(standbys.Select(standby => state.Nodes[standby.Node])).ToList();
         return loads.Best(others, node => running.Contains(node) && !others.Contains(node)) is { } best
             ? Place(placement, best, instead: null, isStandby: true)
             : null;
+    }
+
+    private PlaceReplica? PromoteTwo(Placement placement, List<ReplicaPlacement> caughtUp)
+    {
+        if (caughtUp.Count < 2 || Place(placement, null) is not { } first)
+        {
+            return null;
+        }
+
+        NodeRecord[] voters = [.. NodesOf(placement), state.Nodes[first.Node]];
+        var second = loads.Best(
+            voters, node => !voters.Contains(node) && caughtUp.Contains(placement.StandbyOn(node)!));
+        return state.FeatureLevel < FeatureLevels.Switchovers
+            ? first
+            : first with { AlsoPromoted = placement.StandbyOn(second!)!.Replica };
     }
 
     private bool MayChange(PlacedGroup group) =>

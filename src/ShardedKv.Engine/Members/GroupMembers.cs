@@ -66,8 +66,8 @@ public static class GroupMembers
     /// so the greatest member number reveals this.</summary>
     /// <remarks>A dropped replica has no replacement, so a leader with an older placement may add it back. That is
     /// safe, and the leader removes it again when it learns of the newer placement. A last voter saves its placement
-    /// first, and so never has an older one. A standby keeps its number when it is promoted, but no voter ever becomes
-    /// a standby.</remarks>
+    /// first, and so never has an older one. A standby keeps its number when it is promoted, and a voter is placed as
+    /// a standby only after it has left the membership.</remarks>
     private static bool IsOlder(Placement placement, Membership current) =>
         current.Members[^1] > placement.Newest || placement.Standbys.Any(standby => current.HasVoter(standby.Replica));
 }

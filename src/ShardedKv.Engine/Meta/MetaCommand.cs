@@ -114,6 +114,9 @@ public sealed record PlaceReplica(
     /// <summary>Whether the new replica is a standby. Otherwise it is to vote, and an existing standby on that node is
     /// promoted instead of adding a replica.</summary>
     internal bool IsStandby { get; init; }
+
+    /// <summary>A second standby that is promoted in the same step, so that the group never has two voters.</summary>
+    internal ReplicaId? AlsoPromoted { get; init; }
 }
 
 /// <summary>Makes a replica leave its group without a replacement, because no node is free for one.</summary>
@@ -122,14 +125,22 @@ public sealed record PlaceReplica(
 /// group shrinks.</param>
 internal sealed record DropReplica(
     RequestId Request, long Epoch, GroupId Group, long Version, ReplicaId Replica, ReplicaId? Kept)
-    : MetaCommand(Request);
+    : MetaCommand(Request)
+{
+    /// <summary>A second replica that leaves in the same step, so that the group never has two voters.</summary>
+    public ReplicaId? AlsoDropped { get; init; }
+}
 
 /// <summary>Removes a leaving replica from its placement, after which its node deletes it. Propose it only once the
 /// replica is no longer a member of the group.</summary>
 /// <param name="Version">The placement's expected version. The command conflicts with any other.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RemoveReplica(RequestId Request, long Epoch, GroupId Group, long Version, ReplicaId Replica)
-    : MetaCommand(Request);
+    : MetaCommand(Request)
+{
+    /// <summary>Whether the replica keeps its data as a standby, provided that its node stays in the cluster.</summary>
+    internal bool BecomesStandby { get; init; }
+}
 
 /// <summary>Deletes the placement of a group that has left.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]

@@ -21,6 +21,8 @@ public static class MetaCommandCodec
     {
         InitializeMeta initialize => initialize.FeatureLevel,
         RestoreMeta restore => restore.State.FeatureLevel,
+        PlaceReplica { AlsoPromoted: not null } or DropReplica { AlsoDropped: not null }
+            or RemoveReplica { BecomesStandby: true } => FeatureLevels.Switchovers,
         DropReplica or SubmitOperation { Body: Cancel or Drain { Retirement: not null } } => FeatureLevels.Deployments,
         PlaceReplica { IsStandby: true } => FeatureLevels.SmallClusters,
         ChangeOrigin { Step: OriginStep.Hold or OriginStep.Release } => FeatureLevels.HeldRestores,
@@ -109,6 +111,7 @@ public static class MetaCommandCodec
                     Group = remove.Group.Value,
                     Version = remove.Version,
                     Replica = remove.Replica.Value,
+                    BecomesStandby = remove.BecomesStandby,
                 };
                 break;
             case DropReplica drop:
@@ -240,6 +243,11 @@ public static class MetaCommandCodec
             message.Instead = instead.Value;
         }
 
+        if (place.AlsoPromoted is { } second)
+        {
+            message.AlsoPromoted = second.Value;
+        }
+
         return message;
     }
 
@@ -252,6 +260,7 @@ public static class MetaCommandCodec
         message.HasInstead ? new ReplicaId(message.Instead) : null)
     {
         IsStandby = message.Standby,
+        AlsoPromoted = message.HasAlsoPromoted ? new ReplicaId(message.AlsoPromoted) : null,
     };
 
     private static DropReplicaMessage Write(DropReplica drop)
@@ -268,6 +277,11 @@ public static class MetaCommandCodec
             message.Kept = kept.Value;
         }
 
+        if (drop.AlsoDropped is { } second)
+        {
+            message.AlsoDropped = second.Value;
+        }
+
         return message;
     }
 
@@ -277,10 +291,16 @@ public static class MetaCommandCodec
         new GroupId(message.Group),
         message.Version,
         new ReplicaId(message.Replica),
-        message.HasKept ? new ReplicaId(message.Kept) : null);
+        message.HasKept ? new ReplicaId(message.Kept) : null)
+    {
+        AlsoDropped = message.HasAlsoDropped ? new ReplicaId(message.AlsoDropped) : null,
+    };
 
     private static RemoveReplica Read(RequestId request, RemoveReplicaMessage message) =>
-        new(request, message.Epoch, new GroupId(message.Group), message.Version, new ReplicaId(message.Replica));
+        new(request, message.Epoch, new GroupId(message.Group), message.Version, new ReplicaId(message.Replica))
+        {
+            BecomesStandby = message.BecomesStandby,
+        };
 
     private static PutConfigurationMessage Write(
         ConfigNumber expected, long epoch, ImmutableArray<ShardAssignment> shards, RequestId? operation)

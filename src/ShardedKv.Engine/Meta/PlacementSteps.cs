@@ -29,8 +29,10 @@ internal static class PlacementSteps
         var node = state.Nodes[command.Node];
         if (placement.StandbyOn(node) is { } standby)
         {
-            var voters = With(placement.Replicas, standby with { IsStandby = false }, command.Instead);
-            var promoted = placement.Next(voters) with { ReadOnly = placement.ReadOnly.Remove(standby) };
+            var both = placement.Standbys.Where(one => one == standby || one.Replica == command.AlsoPromoted).ToList();
+            var voters = both.Aggregate(
+                placement.Replicas, (placed, one) => With(placed, one with { IsStandby = false }, command.Instead));
+            var promoted = placement.Next(voters) with { ReadOnly = placement.ReadOnly.RemoveRange(both) };
             return (With(state, promoted), new PlacementChanged(promoted));
         }
 
@@ -58,6 +60,12 @@ internal static class PlacementSteps
         }
 
         var changed = placement.Next(placement.Replicas.Remove(leaving));
+        if (command.BecomesStandby)
+        {
+            var learners = placement.ReadOnly.Add(leaving with { IsLeaving = false, IsStandby = true });
+            changed = changed with { ReadOnly = [.. learners.OrderBy(learner => learner.Replica)] };
+        }
+
         return (With(state, changed), new PlacementChanged(changed));
     }
 
@@ -70,7 +78,8 @@ internal static class PlacementSteps
 
         var placement = state.Placements[command.Group];
         var isPossible = placement.Find(command.Replica) is { IsLeaving: false } && (command.Kept is { } kept
-            ? placement.Find(kept) is { IsLeaving: true }
+            ? placement.Find(kept) is { IsLeaving: true } && command.AlsoDropped is null
+            : command.AlsoDropped is { } second ? MayDropTwo(state, placement, command.Replica, second)
             : placement.Staying.Count() > DrainRules.ReplicasNeeded(state, placement)
                 || ScaleIn.MayShrink(state, placement));
         if (!isPossible)
@@ -82,11 +91,17 @@ internal static class PlacementSteps
         [
             .. placement.Replicas.Select(replica =>
                 replica.Replica == command.Replica || replica.Replica == command.Kept
+                || replica.Replica == command.AlsoDropped
                     ? replica with { IsLeaving = !replica.IsLeaving }
                     : replica),
         ]);
         return (With(state, changed), new PlacementChanged(changed));
     }
+
+    /// <summary>Two of three replicas may leave together if the first is being drained.</summary>
+    private static bool MayDropTwo(MetaState state, Placement placement, ReplicaId first, ReplicaId second) =>
+        placement.Staying.Count() == GroupSizes.TolerantMin && first != second
+        && placement.Find(second) is { IsLeaving: false } && state.Draining().Contains(placement.Find(first)!.Node);
 
     /// <summary>Returns the reply if the level, group, epoch or version rules the command out, and otherwise
     /// null.</summary>
@@ -134,6 +149,12 @@ internal static class PlacementSteps
             || placement.Standbys.Count() >= MetaRules.ReplicasMax))
         {
             return $"{command.Group} cannot have a standby on {command.Node}";
+        }
+
+        if (command.AlsoPromoted is { } second && (command.Instead is not null || placement.StandbyOn(node) is null
+            || !placement.Standbys.Any(standby => standby.Replica == second)))
+        {
+            return $"{command.Group} cannot promote {second} together with a standby on {command.Node}";
         }
 
         if (command.Instead is { } instead && placement.Find(instead) is not { IsLeaving: false })

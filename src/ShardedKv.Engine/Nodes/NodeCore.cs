@@ -5,6 +5,8 @@ using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Deployments;
+using ShardedKv.Engine.Meta;
+using ShardedKv.Raft;
 using Effects = System.Collections.Generic.IEnumerable<ShardedKv.Engine.Nodes.NodeEffect>;
 
 namespace ShardedKv.Engine.Nodes;
@@ -180,8 +182,15 @@ internal sealed class NodeCore<TActor, TAsker>(
     {
         RefreshView();
         var waitingFor = ignoresRedundancy && !cluster.MayHaveBeenReplaced ? null : cluster.WaitingFor;
-        return HealthOf(waitingFor, network.WithFragility(cluster.RedundancyWarning));
+        return HealthOf(waitingFor, network.WithFragility(cluster.RedundancyWarning(TooFewVoters)));
     }
+
+    /// <summary>Returns the voters of a group that this node leads, if they are too few to lose one. The placement may
+    /// have more, which do not vote yet.</summary>
+    private IReadOnlyCollection<ReplicaId>? TooFewVoters(GroupId group) =>
+        replicas.Replicas.Find(group) is { Leads: true, Members.Voters: { Length: < GroupSizes.TolerantMin } voters }
+            ? voters
+            : null;
 
     /// <summary>Each step begins only when the effects of the one before have been carried out.</summary>
     private static Effects InOrder(params Func<Effects>[] steps) => steps.SelectMany(step => step());

@@ -10,6 +10,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
+using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Tests.Nodes;
 
@@ -141,6 +142,52 @@ public sealed class DeploymentTests
 
         Assert.Equal("one-voter", Assert.Single(health.Findings).Code);
         await WriteAsync(cluster, 0, "alone");
+    }
+
+    [Fact, Trait("Category", "Long")]
+    public async Task Either_of_two_lasting_nodes_restarts_while_the_other_serves_and_nothing_is_copied()
+    {
+        await using var cluster = await TestCluster.StartAsync(2, groups: 1, "groups = auto", first: 1);
+        await WriteAsync(cluster, 0, "round 0");
+        var before = await cluster.MetaAsync(1, _ => true);
+
+        for (var round = 0; round < 3; round++)
+        {
+            var (restarted, other) = (round % 2, (round + 1) % 2);
+            await cluster.StopAsync(restarted);
+            await ReadAsync(cluster, other, $"round {round}");
+            await WriteAsync(cluster, other, $"round {round + 1}");
+            cluster.Start(restarted);
+            await cluster.ServingAsync(restarted);
+        }
+
+        await ReadAsync(cluster, 0, "round 3");
+        Assert.Equal(before.NextReplica, (await cluster.MetaAsync(1, _ => true)).NextReplica);
+    }
+
+    [Theory, InlineData(0, 1), InlineData(1, 1), InlineData(1, 2), Trait("Category", "Long")]
+    public async Task A_standby_that_is_lost_at_its_promotion_stops_no_group(int group, int lost)
+    {
+        await using var cluster = new TestCluster(3, groups: 1, "groups = auto", first: 1);
+        foreach (var node in new[] { 0, 1 })
+        {
+            cluster.Start(node);
+            await cluster.ServingAsync(node);
+        }
+
+        await WriteAsync(cluster, 0, "before");
+        cluster.Start(2);
+        using var patience = new CancellationTokenSource(TestCluster.Patience);
+        while ((await cluster[0].MetaAsync())!.Placements[new GroupId(group)].Replicas.Length == 1)
+        {
+            await Task.Delay(1, patience.Token);
+        }
+
+        cluster.CutOff(lost);
+
+        await ReadAsync(cluster, 3 - lost, "before");
+        await WriteAsync(cluster, 0, "after");
+        Assert.IsType<MetaConfirmation.Confirmed>(await cluster[0].ConfirmedMetaAsync(TestCluster.Patience));
     }
 
     [Fact, Trait("Category", "Long")]

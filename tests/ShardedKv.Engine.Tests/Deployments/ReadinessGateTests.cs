@@ -76,12 +76,12 @@ public sealed class ReadinessGateTests
     public void A_ready_node_only_warns_of_a_loss_and_succeeds_no_node_that_may_be_restarting()
     {
         added.Pass();
-        Assert.Equal((null, null), (added.Node.WaitingFor, added.Node.RedundancyWarning));
+        Assert.Equal((null, null), (added.Node.WaitingFor, added.Node.RedundancyWarning()));
 
         fleet.Away("n1", TimeSpan.FromSeconds(1));
         added.Pass(30);
         Assert.Null(added.Node.WaitingFor);
-        Assert.Equal($"{Fragile}n1 is stopping or cannot be reached", added.Node.RedundancyWarning);
+        Assert.Equal($"{Fragile}n1 is stopping or cannot be reached", added.Node.RedundancyWarning());
         Assert.Empty(fleet.State.Draining());
 
         added.Pass();
@@ -97,7 +97,7 @@ public sealed class ReadinessGateTests
 
         node.Pass();
 
-        Assert.Null(node.Node.RedundancyWarning);
+        Assert.Null(node.Node.RedundancyWarning());
     }
 
     [Fact]

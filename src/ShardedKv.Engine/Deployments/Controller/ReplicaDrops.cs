@@ -16,7 +16,9 @@ internal sealed class ReplicaDrops(MetaState state, DirectorSettings settings, C
         .Where(group => group.Fact is not null)
         .Select(group => group.IsShrinking ? GiveUpVote(group.Placement)
             : group.IsChanging ? CancelReplacement(group) ?? StopGrowing(group)
-            : GiveUpVote(group.Placement) ?? Shrink(group.Placement))
+            : group.Placement.Replicas.Length > GroupSizes.TolerantMin
+                ? Shrink(group.Placement) ?? GiveUpVote(group.Placement)
+                : GiveUpVote(group.Placement) ?? Shrink(group.Placement))
         .FirstOrDefault(drop => drop is not null);
 
     /// <summary>
@@ -40,23 +42,41 @@ internal sealed class ReplicaDrops(MetaState state, DirectorSettings settings, C
         return coming is null || kept is null ? null : Drop(group.Placement, coming, kept);
     }
 
-    /// <summary>Cancels the addition of a replica whose node is down and being drained.</summary>
+    /// <summary>Cancels the addition of a replica whose node is down and being drained. A standby that was to be
+    /// promoted with it does not become a second voter.</summary>
     private DropReplica? StopGrowing(PlacedGroup group)
     {
         var placement = group.Placement;
         var coming = placement.Replicas.FirstOrDefault(
             replica => group.IsJoining(replica) && loads.IsDraining(replica.Node) && !IsUp(replica));
+        var partner = settings.SecondNodeVotes || !MayDropTwo(placement)
+            ? null
+            : placement.Replicas.FirstOrDefault(replica => replica != coming && group.IsJoining(replica));
         return coming is not null && !placement.Replicas.Any(replica => replica.IsLeaving)
-            && (placement.Replicas.Length > DrainRules.ReplicasNeeded(state, placement)
-                || ScaleIn.Next(state, placement, IsUp, facts.Stopping.Contains) == coming)
-            ? Drop(placement, coming, kept: null)
+            && (partner is not null || placement.Replicas.Length > DrainRules.ReplicasNeeded(state, placement)
+                || NextToGo(placement) == coming)
+            ? Drop(placement, coming, kept: null) with { AlsoDropped = partner?.Replica }
             : null;
     }
 
-    private DropReplica? GiveUpVote(Placement placement) => !facts.MayStopTogether
-        && ScaleIn.Next(state, placement, IsUp, facts.Stopping.Contains) is { } dropped
-            ? Drop(placement, dropped, kept: null)
-            : null;
+    private DropReplica? GiveUpVote(Placement placement)
+    {
+        if (facts.MayStopTogether || NextToGo(placement) is not { } dropped)
+        {
+            return null;
+        }
+
+        var rest = placement with { Replicas = placement.Replicas.Remove(dropped) };
+        var second = MayDropTwo(placement) ? NextToGo(rest) : null;
+        return Drop(placement, dropped, kept: null) with { AlsoDropped = second?.Replica };
+    }
+
+    private ReplicaPlacement? NextToGo(Placement placement) =>
+        ScaleIn.Next(state, placement, IsUp, facts.Stopping.Contains);
+
+    /// <summary>Whether the group can go from three voters to one without having two in between.</summary>
+    private bool MayDropTwo(Placement placement) =>
+        state.FeatureLevel >= FeatureLevels.Switchovers && placement.Staying.Count() == GroupSizes.TolerantMin;
 
     /// <summary>
     /// Shrinks the meta group for a drain, at most to the size of the data groups. A replica that is down is dropped

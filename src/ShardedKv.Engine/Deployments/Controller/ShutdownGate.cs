@@ -58,10 +58,11 @@ internal sealed class ShutdownGate(NodeRecord self, HostTraits host, Retirements
         if (!host.IsTemporary)
         {
             var needed = held.FindAll(group => around.IsBeingRepaired(group) && !around.KeepsMajority(group));
-            return needed.Count == 0 ? new(MustWait: false, OnlyVote(held, view)) : new ShutdownDecision(
+            var onlyVote = OnlyVote.Decide(meta, held, view, mayWait: hasTime && around.CanDecide);
+            return onlyVote ?? (needed.Count == 0 ? new(MustWait: false) : new ShutdownDecision(
                 hasTime,
                 $"This node stops before its successor has caught up, which may stop {Named(needed)}. "
-                + "In that case, start it again.");
+                + "In that case, start it again."));
         }
 
         // Waiting is pointless if the meta group refuses the drain, as older versions do if too few nodes remain.
@@ -76,7 +77,10 @@ internal sealed class ShutdownGate(NodeRecord self, HostTraits host, Retirements
                 mayVote ? "This temporary node stops without having left its cluster, so it keeps its data." : null);
         }
 
-        var isMoving = isPossible && held.Any(group => around.CanMove(group, leaves: self.Name));
+        // Another node that stops may be about to give up its votes too, which lets this one's go.
+        var isOpen = around.CanDecide
+            && view.Stopping.Except([self.Name, .. meta.Draining()]).Any(meta.VotingNodes.ContainsKey);
+        var isMoving = isPossible && (isOpen || held.Any(group => around.CanMove(group, leaves: self.Name)));
         var cause = isMoving
             ? $"sharded-kv.node.hand-over-max ({host.HandOverMax.TotalSeconds:0.#} s) was too short, "
                 + "or a node that is to take them lacks disk space"
@@ -86,17 +90,6 @@ internal sealed class ShutdownGate(NodeRecord self, HostTraits host, Retirements
             $"This temporary node stops without having handed over its replicas of {Named(held)}: {cause}. "
             + "It keeps its data, which these groups need if their other nodes are down too.");
     }
-
-    /// <summary>
-    /// Returns a warning if this node has a group's only vote while a standby keeps running. The operator might
-    /// otherwise take this stop for the last step of a rollout, and delete the disk.
-    /// </summary>
-    private static string? OnlyVote(List<Placement> held, ClusterView view) => held
-        .Where(placement => placement.Replicas.Length == 1).SelectMany(placement => placement.Standbys)
-        .FirstOrDefault(standby => view.Reachable.Except(view.Stopping).Contains(standby.Node)) is { } left
-            ? $"This node has the cluster's only vote, so {left.Node} cannot serve until it is back. Keep its data. "
-                + "To remove it for good, start it again and drain it."
-            : null;
 
     private static string Named(List<Placement> placements) =>
         Redundancy.Named([.. placements.Select(placement => placement.Group)]);
