@@ -30,6 +30,11 @@ public sealed class DeploymentSeedTests
     public void A_drain_does_not_wait_for_a_new_replica_whose_node_has_died(ulong seed) =>
         Assert.Null(SeedRun.Run(seed, null, WorldKind.Deployments).Violation);
 
+    [Trait("Category", "Long")]
+    [Fact]
+    public void A_cluster_is_not_healthy_while_a_third_replica_has_no_vote_yet() =>
+        Assert.Null(SeedRun.Run(636, null, WorldKind.Deployments).Violation);
+
     private static void Run(ulong first, long seeds)
     {
         using var text = new StringWriter(CultureInfo.InvariantCulture);

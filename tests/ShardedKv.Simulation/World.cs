@@ -6,6 +6,7 @@ using ShardedKv.Raft;
 using ShardedKv.Simulation.Checks;
 using ShardedKv.Simulation.Clients;
 using ShardedKv.Simulation.Cluster;
+using ShardedKv.Simulation.Deployments;
 using ShardedKv.Simulation.Disks;
 using ShardedKv.Simulation.Failover;
 using ShardedKv.Simulation.Faults;
@@ -288,6 +289,10 @@ internal sealed class World
         }
 
         End();
+        if (Cluster?.Deployer is { Hosts: var hosts })
+        {
+            new VoterLoss(this, hosts).Run();
+        }
     }
 
     private void BeginClients()

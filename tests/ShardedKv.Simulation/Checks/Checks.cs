@@ -105,6 +105,11 @@ internal sealed class Checks
     /// </summary>
     public void Followed(NodeName node, MetaState state)
     {
+        if (Meta.IsOfSecondCluster(state))
+        {
+            return;
+        }
+
         Meta.Followed(node, state);
         if (!AreOn)
         {

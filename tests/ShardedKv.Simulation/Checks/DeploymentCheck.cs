@@ -10,13 +10,16 @@ namespace ShardedKv.Simulation.Checks;
 
 /// <summary>
 /// A node that was ready never becomes unready for lack of redundancy, and a temporary node that returns does not serve
-/// by an old state. Once the cluster is calm, a restart copies nothing, a temporary node hands over everything, and
-/// the whole cluster stops without waiting.
+/// by an old state. Once the cluster is calm, a restart copies nothing, a temporary node hands over everything, a
+/// single lasting host can go as soon as its successor is ready, and the whole cluster stops without waiting.
 /// </summary>
 internal sealed class DeploymentCheck(World world, Hosts hosts)
 {
     /// <summary>Enough to hand over leaderships and to hear that the others stop too.</summary>
     private static readonly TimeSpan StopMax = TimeSpan.FromMilliseconds(800);
+
+    /// <summary>Enough to see that the standby does not stop too, and to give it the votes.</summary>
+    private static readonly TimeSpan SwitchoverMax = TimeSpan.FromSeconds(8);
 
     /// <summary>A simulated store is copied within this time if nothing fails.</summary>
     private static readonly TimeSpan CopyMax = TimeSpan.FromSeconds(20);
@@ -42,7 +45,7 @@ internal sealed class DeploymentCheck(World world, Hosts hosts)
     /// <summary>Called several times a second.</summary>
     public void Look()
     {
-        foreach (var node in hosts.Running)
+        foreach (var node in world.Checks.AreOn ? hosts.Running : [])
         {
             var health = Hosts.HealthOf(node);
             if (health is NodeHealth.Serving)
@@ -73,6 +76,16 @@ internal sealed class DeploymentCheck(World world, Hosts hosts)
         if (random.Chance(30))
         {
             Restart([.. hosts.Running]);
+        }
+        else if (!profile.AreTemporary && profile.HandOverMax > CopyMax
+            && hosts is { Running: [var old], HasRoom: true })
+        {
+            var successor = hosts.Add();
+            Within(HealthyMax, () => Hosts.HealthOf(successor) is NodeHealth.Serving, "the second host is not ready");
+            hosts.Stop(old, isRemoved: true);
+            Within(CopyMax, () => !hosts.IsAnyStopping, $"{old.Name} does not stop");
+            Must(hosts.OnlyVoter == successor, $"{old.Name} takes a vote with it, although its successor was ready");
+            Settle();
         }
         else if (!profile.AreTemporary)
         {
@@ -114,14 +127,19 @@ internal sealed class DeploymentCheck(World world, Hosts hosts)
 
     private void Restart(List<SimulatedNode> nodes)
     {
+        var switchesOver = nodes is [var only] && only == hosts.OnlyVoter && hosts.Running.Count > 1;
         nodes.ForEach(node => hosts.Stop(node));
-        Must(
-            world.Time.RunUntil(world.Time.Now + StopMax, () => !hosts.IsAnyStopping),
+        Within(
+            switchesOver ? SwitchoverMax : StopMax,
+            () => !hosts.IsAnyStopping,
             $"the stop of {string.Join(", ", nodes.Select(node => node.Name))} waits for nothing");
         world.Time.RunUntil(world.Time.Now + StopMax, () => false);
         nodes.ForEach(node => hosts.Start(node));
         Settle();
     }
+
+    private void Within(TimeSpan time, Func<bool> condition, string failure) =>
+        Must(world.Time.RunUntil(world.Time.Now + time, condition), failure);
 
     private void Settle()
     {

@@ -56,8 +56,9 @@ internal static class MembersCheck
     }
 
     /// <summary>Only a drain or a hand-over takes a data group's vote away. A single voter is not joined by a second
-    /// one unless a third can follow.</summary>
-    public static void Resized(MetaState before, MetaState state)
+    /// one unless a third can follow, and moves its vote only for a stop, or to the meta group's.</summary>
+    /// <param name="stopped">The nodes that have ever announced a stop.</param>
+    public static void Resized(MetaState before, MetaState state, IReadOnlySet<NodeName> stopped)
     {
         var leaving = before.Operations.Where(operation => operation.IsPending).Select(operation => operation.Body)
             .OfType<Drain>().Where(drain => drain.Retirement != Retirement.IsReplaced).SelectMany(drain => drain.Nodes);
@@ -65,12 +66,18 @@ internal static class MembersCheck
         foreach (var group in groups)
         {
             var (was, now) = (before.Placements[group].Staying.ToList(), state.Placements[group].Staying.ToList());
+
+            // If one of two standbys is retired before they vote, the promotion of both is cancelled.
+            var cancelsPromotion = (was.Count, now.Count) == (3, 1)
+                && was.Except(now).Any(replica => before.Draining().Contains(replica.Node));
             Must(
-                now.Count >= was.Count || was.Except(now).All(replica => leaving.Contains(replica.Node)),
+                now.Count >= was.Count || cancelsPromotion
+                    || was.Except(now).All(replica => leaving.Contains(replica.Node)),
                 $"{group} gives up a vote that no drain or hand-over has asked for");
             Must(
                 was is not [var voter] || now is not [var next] || next == voter
-                    || before.Draining().Contains(voter.Node)
+                    || before.Draining().Contains(voter.Node) || stopped.Contains(voter.Node)
+                    || before.Placements[MetaState.MetaGroup].Staying.All(home => home.Node == next.Node)
                     || before.Placements[group].Replicas.Length > 1 || !before.Placements[group].Standbys.Any(),
                 $"{group} moves its only vote to a standby, although its node stays");
             Must(

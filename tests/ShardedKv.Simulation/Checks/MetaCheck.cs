@@ -30,14 +30,24 @@ internal sealed class MetaCheck(HandOffCheck handOffs)
     /// <summary>Whether a node was upgraded so lately that the feature level must still wait.</summary>
     public Func<NodeName, bool> IsLevelWaiting { get; set; } = _ => false;
 
+    /// <summary>The nodes that have ever announced a stop.</summary>
+    public HashSet<NodeName> Stopped { get; } = [];
+
+    /// <summary>Whether an empty node is expected to found another cluster, whose states are not checked.</summary>
+    public bool MayHaveSecondCluster { get; set; }
+
     /// <summary>Replicas that were removed from groups that go on.</summary>
     public long Replaced { get; private set; }
 
     public void Entered(NodeName node, ClusterId cluster)
     {
         _cluster ??= cluster;
-        Must(cluster == _cluster, $"{node} enters cluster {cluster}, and other nodes are in {_cluster}");
+        Must(
+            cluster == _cluster || MayHaveSecondCluster,
+            $"{node} enters cluster {cluster}, and other nodes are in {_cluster}");
     }
+
+    public bool IsOfSecondCluster(MetaState state) => MayHaveSecondCluster && state.Cluster != _cluster;
 
     /// <summary>A replica is the first to apply an entry of the meta group.</summary>
     public void Committed(MetaState state)
@@ -52,7 +62,7 @@ internal sealed class MetaCheck(HandOffCheck handOffs)
             CheckConfigurations(before, state);
             CheckGroups(before, state);
             CheckLevel(before, state);
-            MembersCheck.Resized(before, state);
+            MembersCheck.Resized(before, state, Stopped);
             if (IsOn && !before.Configurations.IsEmpty && state.Configurations.Length > before.Configurations.Length)
             {
                 handOffs.Published(before.LastConfiguration(), state.LastConfiguration());

@@ -52,7 +52,8 @@ internal sealed class ClusterShell : INodeSurroundings
         (_world, _node, _shells, _setup) = (world, node, shells, setup);
         Replicas = shells.Replicas;
         var entry = new ClusterEntry(
-            node.Record, setup.BootstrapNodes, node.Directory.Bootstrap, new ClusterId(setup.NewId()), $"{node.Name}",
+            node.Record, setup.BootstrapNodes, node.Directory.Bootstrap,
+            ClusterAges.NewId(setup.NewId(), world.Cluster!.TimeOfDay), $"{node.Name}",
             history: new HistoryStart(node.Directory.History, node.Directory.Replicas.Any()));
         Links = new NodeLinks(world, node, () => entry.Histories.View);
         var cluster = new ClusterNode<Action<object>>(
@@ -72,6 +73,8 @@ internal sealed class ClusterShell : INodeSurroundings
 
     /// <summary>Its history has stopped for another.</summary>
     public bool IsStopped => _core.Entry.Histories.IsStopped;
+
+    public HealthFinding? HistoryFinding => _core.Entry.Histories.Finding;
 
     public NodeLinks Links { get; }
 
@@ -128,6 +131,7 @@ internal sealed class ClusterShell : INodeSurroundings
     public void Stop(Action<ShutdownDecision> closed) => Post(() =>
     {
         _node.IsStopping = true;
+        _world.Checks.Meta.Stopped.Add(_node.Name);
         _core.BeginShutdown();
         Links.GreetAll();
         Run(_core.Reconcile());
@@ -274,6 +278,7 @@ internal sealed class ClusterShell : INodeSurroundings
 
     private void Tick()
     {
+        _core.Entry.Histories.Tick(_world.Cluster!.TimeOfDay, Replicas.KnowsLeader, writtenAt: 0);
         Run(_core.Tick());
         if (IsRunning && Meta is { } meta)
         {
@@ -329,7 +334,7 @@ internal sealed class ClusterShell : INodeSurroundings
                 Keeper?.Follow(state);
                 _shells.Shells.ToList().ForEach(shell => Post(shell.Learned));
                 break;
-            case NodeEffect.Route { State: var state }:
+            case NodeEffect.Route { State: var state } when !_world.Checks.Meta.IsOfSecondCluster(state):
                 DeploymentCheck.Serves(_node, state);
                 break;
             case NodeEffect.Publish { State: var state }:
@@ -356,7 +361,7 @@ internal sealed class ClusterShell : INodeSurroundings
                     peer => Links.Send(peer, new NodePacket.Goodbye(_node.Name, _world.Time.Now)));
                 _node.Crash();
                 break;
-            case NodeEffect.Elected or NodeEffect.DirectSoon or NodeEffect.Admit:
+            case NodeEffect.Elected or NodeEffect.DirectSoon or NodeEffect.Admit or NodeEffect.Route:
                 // The regions of these worlds are on client nodes, and find the leaders by themselves.
                 break;
             default:
@@ -380,7 +385,7 @@ internal sealed class ClusterShell : INodeSurroundings
                 // The product only logs these.
                 break;
             case HistoryEffect when !_world.Checks.AreOn:
-                // Only a recovery makes a second history in these worlds.
+                // Only a recovery or a lost voter makes a second history in these worlds.
                 _node.Directory.History = _core.Entry.Histories.Own;
                 break;
             case RefuseBootstrap refusal when _node.IsReadOnly && _world.Scenario.Mixed?.RaiseAt is not null

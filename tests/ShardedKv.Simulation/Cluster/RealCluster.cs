@@ -32,6 +32,8 @@ internal sealed class RealCluster
     /// <summary>The product's 30 s and one minute, scaled like the other times of these worlds.</summary>
     private static readonly TimeSpan RestartMax = TimeSpan.FromSeconds(3), TemporaryGrowsAfter = 2 * RestartMax;
 
+    private static readonly TimeSpan FirstDay = TimeSpan.FromDays(20_000);
+
     private readonly World _world;
     private readonly ClusterProfile _profile;
     private readonly ClusterOperator _operator;
@@ -99,6 +101,15 @@ internal sealed class RealCluster
 
     /// <summary>Whom empty nodes join once a majority is lost; empty before.</summary>
     public ImmutableArray<NodeName> Survivors { get; set; } = [];
+
+    /// <summary>A node whose settings name it as the only bootstrap node when it starts with an empty disk.</summary>
+    public NodeName? SecondFounder { get; set; }
+
+    /// <summary>Time that has passed on the calendar without being simulated.</summary>
+    public TimeSpan Downtime { get; set; }
+
+    /// <summary>In milliseconds since 1970.</summary>
+    public long TimeOfDay => (long)(FirstDay + Downtime + _world.Time.Now).TotalMilliseconds;
 
     public ClusterOperator Operator => _operator;
 
@@ -169,10 +180,12 @@ internal sealed class RealCluster
         };
     }
 
-    /// <summary>In a deployment, a node that hears nobody finds the current hosts, as it would by discovery.</summary>
+    /// <summary>In a deployment, a node that hears no voter finds the current hosts, as it would by discovery.
+    /// </summary>
     public void Discover(NodeLinks links)
     {
-        foreach (var node in Deployer is not null && links.There.Count == 0 ? Deployer.Hosts.Running : [])
+        var isAlone = links.There.All(peer => _world.NodeOf(peer).IsReadOnly);
+        foreach (var node in Deployer is not null && isAlone ? Deployer.Hosts.Running : [])
         {
             links.Connect(node.Name);
         }
@@ -232,7 +245,12 @@ internal sealed class RealCluster
     /// <summary>An operator gives an empty node other bootstrap nodes once the founders begin to leave.</summary>
     private ImmutableArray<NodeName> BootstrapNodesFor(SimulatedNode node)
     {
-        if (Survivors.Any(_founders.Contains))
+        if (node.Name == SecondFounder)
+        {
+            return [node.Name];
+        }
+
+        if (Survivors.Any(_founders.Contains) && _world.Scenario.Deployments is null)
         {
             return _founders;
         }

@@ -141,6 +141,7 @@ internal sealed class Deployer
         2 when Hosts is { Forgotten: { } forgotten, Running.Count: < SmallNodesMax } => [Ready(Hosts.Start(forgotten))],
         3 or 4 when Hosts.Running.Count == 2 => LoseStandby(),
         3 when Hosts.Running.Count > 2 => Wipe(),
+        5 or 9 or 10 when Hosts is { Running.Count: 2, OnlyVoter: not null, HasRoom: true } => KillAtPromotion(),
         >= 5 and <= 8 when Hosts.Running.Count > 1 => Leave(_random.Pick(Hosts.Running)),
         < 10 when Hosts.Running.Count < SmallNodesMax => ScaleOut(),
         _ => ReplaceInOrder(),
@@ -160,15 +161,63 @@ internal sealed class Deployer
         }
     }
 
+    /// <summary>A third host joins, and either standby dies on the way to three voters.</summary>
+    private IEnumerable<Wait> KillAtPromotion()
+    {
+        yield return Healthy;
+        if (Hosts.OnlyVoter is not { } voter)
+        {
+            yield break;
+        }
+
+        Hosts.Add();
+        var victim = _random.Pick([.. Hosts.Running.Where(node => node != voter)]);
+        var promotions = new Promotions(_world, Hosts);
+        promotions.KillAfter(_random.Next((Promotions.StepsPerGroup * _world.Groups.Count) + 1), victim);
+        yield return new Wait($"all groups to go on without {victim.Name}", WaitMax, promotions.AreAllServed);
+        OperationAnswer? answer = null;
+        if (_random.Chance(40))
+        {
+            _world.Cluster!.Operator.Submit(new Drain([victim.Name]), final => answer = final);
+            yield return new Wait($"the drain of {victim.Name}", WaitMax, () => answer is not null);
+        }
+
+        if (answer is OperationAnswer.Done)
+        {
+            Hosts.Remove(victim);
+        }
+        else
+        {
+            Hosts.Start(victim);
+        }
+
+        yield return Healthy;
+    }
+
     /// <summary>A rollout that takes no vote away by force, as one or two hosts need it.</summary>
     private IEnumerable<Wait> ReplaceInOrder()
     {
-        var old = _random.Pick(Hosts.Running);
+        var (old, isSingle) = (_random.Pick(Hosts.Running), Hosts.Running.Count == 1);
         yield return new Wait("a free name", WaitMax, () => Hosts.HasRoom);
         yield return Ready(Hosts.Add());
-        foreach (var wait in Leave(old))
+        foreach (var wait in isSingle && !_profile.AreTemporary && _random.Chance(80) ? SwitchOver(old) : Leave(old))
         {
             yield return wait;
+        }
+    }
+
+    /// <summary>Stops a lasting host without a drain. If a fault has left it with a vote, it is started again.
+    /// </summary>
+    private IEnumerable<Wait> SwitchOver(SimulatedNode old)
+    {
+        yield return Ended(Hosts.Stop(old));
+        if (Hosts.OnlyVoter is null)
+        {
+            Hosts.Start(old);
+        }
+        else
+        {
+            Hosts.Remove(old);
         }
     }
 

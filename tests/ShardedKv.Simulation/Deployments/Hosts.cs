@@ -47,6 +47,12 @@ internal sealed class Hosts
     /// <summary>The newest state that a running node shows. Null if none answers.</summary>
     public MetaState? Status => _running.Select(node => node.Meta).MaxBy(meta => meta?.Version);
 
+    /// <summary>The running node that has all votes by the <see cref="Status"/>. Null if there is none.</summary>
+    public SimulatedNode? OnlyVoter => Status?.Placements.Values.SelectMany(placement => placement.Replicas)
+        .Select(replica => replica.Node).Distinct().ToList() is [var only]
+        ? _running.Find(node => node.Name == only)
+        : null;
+
     /// <summary>Every node is ready and has no warning, and they have had time to miss the last one that went.
     /// </summary>
     public bool AreHealthy => !IsAnyStopping && _world.Time.Now - _lastStopAt > NoticeMax

@@ -22,7 +22,12 @@ internal abstract record NodePacket(NodeName From) : Packet(Group: null)
 
         /// <returns>Null unless the sender is a node of a cluster.</returns>
         public ClusterCall? AsCall(NodeName callee) => Identity.Cluster is { } cluster
-            ? new(From, cluster, callee) { Incarnation = Identity.Node.Incarnation, History = History }
+            ? new(From, cluster, callee)
+            {
+                Incarnation = Identity.Node.Incarnation,
+                History = History,
+                CalleeAddress = History?.Member?.Address ?? "",
+            }
             : null;
     }
 
