@@ -35,6 +35,11 @@ public sealed class DeploymentSeedTests
     public void A_cluster_is_not_healthy_while_a_third_replica_has_no_vote_yet() =>
         Assert.Null(SeedRun.Run(636, null, WorldKind.Deployments).Violation);
 
+    [Trait("Category", "Long")]
+    [Fact]
+    public void A_removed_replica_with_a_higher_term_does_not_hide_its_groups_leader() =>
+        Assert.Null(SeedRun.Run(7310149, null, WorldKind.Deployments).Violation);
+
     private static void Run(ulong first, long seeds)
     {
         using var text = new StringWriter(CultureInfo.InvariantCulture);

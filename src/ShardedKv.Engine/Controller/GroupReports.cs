@@ -109,10 +109,15 @@ internal sealed class GroupReports
     /// second leader of the same term. The rebuilt group's replica has the higher number, and wins.</remarks>
     private IEnumerable<ReplicaFacts> Leaders(IReadOnlySet<NodeName> there)
     {
-        var terms = Replicas.GroupBy(replica => replica.Group)
-            .ToDictionary(group => group.Key, group => group.Max(replica => replica.Term));
+        var groups = Replicas.ToLookup(replica => replica.Group);
         return Of(there).SelectMany(report => report.Replicas)
-            .Where(replica => replica.Leads && replica.Term == terms[replica.Group])
+            .Where(replica => replica.Leads && !groups[replica.Group].Any(other => Deposes(other, replica)))
             .GroupBy(replica => replica.Group, (_, leaders) => leaders.MaxBy(replica => replica.Replica)!);
     }
+
+    /// <summary>A replica that the group has removed may keep the term of a lost election for ever, because no leader
+    /// talks to it any more.</summary>
+    private static bool Deposes(ReplicaFacts other, ReplicaFacts leader) => other.Term > leader.Term
+        && (other.Leads || leader.Members is not { } members || members.HasMember(other.Replica)
+            || other.Replica > members.Members[^1]);
 }
