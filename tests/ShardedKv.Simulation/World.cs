@@ -289,7 +289,14 @@ internal sealed class World
         }
 
         End();
-        if (Cluster?.Deployer is { Hosts: var hosts })
+
+        // Each of these ends the cluster, so a world has only one of them.
+        if (Scenario.Deployments is { AreTemporary: true }
+            && (Cluster!.Deployer!.Hosts.OnlyVoter is null || Source("ending").Chance(70)))
+        {
+            new LastStop(this, Source("last stop")).Run();
+        }
+        else if (Cluster?.Deployer is { Hosts: var hosts })
         {
             new VoterLoss(this, hosts).Run();
         }

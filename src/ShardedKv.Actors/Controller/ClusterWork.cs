@@ -127,6 +127,7 @@ internal sealed class ClusterWork
         ConfirmedMetaQuery query => node => node.AskState(sender, query.Wait),
         MetaConfirmed read => node => node.Confirmed(read.Asked.Asker, read.Asked.Question, read.State),
         MetaCommand change => node => node.Propose(change),
+        LastPointEnded ended => node => node.LastPointEnded(ended.IsPublished),
         MoveLeader wish => node => node.MoveLeader(wish.Group, wish.From, wish.To),
         _ => throw new InvalidOperationException($"no case for {message.GetType().Name}"),
     };

@@ -40,6 +40,9 @@ internal sealed record NodeDisks(ImmutableDictionary<NodeName, DiskReport> Repor
     /// <summary>This node's own disk is running out of room, as in <see cref="Engine.Nodes.DiskWatch"/>.</summary>
     public bool SavesSpace { get; init; }
 
+    /// <summary>The cluster is taking its last restore point, so this node must acknowledge no more writes.</summary>
+    public bool RefusesWrites { get; init; }
+
     /// <param name="replicas">Of one group.</param>
     public GroupDisks Of(ImmutableSortedDictionary<ReplicaId, NodeName> replicas) => GroupDisks.Of(replicas, Reports);
 }

@@ -9,6 +9,7 @@ using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Time;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Life;
+using ShardedKv.Engine.Life;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
 
@@ -38,6 +39,7 @@ internal sealed class DiskMonitor(
     private readonly DiskWatch _watch = new(settings.Node.Value, path, settings.DiskFreeBytesMin);
     private ImmutableDictionary<NodeName, int> _ranks = ImmutableDictionary<NodeName, int>.Empty;
     private bool _isStopping;
+    private LastPointStep _lastPoint;
 
     public NodeDisks Known { get; private set; } =
         new(ImmutableDictionary<NodeName, DiskReport>.Empty.Add(settings.Node, DiskReport.Fine));
@@ -48,6 +50,11 @@ internal sealed class DiskMonitor(
     public IReadOnlySet<NodeName> Stopping =>
         Known.Reports.Where(report => report.Value.IsStopping).Select(report => report.Key).ToHashSet();
 
+    /// <inheritdoc cref="Engine.Controller.ClusterView.LastPoint"/>
+    public IReadOnlyDictionary<NodeName, LastPointStep> LastPoint => Known.Reports
+        .Where(report => report.Value.LastPoint != LastPointStep.None)
+        .ToImmutableDictionary(report => report.Key, report => report.Value.LastPoint);
+
     /// <summary>
     /// The free and total bytes of this node's disk at the last measurement, or null if they are unknown.
     /// </summary>
@@ -57,6 +64,13 @@ internal sealed class DiskMonitor(
     public void AnnounceStopping()
     {
         _isStopping = true;
+        Measure();
+    }
+
+    /// <summary>Tells the replicas, and then the peers. So no peer's request for a cut can overtake it.</summary>
+    public void Announce(LastPointStep step)
+    {
+        _lastPoint = step;
         Measure();
     }
 
@@ -90,7 +104,8 @@ internal sealed class DiskMonitor(
         }
 
         var own = DiskReport.Of(_watch.Shortage is null, WriteTime());
-        SetReport(settings.Node, own with { IsStopping = _isStopping, Reserve = _watch.Reserve });
+        SetReport(
+            settings.Node, own with { IsStopping = _isStopping, Reserve = _watch.Reserve, LastPoint = _lastPoint });
         peers.TellAll(new DiskIs(Own));
         condition.RefusesWrites = Known.Reports.Values.Any(disk => !disk.HasRoom)
             && replicas.All.Any(replica => replica.LacksDiskSpace(Known.Reports));
@@ -116,7 +131,11 @@ internal sealed class DiskMonitor(
             : before.Remove(node);
         if (!ReferenceEquals(reports, before) || Known.SavesSpace != _watch.SavesSpace)
         {
-            Known = new NodeDisks(reports) { SavesSpace = _watch.SavesSpace };
+            Known = new NodeDisks(reports)
+            {
+                SavesSpace = _watch.SavesSpace,
+                RefusesWrites = _lastPoint >= LastPointStep.Refusing,
+            };
             foreach (var replica in replicas.Actors)
             {
                 replica.Tell(Known);

@@ -128,7 +128,7 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
             case NodeTimer.Reconcile:
                 _node.Run(Core.Reconcile());
                 break;
-            case OperationQuery or ConfirmedMetaQuery or MetaConfirmed or MoveLeader or MetaCommand:
+            case OperationQuery or ConfirmedMetaQuery or MetaConfirmed or MoveLeader or MetaCommand or LastPointEnded:
                 _node.Run(Core.TellCluster(ClusterWork.InputOf(message, Sender)));
                 break;
             case JournalRemoved removed:

@@ -47,7 +47,7 @@ internal sealed class NodeCondition
     /// </summary>
     public Func<IReadOnlyList<Status.HealthFinding>> CallFindings { get; set; } = () => [];
 
-    /// <summary>Takes the last restore point of a single temporary node, and returns whether that has worked.</summary>
+    /// <summary>Takes the last restore point of temporary nodes, and returns whether that has worked.</summary>
     public Func<Task<bool>> TakeLastPoint { get; set; } = () => Task.FromResult(false);
 
     /// <summary>Explains how to log in to a restored cluster that has no users. Null for any other cluster.</summary>
@@ -79,8 +79,8 @@ internal sealed class NodeCondition
     }
 
     /// <summary>
-    /// True if this node led the meta group at its last tick. It is false on a stopping node, unless that is a
-    /// temporary node with the group's only vote.
+    /// True if this node led the meta group at its last tick. It is false on a stopping node, unless that is
+    /// temporary.
     /// </summary>
     public bool LeadsMetaGroup
     {

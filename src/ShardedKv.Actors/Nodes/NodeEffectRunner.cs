@@ -19,6 +19,7 @@ namespace ShardedKv.Actors.Nodes;
 internal sealed class NodeEffectRunner(
     NodeSpec spec,
     NodeParts node,
+    IActorRef actor,
     ITimerScheduler timers,
     PlacementFeed placements,
     OwnLeaders leaders,
@@ -43,6 +44,13 @@ internal sealed class NodeEffectRunner(
             case NodeEffect.OfEntry { Effect: var ofEntry }:
                 _entry.CarryOut(ofEntry);
                 TellPeers(ofEntry);
+                break;
+            case NodeEffect.OfCluster { Effect: ClusterEffect.AnnounceLastPoint { Step: var step } }:
+                node.Replicas.Disks.Announce(step);
+                break;
+            case NodeEffect.OfCluster { Effect: ClusterEffect.TakeLastPoint }:
+                _ = Task.Run(spec.Condition.TakeLastPoint)
+                    .PipeTo(actor, success: isPublished => new LastPointEnded(isPublished));
                 break;
             case NodeEffect.OfCluster { Effect: var ofCluster }:
                 node.Cluster.CarryOut(ofCluster);

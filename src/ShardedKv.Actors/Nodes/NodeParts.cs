@@ -50,7 +50,6 @@ internal sealed class NodeParts : IDisposable
     private readonly NodeReporter _reporter;
     private readonly ProgressLog _progress;
     private readonly NodeEffectRunner _effectRunner;
-    private Task<bool>? _lastPoint;
 
     public NodeParts(IActorContext context, ITimerScheduler timers, NodeSpec spec)
     {
@@ -87,7 +86,8 @@ internal sealed class NodeParts : IDisposable
         Core = new(record, entry, Cluster.Node, Replicas.Hosting, Status.Network, new NodeSurroundings(spec, this));
         _reporter = new NodeReporter(spec, RunningFetches.Of(context.System));
         _progress = new ProgressLog(RunningFetches.Of(context.System), _log);
-        _effectRunner = new NodeEffectRunner(spec, this, timers, _placements, _leaders, _idleThrottle, _log);
+        _effectRunner = new NodeEffectRunner(
+            spec, this, context.Self, timers, _placements, _leaders, _idleThrottle, _log);
         _clusterLog = new ClusterLog(spec, Peers, Status.Lags, _log);
         Stop = new LeadershipHandOver(Replicas, timers, Peers.Network);
     }
@@ -171,7 +171,13 @@ internal sealed class NodeParts : IDisposable
             RestoresOnStart = seen.Peer.RestoresOnStart,
         };
         Run(Core.PeerSeen(hello, seen.Call));
+        var before = Replicas.Disks.Known.Reports.GetValueOrDefault(seen.Peer.Node);
         Replicas.Disks.SetReport(seen.Peer.Node, seen.Disk);
+        if (IsOpen && seen.Disk.LastPoint != before.LastPoint)
+        {
+            Run(Core.TellCluster(cluster => cluster.CheckDeparture()));
+        }
+
         _spec.Placement.Stopping = Replicas.Disks.Stopping;
         Stop.Check();
     }
@@ -232,10 +238,10 @@ internal sealed class NodeParts : IDisposable
     /// <summary>Runs the node's periodic work. The node actor calls it once a second.</summary>
     public void Tick()
     {
-        // A stopping node leaves the leader's work to its successor. A single temporary node has none, and takes a last
-        // restore point while it stops.
-        _spec.Condition.LeadsMetaGroup = Replicas.Replicas.Find(MetaState.MetaGroup) is { Leads: true } leader
-            && (IsStaying || (_spec.Settings.IsTemporary && leader.Members?.Voters.Length == 1));
+        // A stopping node leaves the leader's work to its successor. A temporary node may have none, and then takes a
+        // last restore point while it stops.
+        _spec.Condition.LeadsMetaGroup = Replicas.Replicas.Find(MetaState.MetaGroup) is { Leads: true }
+            && (IsStaying || (IsOpen && _spec.Settings.IsTemporary));
         Histories.Tick();
         if (Core.Entry.IsHalted || Core.IsClosed)
         {
@@ -333,36 +339,23 @@ internal sealed class NodeParts : IDisposable
         void Tell(NodeHealth answer) => asker.Tell(Status.Network.AddTo(answer, Peers.Reachable));
     }
 
-    /// <summary>Whether this temporary node has backups, and can take a restore point without any other node.</summary>
-    private bool CanTakeLastPoint() =>
-        _spec.Settings is { IsTemporary: true, Backup: not null, Node: var self }
-        && Meta is { Configurations.IsEmpty: false, Origin.IsRestoring: false } meta
-        && meta.Placements.Values.All(group => group.Replicas.All(replica => replica.Node == self));
-
     /// <summary>Stops the node for good if it may stop now, and logs what it leaves undone.</summary>
     /// <returns>False if the node must keep running, because its replicas are being replaced or it is taking a last
     /// restore point. The caller tries again later.</returns>
     public bool TryClose()
     {
+        if (IsOpen && _spec.Settings is { IsTemporary: true, Backup: not null })
+        {
+            Run(Core.TellCluster(cluster => cluster.AllowLastPoint()));
+        }
+
         var verdict = IsOpen ? Core.CheckShutdown() : null;
-        if (verdict is { MustWait: true } && _lastPoint is null)
+        if (verdict is { MustWait: true })
         {
             return false;
         }
 
-        if (verdict?.Problem is not null && _lastPoint is null && CanTakeLastPoint())
-        {
-            // Peers are shut out first, because a write that they forwarded after the restore point would be lost.
-            Replicas.CloseToPeers();
-            _lastPoint = Task.Run(_spec.Condition.TakeLastPoint);
-        }
-
-        if (_lastPoint is { IsCompleted: false })
-        {
-            return false;
-        }
-
-        if (verdict?.Problem is { } problem && _lastPoint?.Result != true)
+        if (verdict is { Problem: { } problem, HasLastPoint: false })
         {
             _log.Error("{0} Its data directory is {1}", problem, _spec.Directory.Path);
         }

@@ -14,6 +14,7 @@ internal sealed class NodeSurroundings(NodeSpec spec, NodeParts node) : INodeSur
         spec.Directory.Bootstrap)
     {
         Stopping = node.Replicas.Disks.Stopping,
+        LastPoint = node.Replicas.Disks.LastPoint,
     };
 
     public LinkMap Links => node.Peers.Network.Now;

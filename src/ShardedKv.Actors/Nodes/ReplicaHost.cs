@@ -43,7 +43,6 @@ internal sealed class ReplicaHost : IDisposable
     private readonly NodeReplicas<IActorRef> _node;
     private readonly ReplicaStarter _starter;
     private readonly LivenessWatch _liveness;
-    private bool _isClosedToPeers;
 
     public ReplicaHost(
         IActorContext context, ShardedKvSettings settings, DataDirectory directory, NodeClock clock,
@@ -86,19 +85,7 @@ internal sealed class ReplicaHost : IDisposable
         .Where(replica => replica.Actor is not null)
         .ToImmutableSortedDictionary(
             replica => replica.Group,
-            replica => new HostedReplicaRef(replica.Replica, replica.Actor!) { IsStarting = replica.Report is null }))
-    {
-        AreClosedToPeers = _isClosedToPeers,
-    };
-
-    /// <summary>
-    /// Makes the links tell other nodes and client nodes, from now on, that this node hosts no replicas.
-    /// </summary>
-    public void CloseToPeers()
-    {
-        _isClosedToPeers = true;
-        TellHosted();
-    }
+            replica => new HostedReplicaRef(replica.Replica, replica.Actor!) { IsStarting = replica.Report is null }));
 
     /// <summary>
     /// Call before <see cref="Hosting"/> applies this state, so that the replicas that it starts begin with this state.

@@ -36,6 +36,7 @@ internal static class HelloCodec
         DiskReserve = (uint)hello.Disk.Reserve,
         JournalWriteMs = (uint)hello.Disk.WriteTime.TotalMilliseconds,
         IsStopping = hello.Disk.IsStopping,
+        LastPointStep = (uint)hello.Disk.LastPoint,
         IsClient = hello.Identity.IsClient,
         IsReadOnly = hello.Identity.IsReadOnly,
         RestoresOnStart = hello.Identity.RestoresOnStart,
@@ -89,6 +90,9 @@ internal static class HelloCodec
             Disk = new DiskReport(!hello.DiskIsFull, TimeSpan.FromMilliseconds(hello.JournalWriteMs))
             {
                 IsStopping = hello.IsStopping,
+                LastPoint = hello.LastPointStep <= (uint)LastPointStep.Published
+                    ? (LastPointStep)hello.LastPointStep
+                    : LastPointStep.None,
                 Reserve = (ReserveLevel)Math.Min(hello.DiskReserve, (uint)ReserveLevel.Spent),
             },
             Leads = hello.LedGroups.Count == 0 ? []

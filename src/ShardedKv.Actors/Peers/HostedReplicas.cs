@@ -7,11 +7,7 @@ namespace ShardedKv.Actors.Peers;
 
 /// <summary>Tells the links and the region which replicas this node hosts.</summary>
 internal sealed record HostedReplicas(ImmutableSortedDictionary<GroupId, HostedReplicaRef> Groups)
-    : IDeadLetterSuppression
-{
-    /// <summary>Whether only this node's own region may still use the replicas.</summary>
-    public bool AreClosedToPeers { get; init; }
-}
+    : IDeadLetterSuppression;
 
 /// <summary>Identifies a replica on this node and its actor.</summary>
 internal sealed record HostedReplicaRef(ReplicaId Replica, IActorRef Actor)

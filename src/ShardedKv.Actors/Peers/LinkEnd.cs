@@ -59,8 +59,7 @@ internal sealed class LinkEnd
 
     public void HeardByRemoting(long now) => _heardAt = now;
 
-    public void Handle(HostedReplicas hosted) =>
-        _delivery.Hosted = hosted.AreClosedToPeers ? new(hosted.Groups.Clear()) : hosted;
+    public void Handle(HostedReplicas hosted) => _delivery.Hosted = hosted;
 
     public void Handle(PeerWire.Credit credit) => _remoting.Handle(credit);
 

@@ -146,6 +146,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 break;
             case NodeDisks disks:
                 _replica.SetDiskReports(disks.Reports);
+                _replica.RefuseWrites(disks.RefusesWrites);
                 _opened.Store.SaveSpace(disks.SavesSpace);
                 break;
             case ConfirmExport { IsAsIs: true } export:

@@ -2,6 +2,7 @@ using ShardedKv.Actors.Controller;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Controller;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Life;
 
 namespace ShardedKv.Engine.Controller;
 
@@ -50,6 +51,13 @@ internal abstract record ClusterEffect
 
     /// <summary>This node has become ready for the first time, and must not count as new after a restart.</summary>
     public sealed record Arrived : ClusterEffect;
+
+    /// <summary>Tell the replicas whether they must refuse writes, and only then tell the other nodes.</summary>
+    public sealed record AnnounceLastPoint(LastPointStep Step) : ClusterEffect;
+
+    /// <summary>Have a restore point begun, and pass its outcome to <see cref="ClusterNode{TAsker}.LastPointEnded"/>.
+    /// </summary>
+    public sealed record TakeLastPoint : ClusterEffect;
 
     /// <summary>Answer a caller that asked for a cluster operation.</summary>
     public sealed record AnswerOperation<TAsker>(TAsker Asker, OperationAnswer Answer) : ClusterEffect;

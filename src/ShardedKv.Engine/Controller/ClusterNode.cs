@@ -7,6 +7,7 @@ using ShardedKv.Core.Formats;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Deployments;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Network;
 using ShardedKv.Raft;
 
@@ -39,6 +40,7 @@ internal sealed class ClusterNode<TAsker>
     private readonly int replicasWanted;
     private readonly ReadinessGate arrival;
     private readonly ShutdownGate departure;
+    private readonly LastPointGate lastPoint;
     private readonly LeaderPreference preference;
     private readonly LevelWait levelWait;
     private RequestId? warnedOf;
@@ -67,7 +69,8 @@ internal sealed class ClusterNode<TAsker>
         operations = new OperationWaiters<TAsker>(effects, proposals, confirmations);
         var retirements = new Retirements(proposals, newRequest);
         arrival = new ReadinessGate(self, settings, host, effects, retirements, confirmations);
-        departure = new ShutdownGate(self, host, retirements);
+        lastPoint = new LastPointGate(self.Name, host, effects);
+        departure = new ShutdownGate(self, host, retirements, lastPoint);
         levelWait = new LevelWait(host.FeatureLevel, settings.LevelPolicy, host.SavedLevelWait, host.IsNew, effects);
     }
 
@@ -177,7 +180,7 @@ internal sealed class ClusterNode<TAsker>
         var mayPropose = change is RaiseLevel
             ? view.Local is not { Leads: not null } || !MustWait(change)
             : Meta?.FeatureLevel >= MetaCommandCodec.LevelOf(change);
-        if (mayPropose)
+        if (mayPropose && !(change is ReplaceAccess && MustWait(change)))
         {
             proposals.Propose(change, view.Local, proposalTargets.Next(Meta, view.Reachable));
         }
@@ -325,9 +328,27 @@ internal sealed class ClusterNode<TAsker>
         }
 
         arrival.Check(Meta, view, own);
-        departure.Check(Meta, view);
+        CheckDeparture();
         AdvanceWaiters();
     }
+
+    /// <summary>Notes that the application has stopped on a node that has backups. From now on,
+    /// <see cref="Departure"/> waits for a last restore point if one is due.</summary>
+    public void AllowLastPoint()
+    {
+        lastPoint.IsFinished = true;
+        CheckDeparture();
+    }
+
+    /// <inheritdoc cref="LastPointGate.AttemptEnded"/>
+    public void LastPointEnded(bool isPublished)
+    {
+        lastPoint.AttemptEnded(isPublished);
+        CheckDeparture();
+    }
+
+    /// <summary>Call it at once when another node's entry in <see cref="ClusterView.LastPoint"/> has changed.</summary>
+    public void CheckDeparture() => departure.Check(Meta, view, arrival.MayHaveBeenReplaced);
 
     /// <summary>Dequeues the oldest effect that the caller has yet to carry out.</summary>
     public bool TryNextEffect([NotNullWhen(true)] out ClusterEffect? effect) => effects.TryDequeue(out effect);
@@ -337,6 +358,7 @@ internal sealed class ClusterNode<TAsker>
     {
         RegisterNode register => MustWaitToRegister(register.Node),
         RaiseLevel raise => Meta is null || !controller.IsSupported(Meta, raise.FeatureLevel),
+        ReplaceAccess => lastPoint.RefusesWrites,
         _ => false,
     };
 

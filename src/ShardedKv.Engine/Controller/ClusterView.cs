@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Engine.Life;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Controller;
@@ -22,4 +23,8 @@ internal sealed record ClusterView(
 {
     /// <summary>The nodes that have said that they are about to stop. This node may be among them.</summary>
     public IReadOnlySet<NodeName> Stopping { get; init; } = ImmutableHashSet<NodeName>.Empty;
+
+    /// <summary>The steps of the reachable nodes, without <see cref="LastPointStep.None"/>.</summary>
+    public IReadOnlyDictionary<NodeName, LastPointStep> LastPoint { get; init; } =
+        ImmutableDictionary<NodeName, LastPointStep>.Empty;
 }

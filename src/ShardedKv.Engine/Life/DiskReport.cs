@@ -19,6 +19,9 @@ public readonly record struct DiskReport(bool HasRoom, TimeSpan WriteTime)
     /// disks. The node still accepts writes.</summary>
     public bool IsStopping { get; init; }
 
+    /// <summary>How far the node is on the way to the last restore point.</summary>
+    internal LastPointStep LastPoint { get; init; }
+
     /// <summary>Whether a copy of a group recently did not fit on the disk. Only the controller is told.</summary>
     internal bool RefusesCopies { get; init; }
 

@@ -72,6 +72,8 @@ internal sealed class Proposals(Replica replica, LifeOptions options, LogClock c
     public void Overwritten(ImmutableArray<Entry> written, ReplicaId? hint) =>
         effects.Refuse(pending.TakeOverwritten(written), RefusalKind.LeadershipLost, hint);
 
+    public void RefuseBuffered() => effects.Refuse(pending.TakeBuffered(), RefusalKind.Busy, null);
+
     public void Deposed(ReplicaId? hint) => effects.Refuse(pending.TakeBuffered(), RefusalKind.NotLeader, hint);
 
     /// <summary>Refuses the proposals up to <paramref name="last"/> after a snapshot has replaced their entries. This

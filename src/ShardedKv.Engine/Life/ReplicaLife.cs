@@ -254,6 +254,9 @@ public sealed class ReplicaLife
         Pump();
     }
 
+    /// <summary>Refuses the commands that have been submitted, and are not in the log yet.</summary>
+    internal void RefuseBuffered() => parts.Proposals.RefuseBuffered();
+
     /// <summary>Requests a read. It is answered exactly once, by <see cref="ServeReads"/>,
     /// <see cref="ServeLeaseReads"/> or <see cref="RefuseReads"/>.</summary>
     /// <param name="now">The time of the request. A time before the last tick counts as the time of that tick.</param>

@@ -10,11 +10,14 @@ namespace ShardedKv.Engine.Replicas;
 /// in its effects back into the origins that wait for them.</summary>
 internal sealed class ClientRequests<TOrigin>
 {
+    private static readonly Busy Closed = new(TimeSpan.FromMilliseconds(250));
+
     private readonly ReplicaLife life;
     private readonly GroupNodes nodes;
     private readonly Queue<LifeEffect> ownEffects = [];
     private readonly WaitingProposals<TOrigin> proposals = new();
     private readonly PendingReads<TOrigin> reads;
+    private bool refusesWrites;
 
     public ClientRequests(ReplicaLife life, GroupNodes nodes)
     {
@@ -26,9 +29,25 @@ internal sealed class ClientRequests<TOrigin>
     /// <summary>The number of reads and proposals that have no outcome yet.</summary>
     public int Waiting => proposals.Count + reads.Count;
 
+    /// <summary>While this is on, no write of a client enters the log. A cut waits until the whole log is committed, so
+    /// it then has every write that this replica will ever acknowledge.</summary>
+    public void RefuseWrites(bool isOn)
+    {
+        if (isOn && !refusesWrites)
+        {
+            life.RefuseBuffered();
+        }
+
+        refusesWrites = isOn;
+    }
+
     public void Write(TOrigin origin, ReadOnlyMemory<byte> command)
     {
-        if (nodes.RefusalOf(command) is { } refusal)
+        if (refusesWrites)
+        {
+            Refuse(origin, Closed);
+        }
+        else if (nodes.RefusalOf(command) is { } refusal)
         {
             Refuse(origin, refusal);
         }

@@ -239,6 +239,9 @@ internal sealed class GroupReplica<TOrigin>
         sleep.NoteDiskChange(nodes.Disks);
     }
 
+    /// <inheritdoc cref="ClientRequests{TOrigin}.RefuseWrites"/>
+    public void RefuseWrites(bool isOn) => requests.RefuseWrites(isOn);
+
     /// <inheritdoc cref="ReplicaLife.BeginBatch"/>
     public void BeginBatch() => life.BeginBatch();
 

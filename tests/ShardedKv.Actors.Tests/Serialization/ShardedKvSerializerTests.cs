@@ -58,6 +58,8 @@ public sealed class ShardedKvSerializerTests : IDisposable
         Assert.Equal(zoned, _serializer.FromBinary(_serializer.ToBinary(zoned), "H1"));
         var slow = hello with { Disk = new DiskReport(HasRoom: false, TimeSpan.FromMilliseconds(300)) { IsStopping = true } };
         Assert.Equal(slow, _serializer.FromBinary(_serializer.ToBinary(slow), "H1"));
+        var closed = hello with { Disk = DiskReport.Fine with { LastPoint = Engine.Life.LastPointStep.Closed } };
+        Assert.Equal(closed, _serializer.FromBinary(_serializer.ToBinary(closed), "H1"));
         var leading = hello with { Leads = [new GroupLeader(new GroupId(1), new Term(7), new NodeName("n1")), new GroupLeader(new GroupId(300), new Term(8), new NodeName("n1"))] };
         Assert.EndsWith("82010301AC028A01020708", Convert.ToHexString(_serializer.ToBinary(leading)), StringComparison.Ordinal);
         Assert.Equal(leading.Leads.ToArray(), ((PeerWire.Hello)_serializer.FromBinary(_serializer.ToBinary(leading), "H1")).Leads.ToArray());

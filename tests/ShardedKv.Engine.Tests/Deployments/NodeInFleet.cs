@@ -3,6 +3,7 @@ using ShardedKv.Core.Life;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Deployments;
+using ShardedKv.Engine.Life;
 using ShardedKv.Engine.Tests.Members;
 using ShardedKv.Engine.Tests.Meta;
 using ShardedKv.Raft;
@@ -25,6 +26,12 @@ internal sealed class NodeInFleet(Fleet fleet, int number, HostTraits host)
 
     public HashSet<NodeName> Behind { get; } = [];
 
+    /// <summary>What the other nodes say of the last restore point.</summary>
+    public Dictionary<NodeName, LastPointStep> LastPoint { get; } = [];
+
+    /// <summary>What this node has asked for so far.</summary>
+    public List<ClusterEffect> Effects { get; } = [];
+
     private List<NodeName> Heard => [.. fleet.State.Nodes.Keys.Except(fleet.Facts.GoneFor.Keys)];
 
     /// <summary>Lets time pass a second at a time. The meta group applies what the node proposes.</summary>
@@ -37,12 +44,14 @@ internal sealed class NodeInFleet(Fleet fleet, int number, HostTraits host)
             Node.SetView(new ClusterView(new MonotonicTime(now), there, there, [], null, MetaUnderTest.Bootstrap(3))
             {
                 Stopping = Stopping,
+                LastPoint = LastPoint,
             });
             Node.ApplyState(fleet.State);
             there.ForEach(node => Node.RecordReport(ReportOf(node)));
             Node.Reconcile(() => ReportOf(self.Name));
             while (Node.TryNextEffect(out var effect))
             {
+                Effects.Add(effect);
                 if (effect is ClusterEffect.Tell { Kind: ClusterMessageKind.Propose } proposal)
                 {
                     fleet.Meta.Apply(MetaCommandCodec.Decode(proposal.Body[1..]));

@@ -32,6 +32,21 @@ public sealed class WriteHoldTests
     }
 
     [Fact]
+    public void Neither_a_held_write_nor_a_new_one_follows_the_cut_of_a_last_point()
+    {
+        _under.Replica.RefuseWrites(true);
+        Assert.IsType<Busy>(_under.Single<AnswerRequests<string>>().Reply);
+
+        Ask(Cut, CutPhase.Check, _under.Replica.Status.LastLog.Index);
+        _under.Replica.Write("refused", new byte[] { 2 });
+        Assert.Empty(Applied());
+
+        _under.Replica.RefuseWrites(false);
+        _under.Replica.Write("later", new byte[] { 3 });
+        Assert.Equal(["later"], Applied());
+    }
+
+    [Fact]
     public void Writes_go_on_by_themselves_and_the_check_then_fails()
     {
         var pinned = _under.Replica.Status.LastLog.Index;

@@ -65,7 +65,8 @@ internal sealed class BackupClient(World world, int number)
         then(reply);
     }
 
-    private ShardExport? Export(ShardId shard, CutPlace place) => world.Nodes
+    /// <returns>Null if the replica has stopped since the cut.</returns>
+    public ShardExport? Export(ShardId shard, CutPlace place) => world.Nodes
         .Select(node => node.Find(new GroupId(place.Group)))
         .FirstOrDefault(shell => shell?.Disk.Replica.Value == place.Replica)?.Cuts.Export(place.Cut, shard);
 }

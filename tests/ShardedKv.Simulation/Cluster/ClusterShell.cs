@@ -81,6 +81,9 @@ internal sealed class ClusterShell : INodeSurroundings
     /// <summary>Null until a member's renewal has come to this process.</summary>
     public SimulatedKeeper? Keeper { get; set; }
 
+    /// <summary>Takes a restore point, and reports whether it was published. Null if the node has no backups.</summary>
+    public Action<Action<bool>>? BackUp { get; set; }
+
     public LocalReplicas<ReplicaShell> Replicas { get; }
 
     /// <summary>The newest state of the meta group that this process follows; null: none.</summary>
@@ -90,6 +93,7 @@ internal sealed class ClusterShell : INodeSurroundings
         new(_node.Clock.Now, Links.There, Links.AllNodes, Links.Clients, null, _node.Directory.Bootstrap)
         {
             Stopping = Links.Stopping,
+            LastPoint = Links.LastPoint,
         };
 
     LinkMap INodeSurroundings.Links => _world.Links?.MapAt(_node.Number) ?? _core.Cluster.Links;
@@ -128,14 +132,15 @@ internal sealed class ClusterShell : INodeSurroundings
     public NodeHealth Health() => _core.Health();
 
     /// <summary>Announces the stop, and ends the process as soon as the product allows it.</summary>
-    public void Stop(Action<ShutdownDecision> closed) => Post(() =>
+    /// <param name="application">How long the application needs to stop.</param>
+    public void Stop(Action<ShutdownDecision> closed, TimeSpan application = default) => Post(() =>
     {
         _node.IsStopping = true;
         _world.Checks.Meta.Stopped.Add(_node.Name);
         _core.BeginShutdown();
         Links.GreetAll();
         Run(_core.Reconcile());
-        After(_setup.Random.UpTo(StandDownMax), () => Close(closed));
+        After(_setup.Random.UpTo(StandDownMax) + application, () => Close(closed));
     });
 
     /// <summary>Runs a step a little later and in order, like a message between a node's actors.</summary>
@@ -225,9 +230,15 @@ internal sealed class ClusterShell : INodeSurroundings
             Links.Connect(hello.From);
         }
 
+        var before = Links.LastPoint.GetValueOrDefault(hello.From);
         if (IsRunning && Links.Hear(hello, isOpen: _core.Entry.ExitReason is null || IsStopped) && !hello.IsClient)
         {
             Run(_core.PeerSeen(hello.Identity, call));
+        }
+
+        if (Links.LastPoint.GetValueOrDefault(hello.From) != before)
+        {
+            Run(_core.TellCluster(cluster => cluster.CheckDeparture()));
         }
     }
 
@@ -264,6 +275,11 @@ internal sealed class ClusterShell : INodeSurroundings
 
     private void Close(Action<ShutdownDecision> closed)
     {
+        if (BackUp is not null)
+        {
+            Run(_core.TellCluster(cluster => cluster.AllowLastPoint()));
+        }
+
         var verdict = _core.CheckShutdown();
         if (verdict.MustWait)
         {
@@ -432,6 +448,18 @@ internal sealed class ClusterShell : INodeSurroundings
                 break;
             case ClusterEffect.Arrived:
                 _node.Directory.IsNew = false;
+                break;
+            case ClusterEffect.AnnounceLastPoint { Step: var step }:
+                Post(() =>
+                {
+                    _world.Trace.Line($"{_node.Name}", $"is at the step {step} of the last point");
+                    Links.OwnStep = step;
+                    _shells.Shells.ToList().ForEach(shell => shell.Learned());
+                    Links.GreetAll();
+                });
+                break;
+            case ClusterEffect.TakeLastPoint:
+                Post(() => BackUp!(isPublished => Ask(cluster => cluster.LastPointEnded(isPublished))));
                 break;
             case ClusterEffect.Warn warn:
                 _world.Trace.Line($"{_node.Name}", warn.Text);

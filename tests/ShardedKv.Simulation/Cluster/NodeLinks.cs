@@ -2,6 +2,7 @@ using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Histories;
+using ShardedKv.Engine.Life;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Simulation.Links;
 using ShardedKv.Simulation.Network;
@@ -31,6 +32,14 @@ internal sealed class NodeLinks(World world, SimulatedNode node, Func<HistoryVie
     /// <summary>The nodes that are about to stop, which may include this one.</summary>
     public IReadOnlySet<NodeName> Stopping =>
         Where(link => link is { IsUp: true, IsStopping: true }).Concat(node.IsStopping ? [node.Name] : []).ToHashSet();
+
+    /// <summary>What this node says of itself in its hellos.</summary>
+    public LastPointStep OwnStep { get; set; }
+
+    /// <summary>What the reachable nodes have said of the last restore point.</summary>
+    public IReadOnlyDictionary<NodeName, LastPointStep> LastPoint =>
+        Where(link => link is { IsUp: true, LastPoint: not LastPointStep.None })
+            .ToDictionary(peer => peer, peer => _links[peer].LastPoint);
 
     public IReadOnlyCollection<NodeName> All => _links.Keys;
 
@@ -127,6 +136,11 @@ internal sealed class NodeLinks(World world, SimulatedNode node, Func<HistoryVie
         }
 
         (link.IsStopping, link.StoppedAt) = (hello.IsStopping, hello.IsStopping ? hello.SentAt : link.StoppedAt);
+        if (hello.SentAt >= link.LastPointAt)
+        {
+            (link.LastPoint, link.LastPointAt) = (hello.LastPoint, hello.SentAt);
+        }
+
         if (!link.IsUp)
         {
             Greet(hello.From);
@@ -180,6 +194,7 @@ internal sealed class NodeLinks(World world, SimulatedNode node, Func<HistoryVie
         new(new NodeHello(node.Identity, _cluster), IsClient: false)
         {
             IsStopping = node.IsStopping,
+            LastPoint = OwnStep,
             SentAt = world.Time.Now,
             History = _cluster is not null && history().ReportTo(peer) is { } own
                 ? own with { IsAnswer = isAnswer }
@@ -206,6 +221,10 @@ internal sealed class NodeLinks(World world, SimulatedNode node, Func<HistoryVie
 
         /// <summary>When the peer last said that it stops. Hellos that it sent before are ignored.</summary>
         public TimeSpan StoppedAt { get; set; }
+
+        public LastPointStep LastPoint { get; set; }
+
+        public TimeSpan LastPointAt { get; set; }
 
         /// <summary>The incarnation that the cluster knows; null: it does not know the peer.</summary>
         public IncarnationId? Expected { get; set; }

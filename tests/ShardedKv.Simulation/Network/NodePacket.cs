@@ -4,6 +4,7 @@ using ShardedKv.Core.Controller;
 using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Histories;
+using ShardedKv.Engine.Life;
 
 namespace ShardedKv.Simulation.Network;
 
@@ -14,6 +15,8 @@ internal abstract record NodePacket(NodeName From) : Packet(Group: null)
     public sealed record Hello(NodeHello Identity, bool IsClient) : NodePacket(Identity.Node.Name)
     {
         public bool IsStopping { get; init; }
+
+        public LastPointStep LastPoint { get; init; }
 
         /// <summary>Simulated packets overtake each other, which those of a real connection do not.</summary>
         public TimeSpan SentAt { get; init; }

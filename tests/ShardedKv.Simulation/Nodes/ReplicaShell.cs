@@ -7,6 +7,7 @@ using ShardedKv.Core.Meta;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Cuts;
 using ShardedKv.Engine.Expiry;
+using ShardedKv.Engine.Life;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
@@ -216,6 +217,7 @@ internal sealed class ReplicaShell
         var nodes = _context.Locations();
         _context.Replica.SetLocations(nodes);
         _context.Replica.SetDiskReports(_context.World.DiskNews.Reports);
+        _context.Replica.RefuseWrites(_context.Node.Cluster?.Links.OwnStep >= LastPointStep.Refusing);
         _witness.Told(nodes, _context.World.DiskNews.Reports);
     }
 

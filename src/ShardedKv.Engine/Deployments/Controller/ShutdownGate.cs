@@ -10,33 +10,54 @@ namespace ShardedKv.Engine.Deployments;
 /// <remarks>
 /// <para>A temporary node drains itself. Any other node waits only while its stop would cost a group its majority and a
 /// replacement is under way. Neither waits for something that cannot happen, so a whole cluster stops without delay.
-/// The wait ends after <see cref="HostTraits.HandOverMax"/> at the latest.</para>
+/// The wait ends after <see cref="HostTraits.HandOverMax"/> at the latest. If a temporary node's stop then costs a group
+/// its majority, it also waits for the <see cref="LastPointGate"/>.</para>
 /// <para><see cref="ClusterNode{TAsker}"/> calls <see cref="Check"/> on each of its steps, and the stopping node polls
 /// <see cref="Decide"/>.</para>
 /// </remarks>
-internal sealed class ShutdownGate(NodeRecord self, HostTraits host, Retirements retirements)
+internal sealed class ShutdownGate(NodeRecord self, HostTraits host, Retirements retirements, LastPointGate lastPoint)
 {
     private MonotonicTime? since;
 
-    /// <summary>Starts the timeout once the node is stopping, and proposes the drain of a temporary node.</summary>
-    public void Check(MetaState? meta, ClusterView view)
+    /// <summary>Starts the timeout once the node is stopping, proposes the drain of a temporary node, and advances the
+    /// last restore point.</summary>
+    /// <param name="mayBeStale">As for <see cref="Decide"/>.</param>
+    public void Check(MetaState? meta, ClusterView view, bool mayBeStale)
     {
-        if (!view.Stopping.Contains(self.Name))
+        if (view.Stopping.Contains(self.Name))
         {
-            return;
+            since ??= view.Now;
+            if (host.IsTemporary && meta is not null && IsRegistered(meta))
+            {
+                retirements.Propose([self.Name], Retirement.HandsOver, meta, view);
+            }
         }
 
-        since ??= view.Now;
-        if (host.IsTemporary && meta is not null && IsRegistered(meta))
-        {
-            retirements.Propose([self.Name], Retirement.HandsOver, meta, view);
-        }
+        lastPoint.Check(meta, view, StopFacts(meta, view, mayBeStale));
     }
 
     /// <summary>Decides whether the node must keep running, and what to log if it stops now.</summary>
     /// <param name="mayBeStale">True if a temporary node has restarted, and its state may not list all replicas that it
     /// holds.</param>
-    public ShutdownDecision Decide(MetaState? meta, ClusterView view, bool mayBeStale)
+    public ShutdownDecision Decide(MetaState? meta, ClusterView view, bool mayBeStale) =>
+        lastPoint.Decide(DecideHandOver(meta, view, mayBeStale), view, StopFacts(meta, view, mayBeStale));
+
+    /// <returns>Null unless this node is temporary and stopping, in a cluster that can be backed up.</returns>
+    private LastPointGate.StopFacts? StopFacts(MetaState? meta, ClusterView view, bool mayBeStale)
+    {
+        if (since is not { } began || !host.IsTemporary
+            || meta is not { Configurations.IsEmpty: false, Origin.IsRestoring: false })
+        {
+            return null;
+        }
+
+        var (around, groups) = (new Surroundings(meta, self.Name, view), meta.Placements.Values);
+        var leavesReplicas = DecideHandOver(meta, view, mayBeStale) is { MustWait: false, Problem: not null };
+        var costsMajority = leavesReplicas && !groups.All(around.SurelyKeepsMajority);
+        return new(began, costsMajority, groups.All(around.MayReachMajority));
+    }
+
+    private ShutdownDecision DecideHandOver(MetaState? meta, ClusterView view, bool mayBeStale)
     {
         var hasTime = !(view.Now.Milliseconds - since?.Milliseconds >= host.HandOverMax.TotalMilliseconds);
         var verdict = DecideByState(meta, view, hasTime);
@@ -126,6 +147,15 @@ internal sealed class ShutdownGate(NodeRecord self, HostTraits host, Retirements
         /// <summary>Returns whether the group would have a majority without the nodes that are stopping.</summary>
         public bool KeepsMajority(Placement placement) => HasMajority(placement, running);
 
+        /// <summary>The same, whether or not the group has finished a change of its members.</summary>
+        public bool SurelyKeepsMajority(Placement placement) =>
+            KeepsMajority(placement) && AreMostOn([.. placement.Staying], running);
+
+        /// <summary>Returns whether this node reaches a majority of the group's old members or of its new ones.
+        /// </summary>
+        public bool MayReachMajority(Placement placement) =>
+            HasMajority(placement, reached) || AreMostOn([.. placement.Staying], reached);
+
         public bool IsBeingRepaired(Placement placement) =>
             placement.Replicas.Any(replica => replica.IsLeaving || draining.Contains(replica.Node))
             && CanMove(placement);
@@ -147,11 +177,10 @@ internal sealed class ShutdownGate(NodeRecord self, HostTraits host, Retirements
         }
 
         /// <summary>A successor does not count before its predecessor is gone, because it may not vote yet.</summary>
-        private bool HasMajority(Placement placement, HashSet<NodeName> nodes)
-        {
-            var voters = placement.Replicas.OrderBy(replica => replica.Replica)
-                .Take(placement.Staying.Count()).ToList();
-            return voters.Count(replica => Redundancy.IsOn(nodes, meta, replica)) > voters.Count / 2;
-        }
+        private bool HasMajority(Placement placement, HashSet<NodeName> nodes) => AreMostOn(
+            [.. placement.Replicas.OrderBy(replica => replica.Replica).Take(placement.Staying.Count())], nodes);
+
+        private bool AreMostOn(List<ReplicaPlacement> voters, HashSet<NodeName> nodes) =>
+            voters.Count(replica => Redundancy.IsOn(nodes, meta, replica)) > voters.Count / 2;
     }
 }
