@@ -62,6 +62,17 @@ public sealed class DepartureTests
         Assert.Contains("before it has learned", node.Node.Departure.Problem, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_temporary_node_waits_for_the_drain_of_another_that_stops_at_the_same_moment()
+    {
+        var node = Stop(isTemporary: true);
+        node.Stopping.Add(new NodeName("n2"));
+
+        node.Pass();
+
+        Assert.True(node.Node.Departure.MustWait);
+    }
+
     [Theory, InlineData(false), InlineData(true)]
     public void No_node_waits_when_all_stop(bool isTemporary)
     {

@@ -169,8 +169,11 @@ internal sealed class ShutdownGate(NodeRecord self, HostTraits host, Retirements
             var staying = placement.Staying.ToList();
             var isChanging = staying.Count < placement.Replicas.Length
                 && Redundancy.IsOn(open, meta, staying.MaxBy(replica => replica.Replica)!);
+
+            // Nodes that stop together with a temporary one are about to ask for their hand-overs too.
             var shrinks = ScaleIn.Next(
-                meta, placement, one => Redundancy.IsOn(reached, meta, one), node => !running.Contains(node), leaves);
+                meta, placement, one => Redundancy.IsOn(reached, meta, one),
+                node => leaves is null && !running.Contains(node), leaves);
             return CanDecide && HasMajority(placement, reached)
                 && (isChanging || shrinks is not null || staying.Count > DrainRules.ReplicasNeeded(meta, placement)
                     || open.Count > placement.Replicas.Count(replica => Redundancy.IsOn(open, meta, replica)));
