@@ -56,6 +56,23 @@ internal static class PointHistory
         return [];
     }
 
+    /// <summary>The points that have not expired by their own retention, although they have by a shorter one.</summary>
+    /// <remarks>A point's retention counts from the next point, so that one stays too. Otherwise the count would begin
+    /// anew whenever a later point expires.</remarks>
+    /// <param name="expired">How many points have expired by the shorter retention.</param>
+    /// <param name="now">By the cluster's own clock.</param>
+    public static HashSet<PointName> KeptLonger(
+        List<PointName> points, int expired, Func<PointName, TimeSpan> retentionOf, TimeSpan now, TimeSpan interval) =>
+    [
+        .. from point in points.Take(expired).Index()
+           group point.Index by retentionOf(point.Item) into places
+           let first = Expired(points, now - places.Key, interval).Count
+           from place in places
+           where place >= first
+           from kept in new[] { points[place], points[place + 1] }
+           select kept,
+    ];
+
     /// <summary>Finds the last point until a time, although some points may have been labelled by a wrong clock.
     /// </summary>
     /// <remarks>A clock that is far off leaves labels that are far from the time. One that was set back a little

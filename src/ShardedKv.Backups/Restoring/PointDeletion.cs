@@ -70,6 +70,7 @@ internal sealed class PointDeletion(BackupSource source, string? cluster, Cancel
             if (_points.Where(point => point.Cluster == chosen.Key).All(chosen.Contains))
             {
                 new LifeSigns(source.Repository.Target, chosen.Key, cancellation).Delete();
+                new Retention(source.Repository.Target, chosen.Key, cancellation).Forget(oldest: null);
             }
         }
 

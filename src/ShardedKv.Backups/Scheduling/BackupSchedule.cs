@@ -89,9 +89,14 @@ internal sealed record BackupSchedule
     /// <summary>Names the points from before recoveries that would have expired; null if there are none.</summary>
     public string? RecoveryNote { get; init; }
 
-    /// <returns>Null unless the target has points that only an operator deletes.</returns>
+    /// <summary>Says that points were taken under a longer retention than the setting; null if none was.</summary>
+    public string? RetentionNote { get; init; }
+
+    /// <returns>Null unless the target has points that stay for longer than the settings say.</returns>
     public string? Note() =>
-        SourceNote is null || RecoveryNote is null ? SourceNote ?? RecoveryNote : $"{SourceNote}; {RecoveryNote}";
+        string.Join("; ", new[] { SourceNote, RecoveryNote, RetentionNote }.OfType<string>()) is [_, ..] notes
+            ? notes
+            : null;
 
     public TimeSpan SinceNewest() => Now - NewestAt;
 

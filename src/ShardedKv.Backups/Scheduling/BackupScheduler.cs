@@ -121,6 +121,7 @@ internal sealed class BackupScheduler(
             var points = await Blocking.RunAsync(() => List(facts, cancellation)).ConfigureAwait(false);
             await AccountForAsync(facts, points, cancellation).ConfigureAwait(false);
             _facts = facts;
+            await Blocking.RunAsync(() => RecordRetention(facts, points, cancellation)).ConfigureAwait(false);
             layout = await Blocking.RunAsync(() => Plan(facts, points, request, cancellation)).ConfigureAwait(false);
             var point = layout is null ? null : await WriteAsync(layout, began, cancellation).ConfigureAwait(false);
             var sweep = point is { NewBytes: > 0 } ? Sweep.Now : Sweep.IfOverdue;
@@ -257,6 +258,27 @@ internal sealed class BackupScheduler(
         }
     }
 
+    private void RecordRetention(ClusterFacts facts, List<PointName> points, CancellationToken cancellation)
+    {
+        var retention = new Retention(repository.Target, facts.Cluster, cancellation);
+        retention.Record(policy.KeepFor, points.LastOrDefault());
+        var longer = points.TakeWhile(point => retention.Of(point) > policy.KeepFor).ToList();
+        var note = longer is [] ? null
+            : $"{longer.Count} restore points are kept for up to {TextOf(retention.Of(longer[0]))}, because they were "
+                + "taken under a longer sharded-kv.backup.keep-for, or by a version that did not record it (to keep "
+                + $"them only as long as this cluster's setting says: skv backups shorten --from {repository.Argument} "
+                + $"--of-cluster {facts.Cluster} --keep-for {TextOf(policy.KeepFor)})";
+        Change(schedule => schedule with { RetentionNote = note });
+
+        static string TextOf(TimeSpan time) => time switch
+        {
+            _ when time.Ticks % TimeSpan.TicksPerDay == 0 => $"{time.Days}d",
+            _ when time.Ticks % TimeSpan.TicksPerHour == 0 => $"{(long)time.TotalHours}h",
+            _ when time.Ticks % TimeSpan.TicksPerSecond == 0 => $"{(long)time.TotalSeconds}s",
+            _ => $"{(long)time.TotalMilliseconds}ms",
+        };
+    }
+
     /// <returns>Null if no point is needed.</returns>
     private PointLayout? Plan(
         ClusterFacts facts, List<PointName> points, BackupOptions? request, CancellationToken cancellation)
@@ -370,18 +392,21 @@ internal sealed class BackupScheduler(
     /// <returns>None while the target has points that are not accounted for.</returns>
     private List<PointName> Expired(ClusterFacts facts, List<PointName> points, CancellationToken cancellation)
     {
-        if (_schedule.Strangers(points) is not [])
+        if (points is [] || _schedule.Strangers(points) is not [])
         {
             return [];
         }
 
         var newest = points.LastOrDefault();
-        var since = (newest?.Clock ?? TimeSpan.Zero) + _schedule.AgeOf(newest) - policy.KeepFor;
-        var expired = PointHistory.Expired(points, since, policy.Interval);
+        var now = (newest?.Clock ?? TimeSpan.Zero) + _schedule.AgeOf(newest);
+        var expired = PointHistory.Expired(points, now - policy.KeepFor, policy.Interval);
+        var retention = new Retention(repository.Target, facts.Cluster, cancellation);
+        var longer = PointHistory.KeptLonger(points, expired.Count, retention.Of, now, policy.Interval);
+        retention.Forget(oldest: points[0]);
         var others = new OtherHistories(repository, facts, cancellation);
         var kept = others.BeforeRecoveries(points, expired.Count);
         Change(schedule => schedule with { RecoveryNote = others.NoteOn(kept) });
-        return [.. expired.Except(kept)];
+        return [.. expired.Except(kept).Except(longer)];
     }
 
     private void SurveySources(ClusterFacts facts, CancellationToken cancellation)

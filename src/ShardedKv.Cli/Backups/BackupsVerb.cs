@@ -35,6 +35,7 @@ internal sealed class BackupsVerb
         command.Subcommands.Add(TakeBackupVerb.Create());
         command.Subcommands.Add(DeleteBackupsVerb.Create());
         command.Subcommands.Add(ResolveBackupsVerb.Create());
+        command.Subcommands.Add(ShortenBackupsVerb.Create());
         foreach (var other in command.Subcommands)
         {
             other.Validators.Add(RefuseOptionsBeforeVerb);

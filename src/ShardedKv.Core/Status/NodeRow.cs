@@ -75,8 +75,8 @@ public sealed record NodeRow(string Name, string? HttpAddress, string? RemotingA
     public HealthFinding? OtherHistory { get; init; }
 
     /// <summary>
-    /// Names the restore points of earlier histories, which do not expire, and how to delete them. Null if there are
-    /// none.
+    /// Names the restore points of earlier histories, which do not expire, and those of a longer retention. It says
+    /// how to delete them. Null if there are none.
     /// </summary>
     public string? BackupNote { get; init; }
 

@@ -28,7 +28,10 @@ public sealed class BackupModelTests(ITestOutputHelper output)
             var world = Run(seed, days: 365);
 
             Assert.All(
-                ["rollback", "deletion", "listing", "verification", "restore of the rest", "failed attempt"],
+                [
+                    "rollback", "deletion", "listing", "verification", "restore of the rest", "failed attempt",
+                    "change of retention", "confirmation",
+                ],
                 what => Assert.Contains(what, world.Counts.Keys));
         }
     }

@@ -22,7 +22,7 @@ public sealed class BackupScenarioTests
         var point = Take();
 
         Assert.Equal(0, point.Manifest.BytesAddedBy(point.Name.Id));
-        Assert.Equal(6, _world.Storage.Calls - calls);
+        Assert.Equal(7, _world.Storage.Calls - calls);
     }
 
     [Fact]
@@ -206,7 +206,9 @@ public sealed class BackupScenarioTests
         Assert.Contains("is in use", RefusalOf(() => deletion.Delete(deletion.Before(newest.Id), ignoresHolds: false)));
         Assert.Equal([held, newest], _world.Ledger.Present);
         Assert.Null(deletion.Delete(deletion.Before(newest.Id), ignoresHolds: true));
-        Assert.Equal(newest.Layers.Append(newest.File).Order(), _world.Storage.Names.Order());
+        Assert.Equal(
+            newest.Layers.Append(newest.File).Order(),
+            _world.Storage.Names.Where(name => !name.StartsWith(LifeSigns.Folder, StringComparison.Ordinal)).Order());
     }
 
     [Fact]

@@ -34,6 +34,9 @@ internal sealed class BackupWorld
 
     public Random Random { get; }
 
+    /// <summary>The setting with which nodes start from now on.</summary>
+    public TimeSpan KeepFor { get; set; } = Policy.KeepFor;
+
     public Interleaving Activities { get; }
 
     public ModelStorage Storage { get; }
@@ -58,6 +61,33 @@ internal sealed class BackupWorld
     public Queue<string> Story { get; } = [];
 
     public BackupRepository RepositoryOf(Machine? machine) => new(Storage.TargetOf(machine), _key);
+
+    public void Restart(int place)
+    {
+        var old = Nodes[place];
+        old.Crash();
+        Nodes[place] = new ModelNode(this, old.Machine.Wall);
+        if (old.LeadsUntil == TimeSpan.MaxValue)
+        {
+            Nodes[Random.Next(Nodes.Length)].LeadsUntil = TimeSpan.MaxValue;
+        }
+    }
+
+    public void RestartAll()
+    {
+        for (var place = 0; place < Nodes.Length; place++)
+        {
+            Restart(place);
+        }
+    }
+
+    /// <summary>Does what <c>skv backups shorten</c> does.</summary>
+    public void Shorten(TimeSpan keepFor) => Activities.Start(() =>
+    {
+        var target = Storage.TargetOf(new Machine(Activities, Renewals));
+        Ledger.Confirm(keepFor);
+        return Task.FromResult(Record.Exception(() => new Retention(target, Cluster.Id, default).Shorten(keepFor)));
+    });
 
     public void Note(string what)
     {

@@ -13,6 +13,9 @@ internal sealed record KnownPoint(int Number, PointName Name, PointManifest Mani
 
     public string File { get; } = Name.Manifest;
 
+    /// <summary>The setting under which it was taken, or a shorter one that an operator has confirmed since.</summary>
+    public TimeSpan KeepFor { get; set; }
+
     public HashSet<string> Layers { get; } = [.. Manifest.Files()];
 
     /// <summary>Of two points whose attempts overlap, neither is the later one.</summary>
@@ -47,6 +50,9 @@ internal sealed class Ledger
 
     public void Expect(string point, Cut cut, Attempt attempt) => _expected[point] = (cut, attempt);
 
+    public void Confirm(TimeSpan keepFor) =>
+        _unexpired.ForEach(point => point.KeepFor = point.KeepFor < keepFor ? point.KeepFor : keepFor);
+
     public bool IsDamaged(KnownPoint point, int shard) =>
         _world.Storage.Damaged.Contains(point.File) || point.RowsFilesOf(shard).Any(_world.Storage.Damaged.Contains);
 
@@ -62,7 +68,10 @@ internal sealed class Ledger
 
         name = name with { Bytes = _world.Storage.SizeOf(file) };
         var (cut, attempt) = _expected[name.Id.ToString()];
-        var point = new KnownPoint(All.Count, name, _repository.ManifestOf(name, default), cut, attempt);
+        var point = new KnownPoint(All.Count, name, _repository.ManifestOf(name, default), cut, attempt)
+        {
+            KeepFor = _world.KeepFor,
+        };
         var following = _repository.Points(name.Cluster, default).SkipWhile(other => other.Id != name.Id).Skip(1);
         _world.Check(
             !following.Any(other => point.IsAfter(All[other.Id.ToString()])),
@@ -97,12 +106,13 @@ internal sealed class Ledger
         // A point that an operator has deleted stays among the unexpired ones: retention is not to blame for its gap.
         if (machine.IsNode && _unexpired.Find(point => point.File == file) is { } expired)
         {
-            var edge = _world.Activities.Now - BackupWorld.Policy.KeepFor;
+            var edge = _world.Activities.Now - (expired.KeepFor > _world.KeepFor ? expired.KeepFor : _world.KeepFor);
             _unexpired.Remove(expired);
             _world.Check(
                 _unexpired.Any(point => point.Cut.At <= edge && !expired.IsAfter(point)),
                 $"{expired.Id} of {expired.Cut.At} was deleted, although it is needed to go back to {edge}");
-            _unexpired.RemoveAll(point => expired.IsAfter(point) && !_world.Storage.Has(point.File));
+            _unexpired.RemoveAll(point => expired.IsAfter(point) && !_world.Storage.Has(point.File)
+                && !_unexpired.Exists(earlier => point.IsAfter(earlier) && _world.Storage.Has(earlier.File)));
         }
     }
 }

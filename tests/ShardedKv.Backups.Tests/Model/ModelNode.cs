@@ -24,7 +24,8 @@ internal sealed class ModelNode : IWritesPoints, IBackupObserver
         _world = world;
         Machine = new Machine(world.Activities, world.Renewals) { Wall = wall, IsNode = true };
         _repository = world.RepositoryOf(Machine);
-        Scheduler = new BackupScheduler(this, _repository, BackupWorld.Policy, this, Machine, world.Random);
+        var policy = BackupWorld.Policy with { KeepFor = world.KeepFor };
+        Scheduler = new BackupScheduler(this, _repository, policy, this, Machine, world.Random);
     }
 
     public Machine Machine { get; }

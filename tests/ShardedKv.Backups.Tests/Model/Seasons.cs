@@ -1,3 +1,4 @@
+using ShardedKv.Backups.Points;
 using ShardedKv.Backups.Restoring;
 using ShardedKv.Backups.Scheduling;
 using ShardedKv.Core.Groups;
@@ -39,10 +40,25 @@ internal sealed class Seasons(BackupWorld world)
     private void Calm()
     {
         world.Note("calm");
+        if (world.KeepFor != Policy.KeepFor)
+        {
+            world.KeepFor = Policy.KeepFor;
+            world.RestartAll();
+        }
+
+        // The operator follows the note, if there is one.
+        world.Run(GapMax);
+        if (world.Leader.Scheduler.Schedule.Note() is not null)
+        {
+            world.Note("confirmation");
+            world.Shorten(Policy.KeepFor);
+        }
+
         world.Run(Policy.KeepFor + Policy.RereadEvery!.Value + (4 * GapMax), () => WriteSome(world));
 
         var (points, now) = (world.Ledger.Present, world.Activities.Now);
         world.Check(world.Leader.Scheduler.Schedule.Warning(Policy) is null, "the warning has not ended");
+        world.Check(world.Leader.Scheduler.Schedule.Note() is null, "the note has not ended");
         world.Check(now - points[^1].Cut.At <= GapMax, "points are no longer taken");
         world.Check(now - points[0].Cut.At <= Policy.KeepFor + (2 * GapMax), $"{points[0].Id} has not expired");
         world.Check(points.Count <= (Policy.KeepFor / Policy.Interval) + 3, $"there are {points.Count} points");
@@ -50,7 +66,9 @@ internal sealed class Seasons(BackupWorld world)
         // The layers of the points that have just expired stay until the next pass.
         var recent = world.Ledger.All.Values.Take(points[0].Number).TakeLast(2);
         var needed = points.Concat(recent).SelectMany(point => point.Layers.Append(point.File));
-        var left = world.Storage.Names.Except(needed).FirstOrDefault();
+        var records = world.Storage.Names.FindAll(
+            name => name.StartsWith(Retention.FolderOf(world.Cluster.Id), StringComparison.Ordinal));
+        var left = world.Storage.Names.Except(needed).Except(records.Take(1)).FirstOrDefault();
         world.Check(left is null, $"{left} is left over");
         world.Check(!world.Ledger.IsDamaged(points[^1]), "the newest point is still damaged");
         CheckListing();

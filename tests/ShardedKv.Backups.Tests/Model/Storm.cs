@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ShardedKv.Backups.Points;
 using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Backups.Tests.Model;
@@ -26,8 +27,9 @@ internal sealed class Storm
         [
             (0.010, "clock jump", () => Any(world.Nodes).Machine.Wall = AnyClock()),
             (0.015, "election", () => Elect(Any(world.Nodes))),
-            (0.008, "restart", () => Restart(_random.Next(world.Nodes.Length))),
-            (0.002, "restart of all", RestartAll),
+            (0.008, "restart", () => world.Restart(_random.Next(world.Nodes.Length))),
+            (0.002, "restart of all", world.RestartAll),
+            (0.004, "change of retention", ChangeRetention),
             (0.004, "rollback", RollBack),
             (0.006, "change of failures", () => world.Storage.FailureChance = Any([0, 0, 0, 0, 0.02, 0.2, 1])),
             (0.004, "change of room", () => world.Storage.Capacity = Any<long?>([null, null, world.Storage.Bytes])),
@@ -72,35 +74,25 @@ internal sealed class Storm
         next.LeadsUntil = TimeSpan.MaxValue;
     }
 
-    private void Restart(int place)
+    /// <summary>An operator changes the setting, or a copy of the disks runs with another one.</summary>
+    private void ChangeRetention()
     {
-        var old = _world.Nodes[place];
-        old.Crash();
-        _world.Nodes[place] = new ModelNode(_world, old.Machine.Wall);
-        if (old.LeadsUntil == TimeSpan.MaxValue)
-        {
-            Any(_world.Nodes).LeadsUntil = TimeSpan.MaxValue;
-        }
-    }
-
-    private void RestartAll()
-    {
-        for (var place = 0; place < _world.Nodes.Length; place++)
-        {
-            Restart(place);
-        }
+        _world.KeepFor = BackupWorld.Policy.KeepFor * Any([0.01, 0.2, 1, 2]);
+        _world.RestartAll();
     }
 
     private void RollBack()
     {
-        RestartAll();
+        _world.RestartAll();
         _world.Cluster.RollBack(_disks);
         _disks = _world.Cluster.Shards;
     }
 
     private void Damage()
     {
-        var files = _world.Storage.Names.FindAll(name => !name.Contains("/hold.", StringComparison.Ordinal));
+        // The other files are empty.
+        var files = _world.Storage.Names.FindAll(name => !name.Contains("/hold.", StringComparison.Ordinal)
+            && !name.StartsWith(Retention.FolderOf(_world.Cluster.Id), StringComparison.Ordinal));
         if (files is not [])
         {
             _world.Storage.Damage(Any(files), Any(Enum.GetValues<Harm>()));
