@@ -10,8 +10,8 @@ namespace ShardedKv.Engine.Deployments;
 /// <remarks>
 /// <para>A temporary node drains itself. Any other node waits only while its stop would cost a group its majority and a
 /// replacement is under way. Neither waits for something that cannot happen, so a whole cluster stops without delay.
-/// The wait ends after <see cref="HostTraits.HandOverMax"/> at the latest. If a temporary node's stop then costs a group
-/// its majority, it also waits for the <see cref="LastPointGate"/>.</para>
+/// The wait ends after <see cref="HostTraits.HandOverMax"/> at the latest. If a temporary node's stop then costs a
+/// group its majority, it also waits for the <see cref="LastPointGate"/>.</para>
 /// <para><see cref="ClusterNode{TAsker}"/> calls <see cref="Check"/> on each of its steps, and the stopping node polls
 /// <see cref="Decide"/>.</para>
 /// </remarks>

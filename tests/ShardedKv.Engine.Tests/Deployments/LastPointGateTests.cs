@@ -7,7 +7,7 @@ using ShardedKv.Engine.Tests.Members;
 namespace ShardedKv.Engine.Tests.Deployments;
 
 /// <summary>The steps of temporary nodes towards their last restore point, and the limits of each wait.</summary>
-public sealed class LastPointTests
+public sealed class LastPointGateTests
 {
     private readonly Fleet fleet = new(nodes: 3, groups: 1);
     private NodeInFleet node = null!;
@@ -114,6 +114,16 @@ public sealed class LastPointTests
         node.Pass(25);
 
         Assert.Equal((LastPointStep.Finished, (false, false)), (Step, Decision));
+    }
+
+    [Fact]
+    public void A_majority_that_stops_refuses_nothing_while_it_hands_over()
+    {
+        Stop(number: 1, "n1", "n2");
+
+        OthersAre(LastPointStep.Finished);
+
+        Assert.Equal((LastPointStep.Finished, (true, false)), (Step, Decision));
     }
 
     [Fact]
