@@ -91,6 +91,10 @@ internal sealed class LastPointGate(NodeName self, HostTraits host, Queue<Cluste
     private static bool HasPassed(TimeSpan time, MonotonicTime? since, ClusterView view) =>
         view.Now.Milliseconds - since?.Milliseconds >= time.TotalMilliseconds;
 
+    private static bool AllRefuse(MetaState meta, ClusterView view) => view.Reachable
+        .Where(meta.VotingNodes.ContainsKey)
+        .All(node => view.LastPoint.GetValueOrDefault(node) >= LastPointStep.Refusing);
+
     private IEnumerable<KeyValuePair<NodeName, LastPointStep>> Others(ClusterView view) =>
         view.LastPoint.Where(node => node.Key != self);
 
@@ -103,9 +107,6 @@ internal sealed class LastPointGate(NodeName self, HostTraits host, Queue<Cluste
         view.Stopping.All(node => node == self || view.LastPoint.ContainsKey(node))
         || Others(view).Any(other => other.Value >= LastPointStep.Closed)
         || HasPassed(host.HandOverMax / 2, stop.Since, view);
-
-    private bool AllRefuse(MetaState meta, ClusterView view) => view.Reachable.Where(meta.VotingNodes.ContainsKey)
-        .All(node => view.LastPoint.GetValueOrDefault(node) >= LastPointStep.Refusing);
 
     /// <summary>If some node never answers, a point that may lack its last writes is still better than none.</summary>
     private bool IsTurnToTake(MetaState meta, ClusterView view) =>
