@@ -137,7 +137,7 @@ public sealed class RestoreIntoApplicationTests : RestoreSpec
 
         await GoesOnAsync(copy);
 
-        var unknown = new ReminderInbox("not in the backup").Start(copy.System);
+        var unknown = new ReminderInbox("unknown").Start(copy.System);
         await DoubleSpec.UntilAsync(() => unknown.IsPausedAsync());
         Assert.True((await copy.Projections.GetStatusAsync("mail"))!.IsPaused);
         Assert.Equal((0, 0), (copy.Inbox.Count, copy.Mail.Count));
