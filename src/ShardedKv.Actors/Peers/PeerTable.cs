@@ -146,7 +146,8 @@ internal sealed class PeerTable(NodeClock clock, NodeName self = default)
     }
 
     /// <summary>
-    /// Lists each node's name, Akka.Remote address and HTTP address. The last is null until its first hello.
+    /// Lists each node's name, Akka.Remote address and HTTP address, as its last hello gave them. Until the first
+    /// hello, the address is the one for which its link was made, and the HTTP address is null.
     /// </summary>
     public IEnumerable<(NodeName Node, string Address, string? HttpAddress)> Addresses() =>
         Nodes.Select(p => (p.Key, p.Value.Address, p.Value.HttpAddress));
@@ -155,7 +156,7 @@ internal sealed class PeerTable(NodeClock clock, NodeName self = default)
     {
         public IActorRef Link => link;
 
-        public string Address => address;
+        public string Address => AnnouncedAddress ?? address;
 
         public bool IsClient { get; init; }
 
