@@ -17,6 +17,11 @@ internal sealed class ClientMemory(long bytesMax) : IClientMemory
 
     public bool HasWaiters => _shares.HasWaiters;
 
+    /// <summary>Set by an HTTP server whose limit on connections may be lower than this memory allows.</summary>
+    public Func<bool>? HasFewConnectionsLeft { get; set; }
+
+    public bool IsCrowded => _shares.IsCrowded || HasFewConnectionsLeft?.Invoke() == true;
+
     private static MonotonicTime Now => new(Environment.TickCount64);
 
     public long Held(MemoryUse use)

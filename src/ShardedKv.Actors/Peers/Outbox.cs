@@ -80,7 +80,8 @@ internal sealed class Outbox(PeerSettings settings, RepliesInTransit? replies = 
             SenderReplica = request.SenderTerm?.Voter.Value ?? 0,
             SenderTerm = request.SenderTerm?.Term.Value ?? 0,
         },
-        request.Body.Length);
+        request.Body.Length,
+        isReserved: request.IsUrgent);
 
     /// <summary>
     /// Queues a reply. It returns false and drops the reply if the queue is full. The requesting region then retries

@@ -38,6 +38,9 @@ internal readonly record struct ReplicaRequest(Correlation Correlation, bool IsR
     /// <summary>For a read: the term of the group's replica on the sending node, taken after the read began. Null if
     /// that node has none. It can save the leader a round (<see cref="SharedRounds{TRead}"/>).</summary>
     public TermCheck? SenderTerm { get; init; }
+
+    /// <summary>Whether it may use the reserve of a link whose queue is full. This is not sent.</summary>
+    public bool IsUrgent { get; init; }
 }
 
 /// <summary>Gives a replica the requests that arrived together, and the actor that gets their replies.</summary>

@@ -388,7 +388,8 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
     {
         var request = new ReplicaRequest(pending.Correlation, !pending.IsWrite, pending.Bytes)
         {
-            Parent = pending.Client.Span.Parent()
+            Parent = pending.Client.Span.Parent(),
+            IsUrgent = pending.Request.Type.Has(RequestTraits.Urgent),
         };
         if (target == _self && _hosted.Groups.TryGetValue(pending.Group, out var hosted))
         {

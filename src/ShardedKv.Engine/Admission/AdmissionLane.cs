@@ -39,6 +39,9 @@ internal sealed class AdmissionLane(int requestsMin, int requestsMax, long bytes
     /// are small but may return a megabyte each.</summary>
     public bool CountsReplies { get; init; }
 
+    /// <summary>The group for whose leader its requests wait; null if there is no single such group.</summary>
+    public GroupId? Awaited { get; init; }
+
     /// <summary>Admits a request if it is within the limits. An empty lane admits a request of any size.</summary>
     public bool TryEnter(long bytes, MonotonicTime now)
     {

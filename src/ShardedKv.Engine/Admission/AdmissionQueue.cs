@@ -17,11 +17,12 @@ namespace ShardedKv.Engine.Admission;
 /// request must be passed to <see cref="Leave"/> once. Every queued request comes out of <see cref="TryNextResult"/>
 /// once, either admitted or refused.</para>
 /// </remarks>
-/// <param name="groupOf">Returns the group of a request's first key, or null while that is not known.</param>
-/// <param name="hasReadOnlyReplica">The eventual reads of such a group have a lane of their own, so that they do not
-/// wait behind reads that need the voters while this node is cut off.</param>
+/// <param name="groupOf">Returns the group of a request's first key, or null while that is not known. For a request
+/// that collects replies, it returns null unless one group gives them all.</param>
+/// <param name="readsApart">The eventual reads of such a group have a lane of their own, so that they do not wait
+/// behind reads that need the voters while this node cannot reach a leader.</param>
 internal sealed class AdmissionQueue<TClient>(
-    LaneLimits limits, Func<KvRequest, GroupId?> groupOf, Func<GroupId, bool>? hasReadOnlyReplica = null)
+    LaneLimits limits, Func<KvRequest, GroupId?> groupOf, Func<GroupId, bool>? readsApart = null)
 {
     /// <summary>The bytes that each operation of a request is charged beyond its size, to account for its processing
     /// time.</summary>
@@ -29,7 +30,11 @@ internal sealed class AdmissionQueue<TClient>(
 
     private const long RewriteOperationBytes = LaneLimits.DefaultBytesMax / Batch.OperationsMax;
 
-    /// <summary>The lane of all requests that collect replies from many shards, such as scans.</summary>
+    /// <summary>The requests that collect from a single group may take one such part of
+    /// <see cref="LaneLimits.CollectedBytesMax"/>, or a larger one if there are fewer groups.</summary>
+    private const int CollectingPartsMax = 4;
+
+    /// <summary>The lane of the requests that collect replies from several groups, such as most scans.</summary>
     private readonly AdmissionLane _collectingLane =
         new(limits.RequestsMax, limits.RequestsMax, limits.CollectedBytesMax, limits.CollectedBytesMax);
 
@@ -38,12 +43,15 @@ internal sealed class AdmissionQueue<TClient>(
     private readonly AdmissionLane _unroutedLane =
         new(limits.RequestsMax, limits.RequestsMax, limits.BytesMax, limits.BytesMax);
 
-    private readonly Dictionary<(GroupId Group, bool Reads, bool Rewrites, bool IsLocal), AdmissionLane> _groups = [];
+    private readonly Dictionary<(GroupId Group, LaneKind Kind, bool IsLocal), AdmissionLane> _groups = [];
     private readonly Dictionary<AdmissionLane, LinkedList<Waiter>> _waiting = [];
     private readonly Queue<AdmissionResult<TClient>> _results = new();
     private long _nextRefusalAt = long.MaxValue;
 
     public LinkMap Links { get; set; } = AdaptiveTimeouts.Unmeasured;
+
+    /// <summary>Returns the number of data groups.</summary>
+    public Func<int> Groups { get; init; } = static () => 1;
 
     /// <summary>The number of queued requests.</summary>
     public int Waiting { get; private set; }
@@ -54,10 +62,13 @@ internal sealed class AdmissionQueue<TClient>(
     /// <summary>Admits a request, or queues it. A queued one comes out of <see cref="TryNextResult"/> later.</summary>
     /// <param name="bytes">The request's <see cref="PayloadSize"/>.</param>
     /// <param name="place">To be given to <see cref="Leave"/> when the admitted request is answered.</param>
+    /// <param name="silent">A group that the request needs and that does not answer. The request then takes that
+    /// group's lane, whatever its first key is.</param>
     public bool TryAdmit(
-        TClient client, KvRequest request, long bytes, TimeSpan deadline, MonotonicTime now, out AdmissionTicket place)
+        TClient client, KvRequest request, long bytes, TimeSpan deadline, MonotonicTime now, out AdmissionTicket place,
+        GroupId? silent = null)
     {
-        place = TicketFor(request, bytes) with { Since = now };
+        place = TicketFor(request, bytes, silent) with { Since = now };
         if (place.Lane is not { } lane)
         {
             return true;
@@ -107,6 +118,19 @@ internal sealed class AdmissionQueue<TClient>(
     /// <summary>Refuses all requests that wait.</summary>
     public void Close(MonotonicTime now) => RefuseUpTo(long.MaxValue, now);
 
+    /// <summary>Refuses the requests that wait for the leaders of these groups.</summary>
+    public void Shed(Func<GroupId?, bool> groups, MonotonicTime now)
+    {
+        foreach (var (lane, waiters) in _waiting.Where(queue => groups(queue.Key.Awaited)).ToArray())
+        {
+            _waiting.Remove(lane);
+            foreach (var waiter in waiters)
+            {
+                EndWait(waiter, isAdmitted: false, now);
+            }
+        }
+    }
+
     public bool TryNextResult(out AdmissionResult<TClient> turn) => _results.TryDequeue(out turn);
 
     /// <summary>Whether the request has a write that must load the key's present value, such as an append.</summary>
@@ -115,7 +139,7 @@ internal sealed class AdmissionQueue<TClient>(
         ? request.IsWrite && request.Type.LoadsValue
         : request.Parts.Any(Rewrites));
 
-    private AdmissionTicket TicketFor(KvRequest request, long bytes)
+    private AdmissionTicket TicketFor(KvRequest request, long bytes, GroupId? silent)
     {
         // These requests bypass the lanes, because they wait by design or release what other requests wait for.
         if (request.Type.Has(RequestTraits.Waits | RequestTraits.Urgent) || request is Restore { IsOfStart: true })
@@ -123,31 +147,37 @@ internal sealed class AdmissionQueue<TClient>(
             return default;
         }
 
-        if (request.Type.Has(RequestTraits.Collects))
+        var collects = request.Type.Has(RequestTraits.Collects);
+        if ((silent ?? (collects || !_waiting.ContainsKey(_unroutedLane) ? groupOf(request) : null)) is not { } group)
         {
-            return new(_collectingLane, request.CollectedBytesMax);
+            return collects ? new(_collectingLane, request.CollectedBytesMax) : new(_unroutedLane, bytes);
         }
 
-        if (groupOf(request) is not { } group || _waiting.ContainsKey(_unroutedLane))
+        var kind = collects ? LaneKind.Collects
+            : !request.IsWrite ? LaneKind.Reads
+            : Rewrites(request) ? LaneKind.Rewrites
+            : LaneKind.Writes;
+        var isLocal = request.ReadAt is ReadTier.EventualTier && readsApart?.Invoke(group) == true;
+        if (!_groups.TryGetValue((group, kind, isLocal), out var lane))
         {
-            return new(_unroutedLane, bytes);
+            _groups.Add((group, kind, isLocal), lane = NewLane(kind, isLocal ? null : group));
         }
 
-        var rewrites = Rewrites(request);
-        var isLocal = request.ReadAt is ReadTier.EventualTier && hasReadOnlyReplica?.Invoke(group) == true;
-        if (!_groups.TryGetValue((group, !request.IsWrite, rewrites, isLocal), out var lane))
-        {
-            var requestsMin = rewrites ? limits.RewritesMin : limits.RequestsMax;
-            lane = new AdmissionLane(requestsMin, limits.RequestsMax, limits.BytesMin, limits.BytesMax)
-            {
-                CountsReplies = !request.IsWrite,
-            };
-            _groups.Add((group, !request.IsWrite, rewrites, isLocal), lane);
-        }
-
-        var operationBytes = rewrites ? RewriteOperationBytes : OperationBytes;
-        return new(lane, bytes + (request.Parts.Count() * operationBytes));
+        var operationBytes = kind == LaneKind.Rewrites ? RewriteOperationBytes : OperationBytes;
+        return collects
+            ? new(lane, request.CollectedBytesMax * Math.Clamp(Groups(), 1, CollectingPartsMax))
+            : new(lane, bytes + (request.Parts.Count() * operationBytes));
     }
+
+    private AdmissionLane NewLane(LaneKind kind, GroupId? awaited) => new(
+        kind == LaneKind.Rewrites ? limits.RewritesMin : limits.RequestsMax,
+        limits.RequestsMax,
+        kind == LaneKind.Collects ? limits.CollectedBytesMax : limits.BytesMin,
+        kind == LaneKind.Collects ? limits.CollectedBytesMax : limits.BytesMax)
+    {
+        CountsReplies = kind == LaneKind.Reads,
+        Awaited = awaited,
+    };
 
     private bool TryEnter(AdmissionTicket place, MonotonicTime now)
     {
@@ -215,6 +245,14 @@ internal sealed class AdmissionQueue<TClient>(
         var left = TimeSpan.FromMilliseconds(waiter.End - now.Milliseconds);
         _results.Enqueue(
             new(waiter.Client, waiter.Request, isAdmitted ? waiter.Ticket with { Since = now } : null, left));
+    }
+
+    private enum LaneKind
+    {
+        Reads,
+        Writes,
+        Rewrites,
+        Collects,
     }
 
     private readonly record struct Waiter(

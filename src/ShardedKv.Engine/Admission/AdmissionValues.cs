@@ -14,7 +14,11 @@ internal readonly record struct ArrivalFacts(string? Refusal, object? Sender, bo
 /// <param name="ChargedBytes">The bytes that it holds of the clients' memory budget.</param>
 /// <param name="Order">Null unless the request is kept in order with the others of its sender.</param>
 internal readonly record struct AdmissionHold<TClient>(
-    long ChargedBytes, OrderedRequest<TClient>? Order = null, AdmissionTicket Ticket = default);
+    long ChargedBytes, OrderedRequest<TClient>? Order = null, AdmissionTicket Ticket = default)
+{
+    /// <summary>The bytes that it holds of <see cref="LaneLimits.UrgentBytesMax"/>.</summary>
+    public long UrgentBytes { get; init; }
+}
 
 /// <summary>Holds the reply to a request that ended while it was queued, and so never reached the router.</summary>
 internal readonly record struct UnsentAnswer<TClient>(TClient Client, KvRequest Request, KvReply Reply);

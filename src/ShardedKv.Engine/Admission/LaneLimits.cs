@@ -21,4 +21,8 @@ internal sealed record LaneLimits
 
     /// <summary>The byte limit for the replies that scans and reads of many keys collect from the shards.</summary>
     public long CollectedBytesMax { get; init; } = DefaultBytesMax;
+
+    /// <summary>The memory of urgent requests, which pass all other limits. It is enough for some 40,000 renewals of
+    /// locks at once, and only other urgent requests can use it up.</summary>
+    public long UrgentBytesMax { get; init; } = 32L << 20;
 }

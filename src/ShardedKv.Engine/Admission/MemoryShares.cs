@@ -23,6 +23,10 @@ internal sealed class MemoryShares(long bytesMax)
 
     public bool HasWaiters => _waiters.Count > 0;
 
+    /// <summary>Whether a quarter of the budget is in use. That is less than connections or streams alone may take, so
+    /// there is still room for every use.</summary>
+    public bool IsCrowded => _held.Sum() >= bytesMax / 4;
+
     public static MemoryUse UseOf(long bytes) => bytes <= SmallBytesMax ? MemoryUse.Small : MemoryUse.Large;
 
     public long Held(MemoryUse use) => _held[(int)use];
@@ -104,6 +108,9 @@ internal readonly record struct MemoryWaiter(MemoryUse Use, long Bytes, Monotoni
 /// <summary>Gives thread-safe access to a node's <see cref="MemoryShares"/>.</summary>
 internal interface IClientMemory
 {
+    /// <summary>Whether what is left is kept for the requests of groups that answer.</summary>
+    bool IsCrowded { get; }
+
     bool TryTake(MemoryUse use, long bytes);
 
     /// <summary>Charges memory even beyond the budget, which leaves less for others. Use this for memory that is

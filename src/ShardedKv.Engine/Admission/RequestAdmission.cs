@@ -21,7 +21,7 @@ internal static class RequestAdmission
     private static readonly TimeSpan MemoryWaitMax = TimeSpan.FromSeconds(3);
 
     /// <summary>Step 1. A request is refused if the server has no capacity for its connection or stream. Health checks
-    /// and metrics are answered even then.</summary>
+    /// and metrics are answered even then, and urgent requests have places of their own.</summary>
     public static bool MayBegin(bool hasRoom, bool isProbe) => hasRoom || isProbe;
 
     /// <summary>Step 2. A request waits until <see cref="MemoryShares"/> has memory for its body and its reply. It is
@@ -47,6 +47,8 @@ internal static class RequestAdmission
 /// <see cref="UnsentAnswer{TClient}"/> if it ends in a queue. Until then it holds its memory, its position in its
 /// sender's order and its share of a lane. A lane is one of a group's queues, and limits how many requests are in the
 /// router at once.</para>
+/// <para>An outage stays in its group. A request that needs one of the <see cref="SilentGroups"/> waits in that group's
+/// lane, and only while the node has plenty of what all groups share.</para>
 /// </remarks>
 internal sealed class RequestAdmission<TClient>(
     RouterOptions options,
@@ -61,12 +63,21 @@ internal sealed class RequestAdmission<TClient>(
     private const int RequestBytes = 768;
 
     private readonly SenderOrder<TClient> _order = new();
-    private readonly AdmissionQueue<(TClient Client, AdmissionHold<TClient> Hold)> _queue =
-        new(options.Lanes, request => routes.IsKnown ? routes.ShardOf(request).Group : null, caller.HasReadOnlyReplica);
+    private readonly OutageRules<TClient> _outages = new(options, routes, caller);
+    private readonly AdmissionQueue<(TClient Client, AdmissionHold<TClient> Hold)> _queue = new(
+        options.Lanes,
+        request => !routes.IsKnown ? null
+            : request.Type.Has(RequestTraits.Collects) ? RequestGroups.Only(request, routes)
+            : routes.ShardOf(request).Group,
+        group => caller.HasReadOnlyReplica(group) || caller.Silent.Contains(group))
+    {
+        Groups = () => routes.Meta.Placements.Count - 1,
+    };
 
     private readonly Busy _busy = new(options.RetryPauseMax);
     private long _small;
     private long _large;
+    private long _urgent;
     private KvReply? _closed;
 
     /// <summary>The node at which the requests arrive; null on a client node.</summary>
@@ -86,6 +97,13 @@ internal sealed class RequestAdmission<TClient>(
 
     /// <summary>The number of requests in the region's other partitions, as of their last ticks.</summary>
     public int InOtherPartitions { get; set; }
+
+    /// <summary>The memory that urgent requests hold of <see cref="LaneLimits.UrgentBytesMax"/>.</summary>
+    public long UrgentBytes => _urgent;
+
+    /// <summary>Whether the node keeps the rest of its places and memory for the groups that answer.</summary>
+    private bool IsCrowded => Math.Max(Waiting + Admitted, table.Count) + InOtherPartitions >= options.RequestsMax / 2
+        || options.Memory?.IsCrowded == true;
 
     /// <summary>Whether a new request of this actor might have to wait for an earlier one.</summary>
     public bool HasRequestsOf(object sender) => _order.HasRequestsOf(sender);
@@ -109,14 +127,25 @@ internal sealed class RequestAdmission<TClient>(
 
         // Step 4. A request is refused if the node has too many. Overload must not cost a holder its lock, or keep the
         // keys of a transaction locked. Nor may requests that wait for a restore keep it from ending.
-        var isUrgent = request.Type.Has(RequestTraits.Urgent) || request is Restore { IsOfStart: true };
-        if (!isUrgent && Waiting + Admitted + InOtherPartitions >= options.RequestsMax)
+        var isUrgent = IsUrgent(request);
+        var bytes = PayloadSize.Of(request);
+        var urgentBytes = UrgentBytesOf(request);
+        if (isUrgent
+            ? _urgent + urgentBytes > options.Lanes.UrgentBytesMax
+            : Waiting + Admitted + InOtherPartitions >= options.RequestsMax)
         {
             return Overloaded(request);
         }
 
+        // One that would wait for a silent group is refused much earlier, which leaves the rest to the other groups.
+        if (caller.Silent.Any && !MayWaitForSilentGroup(request, facts)
+            && _outages.SilentGroupOf(request) is { } silent)
+        {
+            _outages.Probe(silent, now);
+            return Overloaded(request);
+        }
+
         // Step 5. It is refused if there is no memory for it.
-        var bytes = PayloadSize.Of(request);
         var isOrdered = facts.Sender is not null && SenderOrder<TClient>.AppliesTo(request) && FaultOf(request) is null;
         var charge = (facts.IsCharged ? 0 : RequestBytes + bytes)
             + (isOrdered ? SenderOrder<TClient>.BytesOf(request) : 0);
@@ -125,6 +154,8 @@ internal sealed class RequestAdmission<TClient>(
             return Overloaded(request);
         }
 
+        _urgent += urgentBytes;
+
         // Step 6. It waits for its sender's earlier requests for the same keys, until its deadline.
         if (isOrdered)
         {
@@ -132,7 +163,7 @@ internal sealed class RequestAdmission<TClient>(
         }
         else
         {
-            EnterLane(client, request, bytes, deadline, new(charge), now);
+            EnterLane(client, request, bytes, deadline, new(charge) { UrgentBytes = urgentBytes }, now);
         }
 
         return null;
@@ -143,7 +174,8 @@ internal sealed class RequestAdmission<TClient>(
         in TClient client, KvRequest request, long bytes, TimeSpan deadline, in AdmissionHold<TClient> hold,
         MonotonicTime now)
     {
-        if (_queue.TryAdmit((client, hold), request, bytes, deadline, now, out var place))
+        var silent = _outages.SilentGroupOf(request);
+        if (_queue.TryAdmit((client, hold), request, bytes, deadline, now, out var place, silent))
         {
             Route(client, request, deadline, now, hold.Order?.After, hold with { Ticket = place });
         }
@@ -162,11 +194,10 @@ internal sealed class RequestAdmission<TClient>(
             Predecessor = after,
             Hold = hold,
         };
-        if ((table.Count >= options.RequestsMax && request is not Restore { IsOfStart: true })
-            || !table.TryBeginJob(request))
+        if ((table.Count >= options.RequestsMax && !IsUrgent(request)) || !table.TryBeginJob(request))
         {
-            // Step 8. It is refused if the router is full, counting the parts of requests. A request to finish an
-            // abandoned transaction is also refused while the same one is running.
+            // Step 8. It is refused if the router is full, counting the parts of requests, unless it is urgent. A
+            // request to finish an abandoned transaction is also refused while the same one is running.
             outbox.Answer(pending, _busy);
         }
         else if (FaultOf(request) is { } fault)
@@ -224,13 +255,20 @@ internal sealed class RequestAdmission<TClient>(
         {
             caller.Start(pending, now);
         }
-        else if (coordinators.HasCapacityFor(coordinator))
+        else if (_outages.BlockerOf(request) is { } silent)
+        {
+            // Step 13. A scan or a transaction of several groups waits while one of them is silent.
+            pending.Blocker = silent;
+            BackOff(pending, now);
+            _outages.Probe(silent, now);
+        }
+        else if (coordinators.HasCapacityFor(request, coordinator))
         {
             coordinators.Start(pending, coordinator, now);
         }
         else
         {
-            // Step 13. A scan waits while too many scans are running.
+            // Step 14. A scan waits while too many scans of the same groups are running.
             BackOff(pending, now);
         }
     }
@@ -244,18 +282,27 @@ internal sealed class RequestAdmission<TClient>(
         if (_queue.TryNextResult(out var turn))
         {
             var (client, hold) = turn.Client;
-            if (turn.Ticket is { } place)
+            if (turn.Ticket is not { } place)
             {
-                Route(client, turn.Request, turn.TimeLeft, now, hold.Order?.After, hold with { Ticket = place });
+                answer = End(client, turn.Request, hold, Overloaded(turn.Request), now);
+            }
+            else if (IsNeededByOthers(place) && _outages.SilentGroupOf(turn.Request) is not null)
+            {
+                // The group has fallen silent while the request was queued.
+                _queue.Leave(place, now);
+                EnterLane(client, turn.Request, PayloadSize.Of(turn.Request), turn.TimeLeft, hold, now);
             }
             else
             {
-                answer = End(client, turn.Request, hold, Overloaded(turn.Request), now);
+                Route(client, turn.Request, turn.TimeLeft, now, hold.Order?.After, hold with { Ticket = place });
             }
         }
         else if (_order.TryNextReady(out var next))
         {
-            var hold = new AdmissionHold<TClient>(next.ChargedBytes, next);
+            var hold = new AdmissionHold<TClient>(next.ChargedBytes, next)
+            {
+                UrgentBytes = UrgentBytesOf(next.Request),
+            };
             if ((next.Reply ?? _closed) is { } reply)
             {
                 answer = End(next.Client, next.Request, hold, reply, now);
@@ -278,6 +325,7 @@ internal sealed class RequestAdmission<TClient>(
     {
         var wasRead = hold.Ticket.Lane is { CountsReplies: true } && reply is Found or NotFound;
         _queue.Leave(hold.Ticket, now, wasRead ? PayloadSize.Of(reply) : null);
+        _urgent -= hold.UrgentBytes;
         if (hold.Order is { } ordered)
         {
             _order.Answered(ordered, reply, now);
@@ -293,6 +341,10 @@ internal sealed class RequestAdmission<TClient>(
     {
         _order.Tick(now);
         _queue.Tick(now);
+        if (caller.Silent.Any)
+        {
+            ReleaseFromOutages(now);
+        }
     }
 
     /// <summary>Ends the queued requests, and returns their replies. Call this before closing the router.</summary>
@@ -321,11 +373,48 @@ internal sealed class RequestAdmission<TClient>(
         Release(MemoryUse.Large, _large);
     }
 
+    private static bool IsUrgent(KvRequest request) =>
+        request.Type.Has(RequestTraits.Urgent) || request is Restore { IsOfStart: true };
+
+    /// <summary>A restore limits its own requests, so they are not counted.</summary>
+    private static long UrgentBytesOf(KvRequest request) =>
+        request.Type.Has(RequestTraits.Urgent) ? RequestBytes + PayloadSize.Of(request) : 0;
+
+    /// <summary>A renewal or release that came over HTTP would keep its connection, which urgent requests for other
+    /// groups need.</summary>
+    private bool MayWaitForSilentGroup(KvRequest request, in ArrivalFacts facts) =>
+        IsUrgent(request) && !(facts.IsCharged && request.Type.Subject == Subject.Lock)
+            ? _urgent < options.Lanes.UrgentBytesMax / 2
+            : !IsCrowded;
+
+    /// <summary>Takes back what requests were given before their group fell silent.</summary>
+    private void ReleaseFromOutages(MonotonicTime now)
+    {
+        foreach (var request in table.All)
+        {
+            var whole = request.ParentRequest ?? request;
+            if (IsNeededByOthers(whole.Hold.Ticket) && _outages.IsStuck(request))
+            {
+                _queue.Leave(whole.Hold.Ticket, now);
+                whole.Hold = whole.Hold with { Ticket = default };
+            }
+        }
+
+        if (IsCrowded)
+        {
+            _queue.Shed(caller.Silent.Contains, now);
+        }
+    }
+
+    private bool IsNeededByOthers(in AdmissionTicket place) =>
+        place.Lane is { } lane && !caller.Silent.Contains(lane.Awaited);
+
     private Rejected? FaultOf(KvRequest request) => RequestRules.Refusal(request, routes.Limits);
 
     /// <summary>Returns the reply for a request that is shed. An invalid request gets its rejection instead of
     /// <see cref="Busy"/>, which its client would retry in vain.</summary>
-    private KvReply Overloaded(KvRequest request) => FaultOf(request) ?? _closed ?? _busy;
+    private KvReply Overloaded(KvRequest request) => FaultOf(request) ?? _closed
+        ?? (_outages.SilentGroupOf(request) is { } silent ? _outages.RefusalFor(silent) : _busy);
 
     private void BackOff(PendingRequest<TClient> request, MonotonicTime now) =>
         request.BackOff(now, options.RetryPause, options.RetryPauseMax);

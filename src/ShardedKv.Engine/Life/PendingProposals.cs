@@ -1,7 +1,10 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Life;
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Groups;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Life;
@@ -42,7 +45,8 @@ internal sealed class PendingProposals(LifeOptions options)
     public bool TryAdd(ProposalTag tag, ReadOnlyMemory<byte> command, bool isOwn)
     {
         var (countThen, bytesThen) = isOwn ? (count, bytes) : (count + 1, bytes + command.Length);
-        if (count > 0 && (countThen > Options.ProposalsMax || bytesThen > Options.ProposalBytesMax))
+        if (count > 0 && (countThen > Options.ProposalsMax || bytesThen > Options.ProposalBytesMax)
+            && !FitsUrgentReserve(command))
         {
             return false;
         }
@@ -187,6 +191,14 @@ internal sealed class PendingProposals(LifeOptions options)
         var place = position.Index.Value - written[0].Index.Value;
         return place >= 0 && (place >= written.Length || written[(int)place].Term != position.Term);
     }
+
+    /// <summary>The renewals and releases of locks may exceed the limits by a quarter, so that a group which other
+    /// writes keep full does not cost holders their locks.</summary>
+    private bool FitsUrgentReserve(ReadOnlyMemory<byte> command) =>
+        count - Options.ProposalsMax < Options.ProposalsMax / 4
+        && bytes + command.Length - Options.ProposalBytesMax <= Options.ProposalBytesMax / 4
+        && GroupCommand.TryRead(command, FeatureLevels.Known, out var read)
+        && read.Kind == GroupCommandKind.Write && read.Write.Request.Type.Has(RequestTraits.Urgent);
 
     private void Release(Proposed entry)
     {

@@ -20,6 +20,9 @@ internal abstract class Coordinator
     /// <summary>Whether the request counts against <see cref="RouterOptions.ScansMax"/>.</summary>
     public virtual bool IsScan => true;
 
+    /// <summary>The group among whose scans it counts; null if it asks several. The router sets this.</summary>
+    public GroupId? ScannedGroup { get; set; }
+
     /// <summary>The measured links between the nodes. The router sets this before it calls
     /// <see cref="Begin"/>.</summary>
     public LinkMap Links { get; set; } = AdaptiveTimeouts.Unmeasured;

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Routing;
 using ShardedKv.Core.Sessions;
@@ -16,20 +17,27 @@ internal sealed class CoordinatorRunner<TClient>(
     ShardCaller<TClient> caller,
     Func<SessionId> newId)
 {
-    private int _scans;
+    /// <summary>The running scans of each single group, so that those of a lost group delay no others.</summary>
+    private readonly Dictionary<GroupId, int> _scansOfGroups = [];
+    private int _scansOfSeveral;
 
     /// <returns>Null if one shard answers the request in one step.</returns>
     public Coordinator? CoordinatorOf(KvRequest request) => RequestPlans.CoordinatorOf(
         request, newId, routes.Meta.FeatureLevel, options.CommitsInParallel(caller.Links));
 
-    public bool HasCapacityFor(Coordinator coordinator) =>
-        !coordinator.IsScan || _scans < options.ScansMaxOver(routes.Configuration.Shards.Length);
+    public bool HasCapacityFor(KvRequest request, Coordinator coordinator) => !coordinator.IsScan
+        || ScansOf(RequestGroups.Only(request, routes)) < options.ScansMaxOver(routes.Configuration.Shards.Length);
 
     /// <summary>Starts a coordinated request. Its parts replace it in the request table, and each part gets its own
     /// reply, even if the deadline passes.</summary>
     public void Start(PendingRequest<TClient> whole, Coordinator coordinator, MonotonicTime now)
     {
-        _scans += coordinator.IsScan ? 1 : 0;
+        if (coordinator.IsScan)
+        {
+            coordinator.ScannedGroup = RequestGroups.Only(whole.Request, routes);
+            ScansOf(coordinator.ScannedGroup)++;
+        }
+
         table.Remove(whole);
         whole.Coordinator = coordinator;
         coordinator.Links = caller.Links;
@@ -52,10 +60,14 @@ internal sealed class CoordinatorRunner<TClient>(
         End(whole, reply, null);
     }
 
+    private ref int ScansOf(GroupId? group) => ref group is { } only
+        ? ref CollectionsMarshal.GetValueRefOrAddDefault(_scansOfGroups, only, out _)
+        : ref _scansOfSeveral;
+
     private void End(PendingRequest<TClient> whole, KvReply answer, MonotonicTime? now)
     {
         table.RemovePartsOf(whole);
-        _scans -= whole.Coordinator!.IsScan ? 1 : 0;
+        ScansOf(whole.Coordinator!.ScannedGroup) -= whole.Coordinator.IsScan ? 1 : 0;
         outbox.Deliver(whole, answer, now);
     }
 

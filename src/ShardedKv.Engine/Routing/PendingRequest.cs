@@ -55,7 +55,7 @@ public sealed class PendingRequest<TClient>
 
     /// <summary>The resources that the request holds. The router's host returns them to admission when it delivers the
     /// reply.</summary>
-    internal AdmissionHold<TClient> Hold { get; init; }
+    internal AdmissionHold<TClient> Hold { get; set; }
 
     /// <summary>Whether the request has passed admission, and is now with the
     /// <see cref="ShardCaller{TClient}"/>.</summary>
@@ -63,6 +63,13 @@ public sealed class PendingRequest<TClient>
 
     /// <summary>The coordinated request that this one is a part of; null if it is not a part.</summary>
     internal PendingRequest<TClient>? ParentRequest { get; init; }
+
+    /// <summary>How many of its parts are in the router's table.</summary>
+    internal int OpenParts { get; set; }
+
+    /// <summary>The silent group for which the request was last held back before its start; null if there was none.
+    /// </summary>
+    internal GroupId? Blocker { get; set; }
 
     /// <summary>If set, this callback gets the final reply instead of the client. Its time is null if the router is
     /// closing.</summary>
@@ -179,7 +186,8 @@ public sealed class PendingRequest<TClient>
     };
 
     /// <summary>Names the group that was asked last, and its nodes.</summary>
-    private string GroupIn(RoutingView routes) => Target is null ? "the key's group" : routes.Describe(Group);
+    private string GroupIn(RoutingView routes) =>
+        (Target is null ? Blocker : Group) is { } group ? routes.Describe(group) : "the key's group";
 
     private string DescribeTimeout(RoutingView routes) => !IsStarted && routes is { IsKnown: true, IsOpen: false }
         ? "the cluster serves nothing until the restore of a backup has ended"

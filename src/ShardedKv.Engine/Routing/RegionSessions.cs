@@ -17,6 +17,9 @@ namespace ShardedKv.Engine.Routing;
 internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newSession)
 {
     private readonly Dictionary<ShardId, ShardSession> _sessions = [];
+
+    /// <summary>The sessions of urgent writes that have found their shard's usual session full.</summary>
+    private readonly Dictionary<ShardId, ShardSession> _spares = [];
     private readonly ClientSessions _clients = new();
     private readonly ShardTimes _times = new(options.SessionLifetime / 2);
 
@@ -74,10 +77,10 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
             return true;
         }
 
-        if (CurrentOf(request.Shard, now) is not { } session)
+        var session = Open(_sessions, request.Shard, now);
+        if (session.Span >= options.SessionSpanMax && request.Request.Type.Has(RequestTraits.Urgent))
         {
-            session = new ShardSession(newSession(), _times.Of(request.Shard, now), now);
-            _sessions[request.Shard] = session;
+            session = Open(_spares, request.Shard, now);
         }
 
         if (session.Span >= options.SessionSpanMax)
@@ -95,7 +98,7 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
 
     /// <summary>Whether the next write to the same shard will have the same session as this one.</summary>
     public bool IsInCurrentSession<TClient>(PendingRequest<TClient> write, MonotonicTime now) =>
-        write.Ticket is { } ticket && ticket.Session == CurrentOf(write.Shard, now);
+        write.Ticket is { } ticket && ticket.Session == CurrentOf(_sessions, write.Shard, now);
 
     /// <summary>Makes a write name its nearest unanswered predecessor, so that it does not wait for one that has ended
     /// without being applied.</summary>
@@ -163,6 +166,7 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
         {
             // This machine and its clock were paused. The next write opens a new session with the time just learned.
             _sessions.Remove(shard);
+            _spares.Remove(shard);
             if (request.Number is { } over)
             {
                 _clients.Forget(over.Client, shard);
@@ -179,9 +183,10 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
         {
             ticket.Session.Return(ticket);
             request.Ticket = null;
-            if (_sessions.GetValueOrDefault(request.Shard) == ticket.Session)
+            var sessions = _spares.GetValueOrDefault(request.Shard) == ticket.Session ? _spares : _sessions;
+            if (sessions.GetValueOrDefault(request.Shard) == ticket.Session)
             {
-                _sessions.Remove(request.Shard);
+                sessions.Remove(request.Shard);
             }
         }
     }
@@ -191,8 +196,12 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
 
     private static long AfterOf<TClient>(PendingRequest<TClient> write) => write.Predecessor?.Ticket!.Sequence ?? 0;
 
-    private ShardSession? CurrentOf(ShardId shard, MonotonicTime now) =>
-        _sessions.TryGetValue(shard, out var session) && session.Age(now) <= options.SessionLifetime / 2
+    private ShardSession Open(Dictionary<ShardId, ShardSession> sessions, ShardId shard, MonotonicTime now) =>
+        CurrentOf(sessions, shard, now)
+        ?? (sessions[shard] = new ShardSession(newSession(), _times.Of(shard, now), now));
+
+    private ShardSession? CurrentOf(Dictionary<ShardId, ShardSession> sessions, ShardId shard, MonotonicTime now) =>
+        sessions.TryGetValue(shard, out var session) && session.Age(now) <= options.SessionLifetime / 2
             ? session
             : null;
 

@@ -17,10 +17,22 @@ internal sealed class RequestTable<TClient>(long last)
 
     public Correlation NextNumber() => new(++lastNumber);
 
-    public void Add(PendingRequest<TClient> request) => requests.Add(request.Correlation, request);
+    /// <summary>The requests in no particular order. The table must not change while they are enumerated.</summary>
+    public IEnumerable<PendingRequest<TClient>> All => requests.Values;
+
+    public void Add(PendingRequest<TClient> request)
+    {
+        requests.Add(request.Correlation, request);
+        request.ParentRequest?.OpenParts += 1;
+    }
 
     /// <returns>False if the request was not in the table.</returns>
-    public bool Remove(PendingRequest<TClient> request) => requests.Remove(request.Correlation);
+    public bool Remove(PendingRequest<TClient> request)
+    {
+        var wasThere = requests.Remove(request.Correlation);
+        request.ParentRequest?.OpenParts -= wasThere ? 1 : 0;
+        return wasThere;
+    }
 
     /// <returns>Null if no request is waiting under this number, usually because it has been answered.</returns>
     public PendingRequest<TClient>? Find(Correlation correlation) => requests.GetValueOrDefault(correlation);
@@ -64,6 +76,12 @@ internal sealed class RequestTable<TClient>(long last)
     /// <summary>Drops the unanswered parts of a request that has ended, and releases their sequence numbers.</summary>
     public void RemovePartsOf(PendingRequest<TClient> whole)
     {
+        // Most requests end with their last part, and must not pay for those that wait for another group.
+        if (whole.OpenParts == 0)
+        {
+            return;
+        }
+
         foreach (var part in requests.Values.Where(part => part.ParentRequest == whole))
         {
             part.Ticket?.Session.Return(part.Ticket);

@@ -29,6 +29,7 @@ public sealed class Router<TClient>
 {
     private const string NoWallClock = "Leave out the wall clock: the router learns the time from the replies.";
 
+    private readonly RouterOptions _options;
     private readonly RoutingView _routes = new();
     private readonly RequestTable<TClient> _table;
     private readonly RouterOutbox<TClient> _outbox;
@@ -43,6 +44,7 @@ public sealed class Router<TClient>
     /// earlier processes, or a late reply to one of their requests could be mistaken for a reply to a new one.</param>
     public Router(RouterOptions options, Func<SessionId> newSession, NodeName? local = null, long firstNumber = 0)
     {
+        _options = options;
         _table = new(firstNumber);
         _outbox = new(_table, _routes);
         _caller = new(options, _routes, _table, _outbox, new(options, newSession), new(local));
@@ -119,7 +121,15 @@ public sealed class Router<TClient>
                 Watches.LeaderAnswered(request.Shard, now);
             }
 
+            var isBack = _caller.Silent.Replied(request.Group, request.Request, reply);
             _caller.Replied(request, KeyLocked.FromReleased(reply), now);
+            if (isBack)
+            {
+                foreach (var held in _table.InOrder().Where(waiting => !waiting.IsStarted))
+                {
+                    Resume(held, now);
+                }
+            }
         }
     }
 
@@ -127,6 +137,7 @@ public sealed class Router<TClient>
     public void Tick(MonotonicTime now)
     {
         Watches.Tick(now);
+        _caller.Silent.Tick(now, _options.AttemptTimeoutOn(Links));
         foreach (var request in _table.InOrder())
         {
             if (now.Milliseconds >= request.Deadline)

@@ -59,8 +59,8 @@ public sealed record RouterOptions
     internal bool CommitsInParallel(LinkMap links) =>
         ParallelCommits ?? links.LongestRoundTrip >= ParallelCommitRoundTripMin;
 
-    /// <summary>The most scans that run at once; further scans wait. Each sends a request to every group or shard, and
-    /// holds the returned rows in memory until it is answered.</summary>
+    /// <summary>The most scans of one group that run at once, and the most scans of several groups; further scans wait.
+    /// Each holds the returned rows in memory until it is answered.</summary>
     public int ScansMax { get; init; } = 16;
 
     /// <summary>Returns the limit on scans for this many shards. With more than 256 shards fewer scans run at once, so

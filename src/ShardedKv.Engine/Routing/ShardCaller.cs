@@ -42,6 +42,9 @@ internal sealed class ShardCaller<TClient>(
 
     public LinkMap Links { get; set; } = AdaptiveTimeouts.Unmeasured;
 
+    /// <summary>The groups that leave this caller's attempts unanswered.</summary>
+    public SilentGroups Silent { get; } = new();
+
     /// <summary>Whether a write that starts now can tell its shard to apply it after this one.</summary>
     public bool CanFollow(PendingRequest<TClient> write, MonotonicTime now) => sessions.IsInCurrentSession(write, now);
 
@@ -284,6 +287,7 @@ internal sealed class ShardCaller<TClient>(
         request.SentAt = now.Milliseconds;
         var timeout = options.TimeoutOf(request.Request, request.Bytes.Length, request.Attempts, Links);
         request.WakeAt = Math.Min(request.Deadline, now.Milliseconds + (long)timeout.TotalMilliseconds);
+        Silent.Asked(request.Group, request.Request, now);
         outbox.Send(request, target);
     }
 

@@ -53,6 +53,9 @@ internal sealed class ClientConnection : ITrackedConnection, IDisposable
 
     public bool IsSpare { get; set; }
 
+    /// <summary>Whether the connection is being closed, and must carry out no further request.</summary>
+    public bool IsClosing => Volatile.Read(ref _isClosing) != 0;
+
     /// <summary>Whether the connection speaks HTTP/2.</summary>
     public bool IsMultiplexed => _streams is not null;
 
@@ -115,7 +118,7 @@ internal sealed class ClientConnection : ITrackedConnection, IDisposable
             Interlocked.Exchange(ref _request, request);
         }
 
-        if (Volatile.Read(ref _isClosing) != 0)
+        if (IsClosing)
         {
             return false;
         }

@@ -19,11 +19,19 @@ internal sealed class ClientLimits : IDisposable
 
     private const int MemoryWaitersMin = 16;
 
+    /// <summary>So many urgent requests are served at once although the node has no room for them.</summary>
+    private const int UrgentMax = 128;
+
+    /// <summary>The same on spare connections, of which a quarter must still be left to health checks.</summary>
+    private const int UrgentOnSparesMax = ConnectionTable.SpareMax / 4;
+
     private readonly RequestInstruments? _requests;
     private readonly CancellationTokenSource _leaving = new();
     private int _longRequests;
     private int _memoryWaiters;
     private int _holders;
+    private int _urgent;
+    private int _urgentOnSpares;
     private long _streamBytes;
     private long _refused;
     private long _disconnected;
@@ -38,6 +46,11 @@ internal sealed class ClientLimits : IDisposable
         Leaving = _leaving.Token;
         Slow = new SlowClients(Memory);
         Connections = connectionsMax is { } setting ? new ConnectionTable(Math.Min(setting, ConnectionsInMemory)) : null;
+        if (Connections is { } table)
+        {
+            Memory.HasFewConnectionsLeft = () => table.Count >= table.Limit / 2;
+        }
+
         if (budget is not null)
         {
             Publish(budget.Meter);
@@ -95,6 +108,11 @@ internal sealed class ClientLimits : IDisposable
     public bool TryBeginMemoryWait() => TryCount(ref _memoryWaiters, MemoryWaitersMax);
 
     public void EndMemoryWait() => Interlocked.Decrement(ref _memoryWaiters);
+
+    public bool TryBeginUrgent(bool isOnSpare) =>
+        isOnSpare ? TryCount(ref _urgentOnSpares, UrgentOnSparesMax) : TryCount(ref _urgent, UrgentMax);
+
+    public void EndUrgent(bool isOnSpare) => Interlocked.Decrement(ref isOnSpare ? ref _urgentOnSpares : ref _urgent);
 
     /// <summary>An eighth of the connections may stay idle for longer because their clients hold locks.</summary>
     public bool TryAddHolder() => TryCount(ref _holders, ConnectionsMax / 8);

@@ -14,7 +14,8 @@ internal sealed class MeteredStore(IKvStore store, RequestMemory memory, TimeSpa
         KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default)
     {
         memory.ReleaseReply();
-        if ((WaitsForLock(request) && !memory.TryStayLong())
+        if ((memory.MustBeUrgent && !request.Type.Has(RequestTraits.Urgent))
+            || (WaitsForLock(request) && !memory.TryStayLong())
             || (MemoryCosts.ReturnsValues(request)
                 && !await memory.WaitForReplyAsync(MemoryCosts.WriteReply).ConfigureAwait(false)))
         {

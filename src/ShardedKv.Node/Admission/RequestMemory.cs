@@ -7,8 +7,12 @@ namespace ShardedKv.Node.Admission;
 /// connection use it again.</summary>
 internal sealed class RequestMemory(ClientLimits limits, IFeatureCollection features)
 {
-    /// <summary>The most that a response to a health check or a scrape gets when there is no room.</summary>
+    /// <summary>The most that a response to a health check, a scrape or a cut gets when there is no room.</summary>
     private const int ProbeBytesMax = 256 * 1024;
+
+    /// <summary>The most that an urgent request's body gets when there is no room. It fits the longest name of a lock.
+    /// </summary>
+    private static readonly long UrgentBytesMax = MemoryCosts.OfBody(8 * 1024, isJson: true);
 
     /// <summary>How long a slow HTTP/2 request may outlast the reset of its stream.</summary>
     private const int ResetMillisecondsMax = 1_000;
@@ -23,6 +27,7 @@ internal sealed class RequestMemory(ClientLimits limits, IFeatureCollection feat
     private bool _isBodyReserved;
     private bool _isWatched;
     private bool _isLong;
+    private bool _isUrgentOnSpare;
     private long _streamBytes;
     private long? _abortedAt;
 
@@ -39,6 +44,10 @@ internal sealed class RequestMemory(ClientLimits limits, IFeatureCollection feat
     /// <summary>The connection is beyond the node's limit, and must end with this request.</summary>
     public bool IsOnSpareConnection => _connection is { IsSpare: true };
 
+    /// <summary>The request has got one of the places for urgent requests, and must be refused if it is not one.
+    /// </summary>
+    public bool MustBeUrgent { get; private set; }
+
     private IHttpRequestLifetimeFeature Lifetime => features.GetRequiredFeature<IHttpRequestLifetimeFeature>();
 
     /// <summary><see cref="End"/> has to follow, whatever the result.</summary>
@@ -50,6 +59,7 @@ internal sealed class RequestMemory(ClientLimits limits, IFeatureCollection feat
         var hasRoom = _connection is null
             ? _base.TryResize(MemoryUse.Connections, ClientLimits.ConnectionBytes)
             : _connection.TryBegin(Pace, out var isAlone) && TryHoldStream(_connection, isAlone);
+        hasRoom = hasRoom || (_connection?.IsClosing != true && TryTakeUrgentPlace());
         _patience = RequestAdmission.MemoryTimeout(deadline, IsOnSpareConnection);
         return limits.Counted(RequestAdmission.MayBegin(hasRoom, isProbe: kind == AdmissionKind.Probe));
     }
@@ -69,6 +79,12 @@ internal sealed class RequestMemory(ClientLimits limits, IFeatureCollection feat
         {
             _isLong = false;
             limits.EndLongRequest();
+        }
+
+        if (MustBeUrgent)
+        {
+            MustBeUrgent = false;
+            limits.EndUrgent(_isUrgentOnSpare);
         }
 
         if (_streamBytes > 0)
@@ -114,7 +130,8 @@ internal sealed class RequestMemory(ClientLimits limits, IFeatureCollection feat
 
     /// <summary>Reserves what a body of this length takes until its request is answered.</summary>
     /// <inheritdoc cref="GrowBodyAsync" path="/exception"/>
-    public ValueTask ReserveBodyAsync(long length) => ReserveAsync(MemoryCosts.OfBody(length, _kind == AdmissionKind.Json));
+    public ValueTask ReserveBodyAsync(long length) =>
+        ReserveAsync(MemoryCosts.OfBody(length, isJson: _kind is AdmissionKind.Json or AdmissionKind.MaybeUrgent));
 
     /// <inheritdoc cref="GrowBodyAsync" path="/exception"/>
     public ValueTask ReserveUploadAsync(long begunBytes) =>
@@ -158,7 +175,7 @@ internal sealed class RequestMemory(ClientLimits limits, IFeatureCollection feat
             return true;
         }
 
-        if (!mayRefuse || (_kind == AdmissionKind.Probe && bytes <= ProbeBytesMax))
+        if (!mayRefuse || (_kind is AdmissionKind.Probe or AdmissionKind.MaybeUrgent && bytes <= ProbeBytesMax))
         {
             HoldReply(bytes);
             return true;
@@ -239,12 +256,34 @@ internal sealed class RequestMemory(ClientLimits limits, IFeatureCollection feat
         return _streamBytes > 0 && _base.TryResize(MemoryUse.Connections, bytes);
     }
 
+    private bool TryTakeUrgentPlace()
+    {
+        if (!MustBeUrgent && _kind == AdmissionKind.MaybeUrgent)
+        {
+            _isUrgentOnSpare = IsOnSpareConnection;
+            MustBeUrgent = limits.TryBeginUrgent(_isUrgentOnSpare);
+        }
+
+        return MustBeUrgent;
+    }
+
+    private bool TryReserveUrgentBody(long bytes)
+    {
+        var isGranted = bytes <= UrgentBytesMax && TryTakeUrgentPlace();
+        if (isGranted)
+        {
+            _body.Resize(MemoryShares.UseOf(bytes), bytes);
+        }
+
+        return isGranted;
+    }
+
     private static bool Covers(MemoryLease lease, long bytes) => bytes <= Math.Max(MemoryCosts.Covered, lease.Bytes);
 
     private async ValueTask ReserveAsync(long bytes)
     {
         var isReserved = bytes <= MemoryCosts.Covered || (_isBodyReserved && bytes <= _body.Bytes)
-            || _body.TryResize(MemoryShares.UseOf(bytes), bytes)
+            || _body.TryResize(MemoryShares.UseOf(bytes), bytes) || TryReserveUrgentBody(bytes)
             || await WaitAsync(_body, bytes).ConfigureAwait(false);
         if (!isReserved && _connection is not null)
         {
@@ -285,6 +324,10 @@ internal enum AdmissionKind
 
     /// <summary>Its body is parsed.</summary>
     Json,
+
+    /// <summary>As <see cref="Json"/>, but it may be a cut or a lock's renewal or release, which overload must not
+    /// refuse.</summary>
+    MaybeUrgent,
 
     /// <summary>Health, status or metrics, which are answered when nothing else is.</summary>
     Probe,

@@ -161,6 +161,7 @@ internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings, b
     {
         Resource.Live or Resource.Ready or Resource.Metrics or Resource.Status => AdmissionKind.Probe,
         Resource.Kv or Resource.Calls => AdmissionKind.Plain,
+        Resource.Lock or Resource.BreakLock or Resource.Cut => AdmissionKind.MaybeUrgent,
         _ => AdmissionKind.Json,
     };
 }

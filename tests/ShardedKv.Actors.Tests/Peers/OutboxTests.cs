@@ -61,6 +61,7 @@ public sealed class OutboxTests
 
         Assert.True(outbox.TryAdd(Group, Request(1, 900)));
         Assert.False(outbox.TryAdd(Group, Request(2, 900)));
+        Assert.True(outbox.TryAdd(Group, Request(3, 100) with { IsUrgent = true }));
     }
 
     [Fact]

@@ -16,7 +16,9 @@ public sealed class AdmissionQueueTests
     private static readonly Key Second = Key.FromText("bb");
 
     private readonly AdmissionQueue<int> _queue =
-        new(new() { CollectedBytesMax = 16L << 20 }, request => new GroupId(request.Key.Memory.Length));
+        new(
+            new() { CollectedBytesMax = 16L << 20 },
+            request => request is Scan or GetMany ? null : new GroupId(request.Key.Memory.Length));
 
     private readonly Queue<AdmissionTicket> _admitted = new();
     private MonotonicTime _now = new(0);

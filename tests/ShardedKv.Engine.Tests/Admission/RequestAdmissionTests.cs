@@ -103,6 +103,8 @@ public sealed class RequestAdmissionTests
     {
         public bool IsFull { get; set; }
 
+        public bool IsCrowded => IsFull;
+
         public long Held { get; private set; }
 
         public bool TryTake(MemoryUse use, long bytes)

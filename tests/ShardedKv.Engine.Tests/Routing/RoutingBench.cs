@@ -28,17 +28,18 @@ internal sealed class RoutingBench(RouterOptions options, NodeName? local = null
     /// <summary>Of the one shard.</summary>
     public LogTime ShardTime => new(1_000_000 + _now);
 
-    public void Configure(int featureLevel = FeatureLevels.Known, int shards = 1)
+    public void Configure(int featureLevel = FeatureLevels.Known, int shards = 1, int groups = 1)
     {
-        var group = new GroupId(1);
+        GroupId[] all = [.. Enumerable.Range(1, groups).Select(group => new GroupId(group))];
         var configuration = new Configuration(
-            new ConfigNumber(1), 1, InitialPlan.Spread(shards, [group]));
-        var placement = new Placement(
-            group, 1, [new(new ReplicaId(1), new NodeName("n1"), default), new(new ReplicaId(2), new NodeName("n2"), default)]);
+            new ConfigNumber(1), 1, InitialPlan.Spread(shards, [.. all]));
+        var placements = all.ToImmutableSortedDictionary(group => group, group => new Placement(
+            group, 1, [new(new(1), new NodeName("n1"), default), new(new(2), new NodeName("n2"), default)]));
+        var limits = new StoreLimits { Hashing = groups > 1 ? KeyHashing.Tag : KeyHashing.WholeKey };
         Router.Configure(
             new MetaState(
-                default, new StoreLimits(), 1, 1, ImmutableSortedDictionary<NodeName, NodeRecord>.Empty, [configuration],
-                ImmutableSortedDictionary<GroupId, Placement>.Empty.Add(group, placement), 1, "test", 2, 3)
+                default, limits, 1, 1, ImmutableSortedDictionary<NodeName, NodeRecord>.Empty, [configuration],
+                placements, 1, "test", 2, 3)
             {
                 FeatureLevel = featureLevel,
             },

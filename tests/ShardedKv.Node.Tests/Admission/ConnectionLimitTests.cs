@@ -72,6 +72,23 @@ public sealed class ConnectionLimitTests : IAsyncLifetime
         }
     }
 
+    [Theory]
+    [InlineData("""{"op":"renew","lock":"l","holder":"h","expiresAfterMs":5000}""", 200)]
+    [InlineData("""{"op":"acquire","lock":"l","holder":"h","expiresAfterMs":5000}""", 503)]
+    [InlineData("""{"op":"get","lock":"l"}""", 503)]
+    public async Task A_lock_is_renewed_but_not_acquired_or_read_while_every_connection_waits(string body, int status)
+    {
+        await TakeAllConnectionsAsync();
+
+        // These are more than the places for urgent requests, so each must have given its place back.
+        for (var sent = 0; sent < ConnectionTable.SpareMax / 2; sent++)
+        {
+            var answer = await Connect().AskAsync("POST /v1/lock HTTP/1.1\r\nHost: localhost\r\n"
+                + $"Content-Type: application/json\r\nContent-Length: {body.Length}\r\n\r\n{body}");
+            Assert.Equal(status, answer.Status);
+        }
+    }
+
     [Fact]
     public async Task Leaked_connections_give_their_places_to_clients_with_a_request()
     {

@@ -51,6 +51,32 @@ public sealed class Http2LimitTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_lock_with_a_long_name_is_renewed_although_no_memory_is_left()
+    {
+        var http = _node.Client();
+        Assert.Equal("live\n", await http.GetStringAsync(Live));
+        _answer.SetResult(new LockHeld(new LockToken(Core.Keys.Key.FromText("l"), 1), TimeSpan.FromSeconds(5)));
+        Array.ForEach(Enum.GetValues<MemoryUse>(), use => _memory.Clients.Take(use, _memory.Clients.BytesMax));
+        using var renewal = new StringContent(
+            $$"""{"op":"renew","lock":"{{new string('l', 4_000)}}","holder":"h","expiresAfterMs":5000}""",
+            new System.Net.Http.Headers.MediaTypeHeaderValue("application/json"));
+
+        using var answer = await http.PostAsync("/v1/lock", renewal);
+
+        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
+    }
+
+    [Fact]
+    public async Task The_store_learns_when_half_of_the_connections_are_taken()
+    {
+        Assert.False(_memory.Clients.IsCrowded);
+
+        await _node.Client().GetStringAsync(Live);
+
+        Assert.True(_memory.Clients.IsCrowded);
+    }
+
+    [Fact]
     public async Task Streams_are_charged_refused_beyond_their_share_and_released()
     {
         var http = _node.Client();

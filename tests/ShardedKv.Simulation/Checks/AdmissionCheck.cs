@@ -1,8 +1,10 @@
+using ShardedKv.Core.Requests;
 using ShardedKv.Simulation.Clients;
 
 namespace ShardedKv.Simulation.Checks;
 
-/// <summary>A region answers each request exactly once, and holds nothing whenever it has answered them all.</summary>
+/// <summary>A region answers each request exactly once, and holds nothing whenever it has answered them all. Its
+/// own overload never refuses a cut, or a lock's renewal or release.</summary>
 /// <param name="held">Says what the region still holds; null if it holds nothing.</param>
 internal sealed class AdmissionCheck(int region, Func<string?> held)
 {
@@ -34,6 +36,15 @@ internal sealed class AdmissionCheck(int region, Func<string?> held)
         if (_open.Count == 0 && held() is { } leak)
         {
             throw Violation($"has answered every request, and still holds {leak}");
+        }
+    }
+
+    /// <summary>Call when the region has ended a request without sending it.</summary>
+    public void NotSent(KvRequest request, KvReply reply)
+    {
+        if (request is RenewLock or ReleaseLock or TakeCut && reply is Busy)
+        {
+            throw Violation($"is too busy for {request}");
         }
     }
 

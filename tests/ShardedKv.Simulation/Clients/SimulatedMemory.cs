@@ -11,6 +11,8 @@ internal sealed class SimulatedMemory(VirtualTime time, long bytesMax) : IClient
 
     public bool IsFree => !_shares.HasWaiters && Enum.GetValues<MemoryUse>().All(use => _shares.Held(use) == 0);
 
+    public bool IsCrowded => _shares.IsCrowded;
+
     private MonotonicTime Now => new((long)time.Now.TotalMilliseconds);
 
     public bool TryTake(MemoryUse use, long bytes) => _shares.TryTake(use, bytes);

@@ -173,7 +173,18 @@ internal sealed class SimulatedRegion
     {
         var (bytes, began) = (1 + _random.Next(BodyBytesMax), _world.Time.Now);
         var patience = RequestAdmission.MemoryTimeout(deadline, isOnSpareConnection: _random.Chance(10));
-        _memory.Wait(MemoryUse.Small, bytes, patience, isTaken =>
+        if (call.Call.Request.Type.Has(RequestTraits.Urgent))
+        {
+            // The HTTP server has places of its own for these.
+            _memory.Take(MemoryUse.Small, bytes);
+            Waited(isTaken: true);
+        }
+        else
+        {
+            _memory.Wait(MemoryUse.Small, bytes, patience, Waited);
+        }
+
+        void Waited(bool isTaken)
         {
             if (isTaken)
             {
@@ -185,7 +196,7 @@ internal sealed class SimulatedRegion
                 _world.Trace.Line("region", $"{_endpoint} has no memory for a body");
                 Answer(call, new Busy(TimeSpan.FromSeconds(1)));
             }
-        });
+        }
     }
 
     private void Offer(ClientCall call, TimeSpan deadline, ArrivalFacts facts, KvRequest? instead = null)
@@ -195,6 +206,7 @@ internal sealed class SimulatedRegion
         if (_router.Admission.Accept(call, request, deadline, facts, Now) is { } refusal)
         {
             _world.Trace.Line("region", $"{_endpoint} refuses at once: {refusal}");
+            Check.NotSent(request, refusal);
             Answer(call, refusal);
         }
 
@@ -257,6 +269,7 @@ internal sealed class SimulatedRegion
             _world.Trace.Line("region", $"{_endpoint} ends a wait: {unsent.Reply}");
         }
 
+        Check.NotSent(unsent.Request, unsent.Reply);
         Answer(unsent.Client, unsent.Reply);
     }
 
@@ -275,6 +288,7 @@ internal sealed class SimulatedRegion
         !_memory.IsFree ? "memory"
         : _router.Admission.Admitted != 0 ? "a place in a lane"
         : _router.Admission.Waiting != 0 ? "a place in a queue"
+        : _router.Admission.UrgentBytes != 0 ? "memory for urgent requests"
         : null;
 
     private void CarryOutEffects()
@@ -284,6 +298,11 @@ internal sealed class SimulatedRegion
             var request = effect.Request;
             if (effect.Reply is { } reply)
             {
+                if (request is { Attempts: 0, Coordinator: null })
+                {
+                    Check.NotSent(request.Request, reply);
+                }
+
                 _router.Admission.Answered(request.Hold, reply, Now);
                 Answer(request.Client, reply);
             }
