@@ -28,14 +28,14 @@ internal static class Blobs
     public static (Compare IsThere, KvRequest Keep) Commit(Key blob) => (new(blob, new IfPresent()), new Expire(blob, null));
 
     /// <returns>Null if the blob has been deleted.</returns>
-    public static async Task<byte[]?> DownloadAsync(StoreCalls store, Key blob)
+    public static async Task<byte[]?> DownloadAsync(StoreCalls store, PartitionKeys partition, Key blob)
     {
         if (await store.GetAsync(blob).ConfigureAwait(false) is not { } found)
         {
             return null;
         }
 
-        return await LargeReads.Shared.RunAsync(async () =>
+        return await LargeReads.Shared.RunAsync(store, partition, async () =>
         {
             using var stream = store.Store.Open(found.Value);
             var content = GC.AllocateUninitializedArray<byte>((int)stream.Length);

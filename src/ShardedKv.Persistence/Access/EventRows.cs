@@ -32,12 +32,12 @@ internal static class EventRows
         // A row's key has its last number, so the row with the last wanted event may lie beyond that number.
         var limit = (int)Math.Min(PageRowsMax, Math.Min(max, to - from + 1));
         var scan = new Scan(entity.Events.Between(from)) { Limit = limit };
-        for (var asked = PageAsync(store, scan); asked is not null;)
+        for (var asked = PageAsync(store, entity, scan); asked is not null;)
         {
             cancellation.ThrowIfCancellationRequested();
             var page = await asked.ConfigureAwait(false);
             asked = page.Next is { } next && NumberedKeys.NumberOf(next) < to && page.Rows.Length < max
-                ? PageAsync(store, Following(scan, page, next))
+                ? PageAsync(store, entity, Following(scan, page, next))
                 : null;
             var events = new List<NumberedEvent>();
             foreach (var stored in page.Rows)
@@ -74,7 +74,8 @@ internal static class EventRows
     {
         while (row.HasBlob)
         {
-            if (await Blobs.DownloadAsync(store, partition.Blob(row.Blob.Span)).ConfigureAwait(false) is { } content)
+            var blob = partition.Blob(row.Blob.Span);
+            if (await Blobs.DownloadAsync(store, partition, blob).ConfigureAwait(false) is { } content)
             {
                 return Numbered(EventList.Parser.ParseFrom(content), key);
             }
@@ -103,8 +104,8 @@ internal static class EventRows
             (long)PageBytes * page.Rows.Length / (1 + page.Rows.Sum(row => row.Value.Length)), 1, scan.Limit),
     };
 
-    private static Task<Scanned> PageAsync(StoreCalls store, Scan scan) =>
-        LargeReads.Shared.RunAsync(() => store.ExpectAsync<Scanned>(scan));
+    private static Task<Scanned> PageAsync(StoreCalls store, EntityKeys entity, Scan scan) =>
+        LargeReads.Shared.RunAsync(store, entity.Partition, () => store.ExpectAsync<Scanned>(scan));
 
     public static NumberedEvent[] Numbered(EventList list, Key key)
     {

@@ -29,6 +29,8 @@ internal sealed partial record JournalSettings(
     /// <summary>The default of the setting, for code that has no actor system. Readers take rows of any size.</summary>
     public const int UsualInlineBytesMax = 256 << 10;
 
+    private const int UsualRecoveriesMax = 50;
+
     public const string NameRule = "1 to 64 letters, digits, hyphens and underscores";
 
     /// <summary>Whether deleted events are kept after all projections have handled them. Null leaves it as stored.
@@ -37,6 +39,9 @@ internal sealed partial record JournalSettings(
 
     /// <summary>Null leaves it as stored.</summary>
     public long? KeptBytesMax { get; init; }
+
+    /// <summary>Akka's <c>max-concurrent-recoveries</c>, which <see cref="PartitionTurns"/> enforces.</summary>
+    public int RecoveriesMax { get; init; } = UsualRecoveriesMax;
 
     /// <exception cref="ConfigurationException">A setting is unknown or invalid.</exception>
     public static JournalSettings Read(Config root, string path)
@@ -78,6 +83,7 @@ internal sealed partial record JournalSettings(
             Time("index-interval", TimeSpan.Zero, TimeSpan.FromSeconds(5), "0s to 5s"),
             Time("index-cleaning-interval", TimeSpan.FromMilliseconds(100), TimeSpan.FromDays(30), "100ms to 30d"))
         {
+            RecoveriesMax = Math.Max(1, root.GetInt("akka.persistence.max-concurrent-recoveries", UsualRecoveriesMax)),
             KeepsDeletedEvents = IsSet("keep-deleted-events")
                 ? Checked("keep-deleted-events", key => config.GetBoolean(key), _ => true, "on, off or empty")
                 : null,

@@ -16,14 +16,23 @@ namespace ShardedKv.Persistence.Journal;
 /// actor by itself.</remarks>
 internal sealed class KvJournal : AsyncWriteJournal
 {
+    /// <summary>How long a replay keeps its turn for an actor that is slow to handle its events.</summary>
+    private static readonly TimeSpan HandlingMax = TimeSpan.FromSeconds(5);
+
+    /// <summary>The actor that has asked for the running replay. The base class does not pass it on.</summary>
+    private static readonly AsyncLocal<IActorRef?> Recovering = new();
+
     private readonly JournalAccess _journal;
     private readonly Payloads _payloads;
+    private readonly PartitionTurns _heads;
+    private readonly PartitionTurns _replays;
     private readonly KeyedQueue<IActorRef> _answers = new(startsInline: true);
 
     public KvJournal(Config config)
     {
         _journal = ShardedKvPersistence.Get(Context.System).JournalOf(config);
         _payloads = new Payloads((ExtendedActorSystem)Context.System, config.GetString("serializer"));
+        (_heads, _replays) = (new PartitionTurns(_journal.Settings), new PartitionTurns(_journal.Settings));
     }
 
     public override async Task<long> ReadHighestSequenceNrAsync(
@@ -31,7 +40,14 @@ internal sealed class KvJournal : AsyncWriteJournal
     {
         await _journal.Writes.WhenDone(persistenceId).ConfigureAwait(false);
         var open = await _journal.OpenToRecoverAsync(persistenceId).ConfigureAwait(false);
-        return await open.Store.GetNumberAsync(_journal.Keys.Of(persistenceId).Head).ConfigureAwait(false) ?? 0;
+        var entity = _journal.Keys.Of(persistenceId);
+        long? highest = null;
+        await _heads.RunAsync(
+            open.Store,
+            entity.Partition,
+            async () => highest = await open.Store.GetNumberAsync(entity.Head).ConfigureAwait(false))
+            .ConfigureAwait(false);
+        return highest ?? 0;
     }
 
     public override async Task ReplayMessagesAsync(
@@ -43,14 +59,26 @@ internal sealed class KvJournal : AsyncWriteJournal
         Action<IPersistentRepresentation> recoveryCallback)
     {
         var open = await _journal.OpenAsync().ConfigureAwait(false);
-        var pages = EventRows.ReadAsync(open.Store, _journal.Keys.Of(persistenceId), fromSequenceNr, toSequenceNr, max);
-        await foreach (var events in pages.ConfigureAwait(false))
+        var entity = _journal.Keys.Of(persistenceId);
+        await _replays.RunAsync(open.Store, entity.Partition, async () =>
         {
-            events.ForEach(numbered => recoveryCallback(_payloads.FromStored(persistenceId, numbered)));
+            var pages = EventRows.ReadAsync(open.Store, entity, fromSequenceNr, toSequenceNr, max);
+            await foreach (var events in pages.ConfigureAwait(false))
+            {
+                events.ForEach(numbered => recoveryCallback(_payloads.FromStored(persistenceId, numbered)));
 
-            // The enumerator would keep them while this recovery waits for its next turn to read.
-            events.Clear();
-        }
+                // The enumerator would keep them while this recovery waits for its next turn to read.
+                events.Clear();
+            }
+
+            // The turn lasts until the actor has taken its events, so that they cannot pile up in many mailboxes.
+            // Akka answers this message itself, when it comes to it.
+            if (Recovering.Value is ActorRefWithCell actor)
+            {
+                Task handled = actor.Ask<ActorIdentity>(new Identify(null), HandlingMax);
+                await handled.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }).ConfigureAwait(false);
     }
 
     public override Task<PersistenceHealthCheckResult> CheckHealthAsync(CancellationToken cancellationToken = default) =>
@@ -58,6 +86,19 @@ internal sealed class KvJournal : AsyncWriteJournal
 
     protected override bool AroundReceive(Receive receive, object message)
     {
+        if (message is ReplayMessages replay)
+        {
+            Recovering.Value = replay.PersistentActor;
+            try
+            {
+                return base.AroundReceive(receive, message);
+            }
+            finally
+            {
+                Recovering.Value = null;
+            }
+        }
+
         if (message is not WriteMessages request)
         {
             return base.AroundReceive(receive, message);

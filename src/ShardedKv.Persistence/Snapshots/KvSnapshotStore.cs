@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Persistence;
 using Akka.Persistence.Snapshot;
+using ShardedKv.Persistence.Access;
 using ShardedKv.Persistence.Formats;
 
 namespace ShardedKv.Persistence.Snapshots;
@@ -11,11 +12,13 @@ internal sealed class KvSnapshotStore : SnapshotStore
 {
     private readonly JournalAccess _journal;
     private readonly Payloads _payloads;
+    private readonly PartitionTurns _loads;
 
     public KvSnapshotStore(Config config)
     {
         _journal = ShardedKvPersistence.Get(Context.System).JournalOf(config);
         _payloads = new Payloads((ExtendedActorSystem)Context.System, config.GetString("serializer"));
+        _loads = new PartitionTurns(_journal.Settings);
     }
 
     public override Task<PersistenceHealthCheckResult> CheckHealthAsync(CancellationToken cancellationToken = default) =>
@@ -40,8 +43,11 @@ internal sealed class KvSnapshotStore : SnapshotStore
         StoredSnapshot? found = null;
         await InTurnAsync(persistenceId, async rows =>
         {
-            await _journal.OpenToRecoverAsync(persistenceId).ConfigureAwait(false);
-            found = await rows.NewestAsync(criteria).ConfigureAwait(false);
+            var store = (await _journal.OpenToRecoverAsync(persistenceId).ConfigureAwait(false)).Store;
+            await _loads.RunAsync(
+                store,
+                _journal.Keys.Of(persistenceId).Partition,
+                async () => found = await rows.NewestAsync(criteria).ConfigureAwait(false)).ConfigureAwait(false);
         }).ConfigureAwait(false);
         return found is null ? null : new SelectedSnapshot(
             new SnapshotMetadata(persistenceId, found.SequenceNr, new DateTime(found.Timestamp, DateTimeKind.Utc)),

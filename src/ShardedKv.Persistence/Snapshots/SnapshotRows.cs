@@ -165,8 +165,9 @@ internal sealed class SnapshotRows(StoreCalls store, EntityKeys entity)
 
     private Key? BlobOf(SnapshotRow row) => row.HasBlob ? entity.Partition.Blob(row.Blob.Span) : null;
 
-    private async Task<byte[]?> ContentOfAsync(SnapshotRow row) =>
-        BlobOf(row) is { } blob ? await Blobs.DownloadAsync(store, blob).ConfigureAwait(false) : row.Inline.ToByteArray();
+    private async Task<byte[]?> ContentOfAsync(SnapshotRow row) => BlobOf(row) is { } blob
+        ? await Blobs.DownloadAsync(store, entity.Partition, blob).ConfigureAwait(false)
+        : row.Inline.ToByteArray();
 
     /// <summary>Starts again if the snapshot's content is gone because another process has replaced or deleted it.
     /// </summary>

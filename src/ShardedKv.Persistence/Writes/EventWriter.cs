@@ -12,6 +12,7 @@ internal sealed class EventWriter(StoreCalls store, JournalKeys keys, JournalSet
         [.. keys.Partitions.Select(partition => new PartitionWriter(store, partition))];
 
     private readonly WriterHistory _history = new();
+    private readonly long[] _pendingBytesOf = new long[keys.Partitions.Length];
     private long _pendingBytes;
 
     /// <summary>At most one call for a persistence ID may be in progress.</summary>
@@ -30,7 +31,11 @@ internal sealed class EventWriter(StoreCalls store, JournalKeys keys, JournalSet
         var bytes = accepted.Sum(write => write.PayloadBytes);
         try
         {
-            if (Interlocked.Add(ref _pendingBytes, bytes) is var pending && pending > Math.Max(bytes, settings.PendingBytesMax))
+            // A partition may always use its equal share, because the writes of a lost group can take all the rest.
+            var pending = Interlocked.Add(ref _pendingBytes, bytes);
+            var own = Interlocked.Add(ref _pendingBytesOf[entity.Partition.Number], bytes);
+            if (pending > Math.Max(bytes, settings.PendingBytesMax)
+                && own > settings.PendingBytesMax / _partitions.Length)
             {
                 throw new KvPersistenceException(
                     $"Event {writes[0].LowestSequenceNr} of '{entity.Id}' was not stored, because {pending - bytes} bytes "
@@ -54,6 +59,7 @@ internal sealed class EventWriter(StoreCalls store, JournalKeys keys, JournalSet
         finally
         {
             Interlocked.Add(ref _pendingBytes, -bytes);
+            Interlocked.Add(ref _pendingBytesOf[entity.Partition.Number], -bytes);
         }
     }
 

@@ -17,6 +17,9 @@ internal static class JournalComparison
 
         journal outage
         How long actors wait while the writes of others are stuck in an unavailable shard.
+
+        journal lost-group
+        How long recoveries and listings take while one of four groups has no majority, and others wait for it.
         """;
 
     private const int Rounds = 5;
@@ -36,10 +39,17 @@ internal static class JournalComparison
     ];
 
     public static bool Accepts(string[] arguments) =>
-        arguments is [JournalOutage.Name] || arguments.All(argument => argument.Contains('=') || Workloads.Any(workload => workload.Name == argument));
+        arguments is [JournalOutage.Name or LostGroupOutage.Name]
+        || arguments.All(argument => argument.Contains('=') || Workloads.Any(workload => workload.Name == argument));
 
     public static async Task RunAsync(string[] arguments, string folder, TextWriter output)
     {
+        if (arguments is [LostGroupOutage.Name])
+        {
+            await LostGroupOutage.RunAsync(output);
+            return;
+        }
+
         var server = await PostgresServer.Instance ?? throw new InvalidOperationException("PostgreSQL is not installed.");
         var settings = string.Join('\n', arguments.Where(argument => argument.Contains('=')));
         var port = FreePorts.Blocks(JournalNode.Nodes).Remote;
