@@ -8,7 +8,7 @@ namespace ShardedKv.Simulation.Tests;
 public sealed class RecoverySeedTests
 {
     [Fact]
-    public void The_first_seeds_are_clean() => Run(2, seeds: 4);
+    public void The_first_seeds_are_clean() => Run(1, seeds: 4);
 
     [Trait("Category", "Long")]
     [Fact]

@@ -46,9 +46,12 @@ internal sealed class OutageRules<TClient>(RouterOptions options, RoutingView ro
         ? request.Attempts > 0 && caller.Silent.Contains(request.Group) && SilentGroups.NeedsLeader(request.Request)
         : SilentGroupOf(request.Request) is not null;
 
-    /// <summary>Returns the reply for a request that is not sent because its group is silent.</summary>
-    public Unavailable RefusalFor(GroupId group) => new(
-        $"no leader answers for {routes.Describe(group)}, and too many requests are waiting; this attempt did nothing");
+    /// <returns>The reply for a request that is shed, if an outage is the cause; null if overload may be.</returns>
+    public Unavailable? RefusalOf(KvRequest request) =>
+        SilentGroupOf(request) is { } group && caller.Silent.HasFailed(group)
+            ? new($"no leader answers for {routes.Describe(group)}, and too many requests are waiting; "
+                + "this attempt did nothing")
+            : null;
 
     /// <summary>Asks a silent group whether it has a leader again, unless that question is under way.</summary>
     public void Probe(GroupId group, MonotonicTime now)

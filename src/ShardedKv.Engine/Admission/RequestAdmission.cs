@@ -413,8 +413,8 @@ internal sealed class RequestAdmission<TClient>(
 
     /// <summary>Returns the reply for a request that is shed. An invalid request gets its rejection instead of
     /// <see cref="Busy"/>, which its client would retry in vain.</summary>
-    private KvReply Overloaded(KvRequest request) => FaultOf(request) ?? _closed
-        ?? (_outages.SilentGroupOf(request) is { } silent ? _outages.RefusalFor(silent) : _busy);
+    private KvReply Overloaded(KvRequest request) =>
+        FaultOf(request) ?? _closed ?? _outages.RefusalOf(request) ?? (KvReply)_busy;
 
     private void BackOff(PendingRequest<TClient> request, MonotonicTime now) =>
         request.BackOff(now, options.RetryPause, options.RetryPauseMax);

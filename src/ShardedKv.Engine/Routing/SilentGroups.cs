@@ -12,7 +12,7 @@ internal sealed class SilentGroups
     /// <summary>Nothing is known about a group that nobody has asked for this long.</summary>
     private const long ForgottenMilliseconds = 10_000;
 
-    private readonly Dictionary<GroupId, (long First, long Last)> _unanswered = [];
+    private readonly Dictionary<GroupId, (long First, long Last, bool HasFailed)> _unanswered = [];
     private readonly HashSet<GroupId> _silent = [];
 
     public bool Any => _silent.Count > 0;
@@ -22,19 +22,33 @@ internal sealed class SilentGroups
 
     public bool Contains(GroupId? group) => group is { } known && _silent.Contains(known);
 
+    /// <summary>Whether a silent group's attempts have failed. Otherwise it may only be overloaded.</summary>
+    public bool HasFailed(GroupId group) => _unanswered.GetValueOrDefault(group).HasFailed;
+
     public void Asked(GroupId group, KvRequest request, MonotonicTime now)
     {
         if (NeedsLeader(request) && !request.MayBeHeld)
         {
             var first = _unanswered.TryGetValue(group, out var asked) ? asked.First : now.Milliseconds;
-            _unanswered[group] = (first, now.Milliseconds);
+            _unanswered[group] = (first, now.Milliseconds, asked.HasFailed);
         }
     }
 
     /// <returns>True if the reply ends the group's silence.</returns>
-    public bool Replied(GroupId group, KvRequest request, KvReply reply) =>
-        NeedsLeader(request) && reply is not (NotLeader or Unavailable or OutcomeUnknown or TooStale)
-        && _unanswered.Remove(group) && _silent.Remove(group);
+    public bool Replied(GroupId group, KvRequest request, KvReply reply)
+    {
+        if (reply is not (NotLeader or Unavailable or OutcomeUnknown or TooStale))
+        {
+            return NeedsLeader(request) && _unanswered.Remove(group) && _silent.Remove(group);
+        }
+
+        if (_unanswered.TryGetValue(group, out var asked))
+        {
+            _unanswered[group] = asked with { HasFailed = true };
+        }
+
+        return false;
+    }
 
     /// <param name="patience">How long a group may leave all attempts unanswered before it is silent.</param>
     public void Tick(MonotonicTime now, TimeSpan patience)

@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
+using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Persistence.Access;
 using ShardedKv.Persistence.Deletions;
 using ShardedKv.Persistence.Formats;
@@ -73,7 +74,7 @@ internal sealed class KvJournal : AsyncWriteJournal
 
             // The turn lasts until the actor has taken its events, so that they cannot pile up in many mailboxes.
             // Akka answers this message itself, when it comes to it.
-            if (Recovering.Value is ActorRefWithCell actor)
+            if (Recovering.Value is { } actor && !LocalActors.IsAsk(actor))
             {
                 Task handled = actor.Ask<ActorIdentity>(new Identify(null), HandlingMax);
                 await handled.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -111,7 +111,7 @@ public sealed class OutageTests
         bench.Offer("other", new Put(bench.KeyIn(2), Value));
 
         Assert.True(bench.HasSent("other"));
-        Assert.Equal(19, bench.Answers.Values.OfType<Unavailable>().Count());
+        Assert.Equal(19, bench.Answers.Values.OfType<Busy>().Count());
     }
 
     [Fact]
@@ -142,6 +142,7 @@ public sealed class OutageTests
     {
         var bench = new OutageBench(options);
         bench.Offer("first", new Get(bench.KeyIn(1)));
+        bench.Reply("first", new NotLeader(null));
         bench.PassAttempt();
         return bench;
     }
