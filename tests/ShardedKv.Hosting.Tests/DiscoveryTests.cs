@@ -118,14 +118,6 @@ public sealed class DiscoveryTests
         hosts = await StartAsync();
         await Task.WhenAll(hosts.Select(host => host.HealthyAsync()));
         Assert.Equal("dave"u8.ToArray(), Assert.IsType<Found>(await hosts[1].AskAsync(new Get(Owner))).Value.ToArray());
-        var addresses = hosts.Select(host => ((ExtendedActorSystem)host.System).Provider.DefaultAddress)
-            .Select(address => $"{address.Host}:{address.Port}");
-        foreach (var host in hosts)
-        {
-            var status = await ShardedKvExtension.Get(host.System).StatusAsync(TimeSpan.FromSeconds(10));
-            Assert.Equal(addresses.Order(), status.Nodes.Select(node => node.RemotingAddress).Order());
-        }
-
         await Task.WhenAll(hosts.Select(host => host.DisposeAsync().AsTask()));
     }
 

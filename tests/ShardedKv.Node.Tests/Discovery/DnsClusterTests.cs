@@ -162,6 +162,10 @@ public sealed class DnsClusterTests : IAsyncLifetime
         var moved = await StartAsync("n2", "127.0.0.4", 2, "sharded-kv.node.name = \"\"");
 
         await AssertWrittenAsync(moved);
+        using var http = new HttpClient { BaseAddress = first[0].HttpAddress };
+        var status = await http.GetStringAsync("/v1/status");
+        Assert.Contains($"\"127.0.0.4:{_port}\"", status, StringComparison.Ordinal);
+        Assert.DoesNotContain($"\"127.0.0.2:{_port}\"", status, StringComparison.Ordinal);
     }
 
     [Fact]
