@@ -165,7 +165,7 @@ internal sealed class NodeCluster(ShardedKvExtension node, NodeCalls calls, stri
         async () =>
         {
             var reply = await RestoreParts.AskAsync(
-                part with { IsOfStart = IsOfStart || node.Origin.TakesHeldRows },
+                part with { PassesHold = IsOfStart || node.Origin.TakesHeldRows },
                 one => node.Store.AskAsync(one, null, cancellation)).ConfigureAwait(false);
             return reply is Restored restored ? restored.Rows : throw FailureOf(reply);
         },

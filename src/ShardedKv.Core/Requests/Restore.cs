@@ -44,9 +44,9 @@ public sealed record Restore(
 
     /// <summary>It is of the restore for which all other requests wait. This is never encoded, so only a node can set
     /// it.</summary>
-    internal bool IsOfStart { get; init; }
+    internal bool PassesHold { get; init; }
 
-    internal override bool IsInternalWrite => IsOfStart;
+    internal override bool IsInternalWrite => PassesHold;
 
     public override bool IsWrite => true;
 

@@ -142,7 +142,7 @@ internal sealed class AdmissionQueue<TClient>(
     private AdmissionTicket TicketFor(KvRequest request, long bytes, GroupId? silent)
     {
         // These requests bypass the lanes, because they wait by design or release what other requests wait for.
-        if (request.Type.Has(RequestTraits.Waits | RequestTraits.Urgent) || request is Restore { IsOfStart: true })
+        if (request.Type.Has(RequestTraits.Waits | RequestTraits.Urgent) || request is Restore { PassesHold: true })
         {
             return default;
         }

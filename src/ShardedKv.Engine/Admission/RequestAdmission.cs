@@ -374,7 +374,7 @@ internal sealed class RequestAdmission<TClient>(
     }
 
     private static bool IsUrgent(KvRequest request) =>
-        request.Type.Has(RequestTraits.Urgent) || request is Restore { IsOfStart: true };
+        request.Type.Has(RequestTraits.Urgent) || request is Restore { PassesHold: true };
 
     /// <summary>A restore limits its own requests, so they are not counted.</summary>
     private static long UrgentBytesOf(KvRequest request) =>

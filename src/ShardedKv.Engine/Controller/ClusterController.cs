@@ -35,12 +35,18 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
     // After a leadership transfer, the next one waits this long, so that the first can finish and be reported.
     private static readonly TimeSpan HandOverPause = TimeSpan.FromSeconds(2);
 
+    // A report that arrives sooner after an event may have been sent before it.
+    private static readonly TimeSpan ReportDelayMax = TimeSpan.FromMilliseconds(500);
+
+    private readonly Dictionary<NodeName, MonotonicTime> reportedAt = [];
     private readonly GroupReports reports = new();
     private readonly IdleThrottle throttle = new();
     private NodeAbsences absences = new();
     private DrainAdmission drains = new(null);
     private HashSet<NodeName> reachable = [];
     private HashSet<NodeName> stopping = [];
+    private HashSet<NodeName> leaving = [];
+    private MonotonicTime lastLeaveAt;
     private MonotonicTime steadySince;
     private MonotonicTime? lastStopAt;
     private Term? term;
@@ -79,6 +85,7 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
     public void RecordReport(NodeFacts report)
     {
         reports.Add(report);
+        reportedAt[report.Node] = now;
         hasNewReports = true;
     }
 
@@ -123,6 +130,10 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
         reachable = [.. others, self];
         lastStopAt = stopping.IsSupersetOf(aboutToStop ?? []) ? lastStopAt : now;
         stopping = [.. aboutToStop ?? []];
+        HashSet<NodeName> nowLeaving = [.. stopping, .. meta?.Draining() ?? []];
+        lastLeaveAt = term == leadership && leaving.IsSupersetOf(nowLeaving) ? lastLeaveAt : now;
+        leaving = nowLeaving;
+        reportedAt.Keys.Except(reachable).ToList().ForEach(node => reportedAt.Remove(node));
         var isSteady = Voting(meta, reachable).SetEquals(Voting(meta, before)) && Voting(meta, stopping).Count == 0;
         steadySince = term == leadership && isSteady ? steadySince : now;
 
@@ -155,7 +166,7 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
         }
         // Reports are not throttled just after a leadership transfer. A next transfer that was chosen from older
         // reports would be wasted.
-        if (!IsBusy(meta) && !(Since(handedOverAt) <= HandOverPause)
+        if (!IsBusy(meta) && !(Since(handedOverAt) <= HandOverPause) && !Unconfirmed().Any()
             && Since(askedAt) is { } since && since < IdleInterval)
         {
             return false;
@@ -211,6 +222,7 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
         GoneFor = absences.GoneFor,
         BackFor = absences.BackFor,
         Stopping = stopping,
+        Unconfirmed = Unconfirmed().ToHashSet(),
         SteadyFor = Since(steadySince)!.Value,
         SinceLastStop = Since(lastStopAt) ?? TimeSpan.MaxValue,
         ImpossibleDrains = drains.Impossible,
@@ -224,6 +236,11 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
     /// <summary>Returns the given nodes without the read-only ones.</summary>
     private static HashSet<NodeName> Voting(MetaState? meta, IEnumerable<NodeName> nodes) =>
         [.. nodes.Where(node => meta?.IsReadOnly(node) != true)];
+
+    /// <inheritdoc cref="ControllerFacts.Unconfirmed"/>
+    private IEnumerable<NodeName> Unconfirmed() => leaving.Count == 0 ? [] : reachable.Where(node =>
+        !reportedAt.TryGetValue(node, out var at)
+        || at.Milliseconds - lastLeaveAt.Milliseconds < ReportDelayMax.TotalMilliseconds);
 
     private ControllerStep? Decide(MetaState? meta, BootstrapRecord bootstrap)
     {

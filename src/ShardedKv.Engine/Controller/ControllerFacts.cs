@@ -63,6 +63,10 @@ public sealed record ControllerFacts
     /// of it within a second, and the first of them must not hand its vote to the last.</summary>
     internal bool MayStopTogether => SinceLastStop < TimeSpan.FromSeconds(1);
 
+    /// <summary>The reachable nodes that have not reported since a node last began to stop or to be drained. One of
+    /// them may have died just before that, and a group that came to depend on its vote would stop for good.</summary>
+    internal IReadOnlySet<NodeName> Unconfirmed { get; init; } = ImmutableHashSet<NodeName>.Empty;
+
     /// <summary>Drains that were submitted while too few nodes were running, each with the reason.</summary>
     internal IReadOnlyDictionary<RequestId, string> ImpossibleDrains { get; init; } =
         ImmutableDictionary<RequestId, string>.Empty;

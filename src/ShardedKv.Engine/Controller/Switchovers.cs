@@ -36,8 +36,9 @@ internal sealed class Switchovers(MetaState state, ControllerFacts facts, NodeLo
     private static NodeName? OnlyVoterOf(Placement placement) =>
         placement.Staying.ToList() is [var only] ? only.Node : null;
 
-    private NodeRecord? HeirOfAll(NodeName voter) => loads.Best([], node => state.Placements.Values
-        .Where(placement => OnlyVoterOf(placement) == voter).All(placement => CanTakeOver(node, placement)));
+    private NodeRecord? HeirOfAll(NodeName voter) => loads.Best([], node => !facts.Unconfirmed.Contains(node.Name)
+        && state.Placements.Values.Where(placement => OnlyVoterOf(placement) == voter)
+            .All(placement => CanTakeOver(node, placement)));
 
     private bool CanTakeOver(NodeRecord node, Placement placement) =>
         loads.IsRunning(node.Name) && placement.StandbyOn(node) is { } standby && loads.HasCaughtUp(standby);

@@ -27,7 +27,7 @@ internal sealed class RoutingView
     /// <summary>Whether a request may be sent now. A revocation is allowed during a restore, because it writes no key
     /// and the restore's own requests would wait for it.</summary>
     public bool Admits(KvRequest request) =>
-        IsOpen || (IsKnown && request is Restore { IsOfStart: true } or ReleaseLock { RevokesWriter: true });
+        IsOpen || (IsKnown && request is Restore { PassesHold: true } or ReleaseLock { RevokesWriter: true });
 
     /// <summary>Applies a state of the meta group, unless it is no newer than the present one.</summary>
     /// <returns>True if the state has a newer configuration, or ends the wait for a restore.</returns>

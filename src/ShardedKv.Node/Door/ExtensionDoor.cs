@@ -30,7 +30,7 @@ internal sealed class ExtensionDoor(ShardedKvExtension extension)
     public Task<KvReply> AskAsync(
         KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default) =>
         extension.AskAsync(
-            request is Restore part ? part with { IsOfStart = extension.Origin.TakesHeldRows } : request,
+            request is Restore part ? part with { PassesHold = extension.Origin.TakesHeldRows } : request,
             deadline ?? extension.Settings.Region.Deadline, RequestDoor.Http, cancellation);
 
     /// <inheritdoc />

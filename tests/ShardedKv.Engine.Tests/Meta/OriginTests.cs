@@ -90,7 +90,7 @@ public sealed class OriginTests
         bench.Accept("reader", new Get(Key.FromText("k")), Deadline);
         bench.Accept("writer", RoutingBench.PutOf("v"), Deadline);
         bench.Accept("operator", part, Deadline);
-        bench.Accept("start", part with { IsOfStart = true }, Deadline);
+        bench.Accept("start", part with { PassesHold = true }, Deadline);
         Assert.Equal([("start", null)], Sent());
 
         Change(meta, OriginStep.Finish, "");

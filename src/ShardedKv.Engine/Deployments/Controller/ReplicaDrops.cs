@@ -61,7 +61,7 @@ internal sealed class ReplicaDrops(MetaState state, DirectorSettings settings, C
 
     private DropReplica? GiveUpVote(Placement placement)
     {
-        if (facts.MayStopTogether || NextToGo(placement) is not { } dropped)
+        if (facts.MayStopTogether || IsInDoubt(placement) || NextToGo(placement) is not { } dropped)
         {
             return null;
         }
@@ -85,7 +85,7 @@ internal sealed class ReplicaDrops(MetaState state, DirectorSettings settings, C
     private DropReplica? Shrink(Placement placement)
     {
         var replicas = placement.Replicas;
-        if (placement.Group != MetaState.MetaGroup
+        if (placement.Group != MetaState.MetaGroup || IsInDoubt(placement)
             || replicas.FirstOrDefault(replica => loads.IsDraining(replica.Node)) is not { } drained
             || replicas.Length <= DrainRules.ReplicasNeeded(state, placement))
         {
@@ -95,6 +95,9 @@ internal sealed class ReplicaDrops(MetaState state, DirectorSettings settings, C
         var dropped = IsUp(drained) ? replicas.FirstOrDefault(replica => !IsUp(replica)) ?? drained : drained;
         return Drop(placement, dropped, kept: null);
     }
+
+    private bool IsInDoubt(Placement placement) =>
+        placement.Replicas.Any(replica => facts.Unconfirmed.Contains(replica.Node));
 
     private bool IsUp(ReplicaPlacement replica) => !loads.IsLost(replica) && !facts.GoneFor.ContainsKey(replica.Node);
 
