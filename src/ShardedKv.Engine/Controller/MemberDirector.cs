@@ -33,9 +33,14 @@ public static class MemberDirector
         var loads = new NodeLoads(state, settings, facts);
         var changes = new PlacementChanges(state, settings, loads, groups);
         var isSingle = state.Placements.GetValueOrDefault(MetaState.MetaGroup) is { Replicas.Length: 1 };
+
+        // Below that level, a replacement cannot be taken back if the new node turns out to be gone for good.
+        var drainsWait = (isSingle && facts.MayStopTogether)
+            || (state.FeatureLevel < FeatureLevels.Deployments
+                && !loads.Usable.All(node => facts.IsRunning(node.Name)));
         return (MetaCommand?)Removal(state, settings, loads, groups)
             ?? changes.Replace(loads.IsLost)
-            ?? (isSingle && facts.MayStopTogether ? null : changes.Replace(replica => loads.IsDraining(replica.Node)))
+            ?? (drainsWait ? null : changes.Replace(replica => loads.IsDraining(replica.Node)))
             ?? changes.SwitchOver(new Switchovers(state, facts, loads).Heir)
             ?? changes.ReplaceStuck()
             ?? new ReplicaDrops(state, settings, facts, loads).Next(groups)
