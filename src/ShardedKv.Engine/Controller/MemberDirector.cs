@@ -34,10 +34,11 @@ public static class MemberDirector
         var changes = new PlacementChanges(state, settings, loads, groups);
         var isSingle = state.Placements.GetValueOrDefault(MetaState.MetaGroup) is { Replicas.Length: 1 };
 
-        // Below that level, a replacement cannot be taken back if the new node turns out to be gone for good.
+        // The move of an only vote cannot be taken back if the new node turns out to be gone for good. Nor can any
+        // replacement below the level of deployments.
         var drainsWait = (isSingle && facts.MayStopTogether)
-            || (state.FeatureLevel < FeatureLevels.Deployments
-                && !loads.Usable.All(node => facts.IsRunning(node.Name)));
+            || ((isSingle || state.FeatureLevel < FeatureLevels.Deployments)
+                && loads.Usable.Any(node => !facts.IsRunning(node.Name) || facts.Unconfirmed.Contains(node.Name)));
         return (MetaCommand?)Removal(state, settings, loads, groups)
             ?? changes.Replace(loads.IsLost)
             ?? (drainsWait ? null : changes.Replace(replica => loads.IsDraining(replica.Node)))

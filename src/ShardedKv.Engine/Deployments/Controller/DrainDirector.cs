@@ -66,10 +66,14 @@ internal static class DrainDirector
 
     /// <summary>Returns whether the node has been absent for so long that its replicas were replaced.</summary>
     /// <remarks>A founder that still votes in the meta group does not count, although that group could shrink. It
-    /// could return with an older version, and would then vote on a log that it cannot apply.</remarks>
+    /// could return with an older version, and would then vote on a log that it cannot apply. A replica that has
+    /// not got its vote yet does not matter, because only a higher level may be able to take it back.</remarks>
     public static bool HasLeftForGood(
         MetaState state, DirectorSettings settings, ControllerFacts facts, NodeName node) =>
-        IsLongGone(state, settings, facts, node) && DrainRules.IsDone(state, new Drain([node]));
+        IsLongGone(state, settings, facts, node) && state.Placements.Values.All(placement => placement.Replicas
+            .Where(replica => replica.Node == node)
+            .All(replica => facts.Members.GetValueOrDefault(placement.Group) is { } fact && !replica.IsLeaving
+                && !fact.Members.HasVoter(replica.Replica)));
 
     /// <summary>
     /// Returns whether the node has been absent long enough to be retired. The nodes that a recovery has given up stay,

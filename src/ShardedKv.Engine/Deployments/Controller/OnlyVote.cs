@@ -18,7 +18,9 @@ internal static class OnlyVote
         var heir = held.Where(placement => placement.Staying.Count() == 1)
             .SelectMany(placement => placement.Replicas.Concat(placement.Standbys))
             .FirstOrDefault(replica => Redundancy.IsOn(running, meta, replica));
-        return heir is null ? null : new ShutdownDecision(
+
+        // A group with two voters stops with this node in any case.
+        return heir is null || held.Exists(placement => placement.Staying.Count() == 2) ? null : new ShutdownDecision(
             mayWait && meta.FeatureLevel >= FeatureLevels.Switchovers,
             $"This node stops with the cluster's only vote, so {heir.Node} cannot serve until it is back. "
             + "Keep its data. To remove it for good, start it again and drain it.");
