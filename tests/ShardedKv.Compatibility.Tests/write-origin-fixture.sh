@@ -51,7 +51,7 @@ keep restored '^ready$'
 
 # Leaves a hold that has ended, and the one of a restore that was interrupted.
 hold() {
-  "$skv" raise-level --yes --address "127.0.0.1:$port"
+  "$skv" raise-level --address "127.0.0.1:$port"
   for step in '"","holds":true' '"","holds":false' '"","holds":true' '"20270131T020000123Z-7f3a","holds":true'; do
     curl -fsS -X PUT -d "{\"ancestors\":[],\"point\":$step}" "http://127.0.0.1:$port/v1/origin"
   done
