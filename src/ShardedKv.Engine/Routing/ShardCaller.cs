@@ -2,6 +2,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Routing;
+using ShardedKv.Engine.Cuts;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Locks;
 using ShardedKv.Engine.Network;
@@ -139,6 +140,12 @@ internal sealed class ShardCaller<TClient>(
                 BackOff(request, now);
                 break;
             case var _ when FinalReply.Of(request, reply, now) is { } answer:
+                if (request is { Request: CutStep, Target: { } leader })
+                {
+                    // If each step first waited for a leader that has just stopped, the cut would run out of time.
+                    leaders.Learn(request.Group, leader);
+                }
+
                 outbox.Complete(request, answer, now);
                 break;
             default:

@@ -254,7 +254,11 @@ internal sealed class HistoryWorld(ulong seed)
     private void Join(HistoryNode member)
     {
         var (history, state) = (member.History, member.History.State);
-        var record = NewNode(state.Nodes.Count + 1, isReadOnly: false);
+
+        // A recovery can leave gaps among the numbers, and no cluster admits a second node under one name.
+        var number = Enumerable.Range(state.Nodes.Count + 1, Steps)
+            .First(one => !state.Nodes.ContainsKey(new($"n{one}")));
+        var record = NewNode(number, isReadOnly: false);
         history.State = state with { Version = state.Version + 1, Nodes = state.Nodes.SetItem(record.Name, record) };
         Add(new HistoryNode(record, member.Bootstrap, history));
     }
