@@ -23,8 +23,16 @@ internal sealed record StoredBackup(
     Func<int, CancellationToken, IAsyncEnumerable<ImmutableArray<BackupRow>>> ReadAsync,
     int OpenShardsMax)
 {
+    public const string PausedSuffix = " (paused)";
+
     /// <summary>The id that listings show.</summary>
     public string ShownId { get; init; } = Id.ToString();
+
+    /// <summary>Whether its rows are given as if its jobs had been paused.</summary>
+    public bool IsPaused { get; init; }
+
+    /// <summary>What a cluster is held for. A restore is resumed only in the way in which it began.</summary>
+    public string HoldName => IsPaused ? ShownId + PausedSuffix : ShownId;
 
     /// <summary>The id of a restore point; null for a single backup.</summary>
     public string? Point { get; init; }

@@ -60,6 +60,9 @@ public sealed class OutageTests : DoubleSpec
         var outage = new Outage(Store);
         var other = new JournalDriver(Start("akka.persistence.sharded-kv.timeout = 1h", outage), IdsIn(1).First());
         await other.Write(other.Event(1));
+
+        // Each actor blocks a thread while Akka creates the snapshot store, so a crowd would starve the other tests.
+        await RecoverAsync(IdsIn(1).ElementAt(1));
         outage.IsOn = true;
 
         var actors = IdsIn(0).Take(60).Select(id => System.ActorOf(Props.Create(() => new Recovering(id, null))));

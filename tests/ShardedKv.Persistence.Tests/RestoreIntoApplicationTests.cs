@@ -96,7 +96,7 @@ public sealed class RestoreIntoApplicationTests : RestoreSpec
 
         Assert.Equal("lamp", await copy.Node.Store.GetAsync<string>("cart"));
         await GoesOnAsync(copy);
-        await IsRefusedAsync(copy, overwrite: true, "Nothing was changed.*restore-on-start", restored: "ann");
+        await IsRefusedAsync(copy, overwrite: true, "journal.*Nothing was changed.*restore-on-start", restored: "ann");
     }
 
     [Fact]
@@ -104,23 +104,37 @@ public sealed class RestoreIntoApplicationTests : RestoreSpec
     {
         await BackUpSourceAsync();
         var copy = await OpenAsync();
-        var restore = copy.Node.Operator.RestoreAsync(FromBackup);
-        await UntilHeldAsync(copy);
-        Directory.Move(Backup, Folder.Sub("unmounted"));
-        var failure = await Assert.ThrowsAsync<BackupException>(() => restore);
-        Directory.Move(Folder.Sub("unmounted"), Backup);
+        var failure = await InterruptAsync(copy);
         await StopAsync();
 
         copy = new Application(await ReadyAsync(), Systems[^1]);
         var status = await copy.Node.Operator.StatusAsync(Patience);
         var other = await Assert.ThrowsAsync<BackupException>(
-            () => copy.Node.Operator.RestoreAsync(FromBackup with { Prefix = Key.FromText("owner") }));
+            () => copy.Node.Operator.RestoreAsync(FromBackup with { Paused = true }));
         await copy.Node.Operator.RestoreAsync(FromBackup);
 
         Assert.Contains("serves nothing until", failure.Message, StringComparison.Ordinal);
         Assert.Contains(status.Health!.Findings, finding => finding.Code == "restore-unfinished");
-        Assert.Contains("--abandon", other.Message, StringComparison.Ordinal);
+        Assert.Contains("same options", other.Message, StringComparison.Ordinal);
         await GoesOnAsync(copy);
+    }
+
+    [Fact]
+    public async Task An_abandoned_restore_is_not_resumed_beside_the_application()
+    {
+        await BackUpSourceAsync();
+        var copy = await OpenAsync();
+        await InterruptAsync(copy);
+        var held = (await copy.Node.Operator.KnownRecordAsync())!.HeldFor!;
+        Assert.Null(await copy.Node.Origin.HoldAsync(held, isOn: false, default));
+        await new JournalDriver(copy.System, "p0").Replay();
+
+        foreach (var overwrite in (bool[])[false, true])
+        {
+            var refusal = await Assert.ThrowsAsync<BackupException>(
+                () => copy.Node.Operator.RestoreAsync(FromBackup with { Overwrite = overwrite }));
+            Assert.Matches("Nothing was changed.*restore-on-start", refusal.Message);
+        }
     }
 
     [Theory, InlineData(false), InlineData(true)]
@@ -180,6 +194,17 @@ public sealed class RestoreIntoApplicationTests : RestoreSpec
             CollectionLayout.Local, (await Totals.In(copy.Node.Store).ReadDefinitionAsync(default))!.Layout);
         Assert.All(await copy.Projections.ListAsync(), status => Assert.Null(status.Warning ?? status.Error));
         Assert.NotNull(await copy.Queue.FindAsync("later"));
+    }
+
+    /// <summary>The backup becomes unreadable after it was verified.</summary>
+    private async Task<BackupException> InterruptAsync(Application copy)
+    {
+        var restore = copy.Node.Operator.RestoreAsync(FromBackup);
+        await UntilHeldAsync(copy);
+        Directory.Move(Backup, Folder.Sub("unmounted"));
+        var failure = await Assert.ThrowsAsync<BackupException>(() => restore);
+        Directory.Move(Folder.Sub("unmounted"), Backup);
+        return failure;
     }
 
     private async Task IsRefusedAsync(Application copy, bool overwrite, string pattern, string? restored = null)

@@ -73,7 +73,10 @@ internal sealed class ClusterOrigin(ShardedKvExtension node)
     /// <returns>Null if it is done, and otherwise the failure.</returns>
     public async Task<KvReply?> HoldAsync(string backup, bool isOn, CancellationToken cancellation)
     {
-        if (backup.Length > 0 && PointId.Parse(backup) is null && !OriginLines.IsId(backup))
+        var id = backup.EndsWith(StoredBackup.PausedSuffix, StringComparison.Ordinal)
+            ? backup[..^StoredBackup.PausedSuffix.Length]
+            : backup;
+        if (backup.Length > 0 && PointId.Parse(id) is null && !OriginLines.IsId(id))
         {
             return new Rejected(RejectReason.Malformed, "the point of a hold must be empty, or the id of a backup");
         }

@@ -249,6 +249,8 @@ internal sealed class StartRestore(
     {
         BackupFailure.WrongKey =>
             "Correct sharded-kv.backup.encryption-key-file, and restart the nodes",
+        BackupFailure.Damaged when !_hasBegun && node.Settings.StartRestore.Choice?.Place is not null =>
+            $"Check the path in {StartChoice.Setting}, or name another backup, and restart the nodes",
         BackupFailure.Damaged when _hasBegun =>
             $"Repair the file, or name another point in {StartChoice.Setting} and {StartOver}",
         BackupFailure.Damaged => $"Name an earlier point in {StartChoice.Setting}, and restart the nodes",

@@ -90,6 +90,7 @@ internal sealed class BackedUpJobs(DateTimeOffset now)
     public StoredBackup Pause(StoredBackup backup) => backup with
     {
         Id = RequestId.FromText($"{backup.Id:n} paused").Value,
+        IsPaused = true,
         ReadAsync = (shard, cancellation) => PausedAsync(PausesIn(backup, shard), backup.ReadAsync(shard, cancellation)),
     };
 

@@ -90,7 +90,8 @@ internal sealed class BackedUpJournals(BackedUpJobs jobs)
 
     /// <returns>The name of a journal that the cluster has too, with other events or another layout; null if there
     /// is none.</returns>
-    public async Task<string?> FindDivergedAsync(IBackupCluster cluster, CancellationToken cancellation)
+    /// <param name="needsAll">A partition that has events only in the backup counts too.</param>
+    public async Task<string?> FindDivergedAsync(IBackupCluster cluster, bool needsAll, CancellationToken cancellation)
     {
         foreach (var (name, layout) in _layouts)
         {
@@ -103,7 +104,8 @@ internal sealed class BackedUpJournals(BackedUpJobs jobs)
             foreach (var tip in PersistenceKeys.TipsOf(name, layout))
             {
                 if (await cluster.GetAsync(tip, cancellation).ConfigureAwait(false) is { } found
-                    && found.Revision != _tips.GetValueOrDefault(tip))
+                    ? found.Revision != _tips.GetValueOrDefault(tip)
+                    : needsAll && _tips.ContainsKey(tip))
                 {
                     return name;
                 }

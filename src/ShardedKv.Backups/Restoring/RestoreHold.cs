@@ -17,8 +17,7 @@ internal sealed class RestoreHold(IBackupCluster cluster, ShowProgress show, Tim
     /// <summary>When it returns, the cluster stays held until the restore is complete or abandoned.</summary>
     /// <exception cref="BackupException">The cluster does not take the backup, and serves again.</exception>
     public async Task BeginAsync(
-        VerifiedBackup backup, ImmutableArray<RestorePlan> plans, RestoreId id, bool overwrite,
-        CancellationToken cancellation)
+        VerifiedBackup backup, ImmutableArray<RestorePlan> plans, bool overwrite, CancellationToken cancellation)
     {
         var shards = new TargetShards(cluster, show);
         try
@@ -36,7 +35,7 @@ internal sealed class RestoreHold(IBackupCluster cluster, ShowProgress show, Tim
             }
 
             var contents = await shards
-                .ContentsAsync(backup, RestoreRun.WrittenOf(headers, id), overwrite, cancellation)
+                .ContentsAsync(backup, RestoreRun.WrittenOf(headers, except: null), overwrite, cancellation)
                 .ConfigureAwait(false);
             RestoreRefusals.CheckContents(backup, contents, overwrite);
             if (contents.UsedJournal is { } journal)
@@ -49,7 +48,7 @@ internal sealed class RestoreHold(IBackupCluster cluster, ShowProgress show, Tim
                 await RemoveAsync(plan, contents.Definitions[plan.Target.Shard], cancellation).ConfigureAwait(false);
             }
 
-            await cluster.HoldAsync(backup.Stored.ShownId, isOn: true, cancellation).ConfigureAwait(false);
+            await cluster.HoldAsync(backup.Stored.HoldName, isOn: true, cancellation).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is BackupException or OperationCanceledException)
         {

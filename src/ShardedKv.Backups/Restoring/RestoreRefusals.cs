@@ -13,11 +13,11 @@ internal static class RestoreRefusals
     /// <param name="isWhole">Whether all keys are restored.</param>
     public static void CheckCluster(VerifiedBackup backup, ConfigurationDocument target, bool isWhole)
     {
-        if (target.HeldFor is { } held && (!isWhole || (held.Length > 0 && held != backup.Stored.ShownId)))
+        if (target.HeldFor is { } held && (!isWhole || (held.Length > 0 && held != backup.Stored.HoldName)))
         {
             throw Refused(
                 $"the cluster waits for the restore of {(held.Length > 0 ? held : "a backup")}",
-                "If that was interrupted, run it again, or give up with `skv restore --abandon`.");
+                "If that was interrupted, run it again with the same options, or give up with `skv restore --abandon`.");
         }
 
         if (target.FeatureLevel < FeatureLevels.Restores)
@@ -70,7 +70,8 @@ internal static class RestoreRefusals
                 "Give the application the setting 'partitions' of the backup's, and empty data directories.");
         }
 
-        if (contents.UsedCollection is { } collection)
+        // Dropping the collection would be in vain while the journal is a reason to refuse too.
+        if (contents is { UsedJournal: null, UsedCollection: { } collection })
         {
             throw SharedCollection(collection);
         }

@@ -33,10 +33,11 @@ internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
     /// <summary>Whether the cluster waits for this restore, also after it has failed.</summary>
     public bool IsHolding { get; private set; }
 
-    /// <summary>The shards that something else than this restore has written to, ascending.</summary>
-    public static List<int> WrittenOf(BackupHeader[] headers, RestoreId id) =>
+    /// <summary>The shards that have been written to, ascending.</summary>
+    /// <param name="except">Leaves out the shards in which this restore is the last that has begun.</param>
+    public static List<int> WrittenOf(BackupHeader[] headers, RestoreId? except) =>
     [
-        .. headers.Where(header => header.Revision.Value != 0 && header.Restored?.Id != id)
+        .. headers.Where(header => header.Revision.Value != 0 && (except is null || header.Restored?.Id != except))
             .Select(header => header.Shard.Value).Order(),
     ];
 
@@ -64,7 +65,7 @@ internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
             : throw RestoreRefusals.NotEmpty(backup, written[0]);
         if (!way.Holds && written.Count > 0)
         {
-            var kept = await KeptCollectionsAsync(backup, cancellation).ConfigureAwait(false);
+            var kept = await KeptCollectionsAsync(backup, way.NeedsAllEvents, cancellation).ConfigureAwait(false);
             plans = [.. plans.Select(plan => plan with { KeptCollections = kept })];
         }
 
@@ -85,7 +86,7 @@ internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
             : null;
         if (way.Holds && !IsHolding)
         {
-            await new RestoreHold(cluster, show, Time).BeginAsync(backup, plans, id, overwrite, cancellation)
+            await new RestoreHold(cluster, show, Time).BeginAsync(backup, plans, overwrite, cancellation)
                 .ConfigureAwait(false);
             IsHolding = true;
         }
@@ -111,14 +112,18 @@ internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
 
     /// <summary>Decides how all keys of a backup go into a cluster that serves.</summary>
     /// <remarks>An application's backup is loaded under a hold, even into an empty cluster, because the application
-    /// may start meanwhile. One that has been loaded without a hold, or completely, is resumed without one.</remarks>
+    /// may start meanwhile. One that is all there needs no hold, because nothing is written again. An abandoned one is
+    /// not resumed, because the application has acted on its part.</remarks>
     private async Task<Way> ChooseAsync(
         VerifiedBackup backup, ConfigurationDocument target, BackupHeader[] headers, RestoreId id, bool overwrite,
         CancellationToken cancellation)
     {
-        var (written, isOfApplication) = (WrittenOf(headers, id), backup.Survey.IsOfApplication);
-        var holds = target.HeldFor is not null || (isOfApplication && target.FeatureLevel >= FeatureLevels.HeldRestores
-            && (written.Count > 0 || Array.TrueForAll(headers, header => header.Restored?.Id != id)));
+        var isOfApplication = backup.Survey.IsOfApplication;
+        var isAllThere =
+            headers.Sum(header => header.Restored?.Id == id ? header.Restored.Rows : 0) >= backup.Survey.Rows;
+        var holds = target.HeldFor is not null
+            || (isOfApplication && target.FeatureLevel >= FeatureLevels.HeldRestores && !isAllThere);
+        var written = WrittenOf(headers, holds ? null : id);
         if (written.Count == 0 || (overwrite && !isOfApplication))
         {
             return new(holds, IsEmpty: written.Count == 0);
@@ -132,15 +137,20 @@ internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
             RestoreRefusals.CheckWithoutHold(backup, contents, target.FeatureLevel);
         }
 
-        return new(holds, IsEmpty: contents.ShardWithData is null);
+        return new(holds, IsEmpty: contents.ShardWithData is null)
+        {
+            NeedsAllEvents = contents is { UsedJournal: not null, RecoveredJournal: not null }
+                && target.FeatureLevel >= FeatureLevels.HeldRestores,
+        };
     }
 
     /// <summary>Checks that the backup can be mixed with what the cluster has.</summary>
     /// <returns>The collections that keep their definitions.</returns>
     private async Task<ImmutableHashSet<string>> KeptCollectionsAsync(
-        VerifiedBackup backup, CancellationToken cancellation)
+        VerifiedBackup backup, bool needsAllEvents, CancellationToken cancellation)
     {
-        if (await backup.Survey.Journals.FindDivergedAsync(cluster, cancellation).ConfigureAwait(false) is { } journal)
+        if (await backup.Survey.Journals.FindDivergedAsync(cluster, needsAllEvents, cancellation).ConfigureAwait(false)
+            is { } journal)
         {
             throw RestoreRefusals.OtherEvents(journal);
         }
@@ -163,7 +173,7 @@ internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
                 + $"{backup.Names.Overwrite}.");
         }
 
-        await cluster.HoldAsync(backup.ShownId, isOn: false, cancellation).ConfigureAwait(false);
+        await cluster.HoldAsync(backup.HoldName, isOn: false, cancellation).ConfigureAwait(false);
         IsHolding = false;
     }
 
@@ -244,7 +254,11 @@ internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
 
     /// <param name="Holds">Whether the cluster serves nothing during the restore.</param>
     /// <param name="IsEmpty">Whether it has no data. It may have what an application writes at its start.</param>
-    private readonly record struct Way(bool Holds, bool IsEmpty);
+    private readonly record struct Way(bool Holds, bool IsEmpty)
+    {
+        /// <summary>Whether actors have recovered, so that the restore must not add events.</summary>
+        public bool NeedsAllEvents { get; init; }
+    }
 }
 
 /// <param name="Skipped">Shards that clients wrote to before or while the restore ran, and so not compared as a whole.</param>
