@@ -73,6 +73,19 @@ public sealed class DepartureTests
         Assert.True(node.Node.Departure.MustWait);
     }
 
+    [Fact]
+    public void A_temporary_node_gives_a_link_that_breaks_during_its_hand_over_a_moment_to_come_back()
+    {
+        var node = Stop(isTemporary: true);
+        node.Silent.UnionWith([new NodeName("n2"), new NodeName("n3")]);
+
+        node.Pass();
+        Assert.True(node.Node.Departure.MustWait);
+
+        node.Pass();
+        Assert.False(node.Node.Departure.MustWait);
+    }
+
     [Theory, InlineData(false), InlineData(true)]
     public void No_node_waits_when_all_stop(bool isTemporary)
     {

@@ -17,6 +17,14 @@ namespace ShardedKv.Engine.Deployments;
 /// </remarks>
 internal sealed class ShutdownGate(NodeRecord self, HostTraits host, Retirements retirements, LastPointGate lastPoint)
 {
+    /// <summary>A link that breaks during a hand-over has this long to come back. Giving up at once would cost the
+    /// replicas of a temporary node.</summary>
+    private const long RelinkMilliseconds = 2_000;
+
+    /// <summary>When each node was last seen running during this node's hand-over, unless it has begun to stop.
+    /// </summary>
+    private readonly Dictionary<NodeName, MonotonicTime> runningAt = [];
+
     private MonotonicTime? since;
 
     /// <summary>Starts the timeout once the node is stopping, proposes the drain of a temporary node, and advances the
@@ -30,6 +38,8 @@ internal sealed class ShutdownGate(NodeRecord self, HostTraits host, Retirements
             if (host.IsTemporary && meta is not null && IsRegistered(meta))
             {
                 retirements.Propose([self.Name], Retirement.HandsOver, meta, view);
+                view.Reachable.ToList().ForEach(node => runningAt[node] = view.Now);
+                view.Stopping.ToList().ForEach(node => runningAt.Remove(node));
             }
         }
 
@@ -101,7 +111,10 @@ internal sealed class ShutdownGate(NodeRecord self, HostTraits host, Retirements
         // Another node that stops may be about to give up its votes too, which lets this one's go.
         var isOpen = around.CanDecide
             && view.Stopping.Except([self.Name, .. meta.Draining()]).Any(meta.VotingNodes.ContainsKey);
-        var isMoving = isPossible && (isOpen || held.Any(group => around.CanMove(group, leaves: self.Name)));
+        var mayRelink = runningAt.Any(node => !view.Reachable.Contains(node.Key)
+            && view.Now.Milliseconds - node.Value.Milliseconds < RelinkMilliseconds);
+        var isMoving = isPossible
+            && (isOpen || mayRelink || held.Any(group => around.CanMove(group, leaves: self.Name)));
         var cause = isMoving
             ? $"sharded-kv.node.hand-over-max ({host.HandOverMax.TotalSeconds:0.#} s) was too short, "
                 + "or a node that is to take them lacks disk space"
