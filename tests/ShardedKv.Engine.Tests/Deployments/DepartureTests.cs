@@ -77,6 +77,7 @@ public sealed class DepartureTests
     public void A_temporary_node_gives_a_link_that_breaks_during_its_hand_over_a_moment_to_come_back()
     {
         var node = Stop(isTemporary: true);
+        node.Pass();
         node.Silent.UnionWith([new NodeName("n2"), new NodeName("n3")]);
 
         node.Pass();

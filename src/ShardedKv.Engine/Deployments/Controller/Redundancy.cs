@@ -33,6 +33,12 @@ internal static class Redundancy
         int wanted,
         Func<GroupId, IReadOnlyCollection<ReplicaId>?>? votersOf = null)
     {
+        // An operator who counts three hosts would otherwise believe that any of them can be lost.
+        if (!meta.Nodes.ContainsKey(self) && meta.VotingNodes.Count == SizeMin - 1)
+        {
+            return "this node has not joined the cluster again yet";
+        }
+
         var running = view.Reachable.Append(self).Where(node => !view.Stopping.Contains(node)).ToHashSet();
         return Describe(meta, running, placement =>
         {

@@ -21,6 +21,9 @@ internal sealed class ShutdownGate(NodeRecord self, HostTraits host, Retirements
     /// replicas of a temporary node.</summary>
     private const long RelinkMilliseconds = 2_000;
 
+    /// <summary>A node that is gone this soon has stopped together with this one, and its farewell was lost.</summary>
+    private const long TogetherMilliseconds = 100;
+
     /// <summary>When each node was last seen running during this node's hand-over, unless it has begun to stop.
     /// </summary>
     private readonly Dictionary<NodeName, MonotonicTime> runningAt = [];
@@ -112,6 +115,7 @@ internal sealed class ShutdownGate(NodeRecord self, HostTraits host, Retirements
         var isOpen = around.CanDecide
             && view.Stopping.Except([self.Name, .. meta.Draining()]).Any(meta.VotingNodes.ContainsKey);
         var mayRelink = runningAt.Any(node => !view.Reachable.Contains(node.Key)
+            && node.Value.Milliseconds - since?.Milliseconds >= TogetherMilliseconds
             && view.Now.Milliseconds - node.Value.Milliseconds < RelinkMilliseconds);
         var isMoving = isPossible
             && (isOpen || mayRelink || held.Any(group => around.CanMove(group, leaves: self.Name)));
