@@ -106,9 +106,13 @@ internal sealed class ClusterNode<TAsker>
     public bool MayHaveBeenReplaced => arrival.MayHaveBeenReplaced;
 
     /// <summary>A warning that names the groups that one more failure would stop. Null if there are none.</summary>
+    /// <remarks>The cluster may have gone on without a node that has restarted, and may then have too few voters for
+    /// the loss of one. That is not so if one of the node's replicas still has a leader.</remarks>
     /// <param name="votersOf">As for <see cref="Redundancy.Warning"/>.</param>
-    public string? RedundancyWarning(Func<GroupId, IReadOnlyCollection<ReplicaId>?>? votersOf = null) =>
-        Meta is null ? null : Redundancy.Warning(Meta, name, view, replicasWanted, votersOf);
+    public string? RedundancyWarning(
+        Func<GroupId, IReadOnlyCollection<ReplicaId>?>? votersOf = null, bool knowsLeader = false) =>
+        Meta is null ? null : Redundancy.Warning(Meta, name, view, replicasWanted, votersOf)
+            ?? (arrival.IsUnconfirmed && !knowsLeader ? "this node has not heard from its cluster yet" : null);
 
     /// <summary>Whether this node, which is stopping, may close its replicas now.</summary>
     public ShutdownDecision Departure => departure.Decide(Meta, view, arrival.MayHaveBeenReplaced);

@@ -70,9 +70,10 @@ internal static class HealthRules
     /// </summary>
     public static NodeHealth WithReports(NodeHealth.Serving serving, ClusterStatus status, bool knowsLeader)
     {
-        // A status says nothing about redundancy while a group has no leader.
+        // A status says nothing about redundancy while a group has no leader. It also rests on this node's state, which
+        // may be out of date unless one of its replicas has a leader.
         var warning = status.Groups.All(group => group.LeaderNode is not null)
-            ? status.RedundancyWarning
+            ? status.RedundancyWarning ?? (knowsLeader ? null : serving.Warning)
             : serving.Warning;
         return (knowsLeader ? serving : Of(status)).ForRollouts(null, warning);
     }

@@ -182,7 +182,8 @@ internal sealed class NodeCore<TActor, TAsker>(
     {
         RefreshView();
         var waitingFor = ignoresRedundancy && !cluster.MayHaveBeenReplaced ? null : cluster.WaitingFor;
-        return HealthOf(waitingFor, network.WithFragility(cluster.RedundancyWarning(TooFewVoters)));
+        var warning = cluster.RedundancyWarning(TooFewVoters, replicas.Replicas.KnowsLeader);
+        return HealthOf(waitingFor, network.WithFragility(warning));
     }
 
     /// <summary>Returns the voters of a group that this node leads, if they are too few to lose one. The placement may

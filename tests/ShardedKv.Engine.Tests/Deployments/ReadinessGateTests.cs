@@ -101,6 +101,24 @@ public sealed class ReadinessGateTests
     }
 
     [Fact]
+    public void A_lasting_node_that_returns_warns_until_it_has_heard_from_its_cluster()
+    {
+        var returned = new NodeInFleet(fleet, 1, new HostTraits { IsRestarted = true });
+        returned.Pass();
+
+        Assert.Null(returned.Node.WaitingFor);
+        Assert.Equal("this node has not heard from its cluster yet", returned.Node.RedundancyWarning());
+        Assert.Null(returned.Node.RedundancyWarning(knowsLeader: true));
+
+        returned.Node.Receive(
+            new NodeName("n2"),
+            ClusterMessageKind.Confirmation,
+            MetaConfirmations.Encode(new MetaQuestion(1, 0), fleet.State));
+        returned.Pass();
+        Assert.Null(returned.Node.RedundancyWarning());
+    }
+
+    [Fact]
     public void A_temporary_node_that_returns_waits_until_it_follows_the_confirmed_state()
     {
         var returned = new NodeInFleet(fleet, 1, new HostTraits { IsTemporary = true, IsRestarted = true });

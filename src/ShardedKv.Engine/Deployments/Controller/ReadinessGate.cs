@@ -47,11 +47,14 @@ internal sealed class ReadinessGate(
     private bool isConfirming;
     private long? confirmedVersion;
 
+    /// <summary>True while a node that has restarted does not know whether its saved state is still current.</summary>
+    public bool IsUnconfirmed { get; private set; } = host.IsRestarted;
+
     /// <summary>
     /// True while a temporary node that has restarted does not know whether the cluster has replaced its replicas in
     /// the meantime.
     /// </summary>
-    public bool MayHaveBeenReplaced { get; private set; } = host is { IsTemporary: true, IsRestarted: true };
+    public bool MayHaveBeenReplaced => IsUnconfirmed && host.IsTemporary;
 
     /// <summary>What the node's first readiness waits for. Null once it waits for nothing.</summary>
     public string? WaitingFor => MayHaveBeenReplaced
@@ -98,14 +101,13 @@ internal sealed class ReadinessGate(
     }
 
     /// <summary>
-    /// Asks for a linearizable read of the meta group's state, and clears <see cref="MayHaveBeenReplaced"/> once the
-    /// node has applied that version. The answer alone is not enough, because the node applies a state only after
-    /// saving it.
+    /// Asks for a linearizable read of the meta group's state, and clears <see cref="IsUnconfirmed"/> once the node has
+    /// applied that version. The answer alone is not enough, because the node applies a state only after saving it.
     /// </summary>
     private void Confirm(MetaState? meta)
     {
-        MayHaveBeenReplaced &= !(meta?.Version >= confirmedVersion);
-        if (MayHaveBeenReplaced && !isConfirming && confirmedVersion is null)
+        IsUnconfirmed &= !(meta?.Version >= confirmedVersion);
+        if (IsUnconfirmed && !isConfirming && confirmedVersion is null)
         {
             isConfirming = true;
             confirmations.Ask(new MonotonicTime(long.MaxValue), answer =>
