@@ -14,6 +14,9 @@ internal abstract class AccessControl(IKvStore store, AuditLog audit) : IDisposa
 {
     private readonly RateLimits _rates = new();
 
+    /// <summary>Requests for locks are counted apart, so that a user's other work cannot cost it its locks.</summary>
+    private readonly RateLimits _lockRates = new();
+
     public AuditLog Audit => audit;
 
     public Owners Owners { get; } = new(store);
@@ -61,6 +64,7 @@ internal abstract class AccessControl(IKvStore store, AuditLog audit) : IDisposa
     {
         Open.Dispose();
         _rates.Dispose();
+        _lockRates.Dispose();
         audit.Dispose();
     }
 
@@ -77,7 +81,8 @@ internal abstract class AccessControl(IKvStore store, AuditLog audit) : IDisposa
 
     private Problem? RefusalOf(Caller caller, Exchange exchange, in RequestTarget target)
     {
-        if (caller is { RateLimit: { } limit, Scope: { } user } && !_rates.TryTake(user, limit))
+        var rates = target.Resource == Resource.Lock ? _lockRates : _rates;
+        if (caller is { RateLimit: { } limit, Scope: { } user } && !rates.TryTake(user, limit))
         {
             return new Problem(
                 ProblemTypes.RateLimited,

@@ -198,6 +198,19 @@ public sealed class IsolationTests(SecuredNodes nodes)
             .Select(answer => answer.Status).Distinct().Order();
     }
 
+    [Fact]
+    public async Task A_user_at_its_rate_limit_can_still_use_its_locks()
+    {
+        var limited = await nodes.GrantedAsync("greedy", "greed", "read", "lock");
+        await nodes.AdministerAsync("users/change", new { name = "greedy", rateLimit = 1 });
+        await SecuredNodes.UntilAsync(async () => (await nodes.SendAsync(limited, "GET /v1/kv/greed")).Status == 429);
+
+        var answer = await nodes.SendAsync(
+            limited, "POST /v1/lock", new { op = "acquire", @lock = "greed", holder = "job" });
+
+        Assert.True(answer.Status == 200, answer.Body);
+    }
+
     private static void IsRejected(RejectReason reason, KvReply reply) =>
         Assert.Equal(reason, Assert.IsType<Rejected>(reply).Reason);
 }
