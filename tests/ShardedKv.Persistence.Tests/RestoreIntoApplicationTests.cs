@@ -111,8 +111,11 @@ public sealed class RestoreIntoApplicationTests : RestoreSpec
         var status = await copy.Node.Operator.StatusAsync(Patience);
         var other = await Assert.ThrowsAsync<BackupException>(
             () => copy.Node.Operator.RestoreAsync(FromBackup with { Paused = true }));
+        var backup = await Assert.ThrowsAsync<BackupException>(
+            () => copy.Node.Operator.BackUpAsync(new() { Directory = Folder.Sub("half") }));
         await copy.Node.Operator.RestoreAsync(FromBackup);
 
+        Assert.Contains("waits for a restore", backup.Message, StringComparison.Ordinal);
         Assert.Contains("serves nothing until", failure.Message, StringComparison.Ordinal);
         Assert.Contains(status.Health!.Findings, finding => finding.Code == "restore-unfinished");
         Assert.Contains("same options", other.Message, StringComparison.Ordinal);

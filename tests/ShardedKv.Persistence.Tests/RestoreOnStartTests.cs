@@ -259,6 +259,36 @@ public sealed class RestoreOnStartTests : RestoreSpec
         Assert.Equal(HttpStatusCode.Unauthorized, (await http.GetAsync(key)).StatusCode);
     }
 
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task A_single_backup_without_users_does_not_open_data_that_needed_a_login()
+    {
+        const string User = """{"name":"ann","password":"a long password","addRoles":["admin"]}""";
+        var single = Folder.Sub("single").Replace('\\', '/');
+        using var http = new HttpClient();
+        await using (var lost = await StartProgramAsync("lost", "backup.keep-for = 1d"))
+        {
+            using var body = new StringContent(User, null, "application/json");
+            (await http.PostAsync(new Uri(lost.Addresses[0], "/v1/auth/users/add"), body)).EnsureSuccessStatusCode();
+            http.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String("ann:a long password"u8));
+            (await http.PostAsync(new Uri(lost.Addresses[0], "/v1/auth/enable"), null)).EnsureSuccessStatusCode();
+            var (_, token, _) = await SkvProcess.RunAsync(
+                ["auth", "recover", "--data-directory", Path.Combine(lost.Directory, "n1", "data")]);
+            await File.WriteAllTextAsync(Folder.Sub("token"), token);
+            var (code, _, errors) = await SkvProcess.RunAsync(
+                ["backup", "--out", single, "-a", $"{lost.Addresses[0]}", "--token-file", Folder.Sub("token")]);
+            Assert.True(code == 0, errors);
+        }
+
+        Directory.Delete(Target, recursive: true);
+        Directory.CreateDirectory(Target);
+        await using var restored = await StartProgramAsync("restored", $"backup.restore-on-start = \"{single}\"");
+
+        http.DefaultRequestHeaders.Authorization = null;
+        var answer = await http.GetAsync(new Uri(restored.Addresses[0], "/v1/kv/owner"));
+        Assert.Equal(HttpStatusCode.Unauthorized, answer.StatusCode);
+    }
+
     [Theory, InlineData(true), InlineData(false)]
     [Trait("Category", "Long")]
     public async Task A_cluster_that_required_a_login_never_comes_back_open(bool hasUsers)

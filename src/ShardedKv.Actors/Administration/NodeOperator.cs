@@ -10,6 +10,7 @@ using ShardedKv.Core.Groups;
 using ShardedKv.Core.Health;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
+using ShardedKv.Core.Security;
 
 namespace ShardedKv.Actors.Administration;
 
@@ -125,6 +126,7 @@ internal sealed class NodeOperator(ShardedKvExtension node, ClusterRecovery reco
         state.Operations)
     {
         HeldFor = state.Origin.HeldFor,
+        RequiresLogin = AccessState.Decode(state.Access.Content).IsLoginRequired,
     };
 
     /// <param name="silence">What is said instead, by the reason.</param>

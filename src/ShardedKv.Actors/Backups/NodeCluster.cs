@@ -245,6 +245,7 @@ internal sealed class NodeCluster(ShardedKvExtension node, NodeCalls calls, stri
                     BackupFailure.Refused, $"restore points cannot be requested yet: {FeatureLevels.Remedy}.");
             }
 
+            BackupWriter.RefuseIfHeld(meta.Origin.HeldFor);
             if (meta.Origin.Obstacle is { } restore)
             {
                 throw new NodeCallException(restore, isAnswered: true);

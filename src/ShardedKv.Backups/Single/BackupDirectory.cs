@@ -139,6 +139,7 @@ internal sealed class BackupDirectory(string path)
         {
             IsConsistent = manifest.Consistent,
             Access = manifest.Access,
+            RequiresLogin = manifest.Configuration.RequiresLogin,
         };
     }
 

@@ -33,6 +33,18 @@ internal sealed class BackupWriter(ITakesCuts cluster, ShowProgress show, Func<s
     /// <summary>Nodes keep a cut for a minute after it was last asked for.</summary>
     private static readonly TimeSpan KeepInterval = TimeSpan.FromSeconds(10);
 
+    /// <param name="heldFor">As <see cref="ConfigurationDocument.HeldFor"/>.</param>
+    /// <exception cref="BackupException">The cluster may have a part of a restore.</exception>
+    public static void RefuseIfHeld(string? heldFor)
+    {
+        if (heldFor is not null)
+        {
+            throw new BackupException(
+                BackupFailure.Refused,
+                "the cluster waits for a restore. Let that finish, or give up with `skv restore --abandon`.");
+        }
+    }
+
     /// <exception cref="BackupException">It cannot be made; what was written of it is no backup.</exception>
     public async Task<TBackup> RunAsync<TShard, TBackup>(
         IBackupLayout<TShard, TBackup> layout, CancellationToken cancellation)
@@ -76,6 +88,7 @@ internal sealed class BackupWriter(ITakesCuts cluster, ShowProgress show, Func<s
         IBackupLayout<TShard, TBackup> layout, CancellationToken cancellation)
     {
         var configuration = await cluster.ConfigurationAsync(cancellation).ConfigureAwait(false);
+        RefuseIfHeld(configuration.HeldFor);
         var cut = await cluster.TakeCutAsync(cancellation).ConfigureAwait(false);
         var copied = new ConcurrentDictionary<int, TShard>();
         using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellation);

@@ -14,6 +14,10 @@ public sealed record ConfigurationDocument(
     /// has written nothing, and null if there is no hold.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? HeldFor { get; init; }
+
+    /// <summary>Whether the cluster requires a login. A backup keeps this, so that a restore opens no data.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool RequiresLogin { get; init; }
 }
 
 /// <param name="SessionLifetimeMs">Milliseconds.</param>

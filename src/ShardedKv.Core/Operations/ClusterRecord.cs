@@ -39,6 +39,8 @@ public sealed record ClusterRecord(
     /// <inheritdoc cref="Node.Http.ConfigurationDocument.HeldFor"/>
     internal string? HeldFor { get; init; }
 
+    internal bool RequiresLogin { get; init; }
+
     /// <summary>Returns the newest shard map, or <see cref="Configuration.Empty"/> if none was published yet.</summary>
     public Configuration LastConfiguration() => Configurations.IsEmpty ? Configuration.Empty : Configurations[^1];
 

@@ -21,6 +21,7 @@ internal static class ConfigurationDocuments
             record.Cluster.Value, last.Number.Value, record.FeatureLevel, limitsDocument, [.. shards])
         {
             HeldFor = record.HeldFor,
+            RequiresLogin = record.RequiresLogin,
         };
     }
 }

@@ -18,6 +18,7 @@ internal static class ClusterNotes
             [nameof(ConfigurationDocument.Shards)] = new("The shards with their groups."),
             [nameof(ConfigurationDocument.HeldFor)] = new(
                 "Only while a restore holds the cluster: the backup's id, or nothing before the first row is written."),
+            [nameof(ConfigurationDocument.RequiresLogin)] = new("Only present if the cluster requires a login."),
         },
         new(typeof(LimitsDocument), "Limits", "The limits that the cluster was created with.")
         {
