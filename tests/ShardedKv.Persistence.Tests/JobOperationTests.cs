@@ -13,12 +13,19 @@ public sealed class JobOperationTests : DoubleSpec
     private readonly ReminderInbox _inbox = new();
 
     [Fact]
-    public async Task Failures_show_in_skv_and_in_the_metrics_and_a_restore_does_not_mix_collections()
+    public async Task Failures_show_in_skv_and_the_metrics_and_a_restore_mixes_neither_collections_nor_jobs()
     {
         using var folder = new TestFolder();
         await using var cluster =
             await RunningCluster.StartAsync(folder.Sub("data"), FreePorts.Blocks(1), "--nodes", "1");
         using var client = new KvClient(new KvClientOptions(cluster.Addresses));
+        var index = new KvIndex<int, int>("value", value => value);
+        var numbers = new KvCollection<int>("numbers", index);
+        await client.TransactAsync(attempt =>
+            Task.WhenAll(Enumerable.Range(0, 150).Select(number => numbers.PutAsync(attempt, $"{number}", number))));
+        Assert.Equal(150, await numbers.FindAsync(client, index.All()).CountAsync());
+        Assert.Matches("collection 'numbers'", await RefusedRestoreAsync("without jobs"));
+
         var queue = _inbox.Start(Start(store: client), new() { AttemptsMax = 1 });
         await queue.SetAsync("bad\u001b", "m", KvSchedule.After(TimeSpan.Zero));
         await _inbox.AnswerAsync(new FormatException("no card"));
@@ -36,14 +43,13 @@ public sealed class JobOperationTests : DoubleSpec
         await SkvAsync(0, "cancel-reminder", "q1", "--name", "later");
         await SkvAsync(1, "cancel-reminder", "q1", "--name", "later");
 
-        var index = new KvIndex<int, int>("value", value => value);
-        var numbers = new KvCollection<int>("numbers", index);
-        await client.TransactAsync(attempt =>
-            Task.WhenAll(Enumerable.Range(0, 150).Select(number => numbers.PutAsync(attempt, $"{number}", number))));
-        Assert.Equal(150, await numbers.FindAsync(client, index.All()).CountAsync());
-        await SkvAsync(0, "backup", "--out", folder.Sub("backup"));
-        Assert.Matches(
-            "collection 'numbers'", await SkvAsync(3, "restore", "--from", folder.Sub("backup"), "--overwrite"));
+        Assert.Matches("projections and reminders would be mixed", await RefusedRestoreAsync("with jobs"));
+
+        async Task<string> RefusedRestoreAsync(string name)
+        {
+            await SkvAsync(0, "backup", "--out", folder.Sub(name));
+            return await SkvAsync(3, "restore", "--from", folder.Sub(name), "--overwrite");
+        }
 
         async Task<string> SkvAsync(int expected, params string[] arguments)
         {
