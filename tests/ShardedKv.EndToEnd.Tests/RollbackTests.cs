@@ -133,7 +133,7 @@ public sealed partial class RollbackTests : IDisposable
         {
             Assert.Equal(0, await node.StopAsync());
             Start(node, program, raiseAfter);
-            await HealthyAsync(nodes);
+            await HealthyAsync(nodes, node);
         }
     }
 
@@ -141,15 +141,16 @@ public sealed partial class RollbackTests : IDisposable
     {
         await nodes.StopAsync();
         nodes.All.ToList().ForEach(node => Start(node, program, raiseAfter));
-        await HealthyAsync(nodes);
+        await HealthyAsync(nodes, nodes[0]);
     }
 
-    private static async Task HealthyAsync(TestNodes nodes)
+    /// <param name="asked">The others call the cluster healthy while a read-only node is still starting.</param>
+    private static async Task HealthyAsync(TestNodes nodes, TestNode asked)
     {
         await nodes.HaveLeadersAsync();
         await Eventually.HoldsAsync(
             "a healthy cluster",
-            async () => (await SkvProcess.RunAsync("health", "--address", nodes[0].Address.Authority)).Code == 0,
+            async () => (await SkvProcess.RunAsync("health", "--address", asked.Address.Authority)).Code == 0,
             () => string.Join(Environment.NewLine, nodes.All.Select(node => node.Output)));
     }
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
 using ShardedKv.Compatibility.Tests.Records;
@@ -13,6 +14,7 @@ namespace ShardedKv.Compatibility.Tests.Transcripts;
 internal static class HttpTranscript
 {
     private const string BinaryType = "Content-Type: application/x-protobuf";
+    private const int AttemptsMax = 20;
 
     /// <returns>The requests that were answered otherwise, with the answer.</returns>
     public static async Task<IReadOnlyList<string>> DifferencesAsync(string text, HttpClient http, Uri node)
@@ -23,8 +25,7 @@ internal static class HttpTranscript
         foreach (var call in calls)
         {
             var (asked, expected) = (Message.Of(call, '>'), Message.Of(call, '<'));
-            using var request = Request(asked, node);
-            using var answer = await http.SendAsync(request);
+            using var answer = await SendAsync(http, asked, node, expected.First == "503" ? 1 : AttemptsMax);
             var found = new Message(
                 ((int)answer.StatusCode).ToString(CultureInfo.InvariantCulture),
                 [.. answer.Headers.Concat(answer.Content.Headers).Select(header => $"{header.Key}: {string.Join(", ", header.Value)}")],
@@ -38,6 +39,22 @@ internal static class HttpTranscript
         }
 
         return different;
+    }
+
+    /// <summary>Like any client, it repeats what has done nothing. A cut is abandoned if the machine is busy.</summary>
+    private static async Task<HttpResponseMessage> SendAsync(HttpClient http, Message asked, Uri node, int attempts)
+    {
+        using var request = Request(asked, node);
+        var answer = await http.SendAsync(request);
+        if (attempts == 1
+            || answer is not { StatusCode: HttpStatusCode.ServiceUnavailable, Headers.RetryAfter.Delta: { } pause })
+        {
+            return answer;
+        }
+
+        answer.Dispose();
+        await Task.Delay(pause);
+        return await SendAsync(http, asked, node, attempts - 1);
     }
 
     private static HttpRequestMessage Request(Message message, Uri node)
