@@ -32,7 +32,7 @@ public sealed class RecoverySeedTests
 
     [Theory]
     [InlineData(14, 1, true, "only a read-only node survives, and it has only a part of a moving shard")]
-    [InlineData(47, 0, false, "one read-only node is absent, and the other hands a group over to the surviving voter")]
+    [InlineData(48, 0, false, "one read-only node is absent, and the other hands a group over to the surviving voter")]
     [InlineData(19, 2, false, "only two read-only nodes survive")]
     public void A_cluster_is_recovered_from_the_copies_on_read_only_nodes(
         int seed, int promoted, bool hasIncompleteShard, string disaster)
