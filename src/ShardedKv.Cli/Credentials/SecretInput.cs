@@ -1,6 +1,7 @@
 using System.Text;
 using ShardedKv.Cli.Terminal;
 using ShardedKv.Client.Logins;
+using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Cli.Credentials;
 
@@ -83,7 +84,7 @@ internal static class SecretInput
         int length;
         try
         {
-            using var reader = new StreamReader(open(), new UTF8Encoding(true, throwOnInvalidBytes: true));
+            using var reader = new StrictText(open());
             length = reader.ReadBlock(text);
         }
         catch (DecoderFallbackException)

@@ -8,8 +8,8 @@ using static ShardedKv.Core.Requests.QuotedText;
 namespace ShardedKv.Cli.Import;
 
 /// <summary>Reads the rows of a CSV file.</summary>
-/// <remarks>The parser gets each byte as one character, so that bytes which are not UTF-8 can be reported with their
-/// line and key.</remarks>
+/// <remarks>The parser gets each byte as one character, which saves decoding the cells and encoding them again.
+/// </remarks>
 internal static class CsvRecords
 {
     /// <param name="head">The beginning of the text.</param>

@@ -10,7 +10,7 @@ internal sealed record ImportInput(Func<Stream> Open)
     /// <summary>Null: it is detected.</summary>
     public ImportFormat? Format { get; init; }
 
-    /// <summary>For an input without a byte order mark. Null: UTF-8, or UTF-16 if it looks so.</summary>
+    /// <summary>For an input without a byte order mark. Null: UTF-8.</summary>
     public Encoding? Encoding { get; init; }
 
     /// <summary>The names of a CSV file's columns. Null: the file has a header row.</summary>

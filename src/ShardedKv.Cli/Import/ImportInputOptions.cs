@@ -33,7 +33,7 @@ internal sealed class ImportInputOptions
 
     private readonly Option<string?> _encoding = new("--encoding")
     {
-        Description = "The encoding of a file that is neither UTF-8 nor UTF-16, such as windows-1252.",
+        Description = "The encoding of a file that is not UTF-8 and has no byte order mark, such as windows-1252.",
         HelpName = "name",
     };
 
@@ -124,11 +124,9 @@ internal sealed class ImportInputOptions
 
     private static Encoding EncodingOf(string name)
     {
-        var (encoder, decoder) = (EncoderFallback.ExceptionFallback, DecoderFallback.ExceptionFallback);
         try
         {
-            return CodePagesEncodingProvider.Instance.GetEncoding(name, encoder, decoder)
-                ?? Encoding.GetEncoding(name, encoder, decoder);
+            return CodePagesEncodingProvider.Instance.GetEncoding(name) ?? Encoding.GetEncoding(name);
         }
         catch (Exception failure) when (failure is ArgumentException or NotSupportedException)
         {

@@ -2,29 +2,19 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Text;
 using ShardedKv.Cli.Terminal;
+using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Cli.Import;
 
-/// <summary>Turns text as editors and shells save it into UTF-8 without a byte order mark.</summary>
-/// <remarks>Input in UTF-8 is not checked here, but field by field, where the line is known.</remarks>
+/// <summary>Opens the input of an import as UTF-8, and shows its beginning.</summary>
 internal static class InputText
 {
     /// <summary>How much of the beginning the format is detected from.</summary>
     public const int HeadBytes = 64 * 1024;
 
-    private static readonly UTF8Encoding Utf8 = new(false, throwOnInvalidBytes: true);
-
-    /// <summary>The mark of UTF-32 begins with that of UTF-16, so it comes first.</summary>
-    private static readonly Encoding[] Marked =
-    [
-        Encoding.UTF8,
-        new UTF32Encoding(bigEndian: false, byteOrderMark: true, throwOnInvalidCharacters: true),
-        new UnicodeEncoding(bigEndian: false, byteOrderMark: true, throwOnInvalidBytes: true),
-        new UnicodeEncoding(bigEndian: true, byteOrderMark: true, throwOnInvalidBytes: true),
-    ];
-
     /// <param name="head">The beginning of the text, which the stream also has.</param>
     /// <exception cref="UsageException">The input is an archive.</exception>
+    /// <exception cref="DecoderFallbackException">The input has invalid bytes.</exception>
     public static Stream Open(Stream input, Encoding? given, out byte[] head)
     {
         var raw = ReaderOf(input);
@@ -36,17 +26,7 @@ internal static class InputText
                 + "and unpack anything else first, as in: zcat FILE | skv import -");
         }
 
-        var first = head;
-        var marked = Array.Find(Marked, encoding => first.AsSpan().StartsWith(encoding.Preamble));
-        var encoding = marked ?? given ?? head switch
-        {
-            [not 0, 0, not 0, 0, ..] => Marked[2],
-            [0, not 0, 0, not 0, ..] => Marked[3],
-            _ => Utf8,
-        };
-        var text = raw.AsStream();
-        text.ReadExactly(new byte[marked?.Preamble.Length ?? 0]);
-        var utf8 = encoding is UTF8Encoding ? raw : ReaderOf(Encoding.CreateTranscodingStream(text, encoding, Utf8));
+        var utf8 = ReaderOf(new Utf8Stream(new StrictText(raw.AsStream(), given)));
         head = Peek(utf8);
         return utf8.AsStream();
     }

@@ -147,9 +147,6 @@ internal sealed class RecordMeaning(ImportFormat? given, bool isCsv, ImportNotes
         ({ Length: > 0 }, { Length: > 0 }) => throw Wrong($"has both {NameOf(plain)} and {NameOf(encoded)}"),
         (null or [], { } text) => Decoded(encoded, text),
         ({ } text, _) when isBase64 => Decoded(plain, text),
-        ({ } text, _) when !Utf8.IsValid(text) => throw Wrong(
-            $"has a {NameOf(plain)} that is not UTF-8. Name the file's encoding, as in --encoding windows-1252, "
-            + $"or put binary data in {NameOf(encoded)}, as base64"),
         var (text, _) => text,
     };
 

@@ -67,7 +67,8 @@ internal sealed class RowQueue : IDisposable
                 IOException or UnauthorizedAccessException =>
                     new UsageException($"The input cannot be read: {failure.Message}"),
                 DecoderFallbackException => new UsageException(
-                    "The input has bytes that are not valid in its encoding. It may be damaged or cut off."),
+                    $"The input cannot be read: {failure.Message}. Name the file's encoding, as in "
+                    + "--encoding windows-1252, or put binary data in key64 and value64, as base64."),
                 _ => failure,
             };
         }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
 using System.Text;
+using ShardedKv.Cli.Options;
 using ShardedKv.Cli.Terminal;
 using ShardedKv.Core.Requests;
 using ShardedKv.Http.Json;
@@ -78,15 +79,14 @@ internal sealed class RowsInput(string? file)
         }
     }
 
-    private static UsageException Unreadable(Exception failure) => new(failure is DecoderFallbackException
-        ? "The rows must be UTF-8, or UTF-16 with a byte order mark. Put binary values in value64, as base64url."
-        : $"The rows cannot be read: {failure.Message}");
+    private static UsageException Unreadable(Exception failure) => new($"The rows cannot be read: {failure.Message}"
+        + (failure is DecoderFallbackException ? $". {TextInput.EncodingRemedy}" : ""));
 
-    private StreamReader Open()
+    private StrictText Open()
     {
         try
         {
-            return new StreamReader(file is null ? Console.OpenStandardInput() : File.OpenRead(file), new UTF8Encoding(false, throwOnInvalidBytes: true), detectEncodingFromByteOrderMarks: true, _buffer.Length);
+            return new StrictText(file is null ? Console.OpenStandardInput() : File.OpenRead(file));
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
@@ -97,7 +97,7 @@ internal sealed class RowsInput(string? file)
     /// <summary>Reads the rest of an object that has its braces on lines of their own, as jq prints it.</summary>
     /// <returns>The whole object, and the number of lines after its first.</returns>
     private async Task<(string Row, int Lines)> IndentedAsync(
-        StreamReader reader, int first, CancellationToken cancellation)
+        StrictText reader, int first, CancellationToken cancellation)
     {
         var (row, lines) = (new StringBuilder("{"), 0);
         while (await LineAsync(reader, first + ++lines, cancellation).ConfigureAwait(false) is { } line)
@@ -119,7 +119,7 @@ internal sealed class RowsInput(string? file)
     }
 
     /// <param name="first">Its first line.</param>
-    private async Task<IEnumerable<Put>> ListAsync(StreamReader reader, string first, CancellationToken cancellation)
+    private async Task<IEnumerable<Put>> ListAsync(StrictText reader, string first, CancellationToken cancellation)
     {
         var text = new StringBuilder(first);
         while (await FillAsync(reader, cancellation).ConfigureAwait(false))
@@ -139,7 +139,7 @@ internal sealed class RowsInput(string? file)
     }
 
     /// <returns>It is valid until the next call. Null: there is none left.</returns>
-    private async ValueTask<ReadOnlyMemory<char>?> LineAsync(StreamReader reader, int number, CancellationToken cancellation)
+    private async ValueTask<ReadOnlyMemory<char>?> LineAsync(StrictText reader, int number, CancellationToken cancellation)
     {
         StringBuilder? line = null;
         while (await FillAsync(reader, cancellation).ConfigureAwait(false))
@@ -165,7 +165,7 @@ internal sealed class RowsInput(string? file)
     }
 
     /// <returns>False: the end.</returns>
-    private async ValueTask<bool> FillAsync(StreamReader reader, CancellationToken cancellation)
+    private async ValueTask<bool> FillAsync(StrictText reader, CancellationToken cancellation)
     {
         if (_read.At < _read.End)
         {

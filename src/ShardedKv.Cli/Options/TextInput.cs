@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text;
 using ShardedKv.Cli.Terminal;
+using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Cli.Options;
 
@@ -9,6 +10,8 @@ namespace ShardedKv.Cli.Options;
 /// <param name="parts">What it has: "operations".</param>
 internal sealed class TextInput(string what, string parts)
 {
+    public const string EncodingRemedy = "Use UTF-8, and put binary values in value64, as base64url.";
+
     private readonly Option<string?> _file = new("--file", "-f")
     {
         Description = $"Read the {parts} from this file. The default, or -, is standard input.",
@@ -33,7 +36,7 @@ internal sealed class TextInput(string what, string parts)
 
             // A terminal's read cannot be cancelled: it is left behind.
             await using var input = file is null ? Console.OpenStandardInput() : File.OpenRead(file);
-            using var reader = new StreamReader(input, new UTF8Encoding(false, throwOnInvalidBytes: true), detectEncodingFromByteOrderMarks: true);
+            using var reader = new StrictText(input);
             var text = new StringBuilder();
             var buffer = new char[64 * 1024];
             while (await reader.ReadAsync(buffer, cancellation).AsTask().WaitAsync(cancellation).ConfigureAwait(false) is > 0 and var read)
@@ -51,11 +54,9 @@ internal sealed class TextInput(string what, string parts)
         {
             throw new UsageException($"The {what} cannot be read: {failure.Message}");
         }
-        catch (DecoderFallbackException)
+        catch (DecoderFallbackException invalid)
         {
-            throw new UsageException(
-                $"The {what} must be UTF-8, or UTF-16 with a byte order mark. "
-                + "Put binary values in value64, as base64url.");
+            throw new UsageException($"The {what} cannot be read: {invalid.Message}. {EncodingRemedy}");
         }
         catch (FormatException failure)
         {

@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Core.Values;
 
@@ -30,8 +31,6 @@ internal sealed class JsonFormat
         };
         _options.MakeReadOnly();
     }
-
-    private static ReadOnlySpan<byte> ByteOrderMark => [0xEF, 0xBB, 0xBF];
 
     /// <summary>Without fields, a tuple would be stored as an empty object.</summary>
     public static JsonSerializerOptions DefaultOptions() => new(JsonSerializerDefaults.Web)
@@ -79,8 +78,7 @@ internal sealed class JsonFormat
         UnknownProperties.Keep(_options.GetTypeInfo(readAs), TextOf(stored), written);
 
     /// <summary>A value can be a file that somebody saved with an editor and stored with skv.</summary>
-    private static ReadOnlyMemory<byte> TextOf(ReadOnlyMemory<byte> bytes) =>
-        bytes.Span.StartsWith(ByteOrderMark) ? bytes[ByteOrderMark.Length..] : bytes;
+    private static ReadOnlyMemory<byte> TextOf(ReadOnlyMemory<byte> bytes) => StrictText.WithoutByteOrderMark(bytes);
 
     private static JsonException IsNull() => new("The JSON value is null.");
 

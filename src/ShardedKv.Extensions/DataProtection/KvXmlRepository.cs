@@ -29,33 +29,21 @@ internal sealed class KvXmlRepository(KvStore store) : IXmlRepository
         BlockingCall.Run(() => store.PutAsync($"{Guid.NewGuid():n}", text));
     }
 
-    /// <summary>The bytes decide the encoding. An XML declaration does not, because editors and shells convert a file
-    /// without changing it.</summary>
-    private static string TextOf(byte[] value)
-    {
-        var withoutMark = value switch
-        {
-            [> 0, 0, ..] => Encoding.Unicode,
-            [0, > 0, ..] => Encoding.BigEndianUnicode,
-            _ => TextKeys.Strict,
-        };
-        using var reader = new StreamReader(new MemoryStream(value), withoutMark);
-        return reader.ReadToEnd().TrimStart('\uFEFF').Trim();
-    }
-
+    /// <summary>An XML declaration does not decide the encoding, because editors and shells convert a file without
+    /// changing it.</summary>
     private XElement Parse(KvEntry<byte[]> entry)
     {
         try
         {
-            return XElement.Parse(TextOf(entry.Value));
+            return XElement.Parse(StrictText.Decode(entry.Value).TrimStart('\uFEFF').Trim());
         }
         catch (Exception failure) when (failure is XmlException or DecoderFallbackException)
         {
             var prefix = store.Options.Prefix is { } known ? TextKeys.TextOf(known.Bytes) : "";
             throw new KvValueException(
                 $"The Data Protection key ring cannot be read, because the value of '{prefix}{entry.Key}' is not XML "
-                + "in UTF-8 or UTF-16. If it was a key or a revocation, store it again from its file or a backup. "
-                + $"Otherwise delete it, and keep other data out of '{prefix}'.",
+                + "in UTF-8, or in UTF-16 with a byte order mark. If it was a key or a revocation, store it again from "
+                + $"its file or a backup. Otherwise delete it, and keep other data out of '{prefix}'.",
                 failure);
         }
     }

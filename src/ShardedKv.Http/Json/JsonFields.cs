@@ -44,7 +44,7 @@ internal readonly struct JsonFields(JsonElement element, string what, int? place
     {
         try
         {
-            using var document = JsonDocument.Parse(WithoutByteOrderMark(text), Strict);
+            using var document = JsonDocument.Parse(StrictText.WithoutByteOrderMark(text), Strict);
             return read(document.RootElement);
         }
         catch (JsonException failure)
@@ -84,9 +84,6 @@ internal readonly struct JsonFields(JsonElement element, string what, int? place
 
     public static FormatException NotJson(string place, JsonException failure) =>
         new($"{place} is not JSON: {Excerpt(failure.Message, QuotationCharactersMax)}", failure);
-
-    public static ReadOnlyMemory<byte> WithoutByteOrderMark(ReadOnlyMemory<byte> text) =>
-        text.Span.StartsWith(Encoding.UTF8.Preamble) ? text[Encoding.UTF8.Preamble.Length..] : text;
 
     public void MustBeObject()
     {

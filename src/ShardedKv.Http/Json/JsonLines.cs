@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json;
+using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Http.Json;
 
@@ -14,12 +15,12 @@ internal static class JsonLines
     };
 
     public static bool BeginsWithObject(ReadOnlyMemory<byte> text) =>
-        JsonFields.WithoutByteOrderMark(text).Span.TrimStart(" \t\r\n"u8).StartsWith((byte)'{');
+        StrictText.WithoutByteOrderMark(text).Span.TrimStart(" \t\r\n"u8).StartsWith((byte)'{');
 
     /// <exception cref="FormatException">The message names the line on which the wrong object begins.</exception>
     public static ImmutableArray<T> Read<T>(ReadOnlyMemory<byte> text, Func<JsonFields, T> read)
     {
-        text = JsonFields.WithoutByteOrderMark(text);
+        text = StrictText.WithoutByteOrderMark(text);
         var items = ImmutableArray.CreateBuilder<T>();
         var reader = new Utf8JsonReader(text.Span, Options);
         var (line, start) = (1, 0);

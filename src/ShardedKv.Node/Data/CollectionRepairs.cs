@@ -195,13 +195,17 @@ internal static class CollectionRepairs
 
     /// <summary>Editors put a byte order mark before a text, and some save it as UTF-16. Serializers read neither.
     /// </summary>
-    private static ReadOnlyMemory<byte> AsUtf8(ReadOnlyMemory<byte> text) => text.Span switch
+    private static byte[] AsUtf8(ReadOnlyMemory<byte> text)
     {
-        [0xEF, 0xBB, 0xBF, ..] => text[3..],
-        [0xFF, 0xFE, ..] => Encoding.Convert(Encoding.Unicode, Encoding.UTF8, text[2..].ToArray()),
-        [0xFE, 0xFF, ..] => Encoding.Convert(Encoding.BigEndianUnicode, Encoding.UTF8, text[2..].ToArray()),
-        _ => text,
-    };
+        try
+        {
+            return Encoding.UTF8.GetBytes(StrictText.Decode(text.ToArray()));
+        }
+        catch (DecoderFallbackException invalid)
+        {
+            throw new ArgumentException($"The collection's values are JSON, but in the new one, {invalid.Message}.");
+        }
+    }
 
     /// <returns>The revision is 0 if the value is absent.</returns>
     private static async Task<(StoredValue? Value, long Revision)> ReadAsync(

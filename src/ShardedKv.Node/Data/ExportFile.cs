@@ -45,18 +45,14 @@ internal static class ExportFile
         [EnumeratorCancellation] CancellationToken cancellation = default)
     {
         var start = await body.ReadAtLeastAsync(2, cancellation).ConfigureAwait(false);
-        var encoding = start.Buffer.Slice(0, Math.Min(2, start.Buffer.Length)).ToArray() switch
+        if (start.Buffer.Slice(0, Math.Min(2, start.Buffer.Length)).ToArray() is [0x1F, 0x8B] or [(byte)'P', (byte)'K'])
         {
-            [0xFF, 0xFE] => Encoding.Unicode,
-            [0xFE, 0xFF] => Encoding.BigEndianUnicode,
-            [0x1F, 0x8B] or [(byte)'P', (byte)'K'] =>
-                throw new ArgumentException("The file is compressed. Unpack it first."),
-            _ => null,
-        };
+            throw new ArgumentException("The file is compressed. Unpack it first.");
+        }
+
         body.AdvanceTo(start.Buffer.Start);
-        var stream = body.AsStream(leaveOpen: true);
-        using var text = new MeasuredText(
-            encoding is null ? stream : Encoding.CreateTranscodingStream(stream, encoding, Encoding.UTF8), reserve);
+        using var characters = new StrictText(body.AsStream(leaveOpen: true));
+        using var text = new MeasuredText(characters, reserve);
         var lines = JsonSerializer
             .DeserializeAsyncEnumerable(text, ExportJson.Default.ExportLine, topLevelValues: true, cancellation)
             .GetAsyncEnumerator(cancellation);
@@ -97,6 +93,10 @@ internal static class ExportFile
                 : lines.Current is { Members: 1 } line ? line
                 : throw new JsonException();
         }
+        catch (DecoderFallbackException invalid)
+        {
+            throw new ArgumentException($"The file cannot be read: {invalid.Message}. Save it as UTF-8.", invalid);
+        }
         catch (Exception invalid) when (invalid is JsonException or FormatException)
         {
             throw new ArgumentException(
@@ -125,43 +125,21 @@ internal static class ExportFile
     }
 
     /// <summary>The serializer buffers a whole line, so this bounds and announces what it reads for one.</summary>
-    private sealed class MeasuredText(Stream text, Func<long, ValueTask> reserve) : Stream
+    private sealed class MeasuredText(StrictText text, Func<long, ValueTask> reserve) : Utf8Stream(text)
     {
         private long _lineBytes;
-
-        public override bool CanRead => true;
-
-        public override bool CanSeek => false;
-
-        public override bool CanWrite => false;
-
-        public override long Length => throw new NotSupportedException("The stream can only be read forward.");
-
-        public override long Position { get => Length; set => _ = Length; }
 
         public void BeginLine() => _lineBytes = 0;
 
         public override async ValueTask<int> ReadAsync(
             Memory<byte> buffer, CancellationToken cancellationToken = default)
         {
-            var read = await text.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
+            var read = await base.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
             await reserve((_lineBytes += read) <= LineBytesMax
                 ? _lineBytes
                 : throw new ArgumentException($"A record of the file has more than {LineBytesMax >> 20} MiB."))
                     .ConfigureAwait(false);
             return read;
-        }
-
-        public override int Read(byte[] buffer, int offset, int count) => (int)Length;
-
-        public override long Seek(long offset, SeekOrigin origin) => Length;
-
-        public override void SetLength(long value) => _ = Length;
-
-        public override void Write(byte[] buffer, int offset, int count) => _ = Length;
-
-        public override void Flush()
-        {
         }
     }
 }

@@ -36,8 +36,8 @@ internal static class AuthJson
 
         try
         {
-            var start = body.AsSpan().StartsWith(Encoding.UTF8.Preamble) ? Encoding.UTF8.Preamble.Length : 0;
-            return JsonSerializer.Deserialize(body.AsSpan(start), TypeOf<T>()) ?? throw new JsonException();
+            return JsonSerializer.Deserialize(StrictText.WithoutByteOrderMark(body).Span, TypeOf<T>())
+                ?? throw new JsonException();
         }
         catch (Exception failure) when (ContractJson.IsInvalid(failure))
         {

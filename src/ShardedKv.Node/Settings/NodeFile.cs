@@ -1,5 +1,7 @@
+using System.Text;
 using System.Text.Json;
 using Hocon;
+using ShardedKv.Core.Requests;
 using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Node.Settings;
@@ -12,37 +14,45 @@ namespace ShardedKv.Node.Settings;
 public static class NodeFile
 {
     /// <param name="overrides">"path=value" each, HOCON on the right; they go before the file, later ones before earlier ones.</param>
-    /// <exception cref="NodeSettingsException">The file is not there, not HOCON, or has a value with invalid bytes.
-    /// </exception>
+    /// <exception cref="NodeSettingsException">The file is not there, or is not HOCON in UTF-8.</exception>
     public static HoconRoot Read(string path, IReadOnlyList<string> overrides)
     {
         var file = Path.GetFullPath(path);
-        var decoder = new SettingsDecoder();
         string text;
         try
         {
-            text = decoder.Decode(file, File.ReadAllBytes(file));
+            text = Decode(file, File.ReadAllBytes(file));
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             throw new NodeSettingsException($"The file {file} cannot be read: {failure.Message}", failure);
         }
 
-        return decoder.Check(Parse(text, file, overrides, decoder));
+        return Parse(text, file, overrides);
     }
 
-    private static HoconRoot Parse(string text, string file, IReadOnlyList<string> overrides, SettingsDecoder decoder)
+    private static string Decode(string file, byte[] bytes)
+    {
+        try
+        {
+            return StrictText.Decode(bytes);
+        }
+        catch (DecoderFallbackException invalid)
+        {
+            throw new NodeSettingsException($"The file {file} is invalid: {invalid.Message}. Save it as UTF-8.");
+        }
+    }
+
+    private static HoconRoot Parse(string text, string file, IReadOnlyList<string> overrides)
     {
         var lines = overrides.Select(Override);
         var folder = Path.GetDirectoryName(file)!;
         try
         {
-            return HoconParser.Parse(
-                string.Join('\n', lines.Prepend(text)), (kind, name) => IncludeAsync(kind, name, folder, decoder));
+            return HoconParser.Parse(string.Join('\n', lines.Prepend(text)), (kind, name) => IncludeAsync(kind, name, folder));
         }
         catch (Exception failure) when (failure is HoconParserException or HoconException)
         {
-            decoder.Check(failure.Message);
             throw new NodeSettingsException($"The file {file} is invalid: {failure.Message}", failure);
         }
     }
@@ -73,8 +83,7 @@ public static class NodeFile
         return line;
     }
 
-    private static async Task<string> IncludeAsync(
-        HoconCallbackType kind, string name, string folder, SettingsDecoder decoder)
+    private static async Task<string> IncludeAsync(HoconCallbackType kind, string name, string folder)
     {
         if (kind != HoconCallbackType.File)
         {
@@ -86,12 +95,11 @@ public static class NodeFile
             throw new HoconException($"include '{name}': {mistake}");
         }
 
-        decoder.Check(name);
         string[] places = [Path.Combine(folder, name), Path.Combine(folder, GivenPath.Of(name).Path)];
 
         // Empty text is the package's own word for a file that is not there, which only required(...) minds.
         return Array.Find(places, File.Exists) is { } path
-            ? decoder.Decode(path, await File.ReadAllBytesAsync(path).ConfigureAwait(false))
+            ? Decode(path, await File.ReadAllBytesAsync(path).ConfigureAwait(false))
             : "";
     }
 }

@@ -59,7 +59,7 @@ internal static class SettingsWarnings
         return false;
     }
 
-    public static IEnumerable<string> Texts(HoconValue value) =>
+    private static IEnumerable<string> Texts(HoconValue value) =>
         value.TryGetObject(out var section) ? section.Values.SelectMany(field => Texts(field.Value))
         : value.TryGetArray(out var items) ? items.SelectMany(Texts)
         : value.TryGetString(out var text) ? [text]

@@ -35,7 +35,7 @@ public sealed class ImportInputTests
         var bare = text.TrimStart('\uFEFF');
         byte[][] files =
         [
-            Encoding.UTF8.GetBytes(text), Encoding.Unicode.GetBytes(bare), Encoding.Unicode.GetBytes("\uFEFF" + bare),
+            Encoding.UTF8.GetBytes(text), Encoding.Unicode.GetBytes("\uFEFF" + bare),
             Encoding.BigEndianUnicode.GetBytes("\uFEFF" + bare),
         ];
 
@@ -173,7 +173,7 @@ public sealed class ImportInputTests
     {
         var latin = InputOf(Encoding.Latin1.GetBytes("key,value\na,1\nb,ä\n"));
 
-        Assert.StartsWith("Line 3 (key 'b') has a value that is not UTF-8.", Refusal(latin), StringComparison.Ordinal);
+        Assert.Equal("line 3 is not UTF-8", Assert.Throws<DecoderFallbackException>(() => Read(latin)).Message);
         Assert.Equal(["a=1", "b=ä"], Read(latin with { Encoding = Encoding.Latin1 }));
         Assert.Equal(["a=1"], Read(InputOf("1;a\n") with { Columns = ["value", "key"] }));
         Assert.Equal(["a=1"], Read(InputOf("""{"key":"a","value":"MQ=="}""") with { Format = ImportFormat.Consul }));

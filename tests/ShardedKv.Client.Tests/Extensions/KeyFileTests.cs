@@ -31,8 +31,7 @@ public sealed class KeyFileTests : IDisposable
 
     [Theory]
     [InlineData("utf-8", "\uFEFF"), InlineData("utf-8", "\r\n"), InlineData("utf-8", "\uFEFF\uFEFF")]
-    [InlineData("utf-16", "\uFEFF"), InlineData("utf-16", ""), InlineData("utf-16BE", "\uFEFF")]
-    [InlineData("utf-16BE", "")]
+    [InlineData("utf-16", "\uFEFF"), InlineData("utf-16BE", "\uFEFF")]
     public async Task A_file_that_an_editor_has_converted_is_read(string encoding, string start)
     {
         var text = start + (await File.ReadAllTextAsync(_file)).ReplaceLineEndings("\r\n") + "\r\n\r\n";

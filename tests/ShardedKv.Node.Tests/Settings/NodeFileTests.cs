@@ -128,12 +128,12 @@ public sealed class NodeFileTests : IDisposable
     }
 
     [Theory]
-    [InlineData("node.conf", "b = \"Büro\""), InlineData("node.conf", "b = [Büro]")]
+    [InlineData("node.conf", "b = \"Büro\""), InlineData("node.conf", "# Grüße")]
     [InlineData("common.conf", "b.c = Büro"), InlineData("node.conf", "include \"Büro.conf\"")]
-    public void A_value_with_invalid_bytes_is_refused_with_its_file_and_line(string name, string line)
+    public void Invalid_bytes_are_refused_with_their_file_and_line(string name, string line)
     {
         var file = Write("node.conf", "include \"common.conf\"");
-        var wrong = Write(name, $"# Grüße\r\na = 1\r\n{line}", Encoding.Latin1);
+        var wrong = Write(name, $"# Greetings\r\na = 1\r\n{line}", Encoding.Latin1);
 
         var refusal = Assert.Throws<NodeSettingsException>(() => NodeFile.Read(file, []));
 
@@ -142,8 +142,8 @@ public sealed class NodeFileTests : IDisposable
 
     [Theory]
     [InlineData("utf-8", "Büro"), InlineData("utf-16", "Büro"), InlineData("utf-16BE", "Büro")]
-    [InlineData("utf-32", "Büro"), InlineData("latin1", "Buero")]
-    public void Encodings_with_a_mark_are_read_and_a_comment_may_have_any_bytes(string encoding, string directory)
+    [InlineData("utf-32", "Büro")]
+    public void Encodings_with_a_mark_are_read(string encoding, string directory)
     {
         var text = $"sharded-kv.node {{ name = n1, data-directory = \"{directory}\" }} # Grüße";
         var file = Write("node.conf", text, Encoding.GetEncoding(encoding));
