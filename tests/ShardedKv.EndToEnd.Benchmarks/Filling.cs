@@ -1,4 +1,4 @@
-using ShardedKv.Cli.Bench.Raw;
+using ShardedKv.EndToEnd.Benchmarks.Raw;
 
 namespace ShardedKv.EndToEnd.Benchmarks;
 

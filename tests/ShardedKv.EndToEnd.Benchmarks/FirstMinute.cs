@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using ShardedKv.Cli.Bench;
+using ShardedKv.EndToEnd.Benchmarks.Raw;
 
 namespace ShardedKv.EndToEnd.Benchmarks;
 
@@ -38,7 +39,7 @@ internal static class FirstMinute
         var (rates, costs) = (new StringBuilder(), new StringBuilder());
         for (var window = 0; window * Window < TimeSpan.FromSeconds(seconds); window++)
         {
-            var result = await new BenchRun(settings, (address, value) => new HttpBenchConnection(address, new SkvForm(address, value)), null)
+            var result = await new BenchRun(settings, (address, value) => new RawBenchConnection(address, new SkvForm(address, value)), null)
                 .RunAsync(CancellationToken.None);
             var before = processor;
             processor = ProcessorTime(cluster);

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
-using ShardedKv.Cli.Bench.Raw;
 using ShardedKv.EndToEnd.Benchmarks.Etcd;
+using ShardedKv.EndToEnd.Benchmarks.Raw;
 
 namespace ShardedKv.EndToEnd.Benchmarks;
 

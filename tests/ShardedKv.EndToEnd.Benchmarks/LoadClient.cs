@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Net.Sockets;
-using ShardedKv.Cli.Bench.Raw;
+using ShardedKv.EndToEnd.Benchmarks.Raw;
 
 namespace ShardedKv.EndToEnd.Benchmarks;
 

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Json;
 using ShardedKv.Cli.Bench;
 using ShardedKv.EndToEnd.Benchmarks.Etcd;
+using ShardedKv.EndToEnd.Benchmarks.Raw;
 using ShardedKv.Testing.Certificates;
 
 namespace ShardedKv.EndToEnd.Benchmarks;
@@ -29,7 +30,7 @@ internal sealed class SecurityMeasurement(KeptConnections clients, HttpClient gu
         await using var secured = await RunningCluster.StartAsync(folder.Sub("tls"), FreePorts.Blocks(3), "--secure");
         await using var https = await RunningCluster.StartAsync(
             folder.Sub("https"), FreePorts.Blocks(3), "--secure", "--set", "sharded-kv.links.tls.mode=accept");
-        using var plain = new KeptConnections((node, value) => new HttpBenchConnection(node, new SkvForm(node, value)));
+        using var plain = new KeptConnections((node, value) => new RawBenchConnection(node, new SkvForm(node, value)));
         using var onlyClients = await ConnectAsync(https);
         using var all = await ConnectAsync(secured);
         using var guessers = new HttpClient(TlsClient.Handler(File.ReadAllText(AuthorityOf(secured))));
@@ -90,7 +91,7 @@ internal sealed class SecurityMeasurement(KeptConnections clients, HttpClient gu
     {
         var header = $"Authorization: Bearer {await CreateTokenAsync(cluster)}";
         var tls = TlsClient.Options(File.ReadAllText(AuthorityOf(cluster)));
-        return new((node, value) => new HttpBenchConnection(node, new SkvForm(node, value, header), tls));
+        return new((node, value) => new RawBenchConnection(node, new SkvForm(node, value, header), tls));
     }
 
     /// <summary>It ends only when every guess is answered, so that none is hashed during the next run.</summary>

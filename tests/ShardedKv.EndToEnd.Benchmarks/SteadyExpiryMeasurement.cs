@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
-using ShardedKv.Cli.Bench.Raw;
 using ShardedKv.Client;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.EndToEnd.Benchmarks.Raw;
 
 namespace ShardedKv.EndToEnd.Benchmarks;
 

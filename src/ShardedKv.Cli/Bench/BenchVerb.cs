@@ -51,15 +51,8 @@ internal static class BenchVerb
 
     private static Func<Uri, byte[], IBenchConnection> Connector(KvClientOptions options, bool isEtcd)
     {
-        var lines = options.Headers.Select(header => $"{header.Key}: {header.Value}");
-        if (options.Credentials?.FixedToken is { } token)
-        {
-            lines = lines.Append($"Authorization: Bearer {token}");
-        }
-
-        var (headers, tls) = (string.Join("\r\n", lines), ClientTls.Of(options));
-        return (uri, value) => new HttpBenchConnection(
-            uri, isEtcd ? new EtcdForm(uri, value, headers) : new SkvForm(uri, value, headers), tls);
+        var tls = ClientTls.Of(options);
+        return (address, value) => new HttpBenchConnection(address, value, options, tls, isEtcd);
     }
 
     private static async Task<int> RunAsync(

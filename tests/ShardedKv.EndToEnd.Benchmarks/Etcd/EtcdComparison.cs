@@ -1,4 +1,5 @@
 using ShardedKv.Cli.Bench;
+using ShardedKv.EndToEnd.Benchmarks.Raw;
 
 namespace ShardedKv.EndToEnd.Benchmarks.Etcd;
 
@@ -6,7 +7,7 @@ namespace ShardedKv.EndToEnd.Benchmarks.Etcd;
 internal static class EtcdComparison
 {
     public static Task<BenchResult> RunOursAsync(BenchSettings settings) =>
-        new BenchRun(settings, (address, value) => new HttpBenchConnection(address, new SkvForm(address, value)), null).RunAsync(CancellationToken.None);
+        new BenchRun(settings, (address, value) => new RawBenchConnection(address, new SkvForm(address, value)), null).RunAsync(CancellationToken.None);
 
     public static Task<BenchResult> RunEtcdAsync(BenchSettings settings) => RunEtcdAsync(settings, (connection, address, value) => new EtcdClient(connection, address, value));
 

@@ -1,12 +1,12 @@
 using ShardedKv.Cli.Bench;
-using ShardedKv.Cli.Bench.Raw;
+using ShardedKv.EndToEnd.Benchmarks.Raw;
 
 namespace ShardedKv.EndToEnd.Benchmarks.Etcd;
 
 /// <summary>Waits for the one lock that there is and releases it at once; a put is both.</summary>
 internal sealed class SkvLockClient(Uri address, int number) : IBenchConnection
 {
-    private readonly HttpBenchConnection _connection = new(address, new Form(address, number));
+    private readonly RawBenchConnection _connection = new(address, new Form(address, number));
 
     /// <inheritdoc />
     public async ValueTask<string?> PutAsync(int key, CancellationToken cancellation) =>

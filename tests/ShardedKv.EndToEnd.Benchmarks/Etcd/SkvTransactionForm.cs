@@ -1,6 +1,6 @@
 using System.Text;
 using ShardedKv.Cli.Bench;
-using ShardedKv.Cli.Bench.Raw;
+using ShardedKv.EndToEnd.Benchmarks.Raw;
 
 namespace ShardedKv.EndToEnd.Benchmarks.Etcd;
 

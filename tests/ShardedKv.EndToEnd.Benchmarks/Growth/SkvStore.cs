@@ -3,7 +3,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Runtime.InteropServices;
 using ShardedKv.Cli.Bench;
-using ShardedKv.Cli.Bench.Raw;
+using ShardedKv.EndToEnd.Benchmarks.Raw;
 
 namespace ShardedKv.EndToEnd.Benchmarks.Growth;
 
@@ -44,7 +44,7 @@ internal sealed class SkvStore(string name, int keys, int nodes, string director
 
     public override Task<BenchResult> RunAsync(BenchOperation operation, TimeSpan time) => new BenchRun(
         SettingsOf(operation, time),
-        (address, value) => new HttpBenchConnection(address, new RandomValues(new SkvForm(address, value), ValueBytes)),
+        (address, value) => new RawBenchConnection(address, new RandomValues(new SkvForm(address, value), ValueBytes)),
         null).RunAsync(CancellationToken.None);
 
     protected override string[] CommandOf(int node, string folder)

@@ -1,7 +1,7 @@
 using System.Text;
 using ShardedKv.Cli.Bench;
-using ShardedKv.Cli.Bench.Raw;
 using ShardedKv.EndToEnd.Benchmarks.Etcd;
+using ShardedKv.EndToEnd.Benchmarks.Raw;
 
 namespace ShardedKv.EndToEnd.Benchmarks.Peers;
 
@@ -69,7 +69,7 @@ internal sealed class ServerParts(PeersOptions options, TestFolder folder, Round
             [.. gets.Zip(listings, (get, listing) => outcomes[get].RatioTo(outcomes[listing]))], GoalMax: 3));
 
         static Task<BenchResult> ListAsync(BenchSettings settings) =>
-            new BenchRun(settings, (address, _) => new HttpBenchConnection(address, new FirstTen(address)), null)
+            new BenchRun(settings, (address, _) => new RawBenchConnection(address, new FirstTen(address)), null)
                 .RunAsync(CancellationToken.None);
     }
 

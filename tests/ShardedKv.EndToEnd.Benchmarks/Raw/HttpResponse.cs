@@ -1,4 +1,4 @@
-namespace ShardedKv.Cli.Bench.Raw;
+namespace ShardedKv.EndToEnd.Benchmarks.Raw;
 
 /// <param name="Body">Valid until the connection reads the next response.</param>
 internal readonly record struct HttpResponse(int Status, ReadOnlyMemory<byte> Body)

@@ -1,6 +1,6 @@
 using System.Buffers.Text;
 
-namespace ShardedKv.Cli.Bench.Raw;
+namespace ShardedKv.EndToEnd.Benchmarks.Raw;
 
 /// <summary>Takes the chunk framing out of a body that lies in memory (RFC 9112 §7.1). Trailers are passed over.</summary>
 internal static class ChunkedBody

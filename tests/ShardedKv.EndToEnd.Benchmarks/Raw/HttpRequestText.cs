@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace ShardedKv.Cli.Bench.Raw;
+namespace ShardedKv.EndToEnd.Benchmarks.Raw;
 
 /// <summary>Writes whole requests.</summary>
 internal static class HttpRequestText

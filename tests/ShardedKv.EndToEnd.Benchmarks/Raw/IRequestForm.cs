@@ -1,6 +1,4 @@
-using ShardedKv.Cli.Bench.Raw;
-
-namespace ShardedKv.Cli.Bench;
+namespace ShardedKv.EndToEnd.Benchmarks.Raw;
 
 /// <summary>One client's requests to one kind of store, written into a buffer that is used again and again.</summary>
 internal interface IRequestForm

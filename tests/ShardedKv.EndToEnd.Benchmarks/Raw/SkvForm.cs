@@ -1,6 +1,6 @@
-using ShardedKv.Cli.Bench.Raw;
+using ShardedKv.Cli.Bench;
 
-namespace ShardedKv.Cli.Bench;
+namespace ShardedKv.EndToEnd.Benchmarks.Raw;
 
 /// <summary>Requests to this store.</summary>
 internal sealed class SkvForm : IRequestForm

@@ -1,11 +1,11 @@
 using System.Net.Security;
 using System.Net.Sockets;
 
-namespace ShardedKv.Cli.Bench.Raw;
+namespace ShardedKv.EndToEnd.Benchmarks.Raw;
 
 /// <summary>One keep-alive TCP connection that sends whole requests and reads one response at a time.</summary>
 /// <remarks>
-/// A load generator often shares the machine with the store, so its own cost lowers the figures that it reports.
+/// The benchmarks share the machine with the store, so their own cost lowers the figures that they report.
 /// HttpClient needs about a third more processor time for each request. On two cores, with 64 clients and one node, it
 /// reports 10 to 15 % fewer requests per second.
 /// </remarks>

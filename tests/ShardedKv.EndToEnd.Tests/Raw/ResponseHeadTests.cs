@@ -1,7 +1,7 @@
 using System.Text;
-using ShardedKv.Cli.Bench.Raw;
+using ShardedKv.EndToEnd.Benchmarks.Raw;
 
-namespace ShardedKv.Cli.Tests.Bench.Raw;
+namespace ShardedKv.EndToEnd.Tests.Raw;
 
 public class ResponseHeadTests
 {

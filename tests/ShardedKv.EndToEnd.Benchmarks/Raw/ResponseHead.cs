@@ -1,7 +1,7 @@
 using System.Buffers.Text;
 using System.Text;
 
-namespace ShardedKv.Cli.Bench.Raw;
+namespace ShardedKv.EndToEnd.Benchmarks.Raw;
 
 /// <summary>The head of an HTTP/1.1 response, as far as a client of one store has to know it.</summary>
 /// <param name="HeadBytes">Up to and including the empty line.</param>

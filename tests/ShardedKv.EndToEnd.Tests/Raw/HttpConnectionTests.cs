@@ -1,8 +1,8 @@
 using System.Text;
-using ShardedKv.Cli.Bench.Raw;
+using ShardedKv.EndToEnd.Benchmarks.Raw;
 using ShardedKv.Testing.Servers;
 
-namespace ShardedKv.Cli.Tests.Bench.Raw;
+namespace ShardedKv.EndToEnd.Tests.Raw;
 
 public class HttpConnectionTests
 {
