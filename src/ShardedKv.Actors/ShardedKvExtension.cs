@@ -23,17 +23,18 @@ using ShardedKv.Actors.Regions;
 using ShardedKv.Actors.Security;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Status;
-using ShardedKv.Actors.Threads;
 using ShardedKv.Actors.Time;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Bootstrap;
+using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
 using ShardedKv.Storage;
+using ShardedKv.Storage.Directories;
 
 namespace ShardedKv.Actors;
 
@@ -313,21 +314,18 @@ public sealed class ShardedKvExtension : IExtension
 
     /// <summary>What the cluster keeps of itself, as this node knows it now; null while it knows nothing. It may lag behind, for long on a node that is cut off:
     /// <see cref="ConfirmedMetaAsync"/> does not.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public async Task<MetaState?> MetaAsync() =>
+    internal async Task<MetaState?> MetaAsync() =>
         (await _gate.AskAsync<MetaAnswer>(_node, MetaQuery.Instance, AskSlack)
             .ConfigureAwait(false)).State;
 
     /// <summary>What the cluster keeps of itself, with all that was acknowledged anywhere before this call. It takes a quorum of the meta group; without one the
     /// answer after <paramref name="wait"/> is that nobody has confirmed it.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public Task<MetaConfirmation> ConfirmedMetaAsync(TimeSpan wait) =>
+    internal Task<MetaConfirmation> ConfirmedMetaAsync(TimeSpan wait) =>
         _gate.AskAsync<MetaConfirmation>(_node, new ConfirmedMetaQuery(wait), wait + AskSlack);
 
     /// <summary>A shard as a whole, from the replica here that leads its group.</summary>
     /// <exception cref="AskTimeoutException">No answer within <paramref name="wait"/>.</exception>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public Task<ExportAnswer> ExportAsync(ShardId shard, TimeSpan wait) => ExportAsync(shard, null, wait);
+    internal Task<ExportAnswer> ExportAsync(ShardId shard, TimeSpan wait) => ExportAsync(shard, null, wait);
 
     /// <summary>A shard as it was at the instant of a cut, from the replica here that keeps it.</summary>
     /// <exception cref="AskTimeoutException">No answer within <paramref name="wait"/>.</exception>

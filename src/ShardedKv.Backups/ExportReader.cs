@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Backups;
-using ShardedKv.Core.Formats;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Backups;
 
 namespace ShardedKv.Backups;
 

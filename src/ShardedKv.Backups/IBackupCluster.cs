@@ -1,7 +1,7 @@
+using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Http.Json;
-using ShardedKv.Node.Http;
 
 namespace ShardedKv.Backups;
 

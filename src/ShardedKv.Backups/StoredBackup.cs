@@ -1,8 +1,7 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Backups;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
-using ShardedKv.Node.Http;
+using ShardedKv.Core.Requests;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Backups;

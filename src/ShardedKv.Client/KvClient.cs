@@ -36,12 +36,12 @@ namespace ShardedKv.Client;
 /// A header, a certificate or the handler in <paramref name="options"/> cannot be used.
 /// </exception>
 public sealed class KvClient(KvClientOptions options)
-    : IKvStore, IServesBlockingCalls, IHasDeadline, ITellsLevel, IDisposable
+    : IKvStore, IServesBlockingCalls, IStoreInternals, IDisposable
 {
     private readonly ClusterHttp _cluster = new(options);
     private readonly WriteNumbers _numbers = new(TimeProvider.System);
 
-    TimeSpan IHasDeadline.Deadline => options.Timeout;
+    TimeSpan IStoreInternals.Deadline => options.Timeout;
 
     /// <summary>
     /// This client as an <see cref="IKvStore"/>, whose <see cref="IKvStore.AskAsync"/> returns only the reply.
@@ -58,7 +58,7 @@ public sealed class KvClient(KvClientOptions options)
     /// <exception cref="OperationCanceledException">A read was cancelled.</exception>
     public Task<KvAnswer> AskAsync(KvRequest request, AskOptions? with = null, CancellationToken cancellation = default) => WithinAsync(options.Timeout, request, with, cancellation);
 
-    async Task<int?> ITellsLevel.GetLevelAsync(CancellationToken cancellation)
+    async Task<int?> IStoreInternals.GetLevelAsync(CancellationToken cancellation)
     {
         var request = NodeRequest.To(ClusterRoutes.Configuration);
         if (await _cluster.SendAsync(request, options.Timeout, cancellation).ConfigureAwait(false)

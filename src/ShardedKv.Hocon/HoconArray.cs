@@ -1,7 +1,6 @@
 namespace Hocon;
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class HoconArray : List<HoconValue>, IHoconElement
+internal sealed class HoconArray : List<HoconValue>, IHoconElement
 {
     internal HoconArray(IEnumerable<HoconValue> items)
         : base(items)

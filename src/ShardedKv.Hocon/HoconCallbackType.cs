@@ -1,8 +1,7 @@
 namespace Hocon;
 
 /// <summary>Where an include asks its text from.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum HoconCallbackType
+internal enum HoconCallbackType
 {
     File = 0,
     Url = 1,

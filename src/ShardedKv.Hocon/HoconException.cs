@@ -1,8 +1,7 @@
 namespace Hocon;
 
 /// <summary>A value has another shape than the one that was asked for.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public class HoconException : Exception
+internal class HoconException : Exception
 {
     public HoconException(string message)
         : base(message)

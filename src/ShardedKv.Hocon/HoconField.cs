@@ -1,8 +1,7 @@
 namespace Hocon;
 
 /// <summary>One key of an object and its value.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class HoconField : IHoconElement
+internal sealed class HoconField : IHoconElement
 {
     internal HoconField(string key, HoconValue value)
     {

@@ -1,8 +1,7 @@
 namespace Hocon;
 
 /// <summary>A scalar.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public class HoconLiteral : IHoconElement
+internal class HoconLiteral : IHoconElement
 {
     internal HoconLiteral(HoconLiteralType type, string? value) => (LiteralType, Value) = (type, value);
 

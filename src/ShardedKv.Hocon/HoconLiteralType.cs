@@ -1,8 +1,7 @@
 namespace Hocon;
 
 /// <summary>How a scalar was written.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum HoconLiteralType
+internal enum HoconLiteralType
 {
     Null = 0,
     UnquotedString = 2,

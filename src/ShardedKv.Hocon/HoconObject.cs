@@ -3,8 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 namespace Hocon;
 
 /// <summary>Keys and values in the order of their first appearance.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public class HoconObject : Dictionary<string, HoconField>, IHoconElement
+internal class HoconObject : Dictionary<string, HoconField>, IHoconElement
 {
     internal HoconObject()
         : base(StringComparer.Ordinal)

@@ -3,8 +3,7 @@ using Hocon.Parsing;
 namespace Hocon;
 
 /// <summary>Reads HOCON text.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class HoconParser
+internal sealed class HoconParser
 {
     /// <summary>
     /// Parses, includes and resolves. Substitutions are looked up in the whole text and then in the environment.

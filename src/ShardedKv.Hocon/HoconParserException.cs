@@ -2,8 +2,7 @@ namespace Hocon;
 
 /// <summary>The text is not HOCON, or a substitution or include cannot be resolved. Lines and positions count from 1;
 /// both are 0 when no place is known.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class HoconParserException : Exception
+internal sealed class HoconParserException : Exception
 {
     public HoconParserException()
     {

@@ -3,8 +3,7 @@ using Hocon.Parsing;
 namespace Hocon;
 
 /// <summary>The keys that lead from a root to a value.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class HoconPath : List<string>, IEquatable<HoconPath>
+internal sealed class HoconPath : List<string>, IEquatable<HoconPath>
 {
     public static readonly HoconPath Empty = new([]);
 

@@ -7,8 +7,7 @@ namespace Hocon;
 /// <see cref="HoconValueException"/> naming the path, also when a default is given; an absent value gives the default, or
 /// throws when there is none.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public class HoconRoot : IEquatable<HoconRoot>
+internal class HoconRoot : IEquatable<HoconRoot>
 {
     protected HoconRoot()
         : this(new HoconValue())

@@ -1,8 +1,7 @@
 namespace Hocon;
 
 /// <summary>What an element is once its substitutions are resolved.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum HoconType
+internal enum HoconType
 {
     Empty,
     Array,

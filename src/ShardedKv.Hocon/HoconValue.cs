@@ -5,8 +5,7 @@ namespace Hocon;
 
 /// <summary>A resolved value: it holds one object, array or scalar, or nothing. Getters throw
 /// <see cref="HoconException"/> when the value cannot be read as asked.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public class HoconValue : List<IHoconElement>, IHoconElement
+internal class HoconValue : List<IHoconElement>, IHoconElement
 {
     internal HoconValue()
     {

@@ -1,8 +1,7 @@
 namespace Hocon;
 
 /// <summary>The value at <see cref="FailPath"/> is absent or cannot be read as what was asked for.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public class HoconValueException : HoconException
+internal class HoconValueException : HoconException
 {
     public HoconValueException(string message, string failPath, Exception? innerException)
         : base(message, innerException)

@@ -2,8 +2,7 @@ namespace Hocon;
 
 /// <summary>A node of a parsed text. An asked-for shape that the node does not have throws
 /// <see cref="HoconException"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IHoconElement : IEquatable<IHoconElement>
+internal interface IHoconElement : IEquatable<IHoconElement>
 {
     HoconType Type { get; }
 

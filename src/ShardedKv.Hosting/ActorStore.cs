@@ -1,6 +1,7 @@
 using Akka.Actor;
 using ShardedKv.Actors.Regions;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Typed;
 
 namespace ShardedKv.Hosting;
 
@@ -18,7 +19,7 @@ internal sealed class ActorStore(IActorRef region) : IKvStore
         object message = deadline is { } time ? new RegionRequest(request, time) : request;
         try
         {
-            var timeout = (deadline ?? IHasDeadline.Of(this)) + SilenceMax;
+            var timeout = (deadline ?? IStoreInternals.Of(this).Deadline) + SilenceMax;
             return await region.Ask<KvReply>(message, timeout, cancellation).ConfigureAwait(false);
         }
         catch (AskTimeoutException)

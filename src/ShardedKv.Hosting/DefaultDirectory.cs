@@ -1,5 +1,5 @@
 using ShardedKv.Actors.Settings;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Directories;
 
 namespace ShardedKv.Hosting;
 

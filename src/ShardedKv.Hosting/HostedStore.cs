@@ -9,8 +9,7 @@ using ShardedKv.Core.Typed;
 namespace ShardedKv.Hosting;
 
 /// <summary>The store for services that are made before the actor system starts: requests wait for the region until their deadline.</summary>
-internal sealed class HostedStore(IServiceProvider services)
-    : IServesBlockingCalls, IHasDeadline, IReportsReadiness, ITellsTime, ITellsLevel
+internal sealed class HostedStore(IServiceProvider services) : IServesBlockingCalls, IStoreInternals, IReportsReadiness
 {
     private const string NotStarted =
         "the application's actor system has not started the store yet. Use AddShardedKv, or "
@@ -20,7 +19,9 @@ internal sealed class HostedStore(IServiceProvider services)
     private IKvStore? _store;
 
     /// <summary>The store's own is known once it has started.</summary>
-    public TimeSpan Deadline => IHasDeadline.Of(_store);
+    public TimeSpan Deadline => IStoreInternals.Of(_store).Deadline;
+
+    public IReportsReadiness Readiness => this;
 
     public bool IsStarting => Started is not { } store || KvReadiness.IsStarting(store);
 
@@ -39,10 +40,10 @@ internal sealed class HostedStore(IServiceProvider services)
         : new ActorStore(registry.Get<ShardedKvRegion>());
 
     public Task<TimeBounds?> GetTimeAsync() =>
-        Started is { } store ? ITellsTime.OfAsync(store) : Task.FromResult<TimeBounds?>(null);
+        Started is { } store ? IStoreInternals.Of(store).GetTimeAsync() : Task.FromResult<TimeBounds?>(null);
 
     public Task<int?> GetLevelAsync(CancellationToken cancellation) =>
-        Started is { } store ? ITellsLevel.OfAsync(store, cancellation) : Task.FromResult<int?>(null);
+        Started is { } store ? IStoreInternals.Of(store).GetLevelAsync(cancellation) : Task.FromResult<int?>(null);
 
     public Task<Unready?> CheckAsync(TimeSpan wait, CancellationToken cancellation) => Started is { } store
         ? KvReadiness.CheckAsync(store, wait, cancellation)

@@ -5,7 +5,7 @@ using Akka.Hosting;
 using Microsoft.Extensions.Hosting;
 using ShardedKv.Actors;
 using ShardedKv.Actors.Settings;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Directories;
 
 namespace ShardedKv.Hosting;
 

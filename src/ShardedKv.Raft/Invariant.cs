@@ -6,8 +6,7 @@ namespace ShardedKv.Raft;
 /// Provides assertions that also run in Release builds. A failed assertion means a bug in this library, and the replica
 /// must stop.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Invariant
+internal static class Invariant
 {
     /// <param name="condition">If it is false, the method throws <see cref="InvariantException"/>.</param>
     /// <param name="reason">Describes what should have held. Pass a constant, so that the hot path builds no

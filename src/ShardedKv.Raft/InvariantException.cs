@@ -3,8 +3,7 @@ namespace ShardedKv.Raft;
 /// <summary>
 /// Reports a broken invariant. Whoever catches it must stop the replica instead of continuing to use it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class InvariantException : Exception
+internal sealed class InvariantException : Exception
 {
     public InvariantException()
         : this("unnamed")

@@ -1,8 +1,7 @@
 namespace ShardedKv.Raft;
 
 /// <summary>The result of <see cref="Replica.Propose"/>. An accepted proposal may still fail to commit.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record ProposeResult
+internal abstract record ProposeResult
 {
     private ProposeResult()
     {

@@ -1,8 +1,7 @@
 namespace ShardedKv.Raft;
 
 /// <summary>The result of <see cref="Replica.ReadIndex"/> or <see cref="Replica.ForwardReadIndex"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record ReadIndexResult
+internal abstract record ReadIndexResult
 {
     private ReadIndexResult()
     {

@@ -4,5 +4,4 @@ namespace ShardedKv.Raft;
 /// A confirmed read. It is linearizable if the caller serves it from a state that has applied at least
 /// <paramref name="Index"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReadState(ReadToken Token, LogIndex Index);
+internal sealed record ReadState(ReadToken Token, LogIndex Index);

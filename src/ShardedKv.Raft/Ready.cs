@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using ShardedKv.Raft.Messages;
+using ShardedKv.Raft.Snapshots;
 
 namespace ShardedKv.Raft;
 
@@ -9,8 +11,7 @@ namespace ShardedKv.Raft;
 /// <remarks>
 /// The caller may take further batches before a write completes, but the writes must complete in order.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Ready
+internal sealed record Ready
 {
     /// <summary>
     /// The term and vote to write together with <see cref="Entries"/>, or null if they are unchanged.

@@ -1,3 +1,5 @@
+using ShardedKv.Raft.Memberships;
+
 namespace ShardedKv.Raft;
 
 /// <summary>The durable state from which a <see cref="Replica"/> starts.</summary>
@@ -7,8 +9,7 @@ namespace ShardedKv.Raft;
 /// the log's start and its last entry. Later entries are handed out again.</param>
 /// <param name="Membership">The membership in force at <paramref name="LogStart"/>. The entries may contain later
 /// changes.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RecoveredState(
+internal sealed record RecoveredState(
     HardState HardState, LogPosition LogStart, IReadOnlyList<Entry> Entries, LogIndex Applied, Membership Membership)
 {
     /// <summary>Returns the state of a new replica that has never written anything.</summary>

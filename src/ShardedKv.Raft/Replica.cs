@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
 using ShardedKv.Raft.Elections;
 using ShardedKv.Raft.Following;
+using ShardedKv.Raft.Leases;
 using ShardedKv.Raft.Memberships;
 using ShardedKv.Raft.Messages;
 using ShardedKv.Raft.Snapshots;
+using ShardedKv.Raft.Transfer;
 
 namespace ShardedKv.Raft;
 
@@ -31,8 +33,7 @@ namespace ShardedKv.Raft;
 /// the replica leads. Citations in this project refer to the Raft paper ("Raft") and to Ongaro's dissertation
 /// ("thesis").</para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Replica
+internal sealed class Replica
 {
     private readonly ReplicaState _state;
     private readonly Election _election;

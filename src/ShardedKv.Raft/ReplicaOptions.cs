@@ -1,3 +1,6 @@
+using ShardedKv.Raft.Leases;
+using ShardedKv.Raft.Messages;
+
 namespace ShardedKv.Raft;
 
 /// <summary>Configures a <see cref="Replica"/> for its whole lifetime.</summary>
@@ -5,8 +8,7 @@ namespace ShardedKv.Raft;
 /// With the defaults, a tick of 100 ms gives a heartbeat every 100 ms and an election timeout of 500 to 1,000 ms. A
 /// host with shorter ticks should raise the tick counts.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReplicaOptions
+internal sealed record ReplicaOptions
 {
     public required ReplicaId Self { get; init; }
 

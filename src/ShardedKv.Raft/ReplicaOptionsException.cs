@@ -3,8 +3,7 @@ namespace ShardedKv.Raft;
 /// <summary>
 /// Reports an option that is out of range. <see cref="ArgumentException.ParamName"/> names the option.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ReplicaOptionsException : ArgumentException
+internal sealed class ReplicaOptionsException : ArgumentException
 {
     public ReplicaOptionsException()
     {

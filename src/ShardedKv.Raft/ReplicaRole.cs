@@ -3,8 +3,7 @@ namespace ShardedKv.Raft;
 /// <summary>
 /// The role that a replica currently has in its group (Raft §5.1). A learner has the role of a follower.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ReplicaRole
+internal enum ReplicaRole
 {
     Follower = 0,
     Candidate = 1,

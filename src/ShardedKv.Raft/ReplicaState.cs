@@ -40,7 +40,7 @@ internal sealed class ReplicaState
         Disk = new PersistTracker(Log.LastIndex);
         ElectionClock = new ElectionClock(options, new SeededRandom(seed));
         Cursor = new CommitCursor(recovered.Applied, handOutMax: 16 * options.AppendEntriesMax);
-        Outbox = new Outbox(options.Self);
+        Outbox = new MessageOutbox(options.Self);
         Contact = new LeaderContact(options.ElectionTicksMin, options.Lease);
         Sleep = new Sleep(options.QuiescentTicksMax);
         LeaderProbe = new LeaderProbe(options.HeartbeatTicks);
@@ -63,7 +63,7 @@ internal sealed class ReplicaState
 
     public CommitCursor Cursor { get; }
 
-    public Outbox Outbox { get; }
+    public MessageOutbox Outbox { get; }
 
     public ElectionClock ElectionClock { get; }
 

@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using ShardedKv.Raft.Memberships;
+using ShardedKv.Raft.Snapshots;
 
 namespace ShardedKv.Raft;
 
@@ -10,8 +12,7 @@ namespace ShardedKv.Raft;
 /// snapshot.</param>
 /// <param name="Persisted">The last index that is durable on this replica.</param>
 /// <param name="Followers">The other members in ascending order. It is empty unless this replica leads.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReplicaStatus(
+internal sealed record ReplicaStatus(
     ReplicaId Self,
     ReplicaRole Role,
     Term Term,

@@ -4,8 +4,7 @@ namespace ShardedKv.Raft;
 /// Generates pseudo-random numbers with splitmix64 (Steele, Lea, Flood 2014). The same seed gives the same sequence on
 /// every platform, so a run can be replayed.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SeededRandom(ulong seed)
+internal sealed class SeededRandom(ulong seed)
 {
     private ulong _state = seed;
 

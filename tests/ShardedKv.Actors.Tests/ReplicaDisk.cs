@@ -1,7 +1,8 @@
 using System.Threading.Channels;
 using Akka.Actor;
 using Akka.Persistence;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Directories;
+using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Actors.Tests;
 
@@ -16,7 +17,7 @@ internal static class ReplicaDisk
 
     public static List<string> Rows(string store)
     {
-        using var opened = SqliteOrderedStore.Open(store, new OrderedStoreOptions());
+        using var opened = ReplicaStore.Open(store, new OrderedStoreOptions());
         using var snapshot = opened.Snapshot();
         return [.. snapshot.Scan(Array.Empty<byte>(), new byte[] { 0xFF }).Select(row => $"{Convert.ToHexString(row.Key.Span)}={Convert.ToHexString(row.Value.Span)}")];
     }
@@ -24,7 +25,7 @@ internal static class ReplicaDisk
     /// <summary>The index of the last entry that a closed store has applied.</summary>
     public static long Applied(string store)
     {
-        using var opened = SqliteOrderedStore.Open(store, new OrderedStoreOptions());
+        using var opened = ReplicaStore.Open(store, new OrderedStoreOptions());
         return opened.Applied.Index.Value;
     }
 

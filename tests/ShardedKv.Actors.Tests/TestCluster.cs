@@ -7,9 +7,8 @@ using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Regions;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Status;
-using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Actors.Tests;
 

@@ -76,13 +76,14 @@ public sealed partial class ErrorTextTests
     private static IEnumerable<SyntaxNode> Readings(List<SemanticModel> models)
     {
         // Only code that may name a constant text or an error is analyzed, because analyzing all of it is slow.
-        var constants = models.SelectMany(NamedType.CodeOf).OfType<VariableDeclarationSyntax>()
+        var constants = models.SelectMany(model => model.SyntaxTree.GetRoot().DescendantNodes())
+            .OfType<VariableDeclarationSyntax>()
             .Where(declaration => declaration.Type is PredefinedTypeSyntax { Keyword.Text: "string" }
                 && declaration.Parent!.ChildTokens().Any(token => token.IsKind(SyntaxKind.ConstKeyword)))
             .SelectMany(declaration => declaration.Variables.Select(variable => variable.Identifier.Text))
             .ToHashSet();
         return from model in models
-               from node in NamedType.CodeOf(model)
+               from node in model.SyntaxTree.GetRoot().DescendantNodes()
                let operands = OperandsOf(node)
                where operands.Length > 0
                let texts = operands.Select(operand => ConstantOf(operand, model)).OfType<string>().ToList()

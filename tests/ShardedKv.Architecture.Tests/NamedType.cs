@@ -18,15 +18,11 @@ internal sealed record NamedType(string Folder, string Source, INamedTypeSymbol 
     public static IEnumerable<NamedType> Of(string project) =>
         from model in ModelsOf(project)
         let file = model.SyntaxTree.FilePath
-        from type in CodeOf(model).OfType<SimpleNameSyntax>()
+        from type in model.SyntaxTree.GetRoot().DescendantNodes().OfType<SimpleNameSyntax>()
             .Select(name => model.GetSymbolInfo(name).Symbol)
             .OfType<INamedTypeSymbol>()
             .Distinct<INamedTypeSymbol>(SymbolEqualityComparer.Default)
         select new NamedType(FolderOf(RootOf(project), file), Path.GetFileName(file), type);
-
-    /// <summary>The syntax of a file, without its obsolete members.</summary>
-    public static IEnumerable<SyntaxNode> CodeOf(SemanticModel model) =>
-        model.SyntaxTree.GetRoot().DescendantNodes(node => !IsObsolete(node));
 
     /// <summary>One for each hand-written source file of the project.</summary>
     public static IEnumerable<SemanticModel> ModelsOf(string project)
@@ -57,10 +53,6 @@ internal sealed record NamedType(string Folder, string Source, INamedTypeSymbol 
 
     /// <summary>Of the build that this test is from: Debug or Release.</summary>
     private static string Configuration => new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
-
-    /// <summary>A forwarder for older callers has to name the types that they pass.</summary>
-    private static bool IsObsolete(SyntaxNode node) => node is MemberDeclarationSyntax member
-        && member.AttributeLists.SelectMany(list => list.Attributes).Any(attribute => $"{attribute.Name}" == "Obsolete");
 
     private static IEnumerable<string> SourcesBelow(string folder) => Directory.EnumerateFiles(folder, "*.cs", SearchOption.AllDirectories);
 

@@ -7,8 +7,8 @@ namespace ShardedKv.Architecture.Tests;
 /// file.</remarks>
 public sealed partial class NamespaceTests
 {
-    /// <summary>Released settings files name these classes in full.</summary>
-    private static readonly string[] NamedInSettings = ["RemotingTransport.cs"];
+    /// <summary>Settings name these classes in full.</summary>
+    private static readonly string[] NamedInSettings = ["RemotingTransport.cs", "ReplicaEvent.cs"];
 
     public static TheoryData<string> Projects() => new(Repository.Projects.Keys.Order(StringComparer.Ordinal));
 

@@ -1,10 +1,9 @@
 using ShardedKv.Backups.Points;
 using ShardedKv.Backups.Targets;
-using ShardedKv.Core.Backups;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Node.Http;
+using ShardedKv.Engine.Backups;
 
 namespace ShardedKv.Backups.Tests;
 

@@ -1,7 +1,7 @@
 using System.Buffers;
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
 using ShardedKv.Http.Calls;
 
 namespace ShardedKv.Client.Tests;

@@ -1,5 +1,6 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Formats;
 using ShardedKv.Http.Problems;
 
 namespace ShardedKv.Client.Tests;

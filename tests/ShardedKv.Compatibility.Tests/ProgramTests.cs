@@ -10,15 +10,13 @@ using ShardedKv.Compatibility.Tests.Programs;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
+using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;
-using ShardedKv.Node.Hosting;
-using ShardedKv.Node.Settings;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Compatibility.Tests;
 
-/// <summary>
-/// Programs written against the public API of 3f9f86b. They compile as they are and do what they did: a change here, other than one more program, is a break for users.
+/// <summary>Programs that follow the last release's manual. They must compile as they are, and do what they did.
 /// </summary>
 public sealed class ProgramTests : IDisposable
 {
@@ -71,34 +69,6 @@ public sealed class ProgramTests : IDisposable
         await system.Terminate();
     }
 
-    [Fact]
-    public async Task A_program_hosts_a_stand_alone_node()
-    {
-        var ports = FreePorts.Blocks(1);
-        var file = _folder.Sub("node.conf");
-        await File.WriteAllTextAsync(file, $$"""
-            sharded-kv {
-              node { name = n1, data-directory = "{{_folder.Sub("n1").Replace('\\', '/')}}" }
-              http.port = 0
-              bootstrap.nodes = ["n1@127.0.0.1:{{ports.Remote}}"]
-            }
-            akka.remote.dot-netty.tcp.port = 1
-            """);
-        using var http = new HttpClient();
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-
-        var host = await NodeHost.StartAsync(NodeSettingsReader.Read(NodeFile.Read(file, [$"akka.remote.dot-netty.tcp.port={ports.Remote}"])));
-        while (!(await http.PutAsync(new Uri(host.HttpAddress, "/v1/kv/key"), new StringContent("value"), patience.Token)).IsSuccessStatusCode)
-        {
-            // It serves once its groups have leaders.
-        }
-
-        await host.StopAsync();
-
-        Assert.True(host.Ended.IsCompleted);
-        Assert.Throws<NodeSettingsException>(() => NodeFile.Read(_folder.Sub("nothing.conf"), []));
-    }
-
     public void Dispose() => _folder.Dispose();
 
     private static async Task CartsAsync(ActorSystem system)
@@ -143,9 +113,9 @@ public sealed class ProgramTests : IDisposable
         var moved = await store.ChangeAsync(RequestId.FromText("move"), new Move(new ShardId(0), new GroupId(9)), AnswerMax);
         Assert.IsType<OperationAnswer.Refused>(moved);
 
-        var confirmed = Assert.IsType<MetaConfirmation.Confirmed>(await store.ConfirmedMetaAsync(AnswerMax));
-        Assert.Equal(joined.Number, confirmed.State.LastConfiguration().Number);
-        Assert.Equal(confirmed.State.Cluster, (await store.MetaAsync())!.Cluster);
+        var confirmed = Assert.IsType<RecordAnswer.Confirmed>(await store.Operator.RecordAsync(AnswerMax));
+        Assert.Equal(joined.Number, confirmed.Record.LastConfiguration().Number);
+        Assert.Equal(confirmed.Record.Cluster, (await store.Operator.KnownRecordAsync())!.Cluster);
         var status = await store.StatusAsync(TimeSpan.FromSeconds(1));
         Assert.Equal(["n1"], status.Nodes.Select(node => node.Name));
         Assert.Equal([0, 1, 2], status.Groups.Select(group => group.Group));

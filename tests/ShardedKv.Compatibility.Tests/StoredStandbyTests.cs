@@ -1,7 +1,8 @@
 using System.Text.Json.Nodes;
 using ShardedKv.Compatibility.Tests.Records;
 using ShardedKv.Compatibility.Tests.Running;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Directories;
+using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Compatibility.Tests;
 
@@ -66,7 +67,7 @@ public sealed class StoredStandbyTests : IDisposable
         const int ShardPrefixBytes = 17;
 
         var replica = Directory.GetDirectories(Path.Combine(_folder.Sub(node), "stores"), "g1-*").Single();
-        using var store = SqliteOrderedStore.Open(
+        using var store = ReplicaStore.Open(
             ReplicaFiles.Open(Path.Combine(replica, "store.db")).Store, new OrderedStoreOptions());
         using var snapshot = store.Snapshot();
         return snapshot.Scan(new byte[] { 1 }, new byte[] { 2 })

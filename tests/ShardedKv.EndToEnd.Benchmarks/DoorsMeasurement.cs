@@ -13,6 +13,7 @@ using ShardedKv.Hosting;
 using ShardedKv.Node;
 using ShardedKv.Node.Door;
 using ShardedKv.Node.Http;
+using ShardedKv.Node.Server;
 
 namespace ShardedKv.EndToEnd.Benchmarks;
 

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using ShardedKv.Core.Groups;
+using ShardedKv.Core.Requests;
 using ShardedKv.Node.Http;
 using Xunit.Abstractions;
 

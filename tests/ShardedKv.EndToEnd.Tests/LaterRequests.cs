@@ -1,5 +1,5 @@
 using System.Net;
-using ShardedKv.Core.Groups;
+using ShardedKv.Core.Requests;
 
 namespace ShardedKv.EndToEnd.Tests;
 

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using ShardedKv.Actors.Status;
-using ShardedKv.Core.Groups;
+using ShardedKv.Core.Requests;
 using ShardedKv.Linearizability.Checking;
 using ShardedKv.Linearizability.Models;
 using ShardedKv.Node.Http;

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using ShardedKv.Actors.Status;
-using ShardedKv.Core.Groups;
+using ShardedKv.Core.Requests;
 using ShardedKv.Linearizability.Checking;
 using ShardedKv.Linearizability.Histories;
 using ShardedKv.Linearizability.Models;

@@ -1,4 +1,5 @@
-using ShardedKv.Storage;
+using ShardedKv.Storage.Directories;
+using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.EndToEnd.Tests;
 
@@ -16,7 +17,7 @@ internal static class StoreRows
     /// after the other hand their groups over, and each new leader's first entry, which has no rows, raises it at those that are still there.</summary>
     public static List<string> Of(string data, string group)
     {
-        using var store = SqliteOrderedStore.Open(FileOf(data, group), new OrderedStoreOptions());
+        using var store = ReplicaStore.Open(FileOf(data, group), new OrderedStoreOptions());
         using var snapshot = store.Snapshot();
         return [.. snapshot.Scan(Array.Empty<byte>(), new byte[] { 0xFF }).Select(row => $"{Convert.ToHexString(row.Key.Span)}={row.Value.Length}:{Crc(WithoutPosition(row.Key.Span, row.Value.Span))}")];
     }

@@ -4,12 +4,9 @@ using Microsoft.Extensions.Hosting;
 using ShardedKv.Actors;
 using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Links;
-using ShardedKv.Actors.Status;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
-using ShardedKv.Core.Requests;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Hosting.Tests;

@@ -19,22 +19,14 @@ internal static class ExampleCompiler
         .Where(diagnostic => diagnostic.Severity == DiagnosticSeverity.Error)
         .Select(diagnostic => $"{diagnostic}");
 
-    /// <summary>The types and members that the code refers to by name.</summary>
-    public static IEnumerable<ISymbol> NamedSymbols(string code, IEnumerable<string> usings)
-    {
-        var compilation = Compile(code, usings);
-        var model = compilation.GetSemanticModel(compilation.SyntaxTrees[0]);
-        return model.SyntaxTree.GetRoot().DescendantNodes().OfType<SimpleNameSyntax>()
-            .Select(name => model.GetSymbolInfo(name).Symbol)
-            .OfType<ISymbol>();
-    }
-
     private static CSharpCompilation Compile(string code, IEnumerable<string> usings)
     {
         var example = CSharpSyntaxTree.ParseText(code);
         var kind = example.GetCompilationUnitRoot().Members.OfType<GlobalStatementSyntax>().Any() ? OutputKind.ConsoleApplication : OutputKind.DynamicallyLinkedLibrary;
         var around = CSharpSyntaxTree.ParseText(string.Concat(Implicit.Concat(usings).Select(name => $"global using {name};\n")));
         var options = new CSharpCompilationOptions(kind, nullableContextOptions: NullableContextOptions.Enable);
-        return CSharpCompilation.Create("Example", [example, around], References, options);
+
+        // Under this name, the example in Raft's README sees that project's internal types.
+        return CSharpCompilation.Create("ShardedKv.Manual.Examples", [example, around], References, options);
     }
 }

@@ -3,7 +3,7 @@ using Akka.Hosting;
 using Akka.Persistence;
 using Akka.Persistence.Query;
 using Microsoft.Extensions.DependencyInjection;
-using ShardedKv.Core.Groups;
+using ShardedKv.Core.Requests;
 using ShardedKv.Testing.Journals;
 
 namespace ShardedKv.Persistence.Tests;

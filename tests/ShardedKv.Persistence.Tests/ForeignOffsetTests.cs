@@ -3,13 +3,12 @@ using Akka.Persistence.Journal;
 using Akka.Persistence.Query;
 using Akka.Streams.Dsl;
 using Google.Protobuf;
-using ShardedKv.Core.Backups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Persistence.Access;
 using ShardedKv.Persistence.Formats;
-using ShardedKv.TestKit;
 using ShardedKv.Testing.Journals;
+using ShardedKv.TestKit;
 
 namespace ShardedKv.Persistence.Tests;
 

@@ -2,7 +2,6 @@ using Akka.Persistence.Journal;
 using Akka.Persistence.Query;
 using Akka.Streams.Dsl;
 using Google.Protobuf;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Typed;
 using ShardedKv.Persistence.Formats;
@@ -215,7 +214,7 @@ public sealed class KeptEventTests : ProjectionSpec
         .SelectMany(page => IndexPage.Parser.ParseFrom(page.Value.Span).Pointers).CountAsync();
 
     /// <summary>A cluster that the last release can still take over.</summary>
-    private sealed class OlderCluster(IKvStore store) : IKvStore, ITellsLevel
+    private sealed class OlderCluster(IKvStore store) : IKvStore, IStoreInternals
     {
         public Task<KvReply> AskAsync(
             KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default) =>

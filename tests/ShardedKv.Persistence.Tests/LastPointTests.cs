@@ -3,7 +3,6 @@ using Akka.Actor;
 using Akka.Persistence;
 using ShardedKv.Actors;
 using ShardedKv.Actors.Links;
-using ShardedKv.Core.Requests;
 using ShardedKv.Testing.Processes;
 
 namespace ShardedKv.Persistence.Tests;

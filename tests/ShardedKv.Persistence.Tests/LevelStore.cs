@@ -1,4 +1,3 @@
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Typed;
 
@@ -6,7 +5,7 @@ namespace ShardedKv.Persistence.Tests;
 
 /// <summary>A store as one process sees it. The process remembers definitions of its own, and can be told a lower
 /// feature level, at which it creates collections with global indexes.</summary>
-internal sealed class LevelStore(IKvStore store, bool hasLocalIndexes = true) : IKvStore, ITellsLevel
+internal sealed class LevelStore(IKvStore store, bool hasLocalIndexes = true) : IKvStore, IStoreInternals
 {
     public int Level { get; set; } = FeatureLevels.LocalIndexes - (hasLocalIndexes ? 0 : 1);
 

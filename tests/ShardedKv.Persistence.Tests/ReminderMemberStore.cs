@@ -1,11 +1,10 @@
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Typed;
 
 namespace ShardedKv.Persistence.Tests;
 
 /// <summary>One member's way to a store. The test chooses its feature level, and can let the member crash.</summary>
-internal sealed class ReminderMemberStore(IKvStore store, int level = FeatureLevels.Jobs) : IKvStore, ITellsLevel
+internal sealed class ReminderMemberStore(IKvStore store, int level = FeatureLevels.Jobs) : IKvStore, IStoreInternals
 {
     private readonly Lock _lock = new();
     private bool _hasCrashed;

@@ -1,4 +1,4 @@
-using ShardedKv.Core.Groups;
+using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Persistence.Tests;
 

@@ -1,3 +1,6 @@
+using ShardedKv.Raft.Memberships;
+using ShardedKv.Raft.Messages;
+
 namespace ShardedKv.Raft.Benchmarks;
 
 /// <summary>Three replicas that hand each other their messages; a write is durable as soon as it is asked for.</summary>

@@ -1,6 +1,6 @@
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Nodes;
 using ShardedKv.Simulation.Scenarios;

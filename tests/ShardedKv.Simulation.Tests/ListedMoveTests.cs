@@ -1,5 +1,5 @@
-using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.HandOff;
 using ShardedKv.Simulation.Scenarios;
 
 namespace ShardedKv.Simulation.Tests;

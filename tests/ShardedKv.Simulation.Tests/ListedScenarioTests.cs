@@ -1,4 +1,4 @@
-using ShardedKv.Core.Life;
+using ShardedKv.Engine.Life;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Scenarios;
 

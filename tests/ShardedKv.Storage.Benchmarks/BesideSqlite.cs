@@ -1,6 +1,8 @@
 using System.Diagnostics;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
+using ShardedKv.Storage.Memory;
+using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Storage.Benchmarks;
 
@@ -46,7 +48,7 @@ internal static class BesideSqlite
             .SelectMany(i => Keys.Batches(Keys.Shuffled(HotCount, i), KeysPerBatch, Value, Count + i * HotCount)).ToArray();
 
         var path = Path.Combine(directory, $"store{round}.db");
-        using (var store = SqliteOrderedStore.Open(path, Options()))
+        using (var store = ReplicaStore.Open(path, Options()))
         {
             await Write("apply, keys once each, entries/s", store, unique, ours: true);
             await Write("apply, 1,000 keys again and again, entries/s", store, repeated, ours: true);
@@ -63,7 +65,7 @@ internal static class BesideSqlite
         Scan(plain.ScanAll, ours: false);
     }
 
-    private static async Task Write(string name, SqliteOrderedStore store, StoreBatch[] batches, bool ours)
+    private static async Task Write(string name, ReplicaStore store, StoreBatch[] batches, bool ours)
     {
         var after = store.Applied.Index.Value;
         var placed = batches.Select((batch, i) => At(batch, after + i + 1)).ToArray();
@@ -131,13 +133,13 @@ internal static class BesideSqlite
         }
     }
 
-    private static byte[]? Get(SqliteOrderedStore store, byte[] key)
+    private static byte[]? Get(ReplicaStore store, byte[] key)
     {
         using var snapshot = store.Snapshot();
         return snapshot.TryGet(key, out var value) ? value.ToArray() : null;
     }
 
-    private static long ScanAll(SqliteOrderedStore store)
+    private static long ScanAll(ReplicaStore store)
     {
         using var snapshot = store.Snapshot();
         return snapshot.Scan(First, End).Sum(row => (long)row.Key.Length + row.Value.Length);
@@ -184,7 +186,7 @@ internal static class BesideSqlite
         {
             const string restarting = "open with 1,000,000 keys, to the first get, ms";
             begun = Stopwatch.GetTimestamp();
-            using (var store = SqliteOrderedStore.Open(path, Options()))
+            using (var store = ReplicaStore.Open(path, Options()))
             {
                 Check(Get(store, keys[RestartCount / 2]));
                 Note(restarting, ours: true, Stopwatch.GetElapsedTime(begun).TotalMilliseconds);

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Diagnostics;
-using ShardedKv.Core.Store;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Snapshots;
 using ShardedKv.Storage.Snapshots;
 using ShardedKv.Storage.Stores;
 

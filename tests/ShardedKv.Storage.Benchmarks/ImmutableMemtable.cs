@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
 
 namespace ShardedKv.Storage.Benchmarks;
 

@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Microsoft.Data.Sqlite;
 using ShardedKv.Actors;
+using ShardedKv.Storage.Logs;
 
 namespace ShardedKv.Storage.Benchmarks;
 

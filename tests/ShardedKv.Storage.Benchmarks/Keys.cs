@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Storage.Benchmarks;

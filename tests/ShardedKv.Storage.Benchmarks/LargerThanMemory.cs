@@ -1,7 +1,9 @@
 using System.Buffers.Binary;
 using System.Diagnostics;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
+using ShardedKv.Storage.Memory;
+using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Storage.Benchmarks;
 
@@ -18,7 +20,7 @@ internal static class LargerThanMemory
     {
         var path = Path.Combine(directory, "store.db");
         var memory = new StoreMemory(memtableBytesMax: 48 << 20, cacheBytesMax: 64 << 20);
-        using var store = SqliteOrderedStore.Open(path, new OrderedStoreOptions { Memory = memory });
+        using var store = ReplicaStore.Open(path, new OrderedStoreOptions { Memory = memory });
         var rows = await Load(store, (long)(gib * (1 << 30)));
         Console.WriteLine($"file {Length(path) / (double)(1 << 30):n2} GiB");
         Gets(store, rows, threads: 1);
@@ -27,7 +29,7 @@ internal static class LargerThanMemory
         Console.WriteLine($"peak memory of the process {PeakMemory()}");
     }
 
-    private static async Task<long> Load(SqliteOrderedStore store, long bytesMax)
+    private static async Task<long> Load(ReplicaStore store, long bytesMax)
     {
         var random = new Random(1);
         var (row, bytes) = (0L, 0L);
@@ -51,7 +53,7 @@ internal static class LargerThanMemory
         return row;
     }
 
-    private static void Gets(SqliteOrderedStore store, long rows, int threads)
+    private static void Gets(ReplicaStore store, long rows, int threads)
     {
         var begun = Stopwatch.GetTimestamp();
         var counts = new long[threads];
@@ -71,7 +73,7 @@ internal static class LargerThanMemory
         Console.WriteLine($"random gets, {threads} threads: {counts.Sum() / Stopwatch.GetElapsedTime(begun).TotalSeconds:n0}/s");
     }
 
-    private static async Task Overwrite(SqliteOrderedStore store, long rows)
+    private static async Task Overwrite(ReplicaStore store, long rows)
     {
         var random = new Random(2);
         var begun = Stopwatch.GetTimestamp();

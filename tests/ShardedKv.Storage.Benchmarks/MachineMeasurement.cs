@@ -1,15 +1,15 @@
 using System.Diagnostics;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.Integrity;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
-using ShardedKv.Core.Store;
 using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Integrity;
+using ShardedKv.Engine.Meta;
+using ShardedKv.Engine.Sessions;
 using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
+using ShardedKv.Storage.Memory;
+using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Storage.Benchmarks;
 
@@ -29,7 +29,7 @@ internal static class MachineMeasurement
 
     public static async Task Run(string directory)
     {
-        using var store = SqliteOrderedStore.Open(Path.Combine(directory, "store.db"), new OrderedStoreOptions
+        using var store = ReplicaStore.Open(Path.Combine(directory, "store.db"), new OrderedStoreOptions
         {
             MemtableAgeMax = TimeSpan.FromHours(1),
             MemtableBytesMax = 256L << 20,
@@ -52,7 +52,7 @@ internal static class MachineMeasurement
         Applies("apply, keys that are in the file's cache", store, machine, keys, ref sequence);
     }
 
-    private static void Reads(string name, SqliteOrderedStore store, ShardGroupMachine machine, Key[] keys)
+    private static void Reads(string name, ReplicaStore store, ShardGroupMachine machine, Key[] keys)
     {
         using var view = store.Snapshot();
         var owners = Ownership.Load(new GroupId(1), view);
@@ -72,7 +72,7 @@ internal static class MachineMeasurement
         Print($"{name}: the machine's read", Median(whole), Median(alone));
     }
 
-    private static void Applies(string name, SqliteOrderedStore store, ShardGroupMachine machine, Key[] keys, ref long sequence)
+    private static void Applies(string name, ReplicaStore store, ShardGroupMachine machine, Key[] keys, ref long sequence)
     {
         var value = new byte[256];
         var (whole, hash) = (TimeSpan.Zero, TimeSpan.Zero);
@@ -99,7 +99,7 @@ internal static class MachineMeasurement
     }
 
     /// <summary>The same rows once more, over the store as the entry found it: what the machine spent on their hashes.</summary>
-    private static TimeSpan Fold(SqliteOrderedStore store, IStoreSnapshot before, ReadOnlySpan<Key> keys, byte[] value)
+    private static TimeSpan Fold(ReplicaStore store, IStoreSnapshot before, ReadOnlySpan<Key> keys, byte[] value)
     {
         var owners = _owners ??= Ownership.Load(new GroupId(1), before);
         var hashes = _hashes ??= StateHashes.Load(before);
@@ -115,20 +115,20 @@ internal static class MachineMeasurement
         return Stopwatch.GetElapsedTime(begun);
     }
 
-    private static bool Value(SqliteOrderedStore store, byte[] key)
+    private static bool Value(ReplicaStore store, byte[] key)
     {
         using var snapshot = store.Snapshot();
         return snapshot.TryGet(key, out var row) && new Found(ValueRow.ValueOf(row), ValueRow.RevisionOf(row)).Revision.Value > 0;
     }
 
-    private static bool ValueAndRecord(SqliteOrderedStore store, byte[] key, byte[] record)
+    private static bool ValueAndRecord(ReplicaStore store, byte[] key, byte[] record)
     {
         using var snapshot = store.Snapshot();
         return snapshot.TryGet(record, out var shard) && ShardRecord.Decode(shard).Revision.Value > 0
             && snapshot.TryGet(key, out var row) && new Found(ValueRow.ValueOf(row), ValueRow.RevisionOf(row)).Revision.Value > 0;
     }
 
-    private static bool Read(SqliteOrderedStore store, ShardGroupMachine machine, Get request)
+    private static bool Read(ReplicaStore store, ShardGroupMachine machine, Get request)
     {
         using var snapshot = store.Snapshot();
         return machine.Read(request, snapshot) is Found { Mark: not null };
@@ -148,7 +148,7 @@ internal static class MachineMeasurement
         return Stopwatch.GetElapsedTime(begun).TotalNanoseconds / Count;
     }
 
-    private static Entry EntryOf(SqliteOrderedStore store, IReadOnlyList<ReadOnlyMemory<byte>> commands) => new(
+    private static Entry EntryOf(ReplicaStore store, IReadOnlyList<ReadOnlyMemory<byte>> commands) => new(
         store.Applied.Index.Next(), new Term(1), EntryKind.Normal, EntryBatchCodec.Encode(Start, commands));
 
     private static double Median(List<double> figures) => figures.Order().ElementAt(figures.Count / 2);

@@ -1,4 +1,4 @@
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
 using SQLitePCL;
 
 namespace ShardedKv.Storage.Benchmarks;

@@ -1,7 +1,9 @@
 using System.Diagnostics;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Snapshots;
 using ShardedKv.Storage.Snapshots;
+using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Storage.Benchmarks;
 
@@ -19,7 +21,7 @@ internal static class SnapshotMeasurement
     public static async Task Run(string directory)
     {
         Console.WriteLine($"-- snapshot of {Rows:n0} rows, {(long)Rows * ValueBytes >> 20} MiB, while {1 / Pace.TotalSeconds:n0} batches of {RowsPerBatch} rows a second are written");
-        using var store = SqliteOrderedStore.Open(Path.Combine(directory, "snapshot.db"), new OrderedStoreOptions());
+        using var store = ReplicaStore.Open(Path.Combine(directory, "snapshot.db"), new OrderedStoreOptions());
         var keys = Keys.Shuffled(Rows, seed: 3);
         Array.ForEach(Keys.Batches(keys, RowsPerBatch, new byte[ValueBytes], 0), store.Write);
         await store.FlushAsync();
@@ -56,7 +58,7 @@ internal static class SnapshotMeasurement
         });
     }
 
-    private static SnapshotFile Make(SqliteOrderedStore store, string path)
+    private static SnapshotFile Make(ReplicaStore store, string path)
     {
         using var held = store.Snapshot();
         return SnapshotWriter.Write(held, new SnapshotId(1), new GroupId(1), path, 64 * 1024, CancellationToken.None);
@@ -80,7 +82,7 @@ internal static class SnapshotMeasurement
         Console.WriteLine($"{name,-58}{Rows * (long)ValueBytes / (1024.0 * 1024) / Stopwatch.GetElapsedTime(begun).TotalSeconds,8:n0} MiB/s");
     }
 
-    private sealed class PacedWriter(SqliteOrderedStore store, byte[][] keys)
+    private sealed class PacedWriter(ReplicaStore store, byte[][] keys)
     {
         private int _next;
 

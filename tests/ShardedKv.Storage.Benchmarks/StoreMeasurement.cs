@@ -1,5 +1,6 @@
 using System.Diagnostics;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
+using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Storage.Benchmarks;
 
@@ -15,7 +16,7 @@ internal static class StoreMeasurement
         var keys = Keys.Shuffled(Count, seed: 1);
         var value = new byte[100];
         Console.WriteLine($"-- store of {Count:n0} keys, values of {value.Length} bytes, batches of {KeysPerBatch}");
-        using var store = SqliteOrderedStore.Open(Path.Combine(directory, "store.db"), Lazy);
+        using var store = ReplicaStore.Open(Path.Combine(directory, "store.db"), Lazy);
         await Fill("write new keys at random, until durable, for one", store, Keys.Batches(keys, KeysPerBatch, value, 0));
         await Fill(
             "write known keys at random, until durable, for one",
@@ -58,7 +59,7 @@ internal static class StoreMeasurement
         Console.WriteLine($"file {new FileInfo(Path.Combine(directory, "store.db")).Length / 1e6:n1} MB for {Count * (34 + value.Length) / 1e6:n1} MB of keys and values");
     }
 
-    private static async Task Fill(string name, SqliteOrderedStore store, StoreBatch[] batches)
+    private static async Task Fill(string name, ReplicaStore store, StoreBatch[] batches)
     {
         var begun = Stopwatch.GetTimestamp();
         Array.ForEach(batches, store.Write);
@@ -66,7 +67,7 @@ internal static class StoreMeasurement
         Measure.Print(name, Stopwatch.GetElapsedTime(begun).TotalNanoseconds / Count);
     }
 
-    private static void Reads(SqliteOrderedStore store, byte[][] keys, string where)
+    private static void Reads(ReplicaStore store, byte[][] keys, string where)
     {
         Measure.Nanoseconds($"snapshot, get a key {where}, dispose", keys.Length, () => GetAll(store, keys));
         var absent = Array.ConvertAll(keys, key => (byte[])[.. key, 1]);
@@ -75,7 +76,7 @@ internal static class StoreMeasurement
             Parallel.Invoke(() => GetAll(store, keys), () => GetAll(store, keys)));
     }
 
-    private static void GetAll(SqliteOrderedStore store, byte[][] keys)
+    private static void GetAll(ReplicaStore store, byte[][] keys)
     {
         foreach (var key in keys)
         {
@@ -84,7 +85,7 @@ internal static class StoreMeasurement
         }
     }
 
-    private static async Task OneByOne(SqliteOrderedStore store, byte[][] keys, byte[] value)
+    private static async Task OneByOne(ReplicaStore store, byte[][] keys, byte[] value)
     {
         await store.FlushAsync();
         var batches = Keys.Batches(keys.AsSpan(0, 100).ToArray(), 1, value, store.Applied.Index.Value);

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Actors.Administration;
 

@@ -6,11 +6,13 @@ using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Recoveries;
 using ShardedKv.Actors.Regions;
 using ShardedKv.Actors.Status;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Health;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
+using ShardedKv.Core.Requests;
 using ShardedKv.Core.Security;
+using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Actors.Administration;
 

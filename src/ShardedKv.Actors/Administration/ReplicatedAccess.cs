@@ -1,12 +1,12 @@
 using System.Buffers.Binary;
 using System.Text.Json;
 using Akka.Actor;
-using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Security;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Actors.Administration;

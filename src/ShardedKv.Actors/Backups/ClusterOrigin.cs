@@ -1,14 +1,13 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Text;
-using ShardedKv.Actors.Controller;
 using ShardedKv.Backups;
 using ShardedKv.Backups.Points;
 using ShardedKv.Backups.Targets;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Routing;
 

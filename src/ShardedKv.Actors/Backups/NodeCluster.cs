@@ -8,16 +8,14 @@ using ShardedKv.Backups.Points;
 using ShardedKv.Backups.Writing;
 using ShardedKv.Core.Collections;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Security;
 using ShardedKv.Engine.Histories;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Http.Json;
-using ShardedKv.Node.Http;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Backups;

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using ShardedKv.Backups;
 using ShardedKv.Backups.Scheduling;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Directories;
 
 namespace ShardedKv.Actors.Backups;
 

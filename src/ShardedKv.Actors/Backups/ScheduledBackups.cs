@@ -7,9 +7,9 @@ using ShardedKv.Backups.Points;
 using ShardedKv.Backups.Scheduling;
 using ShardedKv.Backups.Targets;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
-using ShardedKv.Storage;
+using ShardedKv.Engine.Meta;
+using ShardedKv.Storage.Directories;
 
 namespace ShardedKv.Actors.Backups;
 

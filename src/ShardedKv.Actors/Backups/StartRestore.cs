@@ -6,8 +6,8 @@ using ShardedKv.Actors.Peers;
 using ShardedKv.Backups;
 using ShardedKv.Backups.Points;
 using ShardedKv.Backups.Restoring;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Operations;
+using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Actors.Backups;

@@ -15,11 +15,11 @@ using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Status;
 using ShardedKv.Actors.Stores;
 using ShardedKv.Actors.Time;
-using ShardedKv.Core.Formats;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
 

@@ -4,7 +4,7 @@ using Akka.Event;
 using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Controller;
+using ShardedKv.Engine.Controller;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Controller;

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using ShardedKv.Actors.Replicas;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
+using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 

@@ -1,8 +1,7 @@
 namespace ShardedKv.Actors.Exports;
 
 /// <summary>What a node says when a shard is asked for as a whole. Closed.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record ExportAnswer
+internal abstract record ExportAnswer
 {
     private ExportAnswer()
     {

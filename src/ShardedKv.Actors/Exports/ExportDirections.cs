@@ -1,7 +1,6 @@
 using Akka.Actor;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
 

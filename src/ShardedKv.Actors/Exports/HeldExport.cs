@@ -1,4 +1,4 @@
-using ShardedKv.Core.Backups;
+using ShardedKv.Engine.Backups;
 
 namespace ShardedKv.Actors.Exports;
 

@@ -1,14 +1,13 @@
 using ShardedKv.Actors.Replicas;
-using ShardedKv.Core.Backups;
-using ShardedKv.Storage;
+using ShardedKv.Engine.Backups;
+using ShardedKv.Storage.Files;
 using ShardedKv.Storage.Snapshots;
 
 namespace ShardedKv.Actors.Exports;
 
 /// <summary>An export on its way out of this node: <see cref="ShardExport.Pieces()"/> as one stream of bytes. A file takes them at full speed, so that the
 /// store's moment is held for as long as the disk needs; whoever reads may take any time.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class OpenExport : IDisposable
+internal sealed class OpenExport : IDisposable
 {
     /// <summary>An export up to this size is kept in memory when the disk has no room for it.</summary>
     private const int MemoryBytesMax = 4 << 20;
@@ -22,7 +21,7 @@ public sealed class OpenExport : IDisposable
 
     /// <param name="held">What keeps the export's rows readable; disposed of as soon as they are written.</param>
     /// <param name="path">Of the file, which is gone with this.</param>
-    /// <exception cref="Storage.StoreException">The disk refused the file.</exception>
+    /// <exception cref="Storage.Files.StoreException">The disk refused the file.</exception>
     public OpenExport(ShardExport export, IDisposable held, string path)
         : this(export.Header, Spool.Begin(path, export.Pieces(), held), null)
     {
@@ -41,7 +40,7 @@ public sealed class OpenExport : IDisposable
     public Task Written => _spool?.Written ?? Task.CompletedTask;
 
     /// <returns>How many bytes were read; 0 at the end.</returns>
-    /// <exception cref="Storage.StoreException">The store, or the file's disk, refused. The trailer has not been read then.</exception>
+    /// <exception cref="Storage.Files.StoreException">The store, or the file's disk, refused. The trailer has not been read then.</exception>
     public ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellation) =>
         _spool?.ReadAsync(buffer, cancellation) ?? _memory!.ReadAsync(buffer, cancellation);
 

@@ -3,7 +3,7 @@ using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Replicas;
-using ShardedKv.Core.Backups;
+using ShardedKv.Engine.Backups;
 using ShardedKv.Engine.Cuts;
 
 namespace ShardedKv.Actors.Exports;

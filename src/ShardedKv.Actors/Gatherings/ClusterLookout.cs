@@ -3,7 +3,6 @@ using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Nodes;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Settings;
-using ShardedKv.Core.Configurations;
 using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Histories;
 

@@ -10,7 +10,7 @@ using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Status;
 using ShardedKv.Actors.Time;
 using ShardedKv.Engine.Bootstrap;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Directories;
 
 namespace ShardedKv.Actors.Gatherings;
 

@@ -3,6 +3,7 @@ using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Regions;
 using ShardedKv.Actors.Time;
+using ShardedKv.Engine.Controller;
 
 namespace ShardedKv.Actors.Gatherings;
 

@@ -1,7 +1,7 @@
 using ShardedKv.Actors.Messages;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.HandOff;
-using ShardedKv.Core.Life;
+using ShardedKv.Engine.HandOff;
+using ShardedKv.Engine.Life;
 
 namespace ShardedKv.Actors.HandOff;
 

@@ -3,9 +3,8 @@ using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Replicas;
-using ShardedKv.Core.Formats;
-using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Wire;
+using ShardedKv.Engine.HandOff;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 

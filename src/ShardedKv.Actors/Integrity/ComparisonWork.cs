@@ -2,9 +2,9 @@ using Akka.Event;
 using Google.Protobuf;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Integrity;
 using ShardedKv.Engine.Integrity;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 
 namespace ShardedKv.Actors.Integrity;
 

@@ -1,7 +1,6 @@
 using Akka.Actor;
 using ShardedKv.Actors.Time;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.Integrity;
+using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Integrity;
 using ShardedKv.Raft;
 

@@ -1,10 +1,10 @@
 using Google.Protobuf;
 using ShardedKv.Actors.Integrity.Wire;
-using ShardedKv.Core.Integrity;
 using ShardedKv.Core.Keys;
 using ShardedKv.Engine.Integrity;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
-using SectionHash = ShardedKv.Core.Integrity.SectionHash;
+using SectionHash = ShardedKv.Engine.Integrity.SectionHash;
 
 namespace ShardedKv.Actors.Integrity;
 

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Logs;
 using AkkaSerialization = Akka.Serialization.Serialization;
 
 namespace ShardedKv.Actors.Journals;

@@ -1,6 +1,7 @@
 using Akka.Dispatch;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Storage;
+using ShardedKv.Storage.Logs;
 
 namespace ShardedKv.Actors.Journals;
 

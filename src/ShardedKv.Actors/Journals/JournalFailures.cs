@@ -2,9 +2,10 @@ using System.Data.Common;
 using Akka.Pattern;
 using Microsoft.Data.Sqlite;
 using ShardedKv.Core.Failures;
-using ShardedKv.Core.Formats;
-using ShardedKv.Core.Life;
+using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Life;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Messages;
 using ShardedKv.Storage;
 
 namespace ShardedKv.Actors.Journals;

@@ -2,6 +2,8 @@ using Akka.Actor;
 using Akka.Persistence.Sql.Config;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Storage;
+using ShardedKv.Storage.Directories;
+using ShardedKv.Storage.Logs;
 
 namespace ShardedKv.Actors.Journals;
 

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Logs;
 
 namespace ShardedKv.Actors.Journals;
 

@@ -3,8 +3,9 @@ using Akka.Event;
 using Akka.Persistence;
 using ShardedKv.Actors.Serialization;
 using ShardedKv.Actors.Settings;
-using ShardedKv.Core.Life;
+using ShardedKv.Engine.Life;
 using ShardedKv.Storage;
+using ShardedKv.Storage.Logs;
 
 namespace ShardedKv.Actors.Journals;
 
@@ -40,7 +41,7 @@ internal sealed class ReplicaLogWriter(
             serializer.Identifier, serializer.Manifest(write.Event), "", _writer, DateTime.UtcNow.Ticks).Write();
         var (body, payload) = ReplicaEventCodec.EncodeInTwo(write.Event);
         _groupCommit.Append(
-            new LogWrite(persistenceId, [new Storage.LogEvent(write.Sequence.Value, head, body) { Tail = payload }]),
+            new LogWrite(persistenceId, [new Storage.Logs.LogEvent(write.Sequence.Value, head, body) { Tail = payload }]),
             failure => replica.Tell(new EventWritten(write, failure), ActorRefs.NoSender));
     }
 

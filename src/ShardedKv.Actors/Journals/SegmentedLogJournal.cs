@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
@@ -7,8 +6,9 @@ using Akka.Persistence;
 using Akka.Persistence.Journal;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Core.Failures;
-using ShardedKv.Core.Life;
+using ShardedKv.Engine.Life;
 using ShardedKv.Storage;
+using ShardedKv.Storage.Logs;
 
 namespace ShardedKv.Actors.Journals;
 
@@ -20,8 +20,7 @@ namespace ShardedKv.Actors.Journals;
 /// Its settings are under <c>sharded-kv.journal.segmented-log</c> in reference.conf. It does not store tags, and
 /// supports no queries. A node's replicas recover through this actor, but write to the log directly.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SegmentedLogJournal : AsyncWriteJournal
+internal sealed class SegmentedLogJournal : AsyncWriteJournal
 {
     private readonly Config _config;
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -54,10 +53,6 @@ public sealed class SegmentedLogJournal : AsyncWriteJournal
         ReopenAfterShortage();
         return Events.HighestAsync(persistenceId);
     }
-
-    [Obsolete("Use the overload with a cancellation token."), EditorBrowsable(EditorBrowsableState.Never)]
-    public Task<long> ReadHighestSequenceNrAsync(string persistenceId, long fromSequenceNr) =>
-        ReadHighestSequenceNrAsync(persistenceId, fromSequenceNr, CancellationToken.None);
 
     /// <inheritdoc />
     public override Task ReplayMessagesAsync(

@@ -4,7 +4,7 @@ using Akka.Persistence;
 using Akka.Persistence.Sql.Journal;
 using Microsoft.Data.Sqlite;
 using ShardedKv.Actors.Settings;
-using ShardedKv.Core.Life;
+using ShardedKv.Engine.Life;
 
 namespace ShardedKv.Actors.Journals;
 

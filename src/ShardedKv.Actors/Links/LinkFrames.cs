@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using Google.Protobuf;
-using ShardedKv.Actors.Peers;
 using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Actors.Links;

@@ -6,8 +6,7 @@ namespace ShardedKv.Actors.Links;
 /// <remarks>Each node's actor system is made with a <see cref="LinkSetup"/> of the same network:
 /// <c>BootstrapSetup.Create().WithConfig(config).And(network.NodeSetup("n1:1"))</c>. The systems need no Akka.Remote (<c>akka.actor.provider = local</c>). What goes over it is not
 /// cut.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LinkNetwork
+internal sealed class LinkNetwork
 {
     private const string Scheme = "memory:";
 

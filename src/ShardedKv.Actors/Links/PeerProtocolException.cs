@@ -1,5 +1,4 @@
-namespace ShardedKv.Actors.Peers;
+namespace ShardedKv.Actors.Links;
 
 /// <summary>A peer has sent what no peer of this version sends.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PeerProtocolException(string message) : Exception(message);
+internal sealed class PeerProtocolException(string message) : Exception(message);

@@ -1,7 +1,6 @@
-using ShardedKv.Actors.Controller;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Actors.Messages;
 

@@ -2,10 +2,10 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Life;
-using ShardedKv.Core.Meta;
-using ShardedKv.Core.Routing;
+using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Replicas;
+using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Messages;

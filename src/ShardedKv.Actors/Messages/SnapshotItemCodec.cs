@@ -2,6 +2,7 @@ using Google.Protobuf;
 using ShardedKv.Actors.Peers.Wire;
 using ShardedKv.Engine.Snapshots;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Snapshots;
 
 namespace ShardedKv.Actors.Messages;
 

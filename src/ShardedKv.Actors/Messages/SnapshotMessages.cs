@@ -1,6 +1,7 @@
 using Akka.Actor;
 using ShardedKv.Engine.Snapshots;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Snapshots;
 
 namespace ShardedKv.Actors.Messages;
 

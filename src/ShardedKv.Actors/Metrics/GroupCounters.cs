@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.HandOff;
+using ShardedKv.Engine.HandOff;
 using ShardedKv.Raft;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Actors.Metrics;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
 using ShardedKv.Raft;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Actors.Metrics;
 

@@ -1,5 +1,5 @@
 using System.Diagnostics.Metrics;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Logs;
 
 namespace ShardedKv.Actors.Metrics;
 

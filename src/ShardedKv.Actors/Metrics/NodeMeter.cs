@@ -1,8 +1,9 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
-using ShardedKv.Core.Life;
+using ShardedKv.Engine.Life;
 using ShardedKv.Raft;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Logs;
+using ShardedKv.Storage.Memory;
 
 namespace ShardedKv.Actors.Metrics;
 

@@ -1,9 +1,8 @@
 using Akka.Event;
 using ShardedKv.Actors.Peers;
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Failures;
 using ShardedKv.Engine.Bootstrap;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Directories;
 
 namespace ShardedKv.Actors.Nodes;
 

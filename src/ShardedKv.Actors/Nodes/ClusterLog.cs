@@ -4,7 +4,7 @@ using Akka.Event;
 using ShardedKv.Actors.Metrics;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Network;
 using ShardedKv.Engine.Nodes;
 

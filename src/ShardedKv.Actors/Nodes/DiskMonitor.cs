@@ -8,7 +8,6 @@ using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Time;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Life;
 using ShardedKv.Engine.Life;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;

@@ -4,9 +4,9 @@ using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Replicas;
 using ShardedKv.Actors.Settings;
-using ShardedKv.Core.Bootstrap;
-using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Replicas;
 
 namespace ShardedKv.Actors.Nodes;

@@ -10,8 +10,8 @@ using ShardedKv.Actors.Scrubs;
 using ShardedKv.Actors.Stores;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Failures;
-using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Integrity;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Engine.Recoveries;
 

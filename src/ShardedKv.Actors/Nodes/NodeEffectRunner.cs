@@ -4,11 +4,10 @@ using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Placements;
 using ShardedKv.Actors.Settings;
-using ShardedKv.Core.Bootstrap;
-using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Histories;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Nodes;
 
 namespace ShardedKv.Actors.Nodes;

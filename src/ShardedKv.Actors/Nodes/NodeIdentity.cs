@@ -3,7 +3,7 @@ using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Directories;
 
 namespace ShardedKv.Actors.Nodes;
 

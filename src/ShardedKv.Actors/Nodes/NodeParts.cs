@@ -9,15 +9,13 @@ using ShardedKv.Actors.Recoveries;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Snapshots;
 using ShardedKv.Actors.Status;
-using ShardedKv.Actors.Stores;
 using ShardedKv.Actors.Threads;
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Failures;
-using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Histories;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Storage.Directories;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Snapshots;
-using ShardedKv.Core.Groups;
+using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Deployments;
 using ShardedKv.Engine.Nodes;
 

@@ -6,7 +6,7 @@ using ShardedKv.Actors.Regions;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Status;
 using ShardedKv.Actors.Time;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Directories;
 
 namespace ShardedKv.Actors.Nodes;
 

@@ -10,9 +10,9 @@ using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Actors.Time;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Histories;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Nodes;
 
 namespace ShardedKv.Actors.Nodes;

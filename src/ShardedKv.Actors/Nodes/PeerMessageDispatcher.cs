@@ -2,8 +2,8 @@ using Akka.Event;
 using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Status;
-using ShardedKv.Core.Bootstrap;
-using ShardedKv.Core.Formats;
+using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Bootstrap;
 
 namespace ShardedKv.Actors.Nodes;
 

@@ -1,8 +1,8 @@
 using Akka.Event;
 using ShardedKv.Actors.Snapshots;
 using ShardedKv.Actors.Status;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Status;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Nodes;

@@ -11,13 +11,12 @@ using ShardedKv.Actors.Scrubs;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Time;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Integrity;
-using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Integrity;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Directories;
 using ShardedKv.Storage.Snapshots;
 
 namespace ShardedKv.Actors.Nodes;

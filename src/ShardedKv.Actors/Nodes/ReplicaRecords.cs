@@ -4,6 +4,7 @@ using ShardedKv.Core.Failures;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
 using ShardedKv.Storage;
+using ShardedKv.Storage.Directories;
 
 namespace ShardedKv.Actors.Nodes;
 

@@ -7,7 +7,7 @@ using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Snapshots;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Actors.Time;
-using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;

@@ -7,8 +7,8 @@ using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Status;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Health;
-using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Deployments;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
 

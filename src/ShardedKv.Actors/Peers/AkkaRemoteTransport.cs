@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Google.Protobuf;
+using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Peers.Wire;
 using ShardedKv.Actors.Settings;
 

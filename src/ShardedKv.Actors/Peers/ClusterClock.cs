@@ -1,9 +1,9 @@
 using System.Text.Json;
 using ShardedKv.Actors.Time;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Typed;
+using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Actors.Peers;
 
@@ -11,7 +11,7 @@ namespace ShardedKv.Actors.Peers;
 /// Estimates the time of day from the median of the voting nodes' clocks. It is thread-safe, and queries the nodes only
 /// while it is in use.
 /// </summary>
-internal sealed class ClusterClock(NodeCalls calls, Func<MetaState?> cluster) : ITellsTime
+internal sealed class ClusterClock(NodeCalls calls, Func<MetaState?> cluster)
 {
     private static readonly TimeSpan AnswerWaitMax = TimeSpan.FromSeconds(2);
 

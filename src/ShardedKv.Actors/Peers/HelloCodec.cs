@@ -1,7 +1,7 @@
 using Google.Protobuf;
-using ShardedKv.Core.Bootstrap;
+using ShardedKv.Actors.Links;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Life;
+using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Histories;
 using ShardedKv.Engine.Life;
 using ShardedKv.Engine.Routing;

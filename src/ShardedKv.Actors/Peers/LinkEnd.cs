@@ -3,8 +3,9 @@ using Akka.Actor;
 using Akka.Event;
 using Akka.Remote;
 using Google.Protobuf;
+using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Peers.Wire;
-using ShardedKv.Raft;
+using ShardedKv.Raft.Messages;
 
 namespace ShardedKv.Actors.Peers;
 

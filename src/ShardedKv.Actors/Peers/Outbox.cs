@@ -4,8 +4,10 @@ using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Peers.Wire;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Routing;
+using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Messages;
 using Batch = ShardedKv.Actors.Peers.Wire.Batch;
 
 namespace ShardedKv.Actors.Peers;

@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
-using ShardedKv.Core.Bootstrap;
+using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Histories;
 using ShardedKv.Engine.Network;
 using ShardedKv.Raft;

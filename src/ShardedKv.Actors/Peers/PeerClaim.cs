@@ -1,5 +1,5 @@
 using Akka.Event;
-using ShardedKv.Core.Bootstrap;
+using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
 

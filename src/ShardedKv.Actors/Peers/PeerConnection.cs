@@ -231,7 +231,7 @@ internal sealed class PeerConnection(LinkPipe pipe, bool isOwn, PeerSettings set
         }
         catch (Exception broken) when (broken
             is PeerProtocolException or InvalidProtocolBufferException or ArgumentException
-            or Raft.MessageFormatException)
+            or Raft.Messages.MessageFormatException)
         {
             reason = broken.Message;
         }

@@ -31,7 +31,7 @@ internal sealed record PeerIdentity(
     /// </summary>
     public ClusterId? YieldedTo { get; init; }
 
-    /// <summary>The value of <see cref="Core.Bootstrap.NodeHello.RestoresOnStart"/>.</summary>
+    /// <summary>The value of <see cref="Engine.Bootstrap.NodeHello.RestoresOnStart"/>.</summary>
     public bool RestoresOnStart { get; init; }
 
     /// <summary>Returns the node's record in the form that the meta group stores.</summary>

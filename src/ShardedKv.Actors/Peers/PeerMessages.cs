@@ -2,14 +2,14 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors.Traces;
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Life;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Routing;
+using ShardedKv.Engine.Bootstrap;
+using ShardedKv.Engine.Life;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Messages;
 
 namespace ShardedKv.Actors.Peers;
 

@@ -1,10 +1,9 @@
 using System.Collections.Immutable;
 using Akka.Event;
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Life;
 using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Histories;
+using ShardedKv.Engine.Life;
 using ShardedKv.Engine.Routing;
 
 namespace ShardedKv.Actors.Peers;

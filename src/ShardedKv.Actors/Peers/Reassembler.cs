@@ -1,3 +1,4 @@
+using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Settings;
 
 namespace ShardedKv.Actors.Peers;

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Bootstrap;
-using ShardedKv.Core.Life;
+using ShardedKv.Engine.Bootstrap;
+using ShardedKv.Engine.Life;
 using ShardedKv.Engine.Routing;
 
 namespace ShardedKv.Actors.Peers;

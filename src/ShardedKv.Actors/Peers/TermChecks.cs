@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors.Peers.Wire;
-using ShardedKv.Core.Configurations;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 

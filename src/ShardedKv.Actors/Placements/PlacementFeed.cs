@@ -3,7 +3,7 @@ using Akka.Actor;
 using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Time;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
 

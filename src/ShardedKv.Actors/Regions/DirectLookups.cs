@@ -5,13 +5,13 @@ using ShardedKv.Actors.Metrics;
 using ShardedKv.Actors.Replicas;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Actors.Traces;
-using ShardedKv.Core.Life;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Collections;
+using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Engine.Routing;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Actors.Regions;
 

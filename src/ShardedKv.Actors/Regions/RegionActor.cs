@@ -15,11 +15,9 @@ using ShardedKv.Actors.Threads;
 using ShardedKv.Actors.Time;
 using ShardedKv.Actors.Traces;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Routing;
-using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Admission;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
 

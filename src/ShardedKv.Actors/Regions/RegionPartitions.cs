@@ -6,9 +6,7 @@ using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Stores;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Actors.Time;
-using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Routing;
 using ShardedKv.Engine.Failover;
 using ShardedKv.Engine.Routing;
 

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Typed;
@@ -7,10 +8,10 @@ namespace ShardedKv.Actors.Regions;
 
 /// <summary>Implements the store's interface on top of a region, for callers in the same process.</summary>
 /// <param name="usual">The default deadline, for requests that specify none.</param>
-/// <param name="readiness">Null for a region without a node, which is always ready.</param>
+/// <param name="readiness">Null for a region without a node.</param>
 internal sealed class RegionStore(
-    RegionPartitions region, ActorSystem system, TimeSpan usual, ITellsTime clock, IReportsReadiness? readiness = null)
-    : IServesBlockingCalls, IHasDeadline, IReportsReadiness, IRegionStore, ITellsTime, ITellsLevel
+    RegionPartitions region, ActorSystem system, TimeSpan usual, ClusterClock clock, IReportsReadiness? readiness = null)
+    : IServesBlockingCalls, IStoreInternals
 {
     private static readonly TimeSpan DeadlineMax = TimeSpan.FromDays(1);
 
@@ -23,12 +24,9 @@ internal sealed class RegionStore(
 
     public bool RetriesUntilDeadline => !region.Direct.MayBeInterrupted;
 
-    public bool IsStarting => readiness is { IsStarting: true };
+    public bool IsRegion => true;
 
-    public bool IsRestoring => readiness is { IsRestoring: true };
-
-    public Task<Unready?> CheckAsync(TimeSpan wait, CancellationToken cancellation) =>
-        readiness?.CheckAsync(wait, cancellation) ?? Task.FromResult<Unready?>(null);
+    public IReportsReadiness? Readiness => readiness;
 
     public Task<TimeBounds?> GetTimeAsync() => clock.GetTimeAsync();
 

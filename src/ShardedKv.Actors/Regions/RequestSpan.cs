@@ -3,7 +3,7 @@ using ShardedKv.Actors.Metrics;
 using ShardedKv.Actors.Traces;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Routing;
+using ShardedKv.Engine.Routing;
 
 namespace ShardedKv.Actors.Regions;
 

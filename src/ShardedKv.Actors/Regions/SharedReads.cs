@@ -3,8 +3,6 @@ using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Replicas;
 using ShardedKv.Actors.Time;
-using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Network;
 using ShardedKv.Engine.Replicas;

@@ -8,14 +8,14 @@ using ShardedKv.Actors.Scrubs;
 using ShardedKv.Actors.Snapshots;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Failures;
-using ShardedKv.Core.Formats;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.HandOff;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.HandOff;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Engine.Transactions;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Actors.Replicas;
 

@@ -1,5 +1,5 @@
-using ShardedKv.Core.Store;
-using ShardedKv.Storage;
+using ShardedKv.Engine.Store;
+using ShardedKv.Storage.Files;
 using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Actors.Replicas;

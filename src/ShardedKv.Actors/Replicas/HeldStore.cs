@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.Store;
 using ShardedKv.Engine.Cuts;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Store;
 
 namespace ShardedKv.Actors.Replicas;
 

@@ -1,6 +1,7 @@
 using Akka.Event;
-using ShardedKv.Core.Life;
+using ShardedKv.Engine.Life;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 
 namespace ShardedKv.Actors.Replicas;
 

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using ShardedKv.Actors.Messages;
-using ShardedKv.Core.Life;
-using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Replicas;
 
 namespace ShardedKv.Actors.Replicas;

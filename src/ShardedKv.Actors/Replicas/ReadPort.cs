@@ -1,9 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
-using ShardedKv.Actors.Nodes;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 

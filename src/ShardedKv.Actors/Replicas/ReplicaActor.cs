@@ -11,11 +11,12 @@ using ShardedKv.Actors.Scrubs;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Failures;
 using ShardedKv.Core.Life;
+using ShardedKv.Engine.Life;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
-using ReplicaRecovery = ShardedKv.Core.Life.Recovery;
+using ReplicaRecovery = ShardedKv.Engine.Life.Recovery;
 
 namespace ShardedKv.Actors.Replicas;
 

@@ -5,10 +5,10 @@ using ShardedKv.Actors.HandOff;
 using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Snapshots;
-using ShardedKv.Core.Life;
-using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Cuts;
 using ShardedKv.Engine.Expiry;
+using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 

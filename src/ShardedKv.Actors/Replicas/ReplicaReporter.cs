@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors.Messages;
-using ShardedKv.Core.HandOff;
+using ShardedKv.Engine.HandOff;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;

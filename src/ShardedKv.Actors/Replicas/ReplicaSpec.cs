@@ -5,6 +5,7 @@ using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Time;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 using ShardedKv.Storage.Snapshots;
 
 namespace ShardedKv.Actors.Replicas;

@@ -3,9 +3,10 @@ using System.Diagnostics;
 using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Traces;
-using ShardedKv.Core.Life;
+using ShardedKv.Engine.Life;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Messages;
 
 namespace ShardedKv.Actors.Replicas;
 

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Actors.Replicas;
 

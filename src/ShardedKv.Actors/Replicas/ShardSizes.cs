@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Store;
-using ShardedKv.Storage;
+using ShardedKv.Engine.Store;
+using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Actors.Replicas;
 

@@ -4,10 +4,10 @@ using Akka.Event;
 using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Snapshots;
 using ShardedKv.Actors.Threads;
-using ShardedKv.Core.Life;
+using ShardedKv.Engine.Life;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Engine.Snapshots;
-using ShardedKv.Raft;
+using ShardedKv.Raft.Snapshots;
 
 namespace ShardedKv.Actors.Replicas;
 

@@ -1,5 +1,5 @@
-using ShardedKv.Core.Life;
-using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Replicas;
 
 namespace ShardedKv.Actors.Replicas;

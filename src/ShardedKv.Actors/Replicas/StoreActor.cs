@@ -3,7 +3,7 @@ using Akka.Event;
 using ShardedKv.Actors.Scrubs;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Failures;
-using ShardedKv.Core.Life;
+using ShardedKv.Engine.Life;
 
 namespace ShardedKv.Actors.Replicas;
 

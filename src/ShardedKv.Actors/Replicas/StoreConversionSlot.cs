@@ -1,6 +1,7 @@
 using Akka.Event;
 using ShardedKv.Raft;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Directories;
+using ShardedKv.Storage.Files;
 using ShardedKv.Storage.Snapshots;
 using ShardedKv.Storage.Stores;
 

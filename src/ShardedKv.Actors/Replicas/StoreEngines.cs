@@ -1,9 +1,11 @@
 using System.Diagnostics;
 using Akka.Event;
 using ShardedKv.Actors.Settings;
-using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 using ShardedKv.Storage;
+using ShardedKv.Storage.Directories;
+using ShardedKv.Storage.Files;
 using ShardedKv.Storage.RocksDb;
 using ShardedKv.Storage.Snapshots;
 using ShardedKv.Storage.Stores;

@@ -1,10 +1,9 @@
 using ShardedKv.Core.Failures;
-using ShardedKv.Core.Formats;
-using ShardedKv.Core.Keys;
-using ShardedKv.Core.Life;
+using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Life;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Actors.Replicas;
 

@@ -1,7 +1,7 @@
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Files;
 using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Actors.Replicas;
@@ -16,7 +16,7 @@ internal sealed class StoreGeneration : IDisposable
 
     /// <param name="path">The store's file, which is created if it does not exist.</param>
     /// <exception cref="StoreException">The file cannot be used.</exception>
-    /// <exception cref="Core.Formats.CoreFormatException">The file belongs to another group, or has a newer
+    /// <exception cref="Core.Wire.CoreFormatException">The file belongs to another group, or has a newer
     /// format.</exception>
     public StoreGeneration(GroupId group, string path, OrderedStoreOptions options)
     {

@@ -1,6 +1,6 @@
 using ShardedKv.Actors.Replicas;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.Integrity;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Integrity;
 
 namespace ShardedKv.Actors.Scrubs;
 

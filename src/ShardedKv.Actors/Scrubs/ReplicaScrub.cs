@@ -2,11 +2,12 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors.Replicas;
-using ShardedKv.Core.Formats;
-using ShardedKv.Core.Integrity;
-using ShardedKv.Core.Store;
+using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Integrity;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Files;
+using ShardedKv.Storage.Scrubs;
 
 namespace ShardedKv.Actors.Scrubs;
 

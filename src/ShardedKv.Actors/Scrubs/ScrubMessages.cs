@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Integrity;
+using ShardedKv.Engine.Integrity;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Scrubs;

@@ -1,4 +1,4 @@
-using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Actors.Security;
 

@@ -3,11 +3,13 @@ using Akka.Actor;
 using Akka.Serialization;
 using Google.Protobuf;
 using ShardedKv.Actors.AkkaAdapter;
+using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Regions;
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Life;
 
 namespace ShardedKv.Actors.Serialization;
 
@@ -15,8 +17,7 @@ namespace ShardedKv.Actors.Serialization;
 /// What this product puts on Akka's wire and into Akka's journals, under short stable manifests. A manifest is never reused; a
 /// new format gets a new one, and readers learn it a release before writers use it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ShardedKvSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
+internal sealed class ShardedKvSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
     private const string HelloManifest = "H1";
     private const string FragmentManifest = "F1";

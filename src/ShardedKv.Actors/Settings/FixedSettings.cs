@@ -1,5 +1,5 @@
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Actors.Settings;
 

@@ -1,10 +1,12 @@
 using ShardedKv.Actors.Memory;
-using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Life;
 using ShardedKv.Engine.Balancing;
+using ShardedKv.Engine.HandOff;
+using ShardedKv.Engine.Life;
 using ShardedKv.Raft;
-using ShardedKv.Storage;
+using ShardedKv.Raft.Leases;
+using ShardedKv.Storage.Memory;
+using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Actors.Settings;
 

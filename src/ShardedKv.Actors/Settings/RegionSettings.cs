@@ -1,6 +1,6 @@
 using ShardedKv.Actors.Memory;
 using ShardedKv.Actors.Regions;
-using ShardedKv.Core.Routing;
+using ShardedKv.Engine.Routing;
 
 namespace ShardedKv.Actors.Settings;
 

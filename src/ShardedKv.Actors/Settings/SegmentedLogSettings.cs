@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Configuration;
 using ShardedKv.Actors.Journals;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Logs;
 
 namespace ShardedKv.Actors.Settings;
 

@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
-using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Http.Json;
 
 namespace ShardedKv.Actors.Settings;

@@ -6,15 +6,15 @@ using ShardedKv.Actors.Backups;
 using ShardedKv.Actors.Failover;
 using ShardedKv.Actors.Memory;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Life;
 using ShardedKv.Engine.Balancing;
 using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.HandOff;
+using ShardedKv.Engine.Life;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Actors.Settings;
 
@@ -61,7 +61,7 @@ internal sealed record ShardedKvSettings
 
     public required int ReplicationFactor { get; init; }
 
-    /// <inheritdoc cref="Core.Controller.DirectorSettings.SecondNodeVotes"/>
+    /// <inheritdoc cref="Engine.Controller.DirectorSettings.SecondNodeVotes"/>
     internal bool SecondNodeVotes { get; init; }
 
     /// <summary>Null: replicas of nodes that are away are not replaced.</summary>

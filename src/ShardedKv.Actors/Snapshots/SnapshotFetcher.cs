@@ -5,7 +5,7 @@ using ShardedKv.Actors.Settings;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Engine.Snapshots;
 using ShardedKv.Raft;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Files;
 using ShardedKv.Storage.RocksDb;
 using ShardedKv.Storage.Snapshots;
 using ShardedKv.Storage.Stores;

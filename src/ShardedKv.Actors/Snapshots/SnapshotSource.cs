@@ -3,10 +3,11 @@ using Akka.Event;
 using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Replicas;
 using ShardedKv.Actors.Settings;
-using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Snapshots;
 using ShardedKv.Raft;
-using ShardedKv.Storage;
+using ShardedKv.Raft.Snapshots;
+using ShardedKv.Storage.Files;
 using ShardedKv.Storage.RocksDb;
 using ShardedKv.Storage.Snapshots;
 

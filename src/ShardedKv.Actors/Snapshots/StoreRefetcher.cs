@@ -7,7 +7,7 @@ using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Snapshots;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Directories;
 
 namespace ShardedKv.Actors.Snapshots;
 

@@ -1,5 +1,6 @@
 using ShardedKv.Engine.Snapshots;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Snapshots;
 
 namespace ShardedKv.Actors.Snapshots;
 

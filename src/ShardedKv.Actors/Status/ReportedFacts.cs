@@ -2,8 +2,8 @@ using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Metrics;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Life;
 using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Life;
 using ShardedKv.Engine.Nodes;
 
 namespace ShardedKv.Actors.Status;

@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using ShardedKv.Backups.Targets;
-using ShardedKv.Core.Backups;
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Backups;
 
 namespace ShardedKv.Backups.Points;
 

@@ -1,6 +1,4 @@
 using System.Buffers.Binary;
-using ShardedKv.Core.Backups;
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;

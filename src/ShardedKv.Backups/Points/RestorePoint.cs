@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
-using ShardedKv.Core.Backups;
 using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Backups;
 
 namespace ShardedKv.Backups.Points;
 

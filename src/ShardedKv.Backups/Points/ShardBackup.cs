@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Backups;
 using ShardedKv.Core.Objects;
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Backups;
 
 namespace ShardedKv.Backups.Points;
 

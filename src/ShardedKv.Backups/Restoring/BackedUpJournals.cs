@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
-using ShardedKv.Core.Backups;
 using ShardedKv.Core.Collections;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
@@ -24,7 +23,7 @@ internal sealed class BackedUpJournals(BackedUpJobs jobs)
 
     public bool HasCollections { get; private set; }
 
-    /// <summary>Whether a collection needs <see cref="Core.Groups.FeatureLevels.LocalIndexes"/>.</summary>
+    /// <summary>Whether a collection needs <see cref="Core.Requests.FeatureLevels.LocalIndexes"/>.</summary>
     public bool HasLocalIndexes { get; private set; }
 
     /// <returns>Null if the backup has no such journal.</returns>

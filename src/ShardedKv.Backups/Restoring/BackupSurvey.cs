@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using ShardedKv.Backups.Single;
-using ShardedKv.Core.Backups;
+using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
-using ShardedKv.Node.Http;
+using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Backups.Restoring;
 

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Collections.Concurrent;
-using ShardedKv.Core.Backups;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Backups.Restoring;

@@ -1,7 +1,7 @@
 using System.Collections;
 using System.Runtime.CompilerServices;
-using ShardedKv.Core.Backups;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Backups.Restoring;
 

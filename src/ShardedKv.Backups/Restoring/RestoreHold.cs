@@ -1,6 +1,4 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Backups;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 

@@ -1,5 +1,5 @@
-using ShardedKv.Core.Groups;
-using ShardedKv.Node.Http;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Backups.Restoring;
 

@@ -1,11 +1,10 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using ShardedKv.Core.Backups;
 using ShardedKv.Core.Collections;
-using ShardedKv.Core.Groups;
+using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
-using ShardedKv.Node.Http;
+using ShardedKv.Engine.Backups;
 
 namespace ShardedKv.Backups.Restoring;
 

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using ShardedKv.Core.Backups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;

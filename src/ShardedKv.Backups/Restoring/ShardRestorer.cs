@@ -2,12 +2,11 @@ using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
-using ShardedKv.Core.Backups;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Backups;
 
 namespace ShardedKv.Backups.Restoring;
 

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using ShardedKv.Core.Backups;
+using ShardedKv.Engine.Backups;
 
 namespace ShardedKv.Backups.Restoring;
 

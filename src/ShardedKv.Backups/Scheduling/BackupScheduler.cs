@@ -1,6 +1,6 @@
 using ShardedKv.Backups.Points;
 using ShardedKv.Backups.Writing;
-using ShardedKv.Core.Groups;
+using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Backups.Scheduling;
 

@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using ShardedKv.Backups.Targets;
-using ShardedKv.Core.Backups;
+using ShardedKv.Core.Requests;
 using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Backups.Single;

@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using ShardedKv.Node.Http;
+using ShardedKv.Core.Configurations;
 
 namespace ShardedKv.Backups.Single;
 
@@ -17,7 +17,7 @@ internal sealed record BackupManifest(
     public const int FormatNow = 1;
 
     /// <summary>It differs only in its number, which makes older programs refuse the backup before they would call it
-    /// damaged; see <see cref="Core.Backups.BackupSum.With"/>.</summary>
+    /// damaged; see <see cref="Engine.Backups.BackupSum.With"/>.</summary>
     public const int FormatWithLocalIndexes = 2;
 
     /// <summary>The longest manifest: of a cluster with as many shards as one can have.</summary>

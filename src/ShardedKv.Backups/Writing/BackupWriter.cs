@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using ShardedKv.Node.Http;
+using ShardedKv.Core.Configurations;
 
 namespace ShardedKv.Backups.Writing;
 

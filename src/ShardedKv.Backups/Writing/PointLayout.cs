@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using ShardedKv.Backups.Points;
 using ShardedKv.Backups.Targets;
-using ShardedKv.Core.Groups;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Histories;
-using ShardedKv.Node.Http;
 
 namespace ShardedKv.Backups.Writing;
 

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using ShardedKv.Core.Backups;
+using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Backups.Writing;
 

@@ -1,9 +1,9 @@
 using System.Security.Cryptography;
 using ShardedKv.Backups.Single;
-using ShardedKv.Core.Backups;
+using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Node.Http;
+using ShardedKv.Engine.Backups;
 
 namespace ShardedKv.Backups.Writing;
 

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using ShardedKv.Actors.Journals;
 using ShardedKv.Cli.Terminal;
-using ShardedKv.Storage;
 using ShardedKv.Storage.Directories;
+using ShardedKv.Storage.Logs;
 
 namespace ShardedKv.Cli.Hosting;
 

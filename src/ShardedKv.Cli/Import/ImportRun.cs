@@ -7,6 +7,7 @@ using ShardedKv.Cli.Terminal;
 using ShardedKv.Client;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Typed;
 
 namespace ShardedKv.Cli.Import;
 
@@ -116,7 +117,7 @@ internal sealed class ImportRun(KvClient client, RowQueue rows, string? upload, 
         {
             Upload = upload is null ? null : $"{upload}\n{_position.Rows}",
             ExpiresAfter = first.Put.ExpiresAfter,
-            Timeout = IHasDeadline.Of(client),
+            Timeout = IStoreInternals.Of(client).Deadline,
         };
         try
         {

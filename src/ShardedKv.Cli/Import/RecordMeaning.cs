@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
-using System.Text.Unicode;
 using ShardedKv.Cli.Options;
 using ShardedKv.Cli.Terminal;
 using ShardedKv.Core.Keys;

@@ -2,7 +2,7 @@ using System.Text.Json;
 using ShardedKv.Cli.Terminal;
 using ShardedKv.Client;
 using ShardedKv.Client.Http;
-using ShardedKv.Core.Groups;
+using ShardedKv.Core.Requests;
 using ShardedKv.Http.Routes;
 using ShardedKv.Node.Http;
 

@@ -7,6 +7,7 @@ using ShardedKv.Client;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Typed;
 using ShardedKv.Node.Http;
 
 namespace ShardedKv.Cli.Keys;
@@ -34,7 +35,7 @@ internal static class LargeValue
         write = write with
         {
             Upload = with.IdempotencyKey ?? (value.File is { } file ? UploadOf(file) : null),
-            Timeout = IHasDeadline.Of(client),
+            Timeout = IStoreInternals.Of(client).Deadline,
             SendWrite = async last => (answer = await client.AskAsync(last, with, cancellation).ConfigureAwait(false)).Reply,
         };
         KvReply? reply = null;

@@ -3,6 +3,7 @@ using System.Text.Json;
 using ShardedKv.Cli.Terminal;
 using ShardedKv.Client.Http;
 using ShardedKv.Core.Meta;
+using ShardedKv.Core.Operations;
 using ShardedKv.Http.Problems;
 using ShardedKv.Http.Routes;
 using ShardedKv.Node.Http;

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text;
 using ShardedKv.Cli.Terminal;
 using ShardedKv.Cli.Verbs;
+using ShardedKv.Core.Operations;
 using ShardedKv.Http.Routes;
 using ShardedKv.Node.Http;
 

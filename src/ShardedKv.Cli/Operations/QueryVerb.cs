@@ -4,6 +4,7 @@ using System.Text;
 using ShardedKv.Cli.Options;
 using ShardedKv.Cli.Terminal;
 using ShardedKv.Cli.Verbs;
+using ShardedKv.Core.Configurations;
 using ShardedKv.Http.Routes;
 using ShardedKv.Node.Http;
 

@@ -4,7 +4,7 @@ using ShardedKv.Cli.Terminal;
 using ShardedKv.Http.Json;
 using ShardedKv.Http.Routes;
 using ShardedKv.Node.Security.Authentication;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Directories;
 
 namespace ShardedKv.Cli.Security;
 

@@ -1,5 +1,6 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Storage;
+using ShardedKv.Storage.Directories;
 
 namespace ShardedKv.Cli.Up;
 

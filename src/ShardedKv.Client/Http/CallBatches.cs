@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
-using ShardedKv.Core.Formats;
+using ShardedKv.Core.Wire;
 using ShardedKv.Http.Calls;
 using ShardedKv.Http.Routes;
 

@@ -1,4 +1,3 @@
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Typed;
@@ -110,7 +109,7 @@ internal sealed class CollectionPut<T>
     {
         if (!await store.HasValuesAsync(cancellation).ConfigureAwait(false))
         {
-            var isLocal = await ITellsLevel.HasAsync(store.Whole, FeatureLevels.LocalIndexes, cancellation)
+            var isLocal = await IStoreInternals.HasLevelAsync(store.Whole, FeatureLevels.LocalIndexes, cancellation)
                 .ConfigureAwait(false);
             return (isLocal ? CollectionLayout.Local : CollectionLayout.Global, true);
         }

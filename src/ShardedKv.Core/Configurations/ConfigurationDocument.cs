@@ -2,12 +2,11 @@ using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 using ShardedKv.Core.Keys;
 
-namespace ShardedKv.Node.Http;
+namespace ShardedKv.Core.Configurations;
 
 /// <summary>A cluster's newest configuration with what goes with it, as plain values: for the endpoint, for its clients, and for the manifest
 /// of a backup.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ConfigurationDocument(
+internal sealed record ConfigurationDocument(
     Guid Cluster, long Number, int FeatureLevel, LimitsDocument Limits, ImmutableArray<ShardDocument> Shards)
 {
     /// <summary>The ID of the backup for whose restore an operator holds the cluster. It is empty while that restore
@@ -21,8 +20,7 @@ public sealed record ConfigurationDocument(
 }
 
 /// <param name="SessionLifetimeMs">Milliseconds.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LimitsDocument(int KeyBytesMax, int ValueBytesMax, long SessionLifetimeMs, int SessionRepliesMax, int SessionsMax)
+internal sealed record LimitsDocument(int KeyBytesMax, int ValueBytesMax, long SessionLifetimeMs, int SessionRepliesMax, int SessionsMax)
 {
     /// <summary>Which part of a key decides its shard; left out where all of it does, as in all clusters of earlier releases.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
@@ -31,8 +29,7 @@ public sealed record LimitsDocument(int KeyBytesMax, int ValueBytesMax, long Ses
 }
 
 /// <summary>Routing keys [<paramref name="First"/>, <paramref name="End"/>).</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ShardDocument(int Shard, long First, long End, int Group)
+internal sealed record ShardDocument(int Shard, long First, long End, int Group)
 {
     [JsonIgnore]
     public RoutingRange Range => new(First, End);

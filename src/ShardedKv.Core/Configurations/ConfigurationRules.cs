@@ -4,8 +4,7 @@ using ShardedKv.Core.Keys;
 namespace ShardedKv.Core.Configurations;
 
 /// <summary>What makes a list of assignments a configuration's body.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ConfigurationRules
+internal static class ConfigurationRules
 {
     /// <summary>The shards that one configuration can have; bounds every message that carries one.</summary>
     public const int ShardsMax = 4096;

@@ -1,14 +1,12 @@
 using System.Collections.Immutable;
 
-namespace ShardedKv.Node.Http;
+namespace ShardedKv.Core.Configurations;
 
 /// <summary>One numbered configuration: which group had which shard.</summary>
 /// <param name="Epoch">Of the controller that published it.</param>
 /// <param name="Groups">Those that have a shard in it, in the order of their numbers.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record QueryDocument(
+internal sealed record QueryDocument(
     long Number, long Epoch, ImmutableArray<ShardDocument> Shards, ImmutableArray<GroupDocument> Groups);
 
 /// <param name="Nodes">Where its replicas are now, the preferred leader's first; none when it is gone.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GroupDocument(int Group, ImmutableArray<string> Nodes);
+internal sealed record GroupDocument(int Group, ImmutableArray<string> Nodes);

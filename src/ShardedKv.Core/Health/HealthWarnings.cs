@@ -1,5 +1,5 @@
 using ShardedKv.Actors.Status;
-using ShardedKv.Core.Groups;
+using ShardedKv.Core.Requests;
 using static System.FormattableString;
 using static ShardedKv.Core.Health.HealthWords;
 

@@ -1,5 +1,4 @@
 using ShardedKv.Actors.Status;
-using ShardedKv.Core.Groups;
 using static ShardedKv.Core.Health.HealthWords;
 
 namespace ShardedKv.Core.Health;
@@ -124,7 +123,7 @@ internal static class Outage
         var staying = status.Nodes.Count(
             node => node is { Reachable: true, IsDraining: false, IsDrained: false, IsReadOnly: false });
         return !status.Groups.IsEmpty && status.Groups.All(group => group.LeaderNode is not null
-            && (status.FeatureLevel >= FeatureLevels.SmallClusters || group.Group == 0
+            && (status.FeatureLevel >= Requests.FeatureLevels.SmallClusters || group.Group == 0
                 || group.Replicas.Count(replica => !replica.IsLeaving) <= staying));
     }
 

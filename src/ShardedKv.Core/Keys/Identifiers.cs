@@ -38,8 +38,7 @@ public readonly record struct ConfigNumber(long Value) : IComparable<ConfigNumbe
 }
 
 /// <summary>All shards and configurations lie under a keyspace; there is one today.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct KeyspaceId(int Value)
+internal readonly record struct KeyspaceId(int Value)
 {
     public static readonly KeyspaceId Default = new(0);
 

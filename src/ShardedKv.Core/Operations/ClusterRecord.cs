@@ -36,7 +36,7 @@ public sealed record ClusterRecord(
     /// <summary>How many finished operations the cluster remembers.</summary>
     public const int FinishedMax = 64;
 
-    /// <inheritdoc cref="Node.Http.ConfigurationDocument.HeldFor"/>
+    /// <inheritdoc cref="Core.Configurations.ConfigurationDocument.HeldFor"/>
     internal string? HeldFor { get; init; }
 
     internal bool RequiresLogin { get; init; }

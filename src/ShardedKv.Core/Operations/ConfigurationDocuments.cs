@@ -1,4 +1,4 @@
-using ShardedKv.Node.Http;
+using ShardedKv.Core.Configurations;
 
 namespace ShardedKv.Core.Operations;
 

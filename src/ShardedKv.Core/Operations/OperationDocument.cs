@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 
-namespace ShardedKv.Node.Http;
+namespace ShardedKv.Core.Operations;
 
 /// <summary>A change of groups, shards or nodes, and how far it has come.</summary>
 /// <param name="Operation">Its id, 32 hexadecimal digits.</param>
@@ -10,8 +10,7 @@ namespace ShardedKv.Node.Http;
 /// <param name="Number">Of the configuration that it made; the last one then, when there was nothing to change. Present when it is done.</param>
 /// <param name="Reason">Present when it was refused, and when the cluster has begun it by itself.</param>
 /// <param name="Asked">As it was asked for: the body of the request. Absent in the answer to whoever asked for it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record OperationDocument(
+internal sealed record OperationDocument(
     string Operation, string? Kind = null, string? State = null, long? Number = null, string? Reason = null, JsonElement? Asked = null)
 {
     /// <summary>What a pending change waits for. Absent if the nodes did not report in time.</summary>
@@ -22,5 +21,4 @@ public sealed record OperationDocument(
 }
 
 /// <param name="Operations">Pending ones and the last that were finished, as the cluster keeps them.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record OperationsDocument(ImmutableArray<OperationDocument> Operations);
+internal sealed record OperationsDocument(ImmutableArray<OperationDocument> Operations);

@@ -1,14 +1,11 @@
 using System.Runtime.CompilerServices;
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;
 
-namespace ShardedKv.Core.Backups;
+namespace ShardedKv.Core.Requests;
 
 /// <summary>A key as one state of its shard has it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct BackupRow(Key Key, Revision Revision, ReadOnlyMemory<byte> Value) : IPackedRow<BackupRow>
+internal readonly record struct BackupRow(Key Key, Revision Revision, ReadOnlyMemory<byte> Value) : IPackedRow<BackupRow>
 {
     /// <summary>How long the key was to stay from that state on; a restored one stays as long from its restore on. Null: for ever.</summary>
     public TimeSpan? ExpiresIn { get; init; }
@@ -30,7 +27,7 @@ public readonly record struct BackupRow(Key Key, Revision Revision, ReadOnlyMemo
     int IPackedRow<BackupRow>.Size => Size;
 
     /// <summary>Whether replicas must derive index rows from it.</summary>
-    internal bool HasLocalEntries => Collections.StoredValue.HasLocalEntries(Key.Span, Value.Span);
+    internal bool HasLocalEntries => Core.Collections.StoredValue.HasLocalEntries(Key.Span, Value.Span);
 
     /// <summary>0: never.</summary>
     internal long ExpiryMilliseconds => (long)(ExpiresIn?.TotalMilliseconds ?? 0);

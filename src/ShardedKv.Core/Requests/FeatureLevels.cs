@@ -1,13 +1,10 @@
-using ShardedKv.Core.Requests;
-
-namespace ShardedKv.Core.Groups;
+namespace ShardedKv.Core.Requests;
 
 /// <summary>What a replica must know to apply an entry. A level is never reused; a cluster's level (g0) says what every node of it
 /// knows, and nobody writes what lies above it.</summary>
 /// <remarks>An entry's header names the highest level that one of its commands needs, and no more. Rejected: the cluster's level in every header. A leader
 /// that has not heard of g0 would not know it, and after a raise older programs could read nothing at all.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class FeatureLevels
+internal static class FeatureLevels
 {
     public const int First = 1;
 
@@ -51,7 +48,7 @@ public static class FeatureLevels
     /// <summary>Increment.</summary>
     public const int Counters = 14;
 
-    /// <summary>Keys may lie by a part of theirs: <see cref="Keys.KeyHashing.Tag"/>, which only new clusters have.</summary>
+    /// <summary>Keys may lie by a part of theirs: <see cref="Core.Keys.KeyHashing.Tag"/>, which only new clusters have.</summary>
     public const int KeyTags = 15;
 
     /// <summary>Keys that expire.</summary>
@@ -81,7 +78,6 @@ public static class FeatureLevels
     /// <summary>Who asks how a transaction was decided says which part waits for it: of two transactions under one id, the second gets no answer that was meant for the first.</summary>
     public const int TransactionParts = 24;
 
-#pragma warning disable RS0016 // The PublicAPI files would fix its value, which rises with every new level.
     /// <summary>An upload ends with an ordinary write of its key instead of a transaction. No entry needs it: all nodes
     /// must end uploads in the same way, or a retry at another node would be applied a second time.</summary>
     internal const int UploadWrites = 25;
@@ -221,5 +217,4 @@ public static class FeatureLevels
 
     /// <summary>The highest level that this program applies; new clusters begin at it.</summary>
     public const int Known = HeldRestores;
-#pragma warning restore RS0016
 }

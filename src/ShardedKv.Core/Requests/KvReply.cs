@@ -3,7 +3,6 @@ using System.Text;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Sessions;
 
 namespace ShardedKv.Core.Requests;
 
@@ -235,8 +234,7 @@ public sealed record PresentValue(Revision Revision, ReadOnlyMemory<byte>? Value
 
 /// <summary>A part of a restore was judged.</summary>
 /// <param name="Rows">So many of the restore's rows are in the shard. Other than the sender expects: go on from there.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Restored(long Rows) : KvReply
+internal sealed record Restored(long Rows) : KvReply
 {
     public override bool MaySendAgain => false;
 
@@ -244,8 +242,7 @@ public sealed record Restored(long Rows) : KvReply
 }
 
 /// <summary>The shard is not Serving in the group that judged the request, which is at <paramref name="Number"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record WrongShard(ConfigNumber Number) : KvReply
+internal sealed record WrongShard(ConfigNumber Number) : KvReply
 {
     public override bool MaySendAgain => true;
 
@@ -253,8 +250,7 @@ public sealed record WrongShard(ConfigNumber Number) : KvReply
 }
 
 /// <param name="Hint">Null when the replica knows of no leader.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NotLeader(NodeName? Hint) : KvReply
+internal sealed record NotLeader(NodeName? Hint) : KvReply
 {
     /// <summary>A write that is refused so was never in the replica's log. False: it may have been, and may be applied yet.</summary>
     public bool NothingDone { get; init; }

@@ -1,10 +1,8 @@
 using System.Collections.Immutable;
 using System.Text;
 using ShardedKv.Core.Collections;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Sessions;
 
 namespace ShardedKv.Core.Requests;
 

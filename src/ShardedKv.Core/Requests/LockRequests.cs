@@ -49,7 +49,7 @@ public sealed record AcquireLock(Key Key, LockHolder Holder, TimeSpan For) : KvR
 
     public override bool IsWrite => true;
 
-    internal override int NeededLevel => Label is null ? 0 : Groups.FeatureLevels.Operators;
+    internal override int NeededLevel => Label is null ? 0 : Core.Requests.FeatureLevels.Operators;
 
     internal override RequestType Type => Waits ? RequestTypes.AcquireLock : RequestTypes.TryLock;
 
@@ -153,5 +153,5 @@ public sealed record GetLock(Key Key) : KvRequest(Key)
 
     internal override RequestType Type => RequestTypes.GetLock;
 
-    internal override int NeededLevel => Owner is null ? 0 : Groups.FeatureLevels.Logins;
+    internal override int NeededLevel => Owner is null ? 0 : Core.Requests.FeatureLevels.Logins;
 }

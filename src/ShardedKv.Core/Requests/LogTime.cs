@@ -1,10 +1,9 @@
-namespace ShardedKv.Core.Sessions;
+namespace ShardedKv.Core.Requests;
 
 /// <summary>Time as a group's log carries it: from 0 or later on, never falling, and going forward as time passes while the group runs.</summary>
 /// <param name="UnixMilliseconds">Milliseconds from a beginning of the group's own. In groups whose first entries come from the first release this was 1970, by their leaders'
 /// clocks; nothing may be read from it but how much time lies between two.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct LogTime(long UnixMilliseconds) : IComparable<LogTime>
+internal readonly record struct LogTime(long UnixMilliseconds) : IComparable<LogTime>
 {
     public LogTime After(long milliseconds) => new(UnixMilliseconds + milliseconds);
 

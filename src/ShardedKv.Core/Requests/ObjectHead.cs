@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Core.Requests;

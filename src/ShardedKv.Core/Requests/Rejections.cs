@@ -30,7 +30,7 @@ internal static class Rejections
 
     private static readonly Rejected Level = new(
         RejectReason.FeatureLevel,
-        $"the request needs a higher feature level than the cluster has: {Groups.FeatureLevels.Remedy}");
+        $"the request needs a higher feature level than the cluster has: {Core.Requests.FeatureLevels.Remedy}");
 
     private static readonly Rejected Written = new(
         RejectReason.ShardWritten,
@@ -116,7 +116,7 @@ internal static class Rejections
         RejectReason.LockLine => Line,
         RejectReason.IsObject => Object,
         RejectReason.CollectionChanged => Collection,
-        _ => throw new Formats.CoreFormatException($"unknown rejection reason {reason}"),
+        _ => throw new Core.Wire.CoreFormatException($"unknown rejection reason {reason}"),
     };
 
     private static string Excerpt(ReadOnlySpan<byte> value, bool isCut)

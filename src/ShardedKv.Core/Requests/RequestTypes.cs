@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Groups;
 using static ShardedKv.Core.Requests.RequestTraits;
 using Has = ShardedKv.Core.Requests.OperandKinds;
 

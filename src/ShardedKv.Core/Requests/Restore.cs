@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
-using ShardedKv.Core.Backups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Wire;
 
@@ -14,8 +13,7 @@ namespace ShardedKv.Core.Requests;
 /// <param name="After">So many rows of this restore were sent to the shard before.</param>
 /// <param name="Overwrite">Takes the restore although the shard was written to before.</param>
 /// <param name="Rows">None: only begins. More than one: at most <see cref="BytesMax"/> encoded.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Restore(
+internal sealed record Restore(
     RestoreId Id,
     ShardId Shard,
     RoutingRange Range,
@@ -27,7 +25,7 @@ public sealed record Restore(
     /// <summary>The longest encoded request with more than one row; a single row may be as long as a key and a value can be.</summary>
     public const int BytesMax = 64 * 1024;
 
-    /// <summary>The same limit from <see cref="Groups.FeatureLevels.BulkRestores"/> on. Every part costs each replica a
+    /// <summary>The same limit from <see cref="Core.Requests.FeatureLevels.BulkRestores"/> on. Every part costs each replica a
     /// search and a run of its own. The limit is below the 1 MiB that proxies often allow.</summary>
     internal const int BulkBytesMax = 14 * BytesMax;
 
@@ -59,11 +57,11 @@ public sealed record Restore(
     internal override long OtherBytes => PayloadSize.OfItems(Packed.Count, Packed.PayloadBytes);
 
     /// <summary>Whether it is too large for the log of a cluster below the level of bulk restores.</summary>
-    internal bool IsBulk => Packed.Count > 1 && Groups.RestoreCodec.SizeOf(this) > BytesMax;
+    internal bool IsBulk => Packed.Count > 1 && Core.Requests.RestoreCodec.SizeOf(this) > BytesMax;
 
-    internal override int NeededLevel => IsBulk ? Groups.FeatureLevels.BulkRestores
-        : HasLocalEntries(Packed) ? Groups.FeatureLevels.LocalIndexes
-        : Packed.ExpiringCount > 0 ? Groups.FeatureLevels.Expiry
+    internal override int NeededLevel => IsBulk ? Core.Requests.FeatureLevels.BulkRestores
+        : HasLocalEntries(Packed) ? Core.Requests.FeatureLevels.LocalIndexes
+        : Packed.ExpiringCount > 0 ? Core.Requests.FeatureLevels.Expiry
         : 0;
 
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]

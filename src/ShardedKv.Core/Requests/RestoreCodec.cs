@@ -1,15 +1,11 @@
 using System.Buffers;
-using ShardedKv.Core.Backups;
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;
 
-namespace ShardedKv.Core.Groups;
+namespace ShardedKv.Core.Requests;
 
 /// <summary>A <see cref="Restore"/> as RestoreMessage of log.proto: from a client by itself, in the log within a group's command.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class RestoreCodec
+internal static class RestoreCodec
 {
     /// <summary>The longest request: of one row that is as long as any can be.</summary>
     public const int BytesCeiling = Key.BytesMax + StoreLimits.ValueBytesCeiling + 256;

@@ -1,12 +1,10 @@
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Core.Requests;
 
 /// <summary>Names one restore: of a backup into an empty cluster the backup's own id, so that it can be taken up again; over keys
 /// that are there a new one.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RestoreId(Guid Value)
+internal readonly record struct RestoreId(Guid Value)
 {
     public override string ToString() => Value.ToString("n");
 }
@@ -15,8 +13,7 @@ public readonly record struct RestoreId(Guid Value)
 /// <param name="Base">What has a higher revision was written since the restore began, and stays.</param>
 /// <param name="Rows">So many of the rows that go to the shard are there, in the order in which they are sent.</param>
 /// <param name="Parts">So many parts brought them, and each is a revision of the shard: who has seen rows of one is shown no state before it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RestoreMark(RestoreId Id, Revision Base, long Rows, long Parts = 0)
+internal sealed record RestoreMark(RestoreId Id, Revision Base, long Rows, long Parts = 0)
 {
     /// <summary>The shard's, when nothing else was written to it since the restore began.</summary>
     public Revision Last => new(Base.Value + Parts);

@@ -87,9 +87,9 @@ public sealed record Scan(KeyRange Range) : KvRequest(default(Key))
     /// <summary>With <see cref="ScanView.Sizes"/>, keys with shorter values are left out.</summary>
     internal long ValueBytesMin { get; init; }
 
-    internal override int NeededLevel => IsLookup ? Groups.FeatureLevels.LocalIndexes
+    internal override int NeededLevel => IsLookup ? Core.Requests.FeatureLevels.LocalIndexes
         : View == ScanView.Keys ? 0
-        : Groups.FeatureLevels.Operators;
+        : Core.Requests.FeatureLevels.Operators;
 
     /// <summary>Whether it reads a collection's index, as <see cref="Collections.LookupRange"/> describes.</summary>
     internal bool IsLookup => Collections.LookupRange.IsOne(Range);

@@ -1,7 +1,6 @@
-namespace ShardedKv.Core.Sessions;
+namespace ShardedKv.Core.Requests;
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SessionId(Guid Value)
+internal readonly record struct SessionId(Guid Value)
 {
     public override string ToString() => Value.ToString("n");
 }

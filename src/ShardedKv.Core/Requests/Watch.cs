@@ -62,7 +62,7 @@ public sealed record Watch(KeyRange Range) : KvRequest(default(Key))
     internal override RequestType Type => RequestTypes.Watch;
 
     internal override int NeededLevel =>
-        PersistenceKeys.AreWatchedBy(Range) ? Groups.FeatureLevels.PersistenceWatches : 0;
+        PersistenceKeys.AreWatchedBy(Range) ? Core.Requests.FeatureLevels.PersistenceWatches : 0;
 
     internal override KvRequest WithPrefix(KeyPrefix prefix) => this with { Range = prefix.Add(Range) };
 

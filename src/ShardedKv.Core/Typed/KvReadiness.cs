@@ -41,6 +41,7 @@ public static class KvReadiness
         ArgumentOutOfRangeException.ThrowIfLessThan(limit, TimeSpan.Zero, nameof(timeout));
         cancellation.ThrowIfCancellationRequested();
         var retries = new RetryLoop(RetryPolicy.Default, limit);
+        var isNode = IStoreInternals.Of(view).Readiness is not null;
         string? reason = null;
         while (true)
         {
@@ -52,7 +53,7 @@ public static class KvReadiness
             }
 
             // The last reads get what little time is left. That they had no answer must not hide what a node has said.
-            if (reason is null || time >= SingleReadMax || view.Whole is IReportsReadiness)
+            if (reason is null || time >= SingleReadMax || isNode)
             {
                 reason = unready.Reason;
             }
@@ -69,22 +70,19 @@ public static class KvReadiness
         }
 
         // Even a single check needs time for its answer. A node gives that without waiting to become ready.
-        TimeSpan CheckTime() =>
-            limit > TimeSpan.Zero ? retries.Left : view.Whole is IReportsReadiness ? view.Timeout : SingleReadMax;
+        TimeSpan CheckTime() => limit > TimeSpan.Zero ? retries.Left : isNode ? view.Timeout : SingleReadMax;
     }
 
     /// <inheritdoc cref="IReportsReadiness.IsStarting"/>
-    internal static bool IsStarting(IKvStore store) =>
-        KvStore.Of(store).Whole is IReportsReadiness { IsStarting: true };
+    internal static bool IsStarting(IKvStore store) => IStoreInternals.Of(store).Readiness is { IsStarting: true };
 
     /// <inheritdoc cref="IReportsReadiness.IsRestoring"/>
-    internal static bool IsRestoring(IKvStore store) =>
-        KvStore.Of(store).Whole is IReportsReadiness { IsRestoring: true };
+    internal static bool IsRestoring(IKvStore store) => IStoreInternals.Of(store).Readiness is { IsRestoring: true };
 
     /// <inheritdoc cref="IReportsReadiness.CheckAsync"/>
     internal static async Task<Unready?> CheckAsync(IKvStore store, TimeSpan wait, CancellationToken cancellation)
     {
-        if (KvStore.Of(store).Whole is IReportsReadiness node)
+        if (IStoreInternals.Of(store).Readiness is { } node)
         {
             return await node.CheckAsync(wait, cancellation).ConfigureAwait(false);
         }

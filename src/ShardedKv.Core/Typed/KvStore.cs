@@ -22,7 +22,7 @@ public sealed class KvStore : IKvStore, IScopedStore, IServesBlockingCalls
     public const int ValueBytesMax = 64 * 1024 * 1024;
 
     internal KvStore(IKvStore whole, ViewOptions options) =>
-        (Whole, Options, Region) = (whole, options, whole as IRegionStore);
+        (Whole, Options, Region) = (whole, options, whole is IStoreInternals { IsRegion: true } own ? own : null);
 
     /// <summary>
     /// What this view's session has read and written so far, or null if the view has no session. Give it to
@@ -41,10 +41,10 @@ public sealed class KvStore : IKvStore, IScopedStore, IServesBlockingCalls
     internal ViewOptions Options { get; }
 
     /// <summary>Null unless the store under this view is a region of this process.</summary>
-    internal IRegionStore? Region { get; }
+    internal IStoreInternals? Region { get; }
 
     /// <summary>How long one request is tried.</summary>
-    internal TimeSpan Timeout => Options.Timeout ?? IHasDeadline.Of(Whole);
+    internal TimeSpan Timeout => Options.Timeout ?? IStoreInternals.Of(Whole).Deadline;
 
     /// <inheritdoc />
     public Task<KvReply> AskAsync(
@@ -75,7 +75,7 @@ public sealed class KvStore : IKvStore, IScopedStore, IServesBlockingCalls
     internal static KvStore Of(IKvStore store)
     {
         ArgumentNullException.ThrowIfNull(store);
-        return store as KvStore ?? (store as IRegionStore)?.View ?? new KvStore(store, ViewOptions.Default);
+        return store as KvStore ?? (store as IStoreInternals)?.View ?? new KvStore(store, ViewOptions.Default);
     }
 
     /// <summary>The view for methods that decide by what they read, and would fail or repeat for ever on old data.

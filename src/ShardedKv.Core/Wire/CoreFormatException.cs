@@ -1,8 +1,7 @@
-namespace ShardedKv.Core.Formats;
+namespace ShardedKv.Core.Wire;
 
 /// <summary>Bytes that are not what they should be, or are of a format newer than this program.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CoreFormatException : Exception
+internal sealed class CoreFormatException : Exception
 {
     public CoreFormatException(string message)
         : base(message)

@@ -15,7 +15,7 @@ internal interface IPackedRow<TSelf>
     /// <summary>The length of the row's message.</summary>
     int Size { get; }
 
-    /// <exception cref="Formats.CoreFormatException">The row that was read is not a valid one.</exception>
+    /// <exception cref="Core.Wire.CoreFormatException">The row that was read is not a valid one.</exception>
     static abstract void Check(in RowPlace row);
 
     static abstract TSelf Unpack(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, in RowPlace row);

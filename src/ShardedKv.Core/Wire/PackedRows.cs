@@ -60,7 +60,7 @@ internal sealed class PackedRows
 
     /// <summary>Finds the rows in one repeated field of a message, without copying them.</summary>
     /// <param name="otherFields">Gets the rest of the message. Null ignores it.</param>
-    /// <exception cref="Formats.CoreFormatException">The message is damaged, or a row is invalid.</exception>
+    /// <exception cref="Core.Wire.CoreFormatException">The message is damaged, or a row is invalid.</exception>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public static PackedRows Read<TRow>(ReadOnlyMemory<byte> message, int rowsField, IBufferWriter<byte>? otherFields)
         where TRow : struct, IPackedRow<TRow>

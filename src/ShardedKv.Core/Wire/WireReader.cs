@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using ShardedKv.Core.Formats;
 
 namespace ShardedKv.Core.Wire;
 

@@ -1,4 +1,3 @@
-using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Network;
 using ShardedKv.Raft;
 

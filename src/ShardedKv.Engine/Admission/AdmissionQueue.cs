@@ -1,5 +1,3 @@
-using ShardedKv.Core.Life;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Network;
 using ShardedKv.Raft;

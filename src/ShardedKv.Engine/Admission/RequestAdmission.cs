@@ -1,6 +1,5 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Routing;
 using ShardedKv.Engine.Locks;
 using ShardedKv.Engine.Network;
 using ShardedKv.Engine.Routing;

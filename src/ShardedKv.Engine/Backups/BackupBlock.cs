@@ -1,15 +1,13 @@
 using System.Buffers.Binary;
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Wire;
 
-namespace ShardedKv.Core.Backups;
+namespace ShardedKv.Engine.Backups;
 
 /// <summary>One block of a shard's export. It is encoded as a CRC-32C of all that follows (4 bytes), the kind (1), the
 /// payload's length (4) and the payload. Numbers are little-endian.</summary>
 /// <param name="Payload">A message of backup.proto.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct BackupBlock(BackupBlockKind Kind, ReadOnlyMemory<byte> Payload)
+internal readonly record struct BackupBlock(BackupBlockKind Kind, ReadOnlyMemory<byte> Payload)
 {
     public const int FrameBytes = 9;
 

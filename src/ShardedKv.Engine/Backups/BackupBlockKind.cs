@@ -1,8 +1,7 @@
-namespace ShardedKv.Core.Backups;
+namespace ShardedKv.Engine.Backups;
 
 /// <summary>The kinds of blocks in an export. The numbers are part of the backup format.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum BackupBlockKind
+internal enum BackupBlockKind
 {
     Header = 1,
     Rows = 2,

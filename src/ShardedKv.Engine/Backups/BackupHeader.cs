@@ -1,21 +1,19 @@
 using Google.Protobuf;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Engine.Backups;
+using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Backups;
+namespace ShardedKv.Engine.Backups;
 
 /// <summary>The first block of an export, which identifies the shard and the state from which the rows were
 /// read.</summary>
 /// <param name="Revision">The shard's revision in that state. No row has a higher one.</param>
 /// <param name="At">The log position that the store of the shard's group had applied.</param>
 /// <param name="Restored">The latest restore into the shard, or null if there was none.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BackupHeader(
+internal sealed record BackupHeader(
     ClusterId Cluster,
     KeyspaceId Keyspace,
     ShardId Shard,

@@ -1,15 +1,13 @@
 using System.Runtime.CompilerServices;
 using ShardedKv.Core.Collections;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Store;
 
-namespace ShardedKv.Core.Backups;
+namespace ShardedKv.Engine.Backups;
 
 /// <summary>The checksum of a set of rows: their number, and the sum of their hashes modulo 2^64. It does not depend on
 /// the rows' order.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct BackupSum(long Rows, ulong Hash)
+internal readonly record struct BackupSum(long Rows, ulong Hash)
 {
     /// <summary>Returns the sum with one more row.</summary>
     /// <remarks>The hash includes whether the row expires. A version without expiry would keep the key for ever, and

@@ -1,6 +1,5 @@
 using Google.Protobuf;
-using ShardedKv.Core.Backups;
-using ShardedKv.Core.Formats;
+using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Formats;
 
 namespace ShardedKv.Engine.Backups;

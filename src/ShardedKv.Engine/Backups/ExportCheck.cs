@@ -1,20 +1,18 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
+using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;
-using ShardedKv.Engine.Backups;
 
-namespace ShardedKv.Core.Backups;
+namespace ShardedKv.Engine.Backups;
 
 /// <summary>Decodes and validates an export block by block. Every reader of exports uses it, whether the export comes
 /// from a node or from a file.</summary>
 /// <remarks>A valid export has one header, then any number of blocks of rows, and then a trailer whose sum matches the
 /// rows. The keys must ascend and lie in the shard's range, and no row's revision may exceed the shard's. Use one
 /// instance for each export, and check <see cref="IsComplete"/> at its end.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ExportCheck
+internal sealed class ExportCheck
 {
     private byte[] last = [];
 

@@ -1,17 +1,14 @@
 using System.Runtime.CompilerServices;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Sessions;
-using ShardedKv.Core.Store;
+using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;
-using ShardedKv.Engine.Backups;
 using ShardedKv.Engine.Store;
 
-namespace ShardedKv.Core.Backups;
+namespace ShardedKv.Engine.Backups;
 
 /// <summary>Exports a shard's keys and values from one snapshot of its group's store. Sessions are left out, because
 /// they are short-lived and belong to the regions of this cluster.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ShardExport
+internal sealed class ShardExport
 {
     private const long SummaryBytesPerBlock = 16L << 20;
 

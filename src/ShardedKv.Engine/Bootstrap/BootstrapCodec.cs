@@ -1,17 +1,16 @@
 using Google.Protobuf;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Formats;
+using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Bootstrap;
+namespace ShardedKv.Engine.Bootstrap;
 
 /// <summary>
 /// Encodes a <see cref="BootstrapRecord"/> as the <c>BootstrapMessage</c> of bootstrap.proto, which is its format on
 /// disk and between nodes.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class BootstrapCodec
+internal static class BootstrapCodec
 {
     public static byte[] Encode(BootstrapRecord record)
     {

@@ -1,13 +1,12 @@
 using ShardedKv.Core.Configurations;
 
-namespace ShardedKv.Core.Bootstrap;
+namespace ShardedKv.Engine.Bootstrap;
 
 /// <summary>
 /// An action that the bootstrap logic asks its caller to perform. The caller performs the actions in order. Only this
 /// assembly can add cases.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record BootstrapEffect
+internal abstract record BootstrapEffect
 {
     private protected BootstrapEffect()
     {
@@ -15,15 +14,13 @@ public abstract record BootstrapEffect
 }
 
 /// <summary>Asks the caller to write the record durably, and then to call <c>Persisted</c>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PersistBootstrap(BootstrapRecord Record) : BootstrapEffect;
+internal sealed record PersistBootstrap(BootstrapRecord Record) : BootstrapEffect;
 
 /// <summary>
 /// Asks the caller to send the record to a peer. The message may be lost, because it is sent again after the peer's
 /// next hello.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SendBootstrap(NodeName To, BootstrapRecord Record) : BootstrapEffect;
+internal sealed record SendBootstrap(NodeName To, BootstrapRecord Record) : BootstrapEffect;
 
 /// <summary>
 /// Reports that the cluster which this node would create already exists. Either it was created without this node, or
@@ -31,22 +28,19 @@ public sealed record SendBootstrap(NodeName To, BootstrapRecord Record) : Bootst
 /// reported once.
 /// </summary>
 /// <param name="Member">The node that reported the cluster.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClusterIsThere(NodeName Member, ClusterId Cluster) : BootstrapEffect;
+internal sealed record ClusterIsThere(NodeName Member, ClusterId Cluster) : BootstrapEffect;
 
 /// <summary>
 /// Reports a problem that waiting cannot fix, for the operator. It is reported once for each node that it concerns, and
 /// again only if the reason changes.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RefuseBootstrap(string Reason) : BootstrapEffect;
+internal sealed record RefuseBootstrap(string Reason) : BootstrapEffect;
 
 /// <summary>
 /// Reports, once, that the bootstrap record is durable on this node. If the record lists the node, it now starts its
 /// replica of the meta group.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Bootstrapped(BootstrapRecord Record) : BootstrapEffect;
+internal sealed record Bootstrapped(BootstrapRecord Record) : BootstrapEffect;
 
 /// <summary>
 /// Warns the operator that a peer is not accepted as the member that it claims to be. This node keeps running.

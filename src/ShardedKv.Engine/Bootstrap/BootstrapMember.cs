@@ -1,14 +1,13 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Bootstrap;
+namespace ShardedKv.Engine.Bootstrap;
 
 /// <summary>Describes a node in a <see cref="BootstrapRecord"/>.</summary>
 /// <param name="Replica">The ID of the node's replica of the meta group.</param>
 /// <param name="Address">host:port of the actor system's remoting.</param>
 /// <param name="HttpAddress">Empty when the node serves no HTTP.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BootstrapMember(
+internal sealed record BootstrapMember(
     NodeName Name, IncarnationId Incarnation, ReplicaId Replica, string Address, string HttpAddress)
 {
     /// <summary>

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 
-namespace ShardedKv.Core.Bootstrap;
+namespace ShardedKv.Engine.Bootstrap;
 
 /// <summary>
 /// Records which cluster a node belongs to: the cluster's ID, and the first voters of the meta group in the order of
@@ -12,8 +12,7 @@ namespace ShardedKv.Core.Bootstrap;
 /// The first bootstrap node creates the record once, and all bootstrap nodes store the same one. A node that joins
 /// later stores a record of its own, which <see cref="Joiner"/> builds.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BootstrapRecord(ClusterId Cluster, ImmutableArray<BootstrapMember> Members)
+internal sealed record BootstrapRecord(ClusterId Cluster, ImmutableArray<BootstrapMember> Members)
 {
     /// <summary>
     /// True if a bootstrap node has asked for a restore, so the cluster serves nothing until that is done.

@@ -3,7 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Bootstrap;
+namespace ShardedKv.Engine.Bootstrap;
 
 /// <summary>
 /// Creates a new cluster from the bootstrap nodes that the settings list. Each of those nodes runs one instance.
@@ -15,8 +15,7 @@ namespace ShardedKv.Core.Bootstrap;
 /// <para>The class does no I/O and is not thread-safe. After the constructor and after each input, call
 /// <see cref="TryNextEffect"/> until it returns false, and perform the effects in order.</para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Bootstrapper
+internal sealed class Bootstrapper
 {
     private readonly NodeRecord self;
     private readonly ImmutableArray<NodeName> named;

@@ -1,8 +1,7 @@
-namespace ShardedKv.Core.Bootstrap;
+namespace ShardedKv.Engine.Bootstrap;
 
 /// <summary>The decision about a process that sends a hello under a node's name.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ClaimVerdict
+internal enum ClaimVerdict
 {
     /// <summary>Another process holds the name, but may have exited. The next hello is checked again.</summary>
     Waits = 0,

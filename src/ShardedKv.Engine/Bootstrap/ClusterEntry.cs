@@ -1,10 +1,9 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Histories;
+using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Engine.Bootstrap;
 

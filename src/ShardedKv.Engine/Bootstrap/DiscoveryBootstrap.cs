@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Bootstrap;

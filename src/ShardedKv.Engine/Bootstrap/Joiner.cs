@@ -1,14 +1,13 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Meta;
 
-namespace ShardedKv.Core.Bootstrap;
+namespace ShardedKv.Engine.Bootstrap;
 
 /// <summary>
 /// Decides when a node that does not create the cluster has joined it. Existing members send the node the state of the
 /// meta group, and it has joined once that state lists it. The class is not thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Joiner
+internal sealed class Joiner
 {
     private readonly NodeRecord self;
 

@@ -1,10 +1,9 @@
 using ShardedKv.Core.Configurations;
 
-namespace ShardedKv.Core.Bootstrap;
+namespace ShardedKv.Engine.Bootstrap;
 
 /// <summary>
 /// Identifies a process that claims a node's name, by its data directory and its address. A copy of a data directory
 /// has the same incarnation as the original.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NameClaim(IncarnationId Incarnation, string Address);
+internal sealed record NameClaim(IncarnationId Incarnation, string Address);

@@ -1,6 +1,6 @@
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Bootstrap;
+namespace ShardedKv.Engine.Bootstrap;
 
 /// <summary>
 /// Decides which process a peer accepts when two claim the same node name. The process that holds the name keeps it.
@@ -12,8 +12,7 @@ namespace ShardedKv.Core.Bootstrap;
 /// </remarks>
 /// <param name="proof">Both processes count as running only if the holder is still heard this long after the second
 /// one's first hello. Messages that a process sent before it exited may arrive late.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NameClaims(TimeSpan proof)
+internal sealed class NameClaims(TimeSpan proof)
 {
     private (NameClaim Claim, MonotonicTime Since)? second;
 

@@ -1,11 +1,10 @@
 using ShardedKv.Core.Configurations;
 
-namespace ShardedKv.Core.Bootstrap;
+namespace ShardedKv.Engine.Bootstrap;
 
 /// <summary>The description of itself that a node sends to its peers, repeatedly.</summary>
 /// <param name="Cluster">The node's cluster, or null if it does not belong to one yet.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NodeHello(NodeRecord Node, ClusterId? Cluster)
+internal sealed record NodeHello(NodeRecord Node, ClusterId? Cluster)
 {
     /// <summary>The node's settings ask that a cluster which it helps to found begins with a restore.</summary>
     internal bool RestoresOnStart { get; init; }

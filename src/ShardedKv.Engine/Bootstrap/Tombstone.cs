@@ -1,13 +1,12 @@
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Bootstrap;
+namespace ShardedKv.Engine.Bootstrap;
 
 /// <summary>
 /// Keeps removed replicas from being created again. For each group, a node stores a tombstone: the highest replica ID
 /// that it has removed. A late message therefore cannot revive a removed replica, or start an empty one with its ID.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Tombstone
+internal static class Tombstone
 {
     /// <summary>Returns whether a replica with this ID may be created on the node.</summary>
     /// <param name="tombstone">The group's tombstone, or the default value if the node has removed none of its

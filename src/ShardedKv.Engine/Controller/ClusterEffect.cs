@@ -1,8 +1,7 @@
 using ShardedKv.Actors.Controller;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Controller;
-using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Engine.Controller;
 

@@ -1,11 +1,9 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Controller;
-using ShardedKv.Core.Formats;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Deployments;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Network;

@@ -1,10 +1,9 @@
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.Meta;
-using ShardedKv.Engine.Controller;
+using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Deployments;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Recoveries;
 
-namespace ShardedKv.Core.Controller;
+namespace ShardedKv.Engine.Controller;
 
 /// <summary>Chooses the next command that the controller proposes to the meta group (g0).</summary>
 /// <remarks>
@@ -15,8 +14,7 @@ namespace ShardedKv.Core.Controller;
 /// The same state yields the same request ID, so a repeated proposal is harmless. This class keeps no state outside g0,
 /// so a new controller continues where the previous one stopped.</para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ControllerDirector
+internal static class ControllerDirector
 {
     /// <summary>Returns the next command. If the controller does not hold the epoch yet, the command acquires
     /// it.</summary>

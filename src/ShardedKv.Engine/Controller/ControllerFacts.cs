@@ -1,18 +1,15 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Life;
 using ShardedKv.Core.Meta;
-using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Life;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Controller;
+namespace ShardedKv.Engine.Controller;
 
 /// <summary>Holds what the controller knows from the nodes' reports and from its own clock, as opposed to g0's state. A
 /// missing fact only delays a step.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ControllerFacts
+internal sealed record ControllerFacts
 {
     public static readonly ControllerFacts None = new();
 
@@ -76,20 +73,6 @@ public sealed record ControllerFacts
     /// again.</summary>
     public IReadOnlyDictionary<NodeName, DiskReport> Disks { get; init; } =
         ImmutableDictionary<NodeName, DiskReport>.Empty;
-
-    /// <summary>The nodes whose <see cref="Disks"/> are full.</summary>
-    [Obsolete("Use Disks."), EditorBrowsable(EditorBrowsableState.Never)]
-    public IReadOnlySet<NodeName> Full
-    {
-        get => Disks.Where(disk => !disk.Value.HasRoom).Select(disk => disk.Key).ToImmutableSortedSet();
-        init
-        {
-            var disks = Disks;
-            Disks = disks.Keys.Union(value).ToImmutableDictionary(
-                node => node,
-                node => disks.GetValueOrDefault(node, DiskReport.Fine) with { HasRoom = !value.Contains(node) });
-        }
-    }
 
     /// <summary>The highest feature level that each node supports. A node that has not reported has no entry.</summary>
     public IReadOnlyDictionary<NodeName, int> FeatureLevels { get; init; } = ImmutableDictionary<NodeName, int>.Empty;

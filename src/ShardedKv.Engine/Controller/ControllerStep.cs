@@ -1,6 +1,5 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Controller;
-using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Engine.Controller;
 

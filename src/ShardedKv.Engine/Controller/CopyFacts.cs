@@ -1,5 +1,3 @@
-using ShardedKv.Core.Controller;
-
 namespace ShardedKv.Engine.Controller;
 
 /// <summary>Holds a group leader's report on a shard that it is copying.</summary>

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Controller;
 using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Engine.Controller;

@@ -1,17 +1,15 @@
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Keys;
 using ShardedKv.Engine.Balancing;
-using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Bootstrap;
 
-namespace ShardedKv.Core.Controller;
+namespace ShardedKv.Engine.Controller;
 
 /// <summary>Holds the controller's settings: the layout of a new cluster, and the time limits for later
 /// changes.</summary>
 /// <param name="Holder">The name under which the controller acquires the epoch. It is unique to one term of g0 or one
 /// run of a controller, so that g0 rejects the commands of a deposed controller.</param>
 /// <param name="Groups">The number of data groups in the first configuration, at least 1.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DirectorSettings(
+internal sealed record DirectorSettings(
     BootstrapRecord Bootstrap, string Holder, int ShardCount, int Groups, int ReplicationFactor, StoreLimits Limits)
 {
     /// <summary>An operation fails if none of its copies has made progress for this long. Its shards then stay where

@@ -1,13 +1,12 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
-using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Meta;
 
-namespace ShardedKv.Core.Controller;
+namespace ShardedKv.Engine.Controller;
 
 /// <summary>Decides how many groups to form, and on which nodes, when no operator names them.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class GroupPlanner
+internal static class GroupPlanner
 {
     /// <summary>Chooses the nodes of the next group one at a time with <see cref="NodeLoads.Best"/>. The first node of
     /// the result is the preferred leader: the chosen node that is the preferred leader of the fewest groups.</summary>

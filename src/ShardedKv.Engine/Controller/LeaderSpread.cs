@@ -1,15 +1,13 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Meta;
-using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Controller;
+namespace ShardedKv.Engine.Controller;
 
 /// <summary>Spreads the leaders of the data groups over the nodes that are well placed to lead them, one move at a
 /// time. A node that is drained is to lead none. A poorly placed leader is moved, even that of the meta group.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class LeaderSpread
+internal static class LeaderSpread
 {
     /// <summary>Chooses the next leadership transfer. Call it again when that transfer has finished or
     /// failed.</summary>

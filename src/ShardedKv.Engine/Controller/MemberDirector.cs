@@ -1,17 +1,15 @@
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.Meta;
-using ShardedKv.Engine.Controller;
+using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Deployments;
+using ShardedKv.Engine.Meta;
 
-namespace ShardedKv.Core.Controller;
+namespace ShardedKv.Engine.Controller;
 
 /// <summary>Chooses the next change to a group's placement. It replaces replicas that are lost or on draining nodes,
 /// and adds missing ones. With <c>groups = auto</c>, it also spreads replicas evenly over zones and nodes.</summary>
 /// <remarks>A placement is only the desired membership, which the group's leader then carries out
-/// (<see cref="Members.GroupMembers"/>). Each group has one change at a time, and only a few groups change at once. A
+/// (<see cref="Engine.Members.GroupMembers"/>). Each group has one change at a time, and only a few groups change at once. A
 /// change never waits for a shard hand-off.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class MemberDirector
+internal static class MemberDirector
 {
     /// <summary>The most groups that may have a change in progress, since each change copies all of a group's data.
     /// Groups without a known leader have a separate limit of the same size. They copy nothing and may be stuck for

@@ -1,11 +1,10 @@
-using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Meta;
 
-namespace ShardedKv.Actors.Controller;
+namespace ShardedKv.Engine.Controller;
 
 /// <summary>The result of a linearizable read of the meta group's state. The nested records are the only
 /// cases.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record MetaConfirmation
+internal abstract record MetaConfirmation
 {
     private MetaConfirmation()
     {

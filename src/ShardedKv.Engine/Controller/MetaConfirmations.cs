@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
-using ShardedKv.Actors.Controller;
-using ShardedKv.Core.Formats;
-using ShardedKv.Core.Meta;
+using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Controller;

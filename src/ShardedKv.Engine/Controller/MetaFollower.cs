@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Meta;

@@ -1,6 +1,5 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Formats;
-using ShardedKv.Core.Meta;
+using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Engine.Controller;

@@ -2,12 +2,11 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Controller;
+namespace ShardedKv.Engine.Controller;
 
 /// <summary>Measures how long nodes have been unreachable, and how long ago they came back. Only the time in which the
 /// controller was running counts, so a pause of the whole cluster does not make any node look lost.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NodeAbsences
+internal sealed class NodeAbsences
 {
     /// <summary>The most time that counts between two calls to <see cref="Look"/>. A controller calls it at least once
     /// a second.</summary>

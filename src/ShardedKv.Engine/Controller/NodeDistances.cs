@@ -1,5 +1,4 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Controller;
 using ShardedKv.Engine.Network;
 using ShardedKv.Raft;
 

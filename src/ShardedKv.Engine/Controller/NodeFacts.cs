@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Life;
+using ShardedKv.Engine.Life;
 
 namespace ShardedKv.Engine.Controller;
 

@@ -1,11 +1,10 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Controller;
-using ShardedKv.Core.Life;
-using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Life;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 
 namespace ShardedKv.Engine.Controller;
 

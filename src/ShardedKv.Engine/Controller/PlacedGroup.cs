@@ -1,5 +1,4 @@
-using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Controller;
+using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Engine.Controller;
 
@@ -19,7 +18,7 @@ internal sealed record PlacedGroup(Placement Placement, GroupMembersFact? Fact)
 
     /// <summary>Whether the replica has left the group's membership for good. The newest staying replica must be a
     /// member too, because then no leader applies an older placement
-    /// (<see cref="Core.Members.GroupMembers"/>).</summary>
+    /// (<see cref="Engine.Members.GroupMembers"/>).</summary>
     public bool HasRemoved(ReplicaPlacement leaving) =>
         Fact is not null && Fact.PlacementVersion >= Placement.Version && !Fact.Members.HasMember(leaving.Replica)
         && Fact.Members.HasMember(Placement.Staying.Max(replica => replica.Replica));

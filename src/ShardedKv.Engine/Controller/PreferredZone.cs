@@ -1,5 +1,5 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Engine.Controller;
 

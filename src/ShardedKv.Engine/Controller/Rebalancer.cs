@@ -1,10 +1,9 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
-using ShardedKv.Engine.Controller;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Controller;
+namespace ShardedKv.Engine.Controller;
 
 /// <summary>Computes the shard map for a join or a leave. Afterwards the groups' shard counts differ by at most one,
 /// and no plan that achieves this moves fewer shards. The result does not depend on the order of the input.</summary>
@@ -17,8 +16,7 @@ namespace ShardedKv.Core.Controller;
 /// <para>Only a join or a leave rebalances the counts, so this class leaves a shard that an operator has moved alone
 /// until the next one. Exempting such shards for good was rejected, because a leave may have to move them.</para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Rebalancer
+internal static class Rebalancer
 {
     /// <summary>Spreads the shards evenly over the given groups.</summary>
     /// <param name="groups">The groups that are to have shards afterwards. Every other group loses its shards.</param>

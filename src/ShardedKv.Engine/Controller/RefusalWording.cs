@@ -1,5 +1,5 @@
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Engine.Controller;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Controller;
 using ShardedKv.Core.Keys;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 
 namespace ShardedKv.Engine.Controller;
 

@@ -1,4 +1,3 @@
-using ShardedKv.Core.Controller;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Controller;

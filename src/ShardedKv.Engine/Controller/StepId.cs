@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
-using ShardedKv.Core.Controller;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Engine.Controller;
 

@@ -1,20 +1,18 @@
 using System.Text;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Batches;
 using ShardedKv.Engine.Cuts;
 using ShardedKv.Engine.Expiry;
-using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Locks;
 using ShardedKv.Engine.RangeDeletes;
 using ShardedKv.Engine.Scans;
 using ShardedKv.Engine.Transactions;
 using ShardedKv.Engine.Watches;
 
-namespace ShardedKv.Core.Requests;
+namespace ShardedKv.Engine.Formats;
 
 /// <summary>Identifies the kind of a reply. The numbers are part of the wire and stored formats:
 /// <c>ReplyMessage.Kind</c>.</summary>
@@ -58,8 +56,7 @@ internal enum ReplyKind
 
 /// <summary>Encodes and decodes the replies that nodes send to each other, as <c>ReplyMessage</c> of reply.proto. The
 /// retry delay of a <see cref="Busy"/> is rounded up to whole milliseconds.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ReplyCodec
+internal static class ReplyCodec
 {
     private const int Format = 1;
 

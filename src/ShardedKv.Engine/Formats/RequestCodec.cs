@@ -1,23 +1,21 @@
 using System.Text;
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Batches;
 using ShardedKv.Engine.Cuts;
 using ShardedKv.Engine.Expiry;
-using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Locks;
 using ShardedKv.Engine.RangeDeletes;
 using ShardedKv.Engine.Scans;
 using ShardedKv.Engine.Transactions;
 using ShardedKv.Engine.Watches;
 
-namespace ShardedKv.Core.Requests;
+namespace ShardedKv.Engine.Formats;
 
 /// <summary>Encodes and decodes the requests that nodes send to each other, as <c>RequestMessage</c> of
 /// log.proto.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class RequestCodec
+internal static class RequestCodec
 {
     public static byte[] Encode(KvRequest request) => request switch
     {

@@ -1,5 +1,3 @@
-using ShardedKv.Core.Formats;
-using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Expiry;

@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Engine.Formats;

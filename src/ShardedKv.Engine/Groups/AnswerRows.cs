@@ -1,7 +1,5 @@
 using System.Buffers.Binary;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.Sessions;
-using ShardedKv.Core.Store;
+using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Sessions;
 using ShardedKv.Engine.Store;
 

@@ -1,6 +1,5 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Store;
 using ShardedKv.Engine.Batches;
 using ShardedKv.Engine.Collections;
 using ShardedKv.Engine.Store;

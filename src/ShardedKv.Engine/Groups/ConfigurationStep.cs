@@ -1,7 +1,7 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.HandOff;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Groups;

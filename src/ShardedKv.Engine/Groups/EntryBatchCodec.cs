@@ -1,13 +1,11 @@
-using ShardedKv.Core.Formats;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Sessions;
 
-namespace ShardedKv.Core.Groups;
+namespace ShardedKv.Engine.Groups;
 
 /// <summary>Encodes and decodes an <see cref="EntryBatch"/> as <c>EntryBatchMessage</c> of log.proto.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class EntryBatchCodec
+internal static class EntryBatchCodec
 {
     private const int Format = 1;
     private const int CommandsField = 4;

@@ -1,10 +1,8 @@
-using ShardedKv.Core.Formats;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Collections;
 using ShardedKv.Engine.Expiry;
+using ShardedKv.Engine.HandOff;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Engine.Sessions;
 using ShardedKv.Engine.Watches;

@@ -5,12 +5,11 @@ using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Sessions;
 
-namespace ShardedKv.Core.Groups;
+namespace ShardedKv.Engine.Groups;
 
 /// <summary>Encodes a data group's restore and configuration commands as <c>GroupCommandMessage</c> of log.proto.
 /// <see cref="CommandCodec"/> encodes the writes that belong to a session.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class GroupCommandCodec
+internal static class GroupCommandCodec
 {
     internal const int ApplyConfigurationField = 3;
     internal const int RestoreField = 4;

@@ -1,14 +1,12 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.HandOff;
-using ShardedKv.Core.Integrity;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Sessions;
-using ShardedKv.Core.Store;
+using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Collections;
 using ShardedKv.Engine.HandOff;
+using ShardedKv.Engine.Integrity;
 using ShardedKv.Engine.Recoveries;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Groups;
@@ -31,7 +29,7 @@ internal sealed class GroupState
     private long firstUnfinished = long.MaxValue;
 
     /// <summary>Loads the state except for the session tables, which each shard loads at its first command.</summary>
-    /// <exception cref="Core.Formats.CoreFormatException">The store belongs to another group, or has an unknown
+    /// <exception cref="Core.Wire.CoreFormatException">The store belongs to another group, or has an unknown
     /// format.</exception>
     public GroupState(GroupId group, IStoreSnapshot snapshot)
     {

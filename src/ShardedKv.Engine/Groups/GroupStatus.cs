@@ -1,17 +1,14 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
-using ShardedKv.Engine.Groups;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Groups;
+namespace ShardedKv.Engine.Groups;
 
 /// <summary>The status of a data group, as its store records it at the log position
 /// <paramref name="Applied"/>.</summary>
 /// <param name="Shards">Every shard generation that the group has a record of, sorted by range.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GroupStatus(
+internal sealed record GroupStatus(
     GroupId Group, ConfigNumber Configuration, LogPosition Applied, LogTime LogTime, ImmutableArray<ShardStatus> Shards)
 {
     public int Serving => Shards.Count(shard => shard.State == ShardState.Serving);
@@ -19,8 +16,7 @@ public sealed record GroupStatus(
 
 /// <summary>The status of one generation of a shard in a group.</summary>
 /// <param name="Revision">The shard's revision, which rises with every write that changes the shard.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ShardStatus(
+internal sealed record ShardStatus(
     ShardId Shard, RoutingRange Range, ShardState State, ConfigNumber Generation, Revision Revision)
 {
     /// <summary>The group from which the shard came or is being copied. It is null if the shard had no previous

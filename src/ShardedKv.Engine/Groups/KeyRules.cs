@@ -1,7 +1,5 @@
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Collections;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Sessions;

@@ -1,9 +1,8 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Store;
 using ShardedKv.Engine.Collections;
 using ShardedKv.Engine.Expiry;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Groups;

@@ -1,8 +1,6 @@
 using System.Runtime.CompilerServices;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
-using ShardedKv.Core.Store;
 using ShardedKv.Engine.Store;
 
 namespace ShardedKv.Engine.Groups;

@@ -1,12 +1,9 @@
 using System.Runtime.CompilerServices;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
-using ShardedKv.Core.Store;
 using ShardedKv.Engine.Collections;
 using ShardedKv.Engine.Expiry;
+using ShardedKv.Engine.HandOff;
 using ShardedKv.Engine.Locks;
 using ShardedKv.Engine.Sessions;
 using ShardedKv.Engine.Store;

@@ -1,8 +1,7 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Formats;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Store;
+using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Groups;

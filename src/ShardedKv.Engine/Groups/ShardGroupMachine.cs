@@ -1,20 +1,16 @@
 using System.Collections.Immutable;
-using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
-using ShardedKv.Core.Backups;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Formats;
-using ShardedKv.Core.HandOff;
-using ShardedKv.Core.Integrity;
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
-using ShardedKv.Core.Store;
+using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Backups;
 using ShardedKv.Engine.Collections;
 using ShardedKv.Engine.Cuts;
 using ShardedKv.Engine.Expiry;
-using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.HandOff;
+using ShardedKv.Engine.Integrity;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Engine.Sessions;
 using ShardedKv.Engine.Store;
@@ -22,7 +18,7 @@ using ShardedKv.Engine.Transactions;
 using ShardedKv.Engine.Watches;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Groups;
+namespace ShardedKv.Engine.Groups;
 
 /// <summary>The state machine of a data group. It applies committed log entries to the group's store, and answers reads
 /// from snapshots of that store.</summary>
@@ -41,8 +37,7 @@ namespace ShardedKv.Core.Groups;
 /// snapshot meanwhile. The machine knows nothing of leadership, so the caller must also make sure that the snapshot is
 /// recent enough for a read's tier.</para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ShardGroupMachine : IGroupMachine
+internal sealed class ShardGroupMachine : IGroupMachine
 {
     /// <summary>The most lock grants of earlier entries that are kept for <see cref="TakeGrantedLocks"/>. A waiter
     /// whose grant is dropped learns of it when it asks again some seconds later.</summary>
@@ -131,11 +126,6 @@ public sealed class ShardGroupMachine : IGroupMachine
 
     /// <inheritdoc cref="Read(KvRequest, IStoreSnapshot)"/>
     public KvReply Read(Get request, IStoreSnapshot snapshot) => Read(request, snapshot, default);
-
-    /// <summary>Always returns true, because a replica never holds a client's watch.</summary>
-    [Obsolete("Replicas hold requests of an internal type."), EditorBrowsable(EditorBrowsableState.Never)]
-    [SuppressMessage("Performance", "CA1822", Justification = "It was released as an instance member.")]
-    public bool HasNews(Watch request) => true;
 
     /// <summary>Like <see cref="Read(KvRequest, IStoreSnapshot, LogTime)"/>, but may answer <see cref="KeyLocked"/>.
     /// </summary>

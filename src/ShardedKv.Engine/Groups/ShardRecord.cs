@@ -1,11 +1,9 @@
 using Google.Protobuf;
-using ShardedKv.Core.Formats;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.HandOff;
 using ShardedKv.Engine.Watches;
 using ShardedKv.Raft;
 

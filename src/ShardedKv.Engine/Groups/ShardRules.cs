@@ -1,7 +1,5 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
-using ShardedKv.Core.Store;
 using ShardedKv.Engine.Batches;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Engine.Formats;
@@ -9,6 +7,7 @@ using ShardedKv.Engine.Locks;
 using ShardedKv.Engine.RangeDeletes;
 using ShardedKv.Engine.Scans;
 using ShardedKv.Engine.Sessions;
+using ShardedKv.Engine.Store;
 using ShardedKv.Engine.Transactions;
 using ShardedKv.Engine.Watches;
 

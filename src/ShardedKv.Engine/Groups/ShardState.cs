@@ -1,8 +1,7 @@
-namespace ShardedKv.Core.Groups;
+namespace ShardedKv.Engine.Groups;
 
 /// <summary>The state of one generation of a shard in a group. The numbers are part of the stored format.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ShardState
+internal enum ShardState
 {
     /// <summary>The group answers requests for the shard.</summary>
     Serving = 1,

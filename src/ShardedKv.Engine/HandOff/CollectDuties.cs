@@ -1,9 +1,8 @@
 using System.Collections.Immutable;
 using Google.Protobuf;
-using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Store;
 using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.HandOff;

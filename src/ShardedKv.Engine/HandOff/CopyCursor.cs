@@ -1,10 +1,10 @@
 using Google.Protobuf;
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.HandOff;
+namespace ShardedKv.Engine.HandOff;
 
 /// <summary>Records, in the target's store, how far the copy of a shard has progressed. Its indexes refer to the
 /// source's log.</summary>
@@ -14,8 +14,7 @@ namespace ShardedKv.Core.HandOff;
 /// Zero otherwise.</param>
 /// <param name="After">The key of the last copied row, in the form of <see cref="StagedRow.Key"/>. Empty if no row of
 /// the current round has been copied.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CopyCursor(CopyPhase Phase, LogIndex Since, LogIndex Until, ReadOnlyMemory<byte> After)
+internal sealed record CopyCursor(CopyPhase Phase, LogIndex Since, LogIndex Until, ReadOnlyMemory<byte> After)
 {
     /// <summary>The revision of the last copied row of the change history that the shard keeps for watchers. Those rows
     /// are immutable, so only later ones are missing.</summary>

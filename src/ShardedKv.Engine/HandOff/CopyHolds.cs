@@ -2,14 +2,13 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Keys;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.HandOff;
+namespace ShardedKv.Engine.HandOff;
 
 /// <summary>Tracks which part of a source's log must not be compacted, because running copies still need it.</summary>
 /// <remarks>A target that has fetched recently will ask for the entries that follow. If they were compacted, its copy
 /// would have to restart, and the copy of a group that writes faster than it is copied would never finish.</remarks>
 /// <param name="patience">How long a hold lasts if its target does not ask again.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CopyHolds(TimeSpan patience)
+internal sealed class CopyHolds(TimeSpan patience)
 {
     // There is at most one hold for each shard and move.
     private readonly Dictionary<(ShardId Shard, ConfigNumber Number), (LogIndex From, MonotonicTime Until)> holds = [];

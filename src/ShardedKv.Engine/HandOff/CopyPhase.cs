@@ -1,8 +1,7 @@
-namespace ShardedKv.Core.HandOff;
+namespace ShardedKv.Engine.HandOff;
 
 /// <summary>The two phases of a shard's copy. The numbers are part of the store's format.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum CopyPhase
+internal enum CopyPhase
 {
     /// <summary>The target copies the source's rows in key order.</summary>
     Rows = 1,

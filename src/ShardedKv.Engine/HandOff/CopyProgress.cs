@@ -1,7 +1,7 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.HandOff;
+namespace ShardedKv.Engine.HandOff;
 
 /// <summary>Reports the progress of one shard's copy. The counts start when the current leader of the target begins to
 /// work on the copy.</summary>
@@ -13,8 +13,7 @@ namespace ShardedKv.Core.HandOff;
 /// while the first pass over the rows is incomplete.</param>
 /// <param name="IsClose">True if the copy has nearly caught up, so that little would remain to be fetched after a
 /// freeze.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CopyProgress(
+internal sealed record CopyProgress(
     ShardId Shard, ConfigNumber Number, GroupId From, bool IsAnnounced, long Rows, long Bytes, long? Lag, bool IsClose)
 {
     /// <summary>Counts the pieces with which the copy got further than it had been before: to a later row, or to a

@@ -1,4 +1,3 @@
-using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Wire;
 using ShardedKv.Raft;
 

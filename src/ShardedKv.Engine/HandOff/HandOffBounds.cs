@@ -1,11 +1,10 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Engine.Sessions;
 
-namespace ShardedKv.Core.HandOff;
+namespace ShardedKv.Engine.HandOff;
 
 /// <summary>Defines the limits on what a hand-off sends, logs and keeps.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class HandOffBounds
+internal static class HandOffBounds
 {
     /// <summary>The maximum encoded size of the rows in one command or answer. A single row may exceed it.</summary>
     /// <remarks>Each piece costs one request, one log entry and one fsync, whatever its size. The links split it into

@@ -2,14 +2,13 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Wire;
 
-namespace ShardedKv.Core.HandOff;
+namespace ShardedKv.Engine.HandOff;
 
 /// <summary>A command that a hand-off writes to the log of its source or target group. All subtypes are in this
 /// file.</summary>
 /// <remarks>A command may arrive late or more than once. It therefore affects only the shard generation that it names,
 /// whichever configuration its group has reached.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record HandOffCommand
+internal abstract record HandOffCommand
 {
     private protected HandOffCommand(ShardId shard, ConfigNumber number)
     {
@@ -31,8 +30,7 @@ public abstract record HandOffCommand
 /// <see cref="HandOffBounds.BulkChunkBytesMax"/> when encoded.</param>
 /// <param name="SessionsFrom">The source has no session row before this key, so the target deletes its copies of such
 /// rows. Null leaves the sessions alone.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Stage(
+internal sealed record Stage(
     ShardId Shard, ConfigNumber Number, CopyCursor? Expected, CopyCursor Next, ImmutableArray<StagedRow> Rows,
     ReadOnlyMemory<byte>? SessionsFrom)
     : HandOffCommand(Shard, Number)
@@ -48,21 +46,17 @@ public sealed record Stage(
 
 /// <summary>Restarts a copy by deleting the target's copied rows. It is used when the source's log no longer has the
 /// missing changes, or when the copy does not match the source's hash.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StageAgain(ShardId Shard, ConfigNumber Number, CopyCursor Expected)
+internal sealed record StageAgain(ShardId Shard, ConfigNumber Number, CopyCursor Expected)
     : HandOffCommand(Shard, Number);
 
 /// <summary>Completes a copy in the target, if its hash matches the manifest's. The target serves the shard from this
 /// entry on, and must tell the source to <see cref="Collect"/> it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Install(ShardId Shard, ConfigNumber Number, HandOffManifest Manifest)
+internal sealed record Install(ShardId Shard, ConfigNumber Number, HandOffManifest Manifest)
     : HandOffCommand(Shard, Number);
 
 /// <summary>Deletes the frozen shard in the source, after the target has installed it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Collect(ShardId Shard, ConfigNumber Number) : HandOffCommand(Shard, Number);
+internal sealed record Collect(ShardId Shard, ConfigNumber Number) : HandOffCommand(Shard, Number);
 
 /// <summary>Records in the target that the source has deleted the shard, which ends the
 /// <see cref="CollectDuty"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Collected(ShardId Shard, ConfigNumber Number) : HandOffCommand(Shard, Number);
+internal sealed record Collected(ShardId Shard, ConfigNumber Number) : HandOffCommand(Shard, Number);

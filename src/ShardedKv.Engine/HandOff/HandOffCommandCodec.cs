@@ -1,21 +1,17 @@
 using Google.Protobuf;
-using ShardedKv.Core.Formats;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Formats;
-using ShardedKv.Engine.HandOff;
 using ShardedKv.Engine.Sessions;
 using ShardedKv.Raft;
 using Kind = ShardedKv.Engine.Formats.HandOffCommandMessage.Types.Kind;
 
-namespace ShardedKv.Core.HandOff;
+namespace ShardedKv.Engine.HandOff;
 
 /// <summary>Encodes a <see cref="HandOffCommand"/> as a GroupCommandMessage (log.proto) that holds a
 /// HandOffCommandMessage (handoff.proto), and decodes it again.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class HandOffCommandCodec
+internal static class HandOffCommandCodec
 {
     internal const int Field = GroupCommandMessage.HandOffFieldNumber;
 

@@ -2,10 +2,9 @@ using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
-using ShardedKv.Engine.HandOff;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.HandOff;
+namespace ShardedKv.Engine.HandOff;
 
 /// <summary>Drives the hand-offs of a target group on that group's leader. It copies the shards that are assigned or
 /// announced to the group, installs them, and then tells their sources to delete them.</summary>
@@ -17,8 +16,7 @@ namespace ShardedKv.Core.HandOff;
 /// <see cref="Follow"/> first, then passes in ticks, the sources' answers and the results of proposals, and drains
 /// <see cref="TryNextEffect"/>. It calls <see cref="Lost"/> when the replica stops leading.</para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class HandOffDriver
+internal sealed class HandOffDriver
 {
     /// <summary>Frozen shards whose copies have caught up need little but round trips, and their clients are waiting.
     /// This many times <see cref="HandOffOptions.CopiesMax"/> of them may be finished at once.</summary>
@@ -52,7 +50,7 @@ public sealed class HandOffDriver
     /// <summary>How much the copies slow this group's own clients down.</summary>
     internal Slowdown Slowdown { get; set; } = Slowdown.NoClients;
 
-    /// <summary>True if every node of the cluster supports <see cref="Groups.FeatureLevels.BulkPieces"/>.</summary>
+    /// <summary>True if every node of the cluster supports <see cref="Core.Requests.FeatureLevels.BulkPieces"/>.</summary>
     internal bool SupportsBulkPieces { get; set; }
 
     /// <summary>Whether copies measure round-trip times with probes. Without probes they assume that every group is
@@ -80,7 +78,7 @@ public sealed class HandOffDriver
     public bool TryNextEffect([NotNullWhen(true)] out HandOffEffect? effect) => effects.TryDequeue(out effect);
 
     /// <summary>Brings the copies and duties in line with the group's state. Call it when the replica becomes leader,
-    /// and whenever its <see cref="Groups.ShardGroupMachine.HandOffs"/> or the announced configuration
+    /// and whenever its <see cref="Engine.Groups.ShardGroupMachine.HandOffs"/> or the announced configuration
     /// changes.</summary>
     /// <param name="announced">The configuration that the meta group has announced but not published, or null if there
     /// is none.</param>

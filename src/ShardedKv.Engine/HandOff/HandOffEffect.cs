@@ -1,11 +1,10 @@
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.HandOff;
+namespace ShardedKv.Engine.HandOff;
 
 /// <summary>An action that the caller of a <see cref="HandOffDriver"/> must carry out. All subtypes are in this
 /// file.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record HandOffEffect
+internal abstract record HandOffEffect
 {
     private protected HandOffEffect()
     {
@@ -16,10 +15,8 @@ public abstract record HandOffEffect
 /// <c>HandOffDriver.Answered</c>.</summary>
 /// <param name="Turn">A round-robin counter. Taken modulo the number of replicas in the group's placement, it selects
 /// the replica.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AskGroup(GroupId Group, int Turn, HandOffMessage Question) : HandOffEffect;
+internal sealed record AskGroup(GroupId Group, int Turn, HandOffMessage Question) : HandOffEffect;
 
 /// <summary>Propose the command in the driver's own group, and pass the result to
 /// <see cref="HandOffDriver.Replied"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ProposeHandOff(HandOffCommand Command) : HandOffEffect;
+internal sealed record ProposeHandOff(HandOffCommand Command) : HandOffEffect;

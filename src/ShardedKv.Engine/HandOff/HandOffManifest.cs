@@ -1,12 +1,10 @@
-using System.ComponentModel;
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Backups;
 using ShardedKv.Engine.Formats;
 
-namespace ShardedKv.Core.HandOff;
+namespace ShardedKv.Engine.HandOff;
 
 /// <summary>Describes a shard as it was when its source froze it. The copy is complete when it has the same
 /// hash.</summary>
@@ -17,20 +15,9 @@ namespace ShardedKv.Core.HandOff;
 /// <param name="Time">The shard's own time, no earlier than its freeze. The target never judges a session's expiry by
 /// an earlier time.</param>
 /// <param name="Restored">The latest restore into the shard, or null if there was none.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HandOffManifest(
+internal sealed record HandOffManifest(
     ulong Hash, Revision Revision, LogTime Time, RestoreMark? Restored, RoutingRange Range)
 {
-    /// <summary>For callers that name the argument <c>LogTime</c>. Only <c>in</c> makes it another overload.</summary>
-    [Obsolete("The argument is now named Time."), EditorBrowsable(EditorBrowsableState.Never)]
-    public HandOffManifest(ulong Hash, Revision Revision, in LogTime LogTime, RestoreMark? Restored, RoutingRange Range)
-        : this(Hash, Revision, Time: LogTime, Restored, Range)
-    {
-    }
-
-    [Obsolete("Use Time."), EditorBrowsable(EditorBrowsableState.Never)]
-    public LogTime LogTime { get => Time; init => Time = value; }
-
     /// <summary>False only in logs that the first release wrote. In those, <see cref="Time"/> is the source's log time,
     /// and the target advances its own log time to it. That lets a group whose log time is hours ahead pull other
     /// groups forward and expire their sessions early.</summary>
@@ -80,19 +67,4 @@ public sealed record HandOffManifest(
             ChangesOmitParts = message.ChangesOmitParts,
         };
     }
-}
-
-/// <summary>Keeps an overload that differs from a member of <see cref="HandOffManifest"/> only in a parameter's
-/// name.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class HandOffManifestExtensions
-{
-    [Obsolete("The argument is now named Time."), EditorBrowsable(EditorBrowsableState.Never)]
-    public static void Deconstruct(
-        this HandOffManifest manifest,
-        out ulong Hash,
-        out Revision Revision,
-        out LogTime LogTime,
-        out RestoreMark? Restored,
-        out RoutingRange Range) => (Hash, Revision, LogTime, Restored, Range) = manifest;
 }

@@ -2,16 +2,14 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;
-using ShardedKv.Engine.HandOff;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.HandOff;
+namespace ShardedKv.Engine.HandOff;
 
 /// <summary>A message between the source and the target of a hand-off. All subtypes are in this file.</summary>
 /// <remarks>Messages may be lost or reordered, and the target retries its requests. An answer repeats the position that
 /// was requested, so that the target can recognize a late one.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record HandOffMessage
+internal abstract record HandOffMessage
 {
     private protected HandOffMessage(ShardId shard, ConfigNumber number)
     {
@@ -37,8 +35,7 @@ public abstract record HandOffMessage
 /// <summary>Asks the source for the rows that follow the key <paramref name="After"/>.</summary>
 /// <param name="Since">The source's log index up to which the copied rows are current, or zero in the first
 /// request.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PullRows(ShardId Shard, ConfigNumber Number, LogIndex Since, ReadOnlyMemory<byte> After)
+internal sealed record PullRows(ShardId Shard, ConfigNumber Number, LogIndex Since, ReadOnlyMemory<byte> After)
     : HandOffMessage(Shard, Number)
 {
     /// <summary>The answer may be as large as <see cref="HandOffBounds.BulkChunkBytesMax"/>.</summary>
@@ -48,8 +45,7 @@ public sealed record PullRows(ShardId Shard, ConfigNumber Number, LogIndex Since
 /// <summary>Asks the source for the rows that its log changed in (<paramref name="Since"/>, <paramref name="Until"/>],
 /// starting after the key <paramref name="After"/>.</summary>
 /// <param name="Until">Zero lets the source choose where the round ends.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PullChanges(
+internal sealed record PullChanges(
     ShardId Shard, ConfigNumber Number, LogIndex Since, LogIndex Until, ReadOnlyMemory<byte> After)
     : HandOffMessage(Shard, Number)
 {
@@ -59,16 +55,14 @@ public sealed record PullChanges(
 }
 
 /// <summary>Tells the source that the target has installed the shard, so that the source deletes it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CollectRequest(ShardId Shard, ConfigNumber Number) : HandOffMessage(Shard, Number);
+internal sealed record CollectRequest(ShardId Shard, ConfigNumber Number) : HandOffMessage(Shard, Number);
 
 /// <summary>Answers <see cref="PullRows"/>.</summary>
 /// <param name="At">The log index of the snapshot from which the rows were read. It is not below
 /// <paramref name="Since"/>.</param>
 /// <param name="Rows">The rows in key order. None of them is a deletion.</param>
 /// <param name="IsEnd">No rows come after these.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PulledRows(
+internal sealed record PulledRows(
     ShardId Shard, ConfigNumber Number, LogIndex Since, ReadOnlyMemory<byte> After, LogIndex At,
     ImmutableArray<StagedRow> Rows, bool IsEnd)
     : HandOffMessage(Shard, Number)
@@ -91,8 +85,7 @@ public sealed record PulledRows(
 /// <param name="SessionsFrom">The source has no session row before this key.</param>
 /// <param name="IsEnd">True if this is the last piece of the round.</param>
 /// <param name="Manifest">Null unless the shard is frozen and these rows complete the copy.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PulledChanges(
+internal sealed record PulledChanges(
     ShardId Shard,
     ConfigNumber Number,
     LogIndex Since,
@@ -114,11 +107,9 @@ public sealed record PulledChanges(
 }
 
 /// <summary>Answers <see cref="CollectRequest"/>: the source no longer has any data of this hand-off.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CollectAnswer(ShardId Shard, ConfigNumber Number) : HandOffMessage(Shard, Number);
+internal sealed record CollectAnswer(ShardId Shard, ConfigNumber Number) : HandOffMessage(Shard, Number);
 
 /// <summary>Refuses any of the target's requests.</summary>
 /// <param name="Since">The index from the request, or zero if the request had none.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PullRefused(ShardId Shard, ConfigNumber Number, LogIndex Since, PullRefusal Reason)
+internal sealed record PullRefused(ShardId Shard, ConfigNumber Number, LogIndex Since, PullRefusal Reason)
     : HandOffMessage(Shard, Number);

@@ -1,19 +1,16 @@
 using Google.Protobuf;
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Formats;
-using ShardedKv.Engine.HandOff;
 using ShardedKv.Raft;
 using Kind = ShardedKv.Engine.Formats.HandOffWireMessage.Types.Kind;
 
-namespace ShardedKv.Core.HandOff;
+namespace ShardedKv.Engine.HandOff;
 
 /// <summary>Encodes a <see cref="HandOffMessage"/> as a HandOffWireMessage (handoff.proto), and decodes it
 /// again.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class HandOffMessageCodec
+internal static class HandOffMessageCodec
 {
     private const int RowsField = HandOffWireMessage.RowsFieldNumber;
 

@@ -1,10 +1,9 @@
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.HandOff;
+namespace ShardedKv.Engine.HandOff;
 
 /// <summary>Holds the limits and timeouts with which a group's leader fetches shards.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HandOffOptions
+internal sealed record HandOffOptions
 {
     /// <summary>The maximum number of shards that are fetched at a time. Shards that are already assigned to the group
     /// have priority, and announced ones use only the slots that remain. Each copy may have three pieces in flight, and

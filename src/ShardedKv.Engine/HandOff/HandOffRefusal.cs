@@ -1,8 +1,7 @@
-namespace ShardedKv.Core.HandOff;
+namespace ShardedKv.Engine.HandOff;
 
 /// <summary>The reasons for which a group refuses a <see cref="HandOffCommand"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum HandOffRefusal
+internal enum HandOffRefusal
 {
     /// <summary>The group cannot apply the command yet, or the same log entry has already changed the generation. The
     /// command should be retried.</summary>

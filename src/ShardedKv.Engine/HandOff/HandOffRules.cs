@@ -1,5 +1,3 @@
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
 using ShardedKv.Engine.Groups;
 using ShardedKv.Raft;

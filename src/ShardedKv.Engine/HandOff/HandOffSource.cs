@@ -1,13 +1,10 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.HandOff;
-using ShardedKv.Core.Integrity;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Store;
 using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Integrity;
 using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 

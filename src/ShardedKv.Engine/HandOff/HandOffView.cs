@@ -4,7 +4,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.HandOff;
+namespace ShardedKv.Engine.HandOff;
 
 /// <summary>An immutable view of the shards that a group serves, receives and gives away, as one replica has applied
 /// them.</summary>
@@ -12,8 +12,7 @@ namespace ShardedKv.Core.HandOff;
 /// shard could seem empty for a moment, and be dissolved with the shard's data. All lists are ordered by shard and
 /// configuration number.</remarks>
 /// <param name="Configuration">The configuration that the group has applied.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HandOffView(
+internal sealed record HandOffView(
     GroupId Group,
     Configuration Configuration,
     ImmutableArray<ShardId> Serving,
@@ -42,14 +41,11 @@ public sealed record HandOffView(
 /// <param name="Number">The number of the configuration that gives the shard to the group. If it is above the group's
 /// own, the move is only announced.</param>
 /// <param name="Copy">The copy's cursor, or null if the copy has not begun.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StagingShard(ShardId Shard, ConfigNumber Number, GroupId From, CopyCursor? Copy);
+internal sealed record StagingShard(ShardId Shard, ConfigNumber Number, GroupId From, CopyCursor? Copy);
 
 /// <summary>A shard that this group has given away and not yet deleted.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FrozenShard(ShardId Shard, ConfigNumber Generation, ConfigNumber LostAt, GroupId To);
+internal sealed record FrozenShard(ShardId Shard, ConfigNumber Generation, ConfigNumber LostAt, GroupId To);
 
 /// <summary>Records that the group has installed the shard for configuration <paramref name="Number"/>, and must still
 /// tell the source <paramref name="From"/> to delete its copy.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CollectDuty(ShardId Shard, ConfigNumber Number, GroupId From);
+internal sealed record CollectDuty(ShardId Shard, ConfigNumber Number, GroupId From);

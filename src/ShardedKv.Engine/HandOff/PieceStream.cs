@@ -1,4 +1,3 @@
-using ShardedKv.Core.HandOff;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.HandOff;

@@ -1,9 +1,8 @@
-namespace ShardedKv.Core.HandOff;
+namespace ShardedKv.Engine.HandOff;
 
 /// <summary>The reasons for which a source refuses a target's request. The numbers are part of the wire
 /// format.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum PullRefusal
+internal enum PullRefusal
 {
     /// <summary>The source has not reached the configuration before the move, has not yet received the shard itself, or
     /// has not applied its log up to the requested position.</summary>

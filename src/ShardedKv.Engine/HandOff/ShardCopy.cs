@@ -1,7 +1,6 @@
-using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Store;
 using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.HandOff;

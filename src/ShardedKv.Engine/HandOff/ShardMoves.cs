@@ -2,15 +2,14 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.HandOff;
+namespace ShardedKv.Engine.HandOff;
 
 /// <summary>Lists the shards that one group gains and loses from one configuration to the next, sorted by
 /// range.</summary>
 /// <param name="Gained">The assignments of the gained shards in the next configuration.</param>
 /// <param name="Lost">The assignments of the lost shards in the next configuration, which name their new
 /// groups.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ShardMoves(ImmutableArray<ShardAssignment> Gained, ImmutableArray<ShardAssignment> Lost)
+internal sealed record ShardMoves(ImmutableArray<ShardAssignment> Gained, ImmutableArray<ShardAssignment> Lost)
 {
     public bool AreNone => Gained.IsEmpty && Lost.IsEmpty;
 

@@ -1,15 +1,13 @@
 using System.Runtime.CompilerServices;
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Wire;
 
-namespace ShardedKv.Core.HandOff;
+namespace ShardedKv.Engine.HandOff;
 
 /// <summary>One stored row of a shard, as it is sent to another group.</summary>
 /// <param name="Key">The stored key without the prefix that names the shard and generation. It begins with the byte for
 /// the row's kind.</param>
 /// <param name="Value">The stored value, or null if the source has no such row.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct StagedRow(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte>? Value) : IPackedRow<StagedRow>
+internal readonly record struct StagedRow(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte>? Value) : IPackedRow<StagedRow>
 {
     // The fields of StagedRowMessage in handoff.proto. The number is the deletion flag.
     static int IPackedRow<StagedRow>.ValueField => 2;

@@ -1,7 +1,5 @@
 using System.Buffers;
 using Google.Protobuf;
-using ShardedKv.Core.Formats;
-using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Formats;
 

@@ -1,8 +1,5 @@
 using System.Runtime.CompilerServices;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Store;
 using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Collections;
 using ShardedKv.Engine.Groups;

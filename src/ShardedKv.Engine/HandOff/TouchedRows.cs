@@ -1,10 +1,8 @@
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Store;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Store;
 using ShardedKv.Engine.Transactions;
 using ShardedKv.Raft;
 

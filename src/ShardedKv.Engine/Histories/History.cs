@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using System.Text;
-using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Recoveries;
 
 namespace ShardedKv.Engine.Histories;

@@ -1,4 +1,4 @@
-using ShardedKv.Core.Bootstrap;
+using ShardedKv.Engine.Bootstrap;
 
 namespace ShardedKv.Engine.Histories;
 

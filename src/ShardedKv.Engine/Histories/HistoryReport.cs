@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using Google.Protobuf;
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Engine.Histories;
 

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using ShardedKv.Actors.Status;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Engine.Histories;

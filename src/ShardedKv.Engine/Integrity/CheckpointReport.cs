@@ -1,4 +1,3 @@
-using ShardedKv.Core.Integrity;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Integrity;

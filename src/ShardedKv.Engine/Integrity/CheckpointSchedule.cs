@@ -1,14 +1,13 @@
-using ShardedKv.Core.Sessions;
+using ShardedKv.Core.Requests;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Integrity;
+namespace ShardedKv.Engine.Integrity;
 
 /// <summary>Decides after which log entries a replica takes a checkpoint of its state's hashes.</summary>
 /// <remarks>A checkpoint follows the first entry of each ten-second period of log time, and the last entry before the
 /// group became idle. The replicas of a group therefore choose the same indexes without communicating.</remarks>
 /// <param name="at">The store's log time before the first entry that is passed to <see cref="Applied"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CheckpointSchedule(LogTime at, MonotonicTime start)
+internal sealed class CheckpointSchedule(LogTime at, MonotonicTime start)
 {
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
 

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
 
 namespace ShardedKv.Engine.Integrity;
 

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Integrity;
+namespace ShardedKv.Engine.Integrity;
 
 /// <summary>Recomputes a store's hashes from its rows while log entries continue to be applied.</summary>
 /// <remarks>
@@ -14,8 +14,7 @@ namespace ShardedKv.Core.Integrity;
 /// snapshot before the next entry is applied, and add the range's rows from that snapshot. Call <see cref="Differing"/>
 /// after the last range.</para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RunningRecount
+internal sealed class RunningRecount
 {
     private readonly Dictionary<StateSection, ulong> counted = [];
     private readonly HashSet<StateSection> emptied = [];

@@ -1,5 +1,6 @@
-namespace ShardedKv.Core.Integrity;
+using ShardedKv.Engine.Store;
+
+namespace ShardedKv.Engine.Integrity;
 
 /// <summary>The hash of one section of a store.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SectionHash(StateSection Section, ulong Hash);
+internal readonly record struct SectionHash(StateSection Section, ulong Hash);

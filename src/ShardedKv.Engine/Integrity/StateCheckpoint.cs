@@ -1,13 +1,13 @@
 using System.Collections.Immutable;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Integrity;
+namespace ShardedKv.Engine.Integrity;
 
 /// <summary>The hashes of a store right after one log entry. Checkpoints are compared by content, and healthy replicas
 /// of a group have equal checkpoints at equal indexes.</summary>
 /// <param name="Sections">The hashes, ordered by section.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StateCheckpoint(LogIndex At, ImmutableArray<SectionHash> Sections)
+internal sealed record StateCheckpoint(LogIndex At, ImmutableArray<SectionHash> Sections)
 {
     public bool Equals(StateCheckpoint? other) =>
         other is not null && At == other.At && Sections.AsSpan().SequenceEqual(other.Sections.AsSpan());

@@ -1,13 +1,13 @@
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 
-namespace ShardedKv.Core.Integrity;
+namespace ShardedKv.Engine.Integrity;
 
 /// <summary>Compares one replica's checkpoints with those that the other members of its group report, to detect
 /// diverged state.</summary>
 /// <remarks>Only checkpoints at the same log index are compared. A state counts as correct only if a majority of the
 /// voters report it. The class is not thread-safe.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StateComparison(ReplicaId self)
+internal sealed class StateComparison(ReplicaId self)
 {
     /// <summary>The number of checkpoints that are kept for each replica; the oldest is dropped first. At one every ten
     /// seconds, they cover more than a minute.</summary>

@@ -1,6 +1,6 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Integrity;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 
 namespace ShardedKv.Engine.Integrity;
 

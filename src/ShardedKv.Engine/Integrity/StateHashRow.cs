@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using ShardedKv.Core.Formats;
+using ShardedKv.Core.Wire;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Integrity;

@@ -1,12 +1,10 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
-using ShardedKv.Core.Store;
-using ShardedKv.Engine.Integrity;
 using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Integrity;
+namespace ShardedKv.Engine.Integrity;
 
 /// <summary>Maintains a hash for each section of a store, and updates it with every applied log entry.</summary>
 /// <remarks>
@@ -21,8 +19,7 @@ namespace ShardedKv.Core.Integrity;
 /// 1.1 to 1.3 times as long as without hashes. A hash chained over the entries' writes was rejected. It would need no
 /// reads, but would reveal a corrupted row only if a later entry's outcome depended on it.</para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StateHashes
+internal sealed class StateHashes
 {
     private readonly Dictionary<StateSection, ulong> hashes;
     private readonly List<byte[]> unread = [];

@@ -1,12 +1,12 @@
 using System.Collections.Immutable;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Integrity;
+namespace ShardedKv.Engine.Integrity;
 
 /// <summary>The result of comparing replicas whose states differ at one log index. All subtypes are nested
 /// here.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record StateVerdict(LogIndex At)
+internal abstract record StateVerdict(LogIndex At)
 {
     /// <summary>A majority of the voters agrees on a state that differs from this replica's. This replica must stop
     /// serving.</summary>

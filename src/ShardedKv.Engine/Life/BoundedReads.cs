@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Life;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Life;

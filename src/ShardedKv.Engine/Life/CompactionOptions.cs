@@ -1,11 +1,10 @@
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>Sets when a Raft log is compacted, and how much of it is kept. Compaction only discards entries that are
 /// durable in the store.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CompactionOptions
+internal sealed record CompactionOptions
 {
     /// <summary>Compaction is due when it would discard this many entries, or <see cref="BytesMin"/> bytes.</summary>
     public int EntriesMin { get; init; } = 16_384;

@@ -1,13 +1,10 @@
-using ShardedKv.Engine.Life;
-
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>Describes the state of the disk that a node's replicas write to, as that node reports it.</summary>
 /// <param name="HasRoom">False if the disk counts as full for clients' writes. Its reserve still has space for votes
 /// and for the small writes that groups make themselves.</param>
 /// <param name="WriteTime">The recent latency of a write to the Raft log.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct DiskReport(bool HasRoom, TimeSpan WriteTime)
+internal readonly record struct DiskReport(bool HasRoom, TimeSpan WriteTime)
 {
     /// <summary>A disk counts as slow when its writes take this many times as long as another disk's.</summary>
     public const int SlowTimes = 10;

@@ -1,14 +1,13 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Engine.Life;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>Compares the disks of a group's replicas, as far as one node knows their state.</summary>
 /// <param name="reports">The reports of the replicas whose nodes are reachable.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GroupDisks(ImmutableDictionary<ReplicaId, DiskReport> reports)
+internal sealed class GroupDisks(ImmutableDictionary<ReplicaId, DiskReport> reports)
 {
     public static GroupDisks Unknown { get; } = new(ImmutableDictionary<ReplicaId, DiskReport>.Empty);
 

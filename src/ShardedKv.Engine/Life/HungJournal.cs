@@ -1,4 +1,5 @@
 using ShardedKv.Raft;
+using ShardedKv.Raft.Transfer;
 
 namespace ShardedKv.Engine.Life;
 

@@ -1,9 +1,8 @@
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>Numbers an event in a replica's journal. Numbers start at 1, have no gaps, and are never reused after a
 /// deletion.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct JournalSequence(long Value) : IComparable<JournalSequence>
+internal readonly record struct JournalSequence(long Value) : IComparable<JournalSequence>
 {
     /// <summary>The highest sequence number of a journal that has never been written to.</summary>
     public static JournalSequence Zero => default;

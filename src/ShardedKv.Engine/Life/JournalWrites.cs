@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Life;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Messages;
 
 namespace ShardedKv.Engine.Life;
 

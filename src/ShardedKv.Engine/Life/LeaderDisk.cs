@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Life;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Transfer;
 
 namespace ShardedKv.Engine.Life;
 

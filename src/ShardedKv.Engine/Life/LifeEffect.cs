@@ -1,12 +1,13 @@
 using System.Collections.Immutable;
+using ShardedKv.Core.Life;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Messages;
 
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>An action that a replica asks its caller to perform. The caller performs effects in the order in which it
 /// receives them. Applications cannot derive further effects.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record LifeEffect
+internal abstract record LifeEffect
 {
     private protected LifeEffect()
     {
@@ -16,62 +17,50 @@ public abstract record LifeEffect
 /// <summary>Append the event to the journal, and then call <see cref="ReplicaLife.JournalWritten"/> or
 /// <see cref="ReplicaLife.JournalFailed"/>. Several writes may be in flight, and they must complete in order.</summary>
 /// <param name="Sequence">The sequence number that the event must get in the journal.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record WriteJournal(ReplicaEvent Event, PersistToken Token, JournalSequence Sequence) : LifeEffect;
+internal sealed record WriteJournal(ReplicaEvent Event, PersistToken Token, JournalSequence Sequence) : LifeEffect;
 
 /// <summary>Delete the journal's events up to and including this one. The replica expects no answer, because the next
 /// deletion covers one that failed or was lost in a crash. A partial deletion is allowed if the remaining events have
 /// no gap.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DeleteJournal(JournalSequence UpTo) : LifeEffect;
+internal sealed record DeleteJournal(JournalSequence UpTo) : LifeEffect;
 
 /// <summary>Send the message to another replica. It may leave at once, because everything that it depends on is already
 /// durable.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Send(Message Message) : LifeEffect;
+internal sealed record Send(Message Message) : LifeEffect;
 
 /// <summary>Apply the committed entry to the store, and then call <see cref="ReplicaLife.AppliedUpTo"/>.</summary>
 /// <param name="Origins">The tag of each command in the entry's batch, in order, so that each proposer gets its reply.
 /// Empty if the entry was not proposed here.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Apply(Entry Entry, ImmutableArray<ProposalTag> Origins) : LifeEffect;
+internal sealed record Apply(Entry Entry, ImmutableArray<ProposalTag> Origins) : LifeEffect;
 
 /// <summary>Serve these reads from the store as it is now or later. The results are then linearizable, or as fresh as
 /// each read requires.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ServeReads(ImmutableArray<ReadTag> Tags) : LifeEffect;
+internal sealed record ServeReads(ImmutableArray<ReadTag> Tags) : LifeEffect;
 
 /// <summary>Read the values from the store as it is now or later, and return them only if
 /// <see cref="ReplicaLife.HoldsLease"/> is true afterwards. Otherwise submit the reads again with new tags, because
 /// this effect is the only answer that these tags get.</summary>
 /// <param name="Term">The term to pass to <see cref="ReplicaLife.HoldsLease"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ServeLeaseReads(ImmutableArray<ReadTag> Tags, Term Term) : LifeEffect;
+internal sealed record ServeLeaseReads(ImmutableArray<ReadTag> Tags, Term Term) : LifeEffect;
 
 /// <summary>Refuse these proposals. They get no other answer.</summary>
 /// <param name="LeaderHint">Another replica that is believed to lead, or null if none is known.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RefuseProposals(ImmutableArray<ProposalTag> Tags, RefusalKind Kind, ReplicaId? LeaderHint)
+internal sealed record RefuseProposals(ImmutableArray<ProposalTag> Tags, RefusalKind Kind, ReplicaId? LeaderHint)
     : LifeEffect;
 
 /// <summary>Refuse these reads. They get no other answer, and are always safe to retry.</summary>
 /// <param name="LeaderHint">Another replica that is believed to lead, or null if none is known.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RefuseReads(ImmutableArray<ReadTag> Tags, RefusalKind Kind, ReplicaId? LeaderHint) : LifeEffect;
+internal sealed record RefuseReads(ImmutableArray<ReadTag> Tags, RefusalKind Kind, ReplicaId? LeaderHint) : LifeEffect;
 
 /// <summary>The only answer to a call of <see cref="ReplicaLife.ChangeMembers"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AnswerMembership(MembershipTag Tag, MembershipAnswer Answer) : LifeEffect;
+internal sealed record AnswerMembership(MembershipTag Tag, MembershipAnswer Answer) : LifeEffect;
 
 /// <summary>The only answer to a call of <see cref="ReplicaLife.TransferLeadership"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AnswerTransfer(TransferTag Tag, TransferAnswer Answer) : LifeEffect;
+internal sealed record AnswerTransfer(TransferTag Tag, TransferAnswer Answer) : LifeEffect;
 
 /// <summary>Reports that the replica's role, term or known leader has changed.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LeadershipChanged(ReplicaStatus Status) : LifeEffect;
+internal sealed record LeadershipChanged(ReplicaStatus Status) : LifeEffect;
 
 /// <summary>The last effect: the replica has stopped, and this instance cannot be restarted. Drop the snapshots that it
 /// has made or is fetching.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Stop(string Reason) : LifeEffect;
+internal sealed record Stop(string Reason) : LifeEffect;

@@ -1,9 +1,8 @@
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>The reason why a replica stopped while its node kept running. It decides how the replica is restarted; see
 /// <see cref="Restart"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum LifeEnd
+internal enum LifeEnd
 {
     /// <summary>An invariant was violated, or the cause is unknown. The same fault could strike again and affect other
     /// data.</summary>

@@ -1,11 +1,9 @@
-using ShardedKv.Engine.Life;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>Limits the queues, entries and log of a <see cref="ReplicaLife"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LifeOptions
+internal sealed record LifeOptions
 {
     /// <summary>The maximum number of proposals that are submitted but not yet applied. Further ones are refused as
     /// busy.</summary>

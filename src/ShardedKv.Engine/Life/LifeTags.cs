@@ -1,33 +1,29 @@
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>Identifies a proposal. The caller chooses it, and it must be unique within one
 /// <see cref="ReplicaLife"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ProposalTag(long Value)
+internal readonly record struct ProposalTag(long Value)
 {
     public override string ToString() => $"proposal{Value}";
 }
 
 /// <summary>Identifies a read. The caller chooses it, and it must be unique within one
 /// <see cref="ReplicaLife"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ReadTag(long Value)
+internal readonly record struct ReadTag(long Value)
 {
     public override string ToString() => $"read{Value}";
 }
 
 /// <summary>Identifies a membership change. The caller chooses it, and it must be unique within one
 /// <see cref="ReplicaLife"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct MembershipTag(long Value)
+internal readonly record struct MembershipTag(long Value)
 {
     public override string ToString() => $"membership{Value}";
 }
 
 /// <summary>Identifies a leadership transfer. The caller chooses it, and it must be unique within one
 /// <see cref="ReplicaLife"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct TransferTag(long Value)
+internal readonly record struct TransferTag(long Value)
 {
     public override string ToString() => $"transfer{Value}";
 }

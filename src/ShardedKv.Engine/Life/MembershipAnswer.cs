@@ -1,10 +1,9 @@
-using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>The outcome of a proposed membership change. The nested records are its only cases.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record MembershipAnswer
+internal abstract record MembershipAnswer
 {
     private MembershipAnswer()
     {

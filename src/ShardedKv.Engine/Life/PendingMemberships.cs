@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Life;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
+using ShardedKv.Raft.Snapshots;
 
 namespace ShardedKv.Engine.Life;
 

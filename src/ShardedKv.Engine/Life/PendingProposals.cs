@@ -1,10 +1,8 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.HandOff;
-using ShardedKv.Core.Life;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.HandOff;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Life;

@@ -1,5 +1,5 @@
-using ShardedKv.Core.Life;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Transfer;
 
 namespace ShardedKv.Engine.Life;
 

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.Life;
+using ShardedKv.Engine.Groups;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Life;

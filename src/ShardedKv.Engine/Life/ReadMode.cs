@@ -1,12 +1,11 @@
 using ShardedKv.Core.Requests;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>Says how fresh a read must be, and how the replica ensures that. The static members create its only
 /// cases.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record ReadMode
+internal abstract record ReadMode
 {
     private ReadMode()
     {

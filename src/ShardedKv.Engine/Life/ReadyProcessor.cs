@@ -1,5 +1,6 @@
 using ShardedKv.Core.Life;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Snapshots;
 
 namespace ShardedKv.Engine.Life;
 

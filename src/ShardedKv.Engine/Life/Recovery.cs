@@ -1,7 +1,8 @@
-using ShardedKv.Engine.Life;
+using ShardedKv.Core.Life;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>Replays a replica's journal at startup, and creates the <see cref="ReplicaLife"/> that continues from
 /// it.</summary>
@@ -10,8 +11,7 @@ namespace ShardedKv.Core.Life;
 /// <param name="initial">The membership that the group was founded with. It is in force while neither the log nor the
 /// store holds a change. It must be the same at all replicas, including those added later. Given the current members
 /// instead, a replica that has not seen the changes could be elected by a separate majority.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Recovery(ReplicaId self, Membership initial)
+internal sealed class Recovery(ReplicaId self, Membership initial)
 {
     private readonly RecoveredLog log = new(initial);
     private readonly JournalExtent extent = new();

@@ -1,8 +1,7 @@
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>Thrown when a replica's data on disk is inconsistent, so that the replica must not start.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RecoveryException(string message) : Exception(message)
+internal sealed class RecoveryException(string message) : Exception(message)
 {
     /// <summary>True if the journal is intact but the store is before the start of the log. Fetching a newer store
     /// repairs this.</summary>

@@ -1,8 +1,7 @@
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>The reason why a replica refused a proposal or a read.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum RefusalKind
+internal enum RefusalKind
 {
     /// <summary>The replica does not lead. The request had no effect.</summary>
     NotLeader = 1,

@@ -2,12 +2,11 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Requests;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>Converts a replica's refusals into replies for clients. Each of these replies allows the client to retry
 /// the same request.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Refusals
+internal static class Refusals
 {
     private static readonly TimeSpan BusyHint = TimeSpan.FromMilliseconds(50);
 

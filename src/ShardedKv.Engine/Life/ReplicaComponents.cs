@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.Life;
+using ShardedKv.Engine.Groups;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Messages;
 
 namespace ShardedKv.Engine.Life;
 

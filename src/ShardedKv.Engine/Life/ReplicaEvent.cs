@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ShardedKv.Engine.Life;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Life;
@@ -9,8 +10,7 @@ namespace ShardedKv.Core.Life;
 /// <param name="Entries">Consecutive entries. If the log already has the first one's index, it is truncated before that
 /// index.</param>
 /// <param name="Start">The new start of the log, or null if it is unchanged.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReplicaEvent(HardState HardState, ImmutableArray<Entry> Entries, StartChange? Start = null)
+internal sealed record ReplicaEvent(HardState HardState, ImmutableArray<Entry> Entries, StartChange? Start = null)
 {
     public bool Equals(ReplicaEvent? other) =>
         other is not null && HardState == other.HardState && Start == other.Start

@@ -1,16 +1,17 @@
 using System.Runtime.InteropServices;
 using Google.Protobuf;
-using ShardedKv.Core.Formats;
+using ShardedKv.Core.Life;
 using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
+using ShardedKv.Raft.Messages;
 
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>Encodes and decodes journal events as the <c>ReplicaEventMessage</c> of event.proto. It does not use the
 /// generated code, so that encoding copies each payload once and decoding does not copy it at all.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ReplicaEventCodec
+internal static class ReplicaEventCodec
 {
     /// <summary>The format of an event that only adds entries or changes the hard state. Every version can read
     /// it.</summary>

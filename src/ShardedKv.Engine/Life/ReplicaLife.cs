@@ -1,14 +1,16 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.HandOff;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Core.Life;
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.HandOff;
-using ShardedKv.Engine.Life;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
+using ShardedKv.Raft.Messages;
+using ShardedKv.Raft.Snapshots;
+using ShardedKv.Raft.Transfer;
 
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>Drives the Raft core for one run of a replica, from its recovery until it stops. It decides what is written
 /// to the journal (the Raft log on disk), sent, applied to the store and answered, and in which order.</summary>
@@ -28,8 +30,7 @@ namespace ShardedKv.Core.Life;
 /// stopped. It then drops messages and refuses requests. A stopped instance is never restarted: a new one is recovered
 /// from disk.</para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ReplicaLife
+internal sealed class ReplicaLife
 {
     /// <summary>The token for the write of recovery's log reset. Raft's own tokens start at 1.</summary>
     private static readonly PersistToken ResetToken = new(0);
@@ -101,12 +102,6 @@ public sealed class ReplicaLife
             CheckLeadershipAndPump();
         }
     }
-
-    /// <summary>Keeps source compatibility for callers that name the argument <c>wallClock</c>. The <c>in</c> modifier
-    /// only serves to make it a separate overload.</summary>
-    [Obsolete("Pass the log time of the newest applied entry as 'applied'."),
-        EditorBrowsable(EditorBrowsableState.Never)]
-    public void Tick(MonotonicTime now, in LogTime wallClock) => Tick(now, applied: wallClock);
 
     /// <summary>Sets the current time without counting a tick. Call it before every input that has no time parameter.
     /// Otherwise a process that was paused would handle old answers before its next tick, and bounded reads would take

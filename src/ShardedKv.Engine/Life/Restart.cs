@@ -1,12 +1,8 @@
-using System.ComponentModel;
-using System.Runtime.CompilerServices;
-
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>Says how a stopped replica is brought back. A replica is never restarted in place: a new instance recovers
 /// from disk.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record Restart
+internal abstract record Restart
 {
     public static readonly TimeSpan PauseMin = TimeSpan.FromSeconds(1);
     public static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(30);
@@ -55,11 +51,6 @@ public abstract record Restart
         LifeEnd.Broken => new Repair("report this as a bug and include this node's log; restart the node to try again"),
         _ => throw new ArgumentOutOfRangeException(nameof(end), end, "unknown reason for a replica to stop"),
     };
-
-    [Obsolete("Use the overload with hasServer."), EditorBrowsable(EditorBrowsableState.Never)]
-    [OverloadResolutionPriority(-1)]
-    public static Restart After(LifeEnd end, int tries, bool isAlone = false) =>
-        After(end, tries, isAlone, hasServer: false);
 
     private static TimeSpan PauseOf(int tries, TimeSpan max) =>
         TimeSpan.FromTicks(Math.Min(max.Ticks, PauseMin.Ticks << Math.Min(tries, 10)));

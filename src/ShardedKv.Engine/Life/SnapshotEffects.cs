@@ -1,29 +1,25 @@
-using ShardedKv.Raft;
+using ShardedKv.Raft.Snapshots;
 
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>Take a snapshot of the store as it is now or slightly later, which other replicas can fetch under this ID
 /// while the store keeps changing. Then call <see cref="ReplicaLife.SnapshotMade"/> or
 /// <see cref="ReplicaLife.SnapshotNotMade"/>. Only one snapshot is made at a time.</summary>
 /// <param name="Id">An ID that is unique in the group, even across restarts.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MakeSnapshot(SnapshotId Id) : LifeEffect;
+internal sealed record MakeSnapshot(SnapshotId Id) : LifeEffect;
 
 /// <summary>Release this snapshot, which the replica no longer offers to any follower. A fetch that is in progress then
 /// fails.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DropSnapshot(SnapshotId Id) : LifeEffect;
+internal sealed record DropSnapshot(SnapshotId Id) : LifeEffect;
 
 /// <summary>Fetch the snapshot from its source, verify it, and stage it durably next to the store, which stays in use.
 /// Then call <see cref="ReplicaLife.SnapshotStaged"/>. On any failure, including a source that is gone or has dropped
 /// the snapshot, call <see cref="ReplicaLife.SnapshotFailed"/>. Only one snapshot is fetched at a time.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FetchSnapshot(SnapshotReference Snapshot) : LifeEffect;
+internal sealed record FetchSnapshot(SnapshotReference Snapshot) : LifeEffect;
 
 /// <summary>Replace the store with the staged snapshot, durably and atomically: a crash must leave either the old store
 /// or the new one, each with its position and membership.</summary>
 /// <remarks>Afterwards call <see cref="ReplicaLife.StoreSwapped"/>, or <see cref="ReplicaLife.SnapshotFailed"/> if the
 /// store is unchanged, or else <see cref="ReplicaLife.StoreFailed"/>. All entries that were handed out have been
 /// applied, and no more are handed out until that call.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SwapStore(SnapshotReference Snapshot) : LifeEffect;
+internal sealed record SwapStore(SnapshotReference Snapshot) : LifeEffect;

@@ -1,5 +1,5 @@
-using ShardedKv.Core.Life;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Snapshots;
 
 namespace ShardedKv.Engine.Life;
 

@@ -1,10 +1,9 @@
-using ShardedKv.Raft;
+using ShardedKv.Raft.Transfer;
 
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>The outcome of a leadership transfer. The nested records are its only cases.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record TransferAnswer
+internal abstract record TransferAnswer
 {
     private TransferAnswer()
     {

@@ -1,16 +1,16 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Configurations;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 
-namespace ShardedKv.Core.Members;
+namespace ShardedKv.Engine.Members;
 
 /// <summary>Computes the membership changes that a group's leader proposes to reach the group's placement.</summary>
 /// <remarks>Replica numbers are issued in ascending order, and the changes keep the greatest number among the members
 /// from falling. So that number tells a leader when its placement is older than its group's membership. Logging the
 /// placement's version in the group was rejected, because it would need a new kind of entry for what the membership
 /// already shows.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class GroupMembers
+internal static class GroupMembers
 {
     /// <summary>Returns the next membership. Call it again whenever one of its arguments changes.</summary>
     /// <remarks>New replicas first become learners. Then one joint-consensus change promotes all of them and removes

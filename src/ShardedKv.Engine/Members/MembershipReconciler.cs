@@ -1,8 +1,9 @@
-using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Life;
+using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 
-namespace ShardedKv.Core.Members;
+namespace ShardedKv.Engine.Members;
 
 /// <summary>Changes a group's membership step by step to match its placement, while this replica leads.
 /// <see cref="GroupMembers"/> chooses each step.</summary>
@@ -11,8 +12,7 @@ namespace ShardedKv.Core.Members;
 /// derived from the membership in force, so a step that was lost with its leader is proposed again.</remarks>
 /// <param name="lagMax">How many entries a replica may lack and still count as caught up. Raft checks more strictly,
 /// and refuses a change that comes too early.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MembershipReconciler(int lagMax)
+internal sealed class MembershipReconciler(int lagMax)
 {
     // The retry interval in milliseconds while neither the placement nor the membership changes. Meanwhile a learner
     // may catch up, or an earlier change may be committed.

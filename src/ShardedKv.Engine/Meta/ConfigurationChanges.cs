@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Raft;
 

@@ -1,8 +1,7 @@
 using ShardedKv.Core.Configurations;
 
-namespace ShardedKv.Core.Meta;
+namespace ShardedKv.Engine.Meta;
 
 /// <summary>Identifies a node that has been removed from the cluster.</summary>
 /// <param name="Incarnation">The node's data directory at that time. The name may join again with another one.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DrainedNode(NodeName Name, IncarnationId Incarnation);
+internal sealed record DrainedNode(NodeName Name, IncarnationId Incarnation);

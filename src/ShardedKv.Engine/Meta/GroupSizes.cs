@@ -1,6 +1,3 @@
-using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Meta;
-
 namespace ShardedKv.Engine.Meta;
 
 /// <summary>Decides how many voters a group should have once the cluster has enough nodes.</summary>

@@ -3,12 +3,11 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Meta;
+namespace ShardedKv.Engine.Meta;
 
 /// <summary>Computes the shard map of a new cluster. The result is deterministic, and does not depend on the order of
 /// the groups.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class InitialPlan
+internal static class InitialPlan
 {
     /// <summary>Splits the hash space into equal ranges, and assigns them round-robin in the order of the groups'
     /// numbers. So the groups' shard counts differ by at most one, and consecutive shards are in different

@@ -1,18 +1,17 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
-using ShardedKv.Engine.Meta;
+using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Meta;
+namespace ShardedKv.Engine.Meta;
 
 /// <summary>A command in the meta group's log, which changes its state. Only this assembly can add kinds of
 /// commands.</summary>
 /// <remarks>Most of the controller's commands carry its epoch, which acts as a fencing token. The meta group answers
 /// them with <see cref="MetaConflict"/> unless that epoch is the newest.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record MetaCommand
+internal abstract record MetaCommand
 {
     private protected MetaCommand(RequestId request) => Request = request;
 
@@ -23,8 +22,7 @@ public abstract record MetaCommand
 /// cluster.</summary>
 /// <param name="MetaPlacement">The placement of g0. New replicas are numbered after its greatest replica
 /// number.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record InitializeMeta(
+internal sealed record InitializeMeta(
     RequestId Request,
     ClusterId Cluster,
     StoreLimits Limits,
@@ -41,12 +39,10 @@ public sealed record InitializeMeta(
 
 /// <summary>Adds a node or updates its record. From feature level 6 on, a node with another incarnation is a new node
 /// under the same name, and the old node's replicas count as lost.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RegisterNode(RequestId Request, NodeRecord Node) : MetaCommand(Request);
+internal sealed record RegisterNode(RequestId Request, NodeRecord Node) : MetaCommand(Request);
 
 /// <summary>Starts a new epoch for this holder. From then on, every command with an earlier epoch conflicts.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AcquireEpoch(RequestId Request, string Holder) : MetaCommand(Request)
+internal sealed record AcquireEpoch(RequestId Request, string Holder) : MetaCommand(Request)
 {
     /// <summary>The epoch that must be current, so that a delayed command cannot depose its sender's successor. Null
     /// accepts any epoch.</summary>
@@ -57,12 +53,10 @@ public sealed record AcquireEpoch(RequestId Request, string Holder) : MetaComman
 /// join.</summary>
 /// <param name="FeatureLevel">The new level, which every registered node must support. A level that is not above the
 /// current one changes nothing.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RaiseLevel(RequestId Request, long Epoch, int FeatureLevel) : MetaCommand(Request);
+internal sealed record RaiseLevel(RequestId Request, long Epoch, int FeatureLevel) : MetaCommand(Request);
 
 /// <summary>Forms a data group with a replica on each of these nodes; the first is the preferred leader.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FormGroup(RequestId Request, long Epoch, ImmutableArray<NodeName> Nodes) : MetaCommand(Request)
+internal sealed record FormGroup(RequestId Request, long Epoch, ImmutableArray<NodeName> Nodes) : MetaCommand(Request)
 {
     /// <summary>The operation that the group is formed for, or null if there is none. Each part forms at most one
     /// group.</summary>
@@ -72,13 +66,11 @@ public sealed record FormGroup(RequestId Request, long Epoch, ImmutableArray<Nod
 /// <summary>Identifies one of the groups that an operation forms.</summary>
 /// <param name="Ordinal">The group's position in the operation. Groups are formed in order from 0, without a
 /// gap.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record OperationPart(RequestId Operation, int Ordinal);
+internal sealed record OperationPart(RequestId Operation, int Ordinal);
 
 /// <summary>Publishes the next configuration and discards any plan, provided that <paramref name="Expected"/> is the
 /// last configuration and <paramref name="Epoch"/> is the newest epoch.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PutConfiguration(
+internal sealed record PutConfiguration(
     RequestId Request, ConfigNumber Expected, long Epoch, ImmutableArray<ShardAssignment> Shards) : MetaCommand(Request)
 {
     /// <summary>The pending operation that this configuration completes, or null if there is none.</summary>
@@ -87,27 +79,23 @@ public sealed record PutConfiguration(
 
 /// <summary>Announces the next configuration, so that groups can copy shards in advance. It has the same conditions as
 /// <see cref="PutConfiguration"/>, and replaces any earlier plan.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PlanConfiguration(
+internal sealed record PlanConfiguration(
     RequestId Request, ConfigNumber Expected, long Epoch, ImmutableArray<ShardAssignment> Shards, RequestId Operation)
     : MetaCommand(Request);
 
 /// <summary>Submits a cluster operation. The request's ID becomes the operation's ID.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SubmitOperation(RequestId Request, OperationBody Body) : MetaCommand(Request);
+internal sealed record SubmitOperation(RequestId Request, OperationBody Body) : MetaCommand(Request);
 
 /// <summary>Ends an operation without a new configuration, and discards its plan.</summary>
 /// <param name="Outcome">The final outcome, which must not be pending.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FinishOperation(RequestId Request, long Epoch, RequestId Operation, OperationOutcome Outcome)
+internal sealed record FinishOperation(RequestId Request, long Epoch, RequestId Operation, OperationOutcome Outcome)
     : MetaCommand(Request);
 
 /// <summary>Adds a replica to a group's placement. The node must be registered, must not be draining, and must not have
 /// a voting replica of the group yet.</summary>
 /// <param name="Version">The placement's expected version. The command conflicts with any other.</param>
 /// <param name="Instead">The replica that the new one replaces, or null if the group grows.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PlaceReplica(
+internal sealed record PlaceReplica(
     RequestId Request, long Epoch, GroupId Group, long Version, NodeName Node, ReplicaId? Instead)
     : MetaCommand(Request)
 {
@@ -134,8 +122,7 @@ internal sealed record DropReplica(
 /// <summary>Removes a leaving replica from its placement, after which its node deletes it. Propose it only once the
 /// replica is no longer a member of the group.</summary>
 /// <param name="Version">The placement's expected version. The command conflicts with any other.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RemoveReplica(RequestId Request, long Epoch, GroupId Group, long Version, ReplicaId Replica)
+internal sealed record RemoveReplica(RequestId Request, long Epoch, GroupId Group, long Version, ReplicaId Replica)
     : MetaCommand(Request)
 {
     /// <summary>Whether the replica keeps its data as a standby, provided that its node stays in the cluster.</summary>
@@ -143,5 +130,4 @@ public sealed record RemoveReplica(RequestId Request, long Epoch, GroupId Group,
 }
 
 /// <summary>Deletes the placement of a group that has left.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DissolveGroup(RequestId Request, long Epoch, GroupId Group) : MetaCommand(Request);
+internal sealed record DissolveGroup(RequestId Request, long Epoch, GroupId Group) : MetaCommand(Request);

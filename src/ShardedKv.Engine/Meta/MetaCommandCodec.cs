@@ -1,20 +1,19 @@
 using System.Collections.Immutable;
 using Google.Protobuf;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Formats;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Failover;
 using ShardedKv.Engine.Formats;
-using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Meta;
+namespace ShardedKv.Engine.Meta;
 
 /// <summary>Converts the commands in g0's log to and from <c>MetaCommandMessage</c> of meta.proto.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class MetaCommandCodec
+internal static class MetaCommandCodec
 {
     /// <summary>Returns the feature level that a replica must support to apply the command.</summary>
     internal static int LevelOf(MetaCommand command) => command switch

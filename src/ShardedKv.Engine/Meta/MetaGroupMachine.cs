@@ -1,16 +1,15 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using Google.Protobuf;
-using ShardedKv.Core.Formats;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.Integrity;
-using ShardedKv.Core.Sessions;
-using ShardedKv.Core.Store;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Formats;
-using ShardedKv.Engine.Meta;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Integrity;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Meta;
+namespace ShardedKv.Engine.Meta;
 
 /// <summary>The replicated state machine of the meta group (g0). It decodes each committed entry, lets
 /// <see cref="MetaRules"/> decide its commands, and stores the result.</summary>
@@ -21,8 +20,7 @@ namespace ShardedKv.Core.Meta;
 /// becomes visible only after that write. An entry that was applied before is skipped, and a command whose request ID
 /// is still remembered gets its earlier reply without running again.</para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MetaGroupMachine : IGroupMachine
+internal sealed class MetaGroupMachine : IGroupMachine
 {
     private readonly IOrderedStore store;
     private readonly RememberedRequests remembered;

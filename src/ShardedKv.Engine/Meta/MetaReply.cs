@@ -1,13 +1,12 @@
-using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Meta;
 
-namespace ShardedKv.Core.Meta;
+namespace ShardedKv.Engine.Meta;
 
 /// <summary>The meta group's reply to a <see cref="MetaCommand"/>. The records in this file are the only
 /// cases.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record MetaReply : GroupReply
+internal abstract record MetaReply : GroupReply
 {
     private protected MetaReply()
     {
@@ -15,35 +14,27 @@ public abstract record MetaReply : GroupReply
 }
 
 /// <summary>The command succeeded, and has no result.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MetaAccepted : MetaReply;
+internal sealed record MetaAccepted : MetaReply;
 
 /// <summary>The holder now has this epoch.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record EpochAcquired(long Epoch) : MetaReply;
+internal sealed record EpochAcquired(long Epoch) : MetaReply;
 
 /// <summary>The group was formed. The placement has the group and replica numbers that were issued.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GroupFormed(Placement Placement) : MetaReply;
+internal sealed record GroupFormed(Placement Placement) : MetaReply;
 
 /// <summary>The placement was changed, and this is its new value.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PlacementChanged(Placement Placement) : MetaReply;
+internal sealed record PlacementChanged(Placement Placement) : MetaReply;
 
 /// <summary>The configuration was published under this number.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ConfigurationAccepted(ConfigNumber Number) : MetaReply;
+internal sealed record ConfigurationAccepted(ConfigNumber Number) : MetaReply;
 
 /// <summary>The operation is queued or already finished. <see cref="MetaState.OperationOf"/> gives its
 /// status.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record OperationAccepted(RequestId Operation) : MetaReply;
+internal sealed record OperationAccepted(RequestId Operation) : MetaReply;
 
 /// <summary>Another command came first. The sender must plan again from this configuration, and must acquire a new
 /// epoch if it does not hold this one.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MetaConflict(ConfigNumber Last, long Epoch) : MetaReply;
+internal sealed record MetaConflict(ConfigNumber Last, long Epoch) : MetaReply;
 
 /// <summary>The command changed nothing, and will be refused again while the state stays the same.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MetaRefused(string Reason) : MetaReply;
+internal sealed record MetaRefused(string Reason) : MetaReply;

@@ -1,15 +1,14 @@
 using Google.Protobuf;
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Meta;
+using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Formats;
-using ShardedKv.Engine.Meta;
 
-namespace ShardedKv.Core.Meta;
+namespace ShardedKv.Engine.Meta;
 
 /// <summary>Converts the meta group's replies to and from <c>MetaReplyMessage</c> of meta.proto, in which they are sent
 /// between nodes and stored.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class MetaReplyCodec
+internal static class MetaReplyCodec
 {
     public static byte[] Encode(MetaReply reply) => Write(reply).ToByteArray();
 

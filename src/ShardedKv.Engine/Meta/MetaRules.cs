@@ -1,8 +1,7 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Failover;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;

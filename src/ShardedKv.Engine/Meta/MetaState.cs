@@ -1,13 +1,13 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Failover;
-using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Meta;
+namespace ShardedKv.Engine.Meta;
 
 /// <summary>An immutable snapshot of the cluster's metadata at one position of the meta group's log.</summary>
 /// <param name="Version">The log index of the newest change, plus an offset after a recovery. Of two states of one
@@ -19,8 +19,7 @@ namespace ShardedKv.Core.Meta;
 /// <param name="EpochHolder">The controller that acquired the epoch. It is empty until one has.</param>
 /// <param name="NextGroup">The number that the next group gets. No number is issued twice.</param>
 /// <param name="NextReplica">The number that the next replica of any group gets.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MetaState(
+internal sealed record MetaState(
     ClusterId Cluster,
     StoreLimits Limits,
     int ShardCount,

@@ -1,21 +1,20 @@
 using System.Collections.Immutable;
 using Google.Protobuf;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Formats;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Failover;
 using ShardedKv.Engine.Formats;
-using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Meta;
+namespace ShardedKv.Engine.Meta;
 
 /// <summary>Converts the meta group's state to and from <c>MetaStateMessage</c> of meta.proto, in which nodes send and
 /// save it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class MetaStateCodec
+internal static class MetaStateCodec
 {
     public static byte[] Encode(MetaState state)
     {

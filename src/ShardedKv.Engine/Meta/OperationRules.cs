@@ -1,18 +1,17 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
+using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
-using ShardedKv.Engine.Meta;
+using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Meta;
+namespace ShardedKv.Engine.Meta;
 
 /// <summary>Validates cluster operations, and explains each refusal to the caller. An operation is checked on the node
 /// that receives it, when g0 applies its submission, and again when it reaches the head of the queue, because earlier
 /// operations change the state.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class OperationRules
+internal static class OperationRules
 {
     /// <summary>The most pending operations. Further submissions are refused, and may be retried as new
     /// requests.</summary>

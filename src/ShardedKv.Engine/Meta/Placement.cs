@@ -1,13 +1,13 @@
 using System.Collections.Immutable;
+using ShardedKv.Core.Configurations;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Configurations;
+namespace ShardedKv.Engine.Meta;
 
 /// <summary>Says which replicas on which nodes should form a group. The group's own Raft log decides its actual
 /// membership. The first replica that is not leaving is the preferred leader.</summary>
 /// <param name="Version">Starts at 1, and rises by one with every change of this group's placement.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Placement(GroupId Group, long Version, ImmutableArray<ReplicaPlacement> Replicas)
+internal sealed record Placement(GroupId Group, long Version, ImmutableArray<ReplicaPlacement> Replicas)
 {
     private readonly ImmutableArray<ReplicaId> founders;
     private readonly ReplicaId newest;

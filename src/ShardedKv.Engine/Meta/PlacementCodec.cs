@@ -1,5 +1,5 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Formats;
+using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Raft;
 

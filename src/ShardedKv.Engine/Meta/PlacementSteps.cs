@@ -1,7 +1,5 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Meta;

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
 

@@ -1,13 +1,10 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.Meta;
-using ShardedKv.Engine.Meta;
+using ShardedKv.Core.Requests;
 
-namespace ShardedKv.Core.Bootstrap;
+namespace ShardedKv.Engine.Meta;
 
 /// <summary>Decides whether a node has to register with the meta group (g0), and whether it may.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Registration
+internal static class Registration
 {
     /// <summary>Whether g0's record of the node is missing or outdated, for example in its incarnation or
     /// addresses.</summary>

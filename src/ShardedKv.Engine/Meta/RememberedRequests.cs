@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Store;
 using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Store;
 
 namespace ShardedKv.Engine.Meta;
 

@@ -1,11 +1,11 @@
+using ShardedKv.Core.Configurations;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Configurations;
+namespace ShardedKv.Engine.Meta;
 
 /// <summary>Assigns a replica to a node, and to the data directory (incarnation) that the node had at that
 /// time.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReplicaPlacement(ReplicaId Replica, NodeName Node, IncarnationId Incarnation)
+internal sealed record ReplicaPlacement(ReplicaId Replica, NodeName Node, IncarnationId Incarnation)
 {
     /// <summary>Whether the replica is being removed. The group drops it from its membership once any replacements are
     /// members.</summary>

@@ -1,7 +1,7 @@
 using ShardedKv.Actors.Status;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Deployments;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
 

@@ -1,8 +1,8 @@
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 
-namespace ShardedKv.Storage;
+namespace ShardedKv.Engine.Nodes;
 
 /// <summary>Identifies a replica that a node hosts, as the data directory records it.</summary>
 /// <param name="Initial">The membership that the replica starts with; the log's entries change it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HostedReplica(GroupId Group, ReplicaId Replica, Membership Initial);
+internal sealed record HostedReplica(GroupId Group, ReplicaId Replica, Membership Initial);

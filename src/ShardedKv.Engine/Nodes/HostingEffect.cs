@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Raft;
-using ShardedKv.Storage;
 
 namespace ShardedKv.Engine.Nodes;
 

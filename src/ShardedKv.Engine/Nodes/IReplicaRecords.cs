@@ -1,5 +1,4 @@
 using ShardedKv.Raft;
-using ShardedKv.Storage;
 
 namespace ShardedKv.Engine.Nodes;
 

@@ -1,5 +1,5 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Life;
+using ShardedKv.Engine.Life;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Nodes;

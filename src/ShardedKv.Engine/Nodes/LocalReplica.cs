@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Life;
 using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
-using ShardedKv.Storage;
+using ShardedKv.Raft.Memberships;
 
 namespace ShardedKv.Engine.Nodes;
 

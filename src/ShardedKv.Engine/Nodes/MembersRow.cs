@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Members;
+using ShardedKv.Engine.Members;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 
 namespace ShardedKv.Engine.Nodes;
 
@@ -25,7 +26,7 @@ internal sealed record MembersRow(
                 follower.Replica.Value, status.LastLog.Index.Value - follower.Match.Value))]);
 
     public Membership Membership() =>
-        Raft.Membership.Of(Voters.Select(voter => new ReplicaId(voter)))
+        Raft.Memberships.Membership.Of(Voters.Select(voter => new ReplicaId(voter)))
             .WithLearners(Learners.Select(learner => new ReplicaId(learner)));
 }
 

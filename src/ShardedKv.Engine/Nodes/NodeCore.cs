@@ -1,7 +1,5 @@
 using ShardedKv.Actors.Status;
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Deployments;

@@ -1,6 +1,6 @@
-using ShardedKv.Core.Bootstrap;
-using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Nodes;

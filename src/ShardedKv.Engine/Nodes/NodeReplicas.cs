@@ -1,12 +1,12 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Integrity;
-using ShardedKv.Core.Life;
-using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Bootstrap;
+using ShardedKv.Engine.Integrity;
+using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
-using ShardedKv.Storage;
+using ShardedKv.Raft.Memberships;
 
 namespace ShardedKv.Engine.Nodes;
 

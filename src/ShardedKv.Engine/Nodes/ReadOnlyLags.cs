@@ -1,5 +1,4 @@
-using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Nodes;

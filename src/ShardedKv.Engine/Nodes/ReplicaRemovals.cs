@@ -1,5 +1,4 @@
-using ShardedKv.Core.Meta;
-using ShardedKv.Storage;
+using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Engine.Nodes;
 

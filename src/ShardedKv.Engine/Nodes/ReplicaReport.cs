@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.HandOff;
 using ShardedKv.Engine.Replicas;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Nodes;

@@ -1,8 +1,7 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Controller;
-using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
 using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.HandOff;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Nodes;

@@ -1,4 +1,4 @@
-using ShardedKv.Core.Life;
+using ShardedKv.Engine.Life;
 
 namespace ShardedKv.Engine.Replicas;
 

@@ -1,14 +1,15 @@
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Groups;
+namespace ShardedKv.Engine.Replicas;
 
 /// <summary>Decides when the leader of a data group proposes the next configuration, so that the group applies all
 /// configurations one by one, in order.</summary>
 /// <remarks>Each replica has its own instance. It does no I/O, reads no clock and is not thread-safe.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ConfigurationFollower
+internal sealed class ConfigurationFollower
 {
     // The milliseconds before a retry if the proposal was applied without effect. A group refuses a configuration while
     // it has too many generations of a shard, and a retry after every entry would leave it no time for other work.

@@ -1,9 +1,8 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
-using ShardedKv.Core.HandOff;
-using ShardedKv.Core.Life;
-using ShardedKv.Core.Meta;
 using ShardedKv.Engine.HandOff;
+using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Replicas;

@@ -1,20 +1,21 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.HandOff;
-using ShardedKv.Core.Life;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Cuts;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.HandOff;
+using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Network;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Engine.Transactions;
 using ShardedKv.Engine.Watches;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
+using ShardedKv.Raft.Messages;
+using ShardedKv.Raft.Snapshots;
 
 namespace ShardedKv.Engine.Replicas;
 

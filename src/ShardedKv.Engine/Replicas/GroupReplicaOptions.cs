@@ -1,4 +1,4 @@
-using ShardedKv.Core.HandOff;
+using ShardedKv.Engine.HandOff;
 
 namespace ShardedKv.Engine.Replicas;
 

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Locks;
 using ShardedKv.Engine.Watches;
 using ShardedKv.Raft;

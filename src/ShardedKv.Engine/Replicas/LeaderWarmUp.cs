@@ -1,11 +1,13 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.HandOff;
-using ShardedKv.Core.Life;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.HandOff;
+using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
+using ShardedKv.Raft.Messages;
 
 namespace ShardedKv.Engine.Replicas;
 

@@ -1,7 +1,8 @@
-using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Life;
-using ShardedKv.Core.Members;
+using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Members;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 
 namespace ShardedKv.Engine.Replicas;
 

@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
-using ShardedKv.Core.Formats;
-using ShardedKv.Core.Life;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Life;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Replicas;

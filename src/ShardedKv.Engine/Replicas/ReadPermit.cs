@@ -1,6 +1,4 @@
-using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Life;
 using ShardedKv.Raft;
 

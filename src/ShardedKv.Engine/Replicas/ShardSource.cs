@@ -1,7 +1,6 @@
-using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Life;
 using ShardedKv.Engine.HandOff;
+using ShardedKv.Engine.Life;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Replicas;

@@ -1,8 +1,7 @@
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.HandOff;
-using ShardedKv.Core.Life;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.HandOff;
+using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Engine.Replicas;
 

@@ -1,5 +1,5 @@
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Engine.Routing;
 

@@ -1,8 +1,6 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Routing;
 using ShardedKv.Engine.Network;
 using ShardedKv.Raft;
 

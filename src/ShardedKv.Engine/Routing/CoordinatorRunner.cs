@@ -1,7 +1,5 @@
 using System.Runtime.InteropServices;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Routing;
-using ShardedKv.Core.Sessions;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Routing;

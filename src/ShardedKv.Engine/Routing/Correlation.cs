@@ -1,9 +1,8 @@
-namespace ShardedKv.Core.Routing;
+namespace ShardedKv.Engine.Routing;
 
 /// <summary>Identifies one request of one region within the lifetime of the process. Replies carry it, and retries
 /// reuse it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Correlation(long Value)
+internal readonly record struct Correlation(long Value)
 {
     public override string ToString() => $"q{Value}";
 }

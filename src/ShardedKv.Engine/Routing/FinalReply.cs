@@ -1,5 +1,4 @@
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Routing;
 using ShardedKv.Engine.Transactions;
 using ShardedKv.Raft;
 

@@ -1,4 +1,5 @@
 using ShardedKv.Core.Configurations;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Routing;

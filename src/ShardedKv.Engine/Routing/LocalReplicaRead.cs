@@ -1,5 +1,6 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Routing;

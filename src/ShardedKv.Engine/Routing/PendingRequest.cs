@@ -1,20 +1,18 @@
-using ShardedKv.Engine.Failover;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Admission;
 using ShardedKv.Engine.Batches;
-using ShardedKv.Engine.Routing;
+using ShardedKv.Engine.Failover;
+using ShardedKv.Engine.Sessions;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Routing;
+namespace ShardedKv.Engine.Routing;
 
 /// <summary>Holds the state of one request from its arrival at the router until its reply. Only the router changes
 /// it.</summary>
 /// <typeparam name="TClient">The handle by which the router's host delivers a reply.</typeparam>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PendingRequest<TClient>
+internal sealed class PendingRequest<TClient>
 {
     internal PendingRequest(Correlation correlation, TClient client, KvRequest request, long deadline)
     {

@@ -1,8 +1,6 @@
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Routing;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Sessions;
 using ShardedKv.Engine.Transactions;

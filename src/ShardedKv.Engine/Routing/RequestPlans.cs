@@ -1,8 +1,6 @@
 using ShardedKv.Core.Collections;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Batches;
 using ShardedKv.Engine.Collections;
 using ShardedKv.Engine.Cuts;

@@ -1,7 +1,7 @@
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Locks;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Sessions;
 
 namespace ShardedKv.Engine.Routing;

@@ -1,6 +1,5 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Routing;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Routing;

@@ -1,17 +1,14 @@
-using System.ComponentModel;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Admission;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Network;
-using ShardedKv.Engine.Routing;
 using ShardedKv.Engine.Transactions;
 using ShardedKv.Engine.Watches;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Routing;
+namespace ShardedKv.Engine.Routing;
 
 /// <summary>Routes each request to the groups that hold its keys, and answers it exactly once.</summary>
 /// <remarks>
@@ -24,11 +21,8 @@ namespace ShardedKv.Core.Routing;
 /// <para>If a write's deadline passes or the router closes while an attempt may have been applied, the write's outcome
 /// is reported as unknown.</para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Router<TClient>
+internal sealed class Router<TClient>
 {
-    private const string NoWallClock = "Leave out the wall clock: the router learns the time from the replies.";
-
     private readonly RouterOptions _options;
     private readonly RoutingView _routes = new();
     private readonly RequestTable<TClient> _table;
@@ -175,30 +169,6 @@ public sealed class Router<TClient>
             }
         }
     }
-
-    [Obsolete(NoWallClock), EditorBrowsable(EditorBrowsableState.Never)]
-    public void Configure(MetaState meta, MonotonicTime now, LogTime wall) => Configure(meta, now);
-
-    [Obsolete(NoWallClock), EditorBrowsable(EditorBrowsableState.Never)]
-    public void LeaderKnown(GroupId group, NodeName leader, MonotonicTime now, LogTime wall) =>
-        LeaderKnown(group, leader, now);
-
-    [Obsolete(NoWallClock), EditorBrowsable(EditorBrowsableState.Never)]
-    public void NodeLost(NodeName node, MonotonicTime now, LogTime wall) => NodeLost(node, now);
-
-    [Obsolete(NoWallClock), EditorBrowsable(EditorBrowsableState.Never)]
-    public void Accept(TClient client, KvRequest request, TimeSpan deadline, MonotonicTime now, LogTime wall) =>
-        Accept(client, request, deadline, now);
-
-    [Obsolete(NoWallClock), EditorBrowsable(EditorBrowsableState.Never)]
-    public void Replied(Correlation correlation, KvReply reply, MonotonicTime now, LogTime wall) =>
-        Replied(correlation, reply, now);
-
-    [Obsolete(NoWallClock), EditorBrowsable(EditorBrowsableState.Never)]
-    public void Tick(MonotonicTime now, LogTime wall) => Tick(now);
-
-    [Obsolete("Use Close(reason)."), EditorBrowsable(EditorBrowsableState.Never)]
-    public void Close() => Close("this node is stopping");
 
     private void Resume(PendingRequest<TClient> request, MonotonicTime now)
     {

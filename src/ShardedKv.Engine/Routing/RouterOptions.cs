@@ -4,12 +4,11 @@ using ShardedKv.Engine.Failover;
 using ShardedKv.Engine.Network;
 using ShardedKv.Engine.Transactions;
 
-namespace ShardedKv.Core.Routing;
+namespace ShardedKv.Engine.Routing;
 
 /// <summary>Holds a router's limits and timeouts. All of them are local to the node, and none changes the outcome of a
 /// command.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RouterOptions
+internal sealed record RouterOptions
 {
     private const int DoublingsMax = 4;
     private const int EagerAttemptsMax = 8;

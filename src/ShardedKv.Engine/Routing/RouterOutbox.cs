@@ -1,7 +1,5 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Life;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Routing;
 using ShardedKv.Engine.Transactions;
 using ShardedKv.Raft;
 

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Routing;
+using ShardedKv.Engine.Sessions;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Routing;

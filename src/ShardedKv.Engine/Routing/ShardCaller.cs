@@ -1,10 +1,9 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Routing;
 using ShardedKv.Engine.Cuts;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Locks;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Network;
 using ShardedKv.Engine.Transactions;
 using ShardedKv.Raft;

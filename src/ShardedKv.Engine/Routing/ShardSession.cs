@@ -1,4 +1,5 @@
-using ShardedKv.Core.Sessions;
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Sessions;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Routing;

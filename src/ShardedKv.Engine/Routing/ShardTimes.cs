@@ -1,5 +1,6 @@
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Sessions;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Routing;

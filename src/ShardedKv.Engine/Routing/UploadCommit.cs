@@ -1,10 +1,9 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Sessions;
 using ShardedKv.Engine.Transactions;
 
 namespace ShardedKv.Engine.Routing;

@@ -1,12 +1,10 @@
-using ShardedKv.Core.Sessions;
-using ShardedKv.Engine.Sessions;
+using ShardedKv.Core.Requests;
 
-namespace ShardedKv.Core.Requests;
+namespace ShardedKv.Engine.Sessions;
 
 /// <summary>Pairs a write with its session stamp, as it is stored in the Raft log. The region encodes it with
 /// <see cref="CommandCodec"/>, and those bytes go unchanged into peer messages and the log entry.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Command(SessionStamp Stamp, KvRequest Request)
+internal sealed record Command(SessionStamp Stamp, KvRequest Request)
 {
     /// <summary>What the router knows about the request's fencing token.</summary>
     internal TokenCheck TokenCheck { get; init; }

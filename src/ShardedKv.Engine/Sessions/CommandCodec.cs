@@ -1,13 +1,11 @@
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Wire;
-using ShardedKv.Engine.Sessions;
+using ShardedKv.Engine.Formats;
 
-namespace ShardedKv.Core.Requests;
+namespace ShardedKv.Engine.Sessions;
 
 /// <summary>Encodes and decodes a command as a GroupCommandMessage of log.proto, which is its exact form in a log
 /// entry.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class CommandCodec
+internal static class CommandCodec
 {
     internal const int Format = 1;
     internal const int KvField = 2;

@@ -1,8 +1,5 @@
-using ShardedKv.Core.Formats;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
 using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Formats;
 

@@ -1,5 +1,4 @@
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
 using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Store;

@@ -1,6 +1,6 @@
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
 using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Formats;
 
 namespace ShardedKv.Engine.Sessions;
 

@@ -1,8 +1,9 @@
 using System.Security.Cryptography;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Formats;
 
-namespace ShardedKv.Core.Sessions;
+namespace ShardedKv.Engine.Sessions;
 
 /// <summary>Identifies a write so that a shard applies it at most once. A session is identified by its ID and its
 /// opening time together.</summary>
@@ -13,8 +14,7 @@ namespace ShardedKv.Core.Sessions;
 /// flight.</param>
 /// <param name="LowWater">The client has finished with every sequence number at or below this one, and never sends it
 /// again. It is below <paramref name="Sequence"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SessionStamp(SessionId Session, LogTime OpenedAt, long Sequence, long LowWater)
+internal sealed record SessionStamp(SessionId Session, LogTime OpenedAt, long Sequence, long LowWater)
 {
     /// <summary>The opening time that a region uses while it does not know the shard's time. It lies in every shard's
     /// future, so the shard applies nothing, and its refusal reports its time.</summary>
@@ -59,7 +59,7 @@ public sealed record SessionStamp(SessionId Session, LogTime OpenedAt, long Sequ
         : Digested(RequestCodec.Encode(request)));
 
     /// <summary>Derives the ID of a transaction from its request ID and its first key.</summary>
-    internal static Guid TransactionId(RequestId id, Keys.Key first) =>
+    internal static Guid TransactionId(RequestId id, Core.Keys.Key first) =>
         Digested([.. id.Value.ToByteArray(bigEndian: true), .. first.Span]);
 
     /// <summary>Derives the request ID of one step of such a transaction.</summary>
@@ -81,8 +81,7 @@ public sealed record SessionStamp(SessionId Session, LogTime OpenedAt, long Sequ
 
 /// <summary>Holds the first 16 bytes of the SHA-256 of an encoded request. Requests with equal digests count as the
 /// same request.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RequestDigest(Guid Value)
+internal readonly record struct RequestDigest(Guid Value)
 {
     public override string ToString() => Value.ToString("n");
 }

@@ -1,8 +1,5 @@
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
-using ShardedKv.Core.Store;
 using ShardedKv.Engine.Failover;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Store;

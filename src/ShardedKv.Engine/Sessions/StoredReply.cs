@@ -81,6 +81,6 @@ internal readonly record struct StoredReply(
         ReplyKind.Counted => ReplyCodec.ReadCounted(Number, Value),
         ReplyKind.Replaced => new Replaced(new Revision(Number), Value),
         ReplyKind.ConditionFailed => new ConditionFailed(ReplyCodec.Present(Number, Value, LeftOut)),
-        _ => throw new Core.Formats.CoreFormatException($"unknown stored reply kind {Kind}"),
+        _ => throw new Core.Wire.CoreFormatException($"unknown stored reply kind {Kind}"),
     };
 }

@@ -1,4 +1,4 @@
-using ShardedKv.Raft;
+using ShardedKv.Raft.Snapshots;
 
 namespace ShardedKv.Engine.Snapshots;
 

@@ -1,4 +1,5 @@
 using ShardedKv.Raft;
+using ShardedKv.Raft.Snapshots;
 
 namespace ShardedKv.Engine.Snapshots;
 

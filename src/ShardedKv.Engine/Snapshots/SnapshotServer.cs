@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Snapshots;
 
 namespace ShardedKv.Engine.Snapshots;
 

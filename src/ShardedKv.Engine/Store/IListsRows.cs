@@ -1,5 +1,3 @@
-using ShardedKv.Core.Store;
-
 namespace ShardedKv.Engine.Store;
 
 /// <summary>A snapshot that can serve a client's listing more cheaply than a general scan. The static methods work with

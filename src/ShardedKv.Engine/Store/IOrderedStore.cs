@@ -1,14 +1,13 @@
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Store;
+namespace ShardedKv.Engine.Store;
 
 /// <summary>Stores one replica's data as an ordered map from bytes to bytes. Keys are ordered as unsigned
 /// bytes.</summary>
 /// <remarks>Each write is an atomic batch that advances the store to a later log position. There is only one writer,
 /// but any thread may take snapshots. A crash may lose the newest batches, but always leaves a prefix of them that
 /// reaches at least <see cref="Durable"/>.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IOrderedStore : IDisposable
+internal interface IOrderedStore : IDisposable
 {
     /// <summary>The log position of the newest visible batch.</summary>
     LogPosition Applied { get; }
@@ -33,8 +32,7 @@ public interface IOrderedStore : IDisposable
 
 /// <summary>A read-only view of the store as it was at <see cref="Applied"/>. Any number of threads may read
 /// it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IStoreSnapshot : IDisposable
+internal interface IStoreSnapshot : IDisposable
 {
     LogPosition Applied { get; }
 

@@ -1,5 +1,3 @@
-using ShardedKv.Core.Store;
-
 namespace ShardedKv.Engine.Store;
 
 /// <summary>Receives a requested row that exists.</summary>

@@ -1,5 +1,3 @@
-using ShardedKv.Core.Store;
-
 namespace ShardedKv.Engine.Store;
 
 /// <summary>A snapshot that reads only rows that are in memory, and never waits for the disk.</summary>

@@ -1,5 +1,3 @@
-using ShardedKv.Core.Store;
-
 namespace ShardedKv.Engine.Store;
 
 /// <summary>Receives one row, whose bytes are valid only during the call. It must not read from the store.</summary>

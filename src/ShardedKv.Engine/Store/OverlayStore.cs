@@ -1,4 +1,3 @@
-using ShardedKv.Core.Store;
 using ShardedKv.Raft;
 using Row = System.Collections.Generic.KeyValuePair<System.ReadOnlyMemory<byte>, System.ReadOnlyMemory<byte>>;
 

@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Store;
 
 namespace ShardedKv.Engine.Store;
 

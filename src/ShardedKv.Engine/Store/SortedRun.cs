@@ -1,7 +1,5 @@
 using System.Runtime.CompilerServices;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
-using ShardedKv.Core.Store;
 using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Engine.Store;

@@ -1,13 +1,11 @@
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Store;
 
-namespace ShardedKv.Core.Integrity;
+namespace ShardedKv.Engine.Store;
 
 /// <summary>Identifies a part of a store that has its own hash: either one generation of a shard, or the group's own
 /// records. The group's records sort first.</summary>
 /// <param name="Shard">Null for the group's own records. The other two parameters then have no meaning.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct StateSection(KeyspaceId Keyspace, ShardId? Shard, ConfigNumber Generation)
+internal readonly record struct StateSection(KeyspaceId Keyspace, ShardId? Shard, ConfigNumber Generation)
 {
     public static readonly StateSection Records;
 

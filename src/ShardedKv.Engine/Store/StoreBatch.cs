@@ -1,15 +1,12 @@
 using System.Collections;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
-using ShardedKv.Core.Integrity;
-using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Store;
+namespace ShardedKv.Engine.Store;
 
 /// <summary>One key's new state. <see cref="Value"/> is null for a deletion.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct StoreWrite(byte[] Key, ReadOnlyMemory<byte>? Value);
+internal readonly record struct StoreWrite(byte[] Key, ReadOnlyMemory<byte>? Value);
 
 /// <summary>Collects the writes of one applied log entry, which the store then writes atomically.</summary>
 /// <remarks>A batch keeps only the last write of each key, and lists the keys in the order of their first writes. It
@@ -17,8 +14,7 @@ public readonly record struct StoreWrite(byte[] Key, ReadOnlyMemory<byte>? Value
 /// that it is given.</remarks>
 [SuppressMessage(
     "Naming", "CA1710", Justification = "A batch is the store's own word; that it can be enumerated is a detail.")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StoreBatch(LogPosition applied) : IReadOnlyCollection<StoreWrite>
+internal sealed class StoreBatch(LogPosition applied) : IReadOnlyCollection<StoreWrite>
 {
     private readonly Dictionary<byte[], ReadOnlyMemory<byte>?> writes = new(StoreKeyComparer.Instance);
     private List<StoreRange>? deletedRanges;

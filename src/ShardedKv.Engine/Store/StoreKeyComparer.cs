@@ -1,11 +1,10 @@
 using System.Diagnostics.CodeAnalysis;
 using ShardedKv.Core.Keys;
 
-namespace ShardedKv.Core.Store;
+namespace ShardedKv.Engine.Store;
 
 /// <summary>Compares stored keys by content, and orders them as unsigned bytes.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StoreKeyComparer
+internal sealed class StoreKeyComparer
     : IEqualityComparer<byte[]>, IAlternateEqualityComparer<ReadOnlySpan<byte>, byte[]>, IComparer<byte[]>
 {
     public static readonly StoreKeyComparer Instance = new();

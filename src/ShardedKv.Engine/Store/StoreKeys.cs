@@ -1,14 +1,10 @@
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
-using ShardedKv.Core.Formats;
-using ShardedKv.Core.Integrity;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
-using ShardedKv.Engine.Locks;
-using ShardedKv.Engine.Store;
+using ShardedKv.Core.Wire;
 
-namespace ShardedKv.Core.Store;
+namespace ShardedKv.Engine.Store;
 
 /// <summary>Defines the layout of the keys in a replica's store. All numbers are big-endian, so that byte order is
 /// numeric order. The numbers in parentheses below are lengths in bytes.</summary>
@@ -26,8 +22,7 @@ namespace ShardedKv.Core.Store;
 /// <para>Stored answers follow the sessions: their keys have 0xFF and then a session's opening time and ID. An answer's
 /// index row is keyed by the ID (16) alone.</para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class StoreKeys
+internal static class StoreKeys
 {
     private const byte GroupRecords = 0x00;
     private const byte ShardData = 0x01;

@@ -1,8 +1,7 @@
-namespace ShardedKv.Core.Store;
+namespace ShardedKv.Engine.Store;
 
 /// <summary>The range of stored keys from First up to, but not including, End.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct StoreRange(byte[] First, byte[] End)
+internal readonly record struct StoreRange(byte[] First, byte[] End)
 {
     public bool Contains(ReadOnlySpan<byte> key) =>
         key.SequenceCompareTo(First) >= 0 && key.SequenceCompareTo(End) < 0;

@@ -1,13 +1,14 @@
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
+using ShardedKv.Raft.Messages;
 
-namespace ShardedKv.Core.Store;
+namespace ShardedKv.Engine.Store;
 
 /// <summary>Keeps a group's Raft membership as a row in its store. The row is the payload of the newest applied
 /// membership entry.</summary>
 /// <remarks>After a snapshot has been installed, a store can be ahead of its Raft log. This row then tells the replica
 /// who votes.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class StoredMembership
+internal static class StoredMembership
 {
     /// <summary>Adds the row to the batch if the entry changes the membership. Call it for every applied
     /// entry.</summary>

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Text;
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Http.Calls;

@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using ShardedKv.Actors.Status;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Operations;
 using ShardedKv.Http.Json;
 using ShardedKv.Http.Problems;
 using ShardedKv.Http.Recoveries;
-using ShardedKv.Node.Http;
 
 namespace ShardedKv.Http.Routes;
 

@@ -1,6 +1,6 @@
+using ShardedKv.Core.Operations;
 using ShardedKv.Http.Json;
 using ShardedKv.Http.Problems;
-using ShardedKv.Node.Http;
 
 namespace ShardedKv.Http.Routes;
 

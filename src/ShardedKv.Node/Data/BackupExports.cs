@@ -1,6 +1,5 @@
 using ShardedKv.Backups;
 using ShardedKv.Backups.Points;
-using ShardedKv.Core.Backups;
 using ShardedKv.Core.Collections;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;

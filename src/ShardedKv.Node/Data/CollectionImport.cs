@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using ShardedKv.Core.Collections;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Typed;
@@ -142,7 +141,7 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
             throw new ArgumentException("The indexes in the first line of the file are not valid.");
         }
 
-        var isLocal = await ITellsLevel.HasAsync(store.Whole, FeatureLevels.LocalIndexes, call.Cancellation)
+        var isLocal = await IStoreInternals.HasLevelAsync(store.Whole, FeatureLevels.LocalIndexes, call.Cancellation)
             .ConfigureAwait(false);
         var definition = header.Indexes.Aggregate(
             (dropped ?? new(1, [])) with { Layout = isLocal ? CollectionLayout.Local : CollectionLayout.Global },

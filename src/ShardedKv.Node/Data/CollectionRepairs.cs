@@ -2,7 +2,6 @@ using System.Text;
 using ShardedKv.Core.Collections;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Typed;
 using ShardedKv.Http.Json;
 using ShardedKv.Http.Routes;
 using ShardedKv.Persistence.Projections;

@@ -1,9 +1,9 @@
 using Google.Protobuf;
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
 using ShardedKv.Http.Problems;
 using ShardedKv.Node.Admission;
 using ShardedKv.Node.Http.Problems;

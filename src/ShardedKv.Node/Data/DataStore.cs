@@ -1,4 +1,3 @@
-using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Typed;
 using ShardedKv.Http.Problems;
@@ -8,7 +7,7 @@ namespace ShardedKv.Node.Data;
 
 /// <summary>A request's store as the code of journals, reminders and collections needs it.</summary>
 /// <param name="cluster">Tells the feature level. A store that does not would count as having the highest.</param>
-internal sealed class DataStore(IKvStore store, IKvStore cluster) : IKvStore, ITellsLevel
+internal sealed class DataStore(IKvStore store, IKvStore cluster) : IKvStore, IStoreInternals
 {
     /// <summary>Is given the length of each large value before it is downloaded. Null if none is read whole.</summary>
     public Func<long, ValueTask>? Reserve { get; init; }
@@ -16,7 +15,7 @@ internal sealed class DataStore(IKvStore store, IKvStore cluster) : IKvStore, IT
     /// <summary>Is told how many keys each transaction has deleted or written, for the progress.</summary>
     public Action<long>? Wrote { get; set; }
 
-    public Task<int?> GetLevelAsync(CancellationToken cancellation) => ITellsLevel.OfAsync(cluster, cancellation);
+    public Task<int?> GetLevelAsync(CancellationToken cancellation) => IStoreInternals.Of(cluster).GetLevelAsync(cancellation);
 
     public async Task<KvReply> AskAsync(
         KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default)

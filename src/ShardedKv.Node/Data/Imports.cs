@@ -29,7 +29,7 @@ internal static class Imports
     public static async Task<RepairDocument> FromBackupAsync(
         DataCall call, IStoreDoor door, Func<BackupExports, IAsyncEnumerable<ExportLine>> export, Import import)
     {
-        var source = (door as IInspectsNodes)?.OpenBackups(Names) ?? throw DataCall.Refused(
+        var source = door.OpenBackups(Names) ?? throw DataCall.Refused(
             "This node has no scheduled backups. To restore from another backup, give it to skv with --from.");
         try
         {

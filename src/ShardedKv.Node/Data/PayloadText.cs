@@ -3,7 +3,6 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Unicode;
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Wire;
 using ShardedKv.Http.Json;
 using ShardedKv.Persistence.Formats;

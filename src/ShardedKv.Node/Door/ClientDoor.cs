@@ -1,9 +1,7 @@
 using Akka.Actor;
 using ShardedKv.Actors;
 using ShardedKv.Actors.Controller;
-using ShardedKv.Actors.Exports;
 using ShardedKv.Actors.Status;
-using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;
@@ -16,7 +14,7 @@ namespace ShardedKv.Node.Door;
 /// The store of an application that is a client: keys, health and metrics. A client knows too little of the cluster to
 /// report on it or to change it, so the HTTP interface refuses such requests before they get here.
 /// </summary>
-internal sealed class ClientDoor(ShardedKvClientNode client) : IStoreDoor, ITellsLevel, IDisposable
+internal sealed class ClientDoor(ShardedKvClientNode client) : IStoreDoor, IStoreInternals, IDisposable
 {
     private readonly MeterCollector _metrics = new(client.Meter);
 
@@ -39,9 +37,9 @@ internal sealed class ClientDoor(ShardedKvClientNode client) : IStoreDoor, ITell
         }
     }
 
-    public Task<int?> GetLevelAsync(CancellationToken cancellation) => ITellsLevel.OfAsync(client.Store, cancellation);
+    public Task<int?> GetLevelAsync(CancellationToken cancellation) => IStoreInternals.Of(client.Store).GetLevelAsync(cancellation);
 
-    public byte[] Metrics() => PrometheusText.Write(_metrics.Collect());
+    public Task<byte[]> MetricsAsync() => Task.FromResult(PrometheusText.Write(_metrics.Collect()));
 
     public Task<ClusterStatus> StatusAsync(TimeSpan wait) => throw NoNode;
 
@@ -50,8 +48,6 @@ internal sealed class ClientDoor(ShardedKvClientNode client) : IStoreDoor, ITell
     public Task<RecordAnswer> RecordAsync(TimeSpan wait) => throw NoNode;
 
     public Task<ClusterRecord?> KnownRecordAsync() => throw NoNode;
-
-    public Task<ExportAnswer> ExportAsync(ShardId shard, TimeSpan deadline) => throw NoNode;
 
     public void Dispose() => _metrics.Dispose();
 }

@@ -20,9 +20,7 @@ using ShardedKv.Node.Metrics;
 namespace ShardedKv.Node.Door;
 
 /// <summary>The door of this process's actor system.</summary>
-internal sealed class ExtensionDoor(ShardedKvExtension extension)
-    : IStoreDoor, IExportsCuts, IFetchesExports, IReportsLiveness, IKnowsAddresses, IInspectsNodes, IRecordsOrigin,
-        ITellsLevel, IDisposable
+internal sealed class ExtensionDoor(ShardedKvExtension extension) : IStoreDoor, IStoreInternals, IDisposable
 {
     private readonly MeterCollector _metrics = new(extension.Meter);
 
@@ -59,27 +57,12 @@ internal sealed class ExtensionDoor(ShardedKvExtension extension)
     public Task<bool> KeepHistoryAsync(string history) => extension.Operator.KeepHistoryAsync(history);
 
     /// <inheritdoc />
-    public Task<MetaState?> MetaAsync() => extension.MetaAsync();
-
-    /// <inheritdoc />
-    public Task<MetaConfirmation> ConfirmedMetaAsync(TimeSpan deadline) => extension.ConfirmedMetaAsync(deadline);
-
-    /// <inheritdoc />
-    public Task<ExportAnswer> ExportAsync(ShardId shard, TimeSpan deadline) => ExportAsync(shard, null, deadline);
-
-    /// <inheritdoc />
-    public Task<ExportAnswer> ExportAsync(ShardId shard, CutPlace? cut, TimeSpan deadline) =>
-        ExportAsync(new ExportQuery(shard, cut), deadline);
-
-    /// <inheritdoc />
-    public Task<ExportAnswer> ExportAsIsAsync(ShardId shard, TimeSpan deadline) =>
-        ExportAsync(new ExportQuery(shard, IsAsIs: true), deadline);
-
-    /// <inheritdoc />
     public RelayedExports RelayedExports => extension.BackupWork.RelayedExports;
 
-    private async Task<ExportAnswer> ExportAsync(ExportQuery query, TimeSpan deadline)
+    /// <inheritdoc />
+    public async Task<ExportAnswer> ExportAsync(ShardId shard, CutPlace? cut, bool isAsIs, TimeSpan deadline)
     {
+        var query = new ExportQuery(shard, isAsIs ? null : cut, isAsIs);
         try
         {
             return await extension.ExportAsync(query, deadline).ConfigureAwait(false);
@@ -108,7 +91,7 @@ internal sealed class ExtensionDoor(ShardedKvExtension extension)
     }
 
     /// <inheritdoc />
-    public byte[] Metrics() => PrometheusText.Write(_metrics.Collect());
+    public Task<byte[]> MetricsAsync() => Task.FromResult(PrometheusText.Write(_metrics.Collect()));
 
     /// <inheritdoc />
     public string? RestartReason => extension.RestartReason;
@@ -149,7 +132,7 @@ internal sealed class ExtensionDoor(ShardedKvExtension extension)
 
     /// <inheritdoc />
     public Task<int?> GetLevelAsync(CancellationToken cancellation) =>
-        ITellsLevel.OfAsync(extension.Store, cancellation);
+        IStoreInternals.Of(extension.Store).GetLevelAsync(cancellation);
 
     public void Dispose() => _metrics.Dispose();
 }

@@ -1,89 +1,69 @@
-using System.ComponentModel;
-using System.Runtime.CompilerServices;
 using ShardedKv.Actors.Administration;
-using ShardedKv.Actors.Controller;
+using ShardedKv.Actors.Backups;
 using ShardedKv.Actors.Exports;
 using ShardedKv.Actors.Status;
+using ShardedKv.Backups;
+using ShardedKv.Backups.Restoring;
+using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Status;
+using ShardedKv.Http.Json;
 
 namespace ShardedKv.Node.Door;
 
-/// <summary>The store as the HTTP listener sees it: the contracts that every program has, and what only a node can tell of itself. Behind it is the extension of this process's actor system, or a
-/// test's fake.</summary>
-/// <remarks>
-/// Implement all members of <see cref="IKvStore"/> and <see cref="IClusterOperator"/>. Doors that were written before
-/// those interfaces existed implement members that this interface declares itself, so each form has a default that
-/// calls the other. A door that implements neither form throws <see cref="InsufficientExecutionStackException"/>.
-/// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IStoreDoor : IKvStore, IClusterOperator
+/// <summary>The store as the HTTP interface sees it: the contracts that every program has, and what only a node can
+/// tell of itself. The defaults are the answers of an application that stores no data.</summary>
+internal interface IStoreDoor : IKvStore, IClusterOperator
 {
-    /// <summary>The default of the setting <c>sharded-kv.request.deadline</c>, for older doors.</summary>
-    private static readonly TimeSpan DefaultDeadline = TimeSpan.FromSeconds(10);
+    private const string NoData = "this node stores no data; ask one that does";
 
-    /// <summary>A shard as a whole, from this node's replica; answers within <paramref name="deadline"/>.</summary>
-    Task<ExportAnswer> ExportAsync(ShardId shard, TimeSpan deadline);
+    /// <summary>Why only a restart of the process can help, or null if it needs none. This never waits.</summary>
+    string? RestartReason => null;
 
-    /// <summary>Whether requests can be served now; cheap, may be asked often.</summary>
+    /// <summary>The nodes that serve HTTP, as far as this one knows without asking them.</summary>
+    IEnumerable<NodeRecord> HttpNodes => [];
+
+    /// <summary>The hashes of the keys that this node leads, in ascending order, and how keys are hashed.</summary>
+    (IEnumerable<RoutingRange> Ranges, KeyHashing Hashing)? Led => null;
+
+    /// <summary>Fetches the exports of nodes that HTTP does not reach.</summary>
+    RelayedExports? RelayedExports => null;
+
+    /// <summary>Whether requests can be served now. It is cheap, and may be asked often.</summary>
     Task<NodeHealth> HealthAsync();
 
-    /// <summary>This node's instruments in the Prometheus text format.</summary>
-    byte[] Metrics();
+    /// <summary>This node's instruments in the text format of Prometheus.</summary>
+    Task<byte[]> MetricsAsync();
 
-    // The next three are not obsolete: the compiler prefers them to the inherited members, also in new callers.
+    /// <summary>Exports a shard from this node's replica.</summary>
+    /// <param name="cut">Null for the shard as it is now.</param>
+    /// <param name="isAsIs">Exports what the node's own store has, without a majority.</param>
+    Task<ExportAnswer> ExportAsync(ShardId shard, CutPlace? cut, bool isAsIs, TimeSpan deadline) =>
+        Task.FromResult<ExportAnswer>(new ExportAnswer.NoSuchShard());
 
-    /// <summary>The same as <see cref="IKvStore.AskAsync"/>.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    Task<KvReply> AskAsync(KvRequest request, TimeSpan deadline) => AsBase<IKvStore>().AskAsync(request, deadline);
+    /// <inheritdoc cref="NodeInspector.HotKeysAsync"/>
+    Task<(IEnumerable<HotKey> Keys, NodeName[] Missing)> HotKeysAsync(KeyRange range, CancellationToken cancellation) =>
+        Task.FromResult<(IEnumerable<HotKey>, NodeName[])>(([], []));
 
-    /// <summary>The same as <see cref="IClusterOperator.StatusAsync"/>.</summary>
-    [MethodImpl(MethodImplOptions.NoInlining)]
-    new Task<ClusterStatus> StatusAsync(TimeSpan deadline) => AsBase<IClusterOperator>().StatusAsync(deadline);
+    /// <inheritdoc cref="NodeInspector.SettingsAsync"/>
+    Task<SettingsDocument?> SettingsAsync(NodeName? name, CancellationToken cancellation) =>
+        throw new TimeoutException(NoData);
 
-    /// <summary>The same as <see cref="IClusterOperator.ChangeAsync"/>.</summary>
-    [MethodImpl(MethodImplOptions.NoInlining)]
-    new Task<OperationAnswer> ChangeAsync(RequestId id, OperationBody operation, TimeSpan wait) =>
-        AsBase<IClusterOperator>().ChangeAsync(id, operation, wait);
+    /// <inheritdoc cref="BackupReport.ReadAsync"/>
+    Task<BackupsDocument?> BackupsAsync(CancellationToken cancellation) => Task.FromResult<BackupsDocument?>(null);
 
-    /// <summary>The state of the meta group as this node knows it; null while it knows nothing.</summary>
-    /// <exception cref="NotSupportedException">The door only has a <see cref="ClusterRecord"/>.</exception>
-    [Obsolete("Use KnownRecordAsync."), EditorBrowsable(EditorBrowsableState.Never)]
-    Task<MetaState?> MetaAsync() =>
-        throw new NotSupportedException($"{GetType()} does not implement MetaAsync. Use KnownRecordAsync.");
+    /// <exception cref="BackupException">The restore point could not be taken.</exception>
+    Task<RestorePointDocument> TakePointAsync(bool isFull, CancellationToken cancellation) =>
+        throw new BackupException(BackupFailure.Refused, NoData);
 
-    /// <summary>The state of the meta group with everything that was acknowledged before the call.</summary>
-    /// <exception cref="NotSupportedException">The door only has a <see cref="ClusterRecord"/>.</exception>
-    [Obsolete("Use RecordAsync."), EditorBrowsable(EditorBrowsableState.Never)]
-    Task<MetaConfirmation> ConfirmedMetaAsync(TimeSpan deadline) =>
-        throw new NotSupportedException($"{GetType()} does not implement ConfirmedMetaAsync. Use RecordAsync.");
+    /// <summary>Opens the target of the cluster's scheduled backups, with the node's key.</summary>
+    /// <returns>Null if there is none.</returns>
+    BackupSource? OpenBackups(OptionNames names) => null;
 
-    Task<KvReply> IKvStore.AskAsync(KvRequest request, TimeSpan? deadline, CancellationToken cancellation) =>
-        cancellation.IsCancellationRequested
-            ? Task.FromCanceled<KvReply>(cancellation)
-            : AskAsync(request, deadline ?? DefaultDeadline).WaitAsync(cancellation);
-
-    Task<ClusterStatus> IClusterOperator.StatusAsync(TimeSpan wait) => StatusAsync(deadline: wait);
-
-    Task<OperationAnswer> IClusterOperator.ChangeAsync(RequestId id, OperationBody operation, TimeSpan wait) =>
-        ChangeAsync(id, operation, wait);
-
-#pragma warning disable CS0618 // Older doors implement only the obsolete members.
-    async Task<RecordAnswer> IClusterOperator.RecordAsync(TimeSpan wait) =>
-        NodeOperator.AnswerOf(await ConfirmedMetaAsync(wait).ConfigureAwait(false));
-
-    async Task<ClusterRecord?> IClusterOperator.KnownRecordAsync() =>
-        await MetaAsync().ConfigureAwait(false) is { } state ? NodeOperator.RecordOf(state) : null;
-#pragma warning restore CS0618
-
-    /// <summary>Two defaults that call each other end in an exception instead of a stack overflow.</summary>
-    /// <remarks>Optimized code would turn some of these calls into jumps, which use no stack and so never end.
-    /// <see cref="MethodImplOptions.NoInlining"/> on the caller prevents that.</remarks>
-    private TBase AsBase<TBase>()
-    {
-        RuntimeHelpers.EnsureSufficientExecutionStack();
-        return (TBase)this;
-    }
+    /// <summary>Records which backup the cluster was restored from, or is being restored from.</summary>
+    /// <returns>Null if it is recorded, and otherwise the failure.</returns>
+    Task<KvReply?> RecordOriginAsync(OriginDocument origin, CancellationToken cancellation) =>
+        Task.FromResult<KvReply?>(new Rejected(RejectReason.FeatureLevel, NoData));
 }

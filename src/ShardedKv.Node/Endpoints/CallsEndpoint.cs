@@ -1,10 +1,9 @@
 using System.Globalization;
 using System.Threading.Channels;
 using Microsoft.AspNetCore.Http;
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
 using ShardedKv.Http.Calls;
 using ShardedKv.Http.Problems;
 using ShardedKv.Node.Http;

@@ -68,14 +68,13 @@ internal sealed class InspectionEndpoint(IStoreDoor door, HttpSettings settings)
 
     public async Task HotKeysAsync(Exchange exchange, RequestQuery query)
     {
-        if (door is not IInspectsNodes nodes
-            || await door.KnownRecordAsync().ConfigureAwait(false) is not { Configurations.IsEmpty: false } cluster)
+        if (await door.KnownRecordAsync().ConfigureAwait(false) is not { Configurations.IsEmpty: false } cluster)
         {
             await exchange.ProblemAsync(NoConfiguration).ConfigureAwait(false);
             return;
         }
 
-        var (keys, missing) = await nodes.HotKeysAsync(query.Range, exchange.Gone).ConfigureAwait(false);
+        var (keys, missing) = await door.HotKeysAsync(query.Range, exchange.Gone).ConfigureAwait(false);
         var readable = keys
             .Where(hot => exchange.Caller.Rights.On(hot.Key).HasFlag(KeyRights.Read))
             .Where(hot => settings.KeyRing?.Hides(Key.Of(hot.Key)) != true)
@@ -90,16 +89,10 @@ internal sealed class InspectionEndpoint(IStoreDoor door, HttpSettings settings)
 
     public async Task SettingsAsync(Exchange exchange, RequestQuery query)
     {
-        if (door is not IInspectsNodes nodes)
-        {
-            await exchange.ProblemAsync(NoConfiguration).ConfigureAwait(false);
-            return;
-        }
-
         var name = query.TextOf(QueryNames.Node);
         try
         {
-            var document = await nodes.SettingsAsync(name is null ? null : new NodeName(name), exchange.Gone)
+            var document = await door.SettingsAsync(name is null ? null : new NodeName(name), exchange.Gone)
                 .ConfigureAwait(false);
             await AnswerAsync(exchange, document, Types.SettingsDocument, NoSuchNode).ConfigureAwait(false);
         }
@@ -114,8 +107,7 @@ internal sealed class InspectionEndpoint(IStoreDoor door, HttpSettings settings)
 
     public async Task BackupsAsync(Exchange exchange)
     {
-        var document =
-            door is IInspectsNodes nodes ? await nodes.BackupsAsync(exchange.Gone).ConfigureAwait(false) : null;
+        var document = await door.BackupsAsync(exchange.Gone).ConfigureAwait(false);
         await AnswerAsync(exchange, document, Types.BackupsDocument, () => NoConfiguration).ConfigureAwait(false);
     }
 

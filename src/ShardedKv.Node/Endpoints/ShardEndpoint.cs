@@ -1,9 +1,8 @@
 using System.IO.Pipelines;
 using ShardedKv.Actors.Exports;
-using ShardedKv.Core.Formats;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
 using ShardedKv.Http.Json;
 using ShardedKv.Http.Problems;
 using ShardedKv.Http.Routes;
@@ -12,7 +11,7 @@ using ShardedKv.Node.Door;
 using ShardedKv.Node.Http;
 using ShardedKv.Node.Http.Problems;
 using ShardedKv.Node.Http.Targets;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Node.Endpoints;
 
@@ -83,14 +82,8 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
                 return;
             }
 
-            var answer = await (door switch
-            {
-                IExportsCuts own when target.Query.IsTrue(QueryNames.AsIs) =>
-                    own.ExportAsIsAsync(shard, settings.Deadline),
-                IExportsCuts cuts when cut is not null => cuts.ExportAsync(shard, cut, settings.Deadline),
-                _ when cut is not null => Task.FromResult<ExportAnswer>(new ExportAnswer.CutGone()),
-                _ => door.ExportAsync(shard, settings.Deadline),
-            }).ConfigureAwait(false);
+            var answer = await door.ExportAsync(shard, cut, target.Query.IsTrue(QueryNames.AsIs), settings.Deadline)
+                .ConfigureAwait(false);
             if (answer is ExportAnswer.Ready && exchange.IsHead)
             {
                 _ = exchange.Begin(ExportMediaType);
@@ -140,13 +133,13 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
     private async Task<ExportAnswer?> SendThroughRelaysAsync(
         Exchange exchange, ShardId shard, CutPlace? cut, ExportAnswer.Elsewhere elsewhere)
     {
-        if (door is not IFetchesExports fetches)
+        if (door.RelayedExports is not { } exports)
         {
             return elsewhere;
         }
 
         PipeWriter? body = null;
-        var rest = await fetches.RelayedExports
+        var rest = await exports
             .FetchAsync(shard.Value, cut?.ToString(), elsewhere, exchange.IsHead ? null : WriteAsync, exchange.Gone)
             .ConfigureAwait(false);
         if (rest is null || body is null)

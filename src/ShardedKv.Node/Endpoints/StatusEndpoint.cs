@@ -28,7 +28,7 @@ internal sealed class StatusEndpoint(IStoreDoor door)
     public static Task OpenApiAsync(Exchange exchange) =>
         exchange.ContentAsync(OpenApiText.Utf8, "application/json").AsTask();
 
-    public Task LivenessAsync(Exchange exchange) => door is IReportsLiveness { RestartReason: { } reason }
+    public Task LivenessAsync(Exchange exchange) => door.RestartReason is { } reason
         ? exchange.ProblemAsync(ReplyProblems.NotServing($"Restart the process: {reason}")).AsTask()
         : exchange.ContentAsync(LiveText, TextMediaType).AsTask();
 
@@ -38,7 +38,7 @@ internal sealed class StatusEndpoint(IStoreDoor door)
 
     public Task AddressesAsync(Exchange exchange)
     {
-        var nodes = (door as IKnowsAddresses)?.HttpNodes.ToArray() ?? [];
+        var nodes = door.HttpNodes.ToArray();
         NodeLocationDocument[] locations =
         [
             .. nodes.Where(node => node.IsReadOnly || node.Zone.Length > 0).Select(node => new NodeLocationDocument
@@ -61,7 +61,7 @@ internal sealed class StatusEndpoint(IStoreDoor door)
 
     private AnsweringNodeDocument? OfferTo(Exchange exchange)
     {
-        if (door is not IKnowsAddresses { Led: ({ } ranges, var hashing) })
+        if (door.Led is not var (ranges, hashing))
         {
             return null;
         }
@@ -94,7 +94,7 @@ internal sealed class StatusEndpoint(IStoreDoor door)
         {
             // Otherwise a connection with many scrapes in a row would keep its thread.
             await Task.Yield();
-            return door.Metrics();
+            return await door.MetricsAsync().ConfigureAwait(false);
         }
         finally
         {

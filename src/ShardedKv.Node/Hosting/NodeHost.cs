@@ -11,15 +11,14 @@ using ShardedKv.Actors.Status;
 using ShardedKv.Node.Admission;
 using ShardedKv.Node.Certificates;
 using ShardedKv.Node.Door;
-using ShardedKv.Node.Http;
+using ShardedKv.Node.Server;
 using ShardedKv.Node.Settings;
 using ShardedKv.Node.Telemetry;
 
 namespace ShardedKv.Node.Hosting;
 
 /// <summary>A stand-alone node: actor system, store and HTTP listener, started and stopped in that order and back.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NodeHost
+internal sealed class NodeHost
 {
     /// <summary>Every node of a cluster has an actor system of this name; it is part of the remoting addresses.</summary>
     public const string SystemName = "sharded-kv";

@@ -4,8 +4,7 @@ using System.Net.Sockets;
 namespace ShardedKv.Node.Hosting;
 
 /// <summary>Finds a taken port early, to say so in words. Who takes it after the probe is found when it is bound for good.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class PortProbe
+internal static class PortProbe
 {
     /// <exception cref="PortInUseException">Another process listens there.</exception>
     public static void Check(string use, IPEndPoint endPoint)

@@ -5,8 +5,7 @@ namespace ShardedKv.Node.Http;
 
 /// <summary>A batch as a JSON list of operations, <c>{"op":"put","key":"owner","value":"dave"}</c>, and its replies as a list of the same length. What is no UTF-8 text stands in base64url,
 /// under <c>key64</c> and <c>value64</c>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class BatchJson
+internal static class BatchJson
 {
     /// <summary>Of the list: room for a batch of the greatest size with all of its bytes in base64url, or most of them escaped.</summary>
     public const int TextBytesMax = 4 * Batch.BytesMax;

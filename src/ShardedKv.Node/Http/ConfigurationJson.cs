@@ -1,23 +1,15 @@
-using System.ComponentModel;
-using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using ShardedKv.Actors.Administration;
-using ShardedKv.Core.Meta;
+using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Operations;
 
 namespace ShardedKv.Node.Http;
 
 /// <summary>The document as JSON.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ConfigurationJson
+internal static class ConfigurationJson
 {
     /// <param name="record">With a configuration at least.</param>
     public static ConfigurationDocument Of(ClusterRecord record) => ConfigurationDocuments.Of(record);
-
-    [Obsolete("Pass a ClusterRecord."), EditorBrowsable(EditorBrowsableState.Never)]
-    [OverloadResolutionPriority(-1)]
-    public static ConfigurationDocument Of(MetaState meta) => Of(NodeOperator.RecordOf(meta));
 
     public static byte[] Write(ConfigurationDocument document) =>
         JsonSerializer.SerializeToUtf8Bytes(document, ConfigurationJsonContext.Default.ConfigurationDocument);

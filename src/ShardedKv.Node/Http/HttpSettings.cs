@@ -10,8 +10,7 @@ namespace ShardedKv.Node.Http;
 /// <param name="KeyBytesMax">This door's bound; the cluster's own limits hold behind it.</param>
 /// <param name="ValueBytesMax">Likewise; also bounds what is read of a body.</param>
 /// <param name="ConnectionsMax">Memory and file descriptors may allow fewer.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HttpSettings(
+internal sealed record HttpSettings(
     IPEndPoint EndPoint, TimeSpan Deadline, int KeyBytesMax = 4096, int ValueBytesMax = 1 << 20, int ConnectionsMax = 10_000)
 {
     /// <summary>Names by which browsers may ask this node, besides its addresses and its own names. Pages that a proxy serves under them may use it.</summary>

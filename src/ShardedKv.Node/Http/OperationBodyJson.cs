@@ -13,8 +13,7 @@ namespace ShardedKv.Node.Http;
 /// <summary>What is asked of the controller, as the body of a request: <c>{"groups":[["n1","n2","n3"]]}</c> or <c>{"count":2,"replicas":3}</c> for join,
 /// <c>{"groups":[1,2]}</c> for leave, <c>{"shard":7,"group":2}</c> for move, <c>{"nodes":["n4"]}</c> for drain,
 /// <c>{"operation":"{id}"}</c> for cancel.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class OperationBodyJson
+internal static class OperationBodyJson
 {
     // Nothing that is taken is deeper than 3.
     private static readonly JsonDocumentOptions Strict = new() { MaxDepth = 8, AllowDuplicateProperties = false };

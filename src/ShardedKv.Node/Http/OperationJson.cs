@@ -8,8 +8,7 @@ using ShardedKv.Http.Json;
 namespace ShardedKv.Node.Http;
 
 /// <summary>The documents as JSON.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class OperationJson
+internal static class OperationJson
 {
     /// <summary>Reasons are sentences for people.</summary>
     private static readonly OperationJsonContext _readable =

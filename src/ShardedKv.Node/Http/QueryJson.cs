@@ -1,17 +1,12 @@
-using System.ComponentModel;
-using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using ShardedKv.Actors.Administration;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
 
 namespace ShardedKv.Node.Http;
 
 /// <summary>The document as JSON.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class QueryJson
+internal static class QueryJson
 {
     public static QueryDocument Of(ClusterRecord record, Configuration configuration) => new(
         configuration.Number.Value,
@@ -20,11 +15,6 @@ public static class QueryJson
         [.. configuration.Shards.Select(shard => shard.Group).Distinct().Order().Select(group => new GroupDocument(
             group.Value,
             record.Groups.TryGetValue(group, out var nodes) ? [.. nodes.Select(node => node.Value)] : []))]);
-
-    [Obsolete("Pass a ClusterRecord."), EditorBrowsable(EditorBrowsableState.Never)]
-    [OverloadResolutionPriority(-1)]
-    public static QueryDocument Of(MetaState meta, Configuration configuration) =>
-        Of(NodeOperator.RecordOf(meta), configuration);
 
     public static byte[] Write(QueryDocument document) => JsonSerializer.SerializeToUtf8Bytes(document, QueryJsonContext.Default.QueryDocument);
 

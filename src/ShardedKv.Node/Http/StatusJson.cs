@@ -5,8 +5,7 @@ using ShardedKv.Actors.Status;
 namespace ShardedKv.Node.Http;
 
 /// <summary>The status report as JSON, for the endpoint that writes it and the clients that read it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class StatusJson
+internal static class StatusJson
 {
     public static byte[] Write(ClusterStatus status) =>
         JsonSerializer.SerializeToUtf8Bytes(status, StatusJsonContext.Default.ClusterStatus);

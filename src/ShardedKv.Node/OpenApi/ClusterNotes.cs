@@ -1,5 +1,6 @@
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Operations;
 using ShardedKv.Http.Routes;
-using ShardedKv.Node.Http;
 
 namespace ShardedKv.Node.OpenApi;
 

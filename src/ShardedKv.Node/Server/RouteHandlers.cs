@@ -79,7 +79,7 @@ internal sealed class RouteHandlers
         var (recovery, records) = (new RecoveryEndpoint(door), new RecordReader(door, settings));
         var operations = new OperationsEndpoint(records, door);
         Add(ClusterRoutes.Configuration, new ConfigurationEndpoint(door).HandleAsync);
-        Add(ClusterRoutes.Cut, new CutEndpoint(door, settings).HandleAsync);
+        Add(ClusterRoutes.Cut, new CutEndpoint(settings).HandleAsync);
         WithTarget(ClusterRoutes.Export, shards.ExportAsync);
         WithTarget(ClusterRoutes.Restore, (exchange, target) => shards.RestoreAsync(exchange, target.Shard));
         Add(ClusterRoutes.Origin, new OriginEndpoint(door).HandleAsync);

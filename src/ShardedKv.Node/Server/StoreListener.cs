@@ -12,13 +12,12 @@ using ShardedKv.Node.Admission;
 using ShardedKv.Node.Certificates;
 using ShardedKv.Node.Door;
 using ShardedKv.Node.Framing;
-using ShardedKv.Node.Server;
+using ShardedKv.Node.Http;
 
-namespace ShardedKv.Node.Http;
+namespace ShardedKv.Node.Server;
 
 /// <summary>The node's listener: Kestrel with one application and no host, routing or middleware above it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StoreListener : IAsyncDisposable
+internal sealed class StoreListener : IAsyncDisposable
 {
     /// <summary>A key of 4096 bytes, each percent-encoded, fits with room for the query.</summary>
     private const int RequestLineBytesMax = 16 * 1024;

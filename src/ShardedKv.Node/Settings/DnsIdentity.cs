@@ -6,7 +6,7 @@ using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Actors.Certificates;
 using ShardedKv.Actors.Discovery;
 using ShardedKv.Actors.Settings;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Directories;
 
 namespace ShardedKv.Node.Settings;
 

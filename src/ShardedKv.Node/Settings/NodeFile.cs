@@ -10,8 +10,7 @@ namespace ShardedKv.Node.Settings;
 /// Reads a node's HOCON file with the Hocon package, which knows includes (relative to the file), substitutions and the
 /// environment. What comes out is resolved text that Akka's own, smaller HOCON reader takes.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class NodeFile
+internal static class NodeFile
 {
     /// <param name="overrides">"path=value" each, HOCON on the right; they go before the file, later ones before earlier ones.</param>
     /// <exception cref="NodeSettingsException">The file is not there, or is not HOCON in UTF-8.</exception>

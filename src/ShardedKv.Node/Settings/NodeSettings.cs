@@ -10,8 +10,7 @@ namespace ShardedKv.Node.Settings;
 /// <param name="RemotingHost">Where the actor system listens.</param>
 /// <param name="RemotingPort">Never 0: the other nodes' files name it.</param>
 /// <param name="Akka">What the actor system is made with.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NodeSettings(
+internal sealed record NodeSettings(
     string Name, string DataDirectory, HttpSettings Http, string RemotingHost, int RemotingPort, Config Akka)
 {
     /// <summary>What in the file contradicts itself or is read by nobody, each with its path and the remedy. The node runs with it all the same.</summary>

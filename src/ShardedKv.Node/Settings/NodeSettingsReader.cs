@@ -13,8 +13,7 @@ using ShardedKv.Storage.Files;
 namespace ShardedKv.Node.Settings;
 
 /// <summary>Turns a node's file into <see cref="NodeSettings"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class NodeSettingsReader
+internal static class NodeSettingsReader
 {
     private const string Section = "sharded-kv";
     private const string ClosingTimeout = "akka.coordinated-shutdown.phases.before-actor-system-terminate.timeout";

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Google.Protobuf;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Typed;
 using ShardedKv.Persistence.Access;
@@ -54,7 +53,7 @@ internal sealed record KeptEvents(StoreCalls Store, JournalKeys Keys)
         var isWanted = hasProjection || policy.KeepsAlways
             || await Store.FirstAsync(new Scan(ProjectionKeys.ListOf(Keys.Name))).ConfigureAwait(false) is not null;
         return isWanted
-            && await ITellsLevel.HasAsync(Store.Store, FeatureLevels.Jobs, Store.Cancellation).ConfigureAwait(false)
+            && await IStoreInternals.HasLevelAsync(Store.Store, FeatureLevels.Jobs, Store.Cancellation).ConfigureAwait(false)
             ? BytesMaxOf(policy)
             : null;
     }

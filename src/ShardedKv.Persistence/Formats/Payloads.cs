@@ -4,7 +4,6 @@ using Akka.Persistence;
 using Akka.Persistence.Journal;
 using Akka.Serialization;
 using Google.Protobuf;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Typed;
 using ShardedKv.Core.Values;
@@ -35,7 +34,7 @@ internal sealed class Payloads(ExtendedActorSystem system, string? defaultSerial
         // A guess could store the name of a class that the application believes it may change.
         var retries = new RetryLoop(RetryPolicy.Default, KvStore.Of(store).Timeout);
         int? level;
-        while ((level = await ITellsLevel.OfAsync(store, cancellation).ConfigureAwait(false)) is null)
+        while ((level = await IStoreInternals.Of(store).GetLevelAsync(cancellation).ConfigureAwait(false)) is null)
         {
             var pause = retries.NextPause() ?? throw KvFailures.Of(
                 "The write", new Unavailable("the cluster has not told its feature level"));

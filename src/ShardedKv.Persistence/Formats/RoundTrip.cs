@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Serialization;
 using Akka.Util;
-using ShardedKv.Core.Groups;
+using ShardedKv.Core.Requests;
 using ShardedKv.Core.Values;
 
 namespace ShardedKv.Persistence.Formats;

@@ -1,5 +1,4 @@
 using Google.Protobuf;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Persistence.Access;

@@ -1,6 +1,6 @@
 using Akka.Event;
 using Akka.Persistence.Query;
-using ShardedKv.Core.Groups;
+using ShardedKv.Core.Requests;
 using ShardedKv.Core.Typed;
 using ShardedKv.Persistence.Access;
 using ShardedKv.Persistence.Formats;
@@ -114,7 +114,7 @@ internal sealed class ProjectionRunner(
             return false;
         }
 
-        if (!await ITellsLevel.HasAsync(rows.Store.Store, FeatureLevels.Jobs, rows.Store.Cancellation)
+        if (!await IStoreInternals.HasLevelAsync(rows.Store.Store, FeatureLevels.Jobs, rows.Store.Cancellation)
             .ConfigureAwait(false))
         {
             log.Warning(

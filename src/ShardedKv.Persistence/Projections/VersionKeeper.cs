@@ -36,7 +36,7 @@ internal sealed class VersionKeeper(StartedProjection started, ProjectionRows ro
         DateTimeOffset? absentSince = null;
         while ((await rows.ReadAsync().ConfigureAwait(false))?.Revision == stored.Revision)
         {
-            var now = (await ITellsTime.OfAsync(rows.Store.Store).ConfigureAwait(false))?.Earliest;
+            var now = (await IStoreInternals.Of(rows.Store.Store).GetTimeAsync().ConfigureAwait(false))?.Earliest;
             var isPresent = await rows.IsPresentAsync(stored.Row.Version).ConfigureAwait(false);
             absentSince = isPresent ? null : absentSince ?? now;
             if (now - absentSince >= _own.TakesOverAfter)

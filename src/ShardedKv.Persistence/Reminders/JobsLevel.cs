@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Typed;
 
@@ -14,7 +13,7 @@ internal static class JobsLevel
     {
         var whole = KvStore.Of(store).Whole;
         if (!Reached.TryGetValue(whole, out _)
-            && await ITellsLevel.HasAsync(whole, FeatureLevels.Jobs, cancellation).ConfigureAwait(false))
+            && await IStoreInternals.HasLevelAsync(whole, FeatureLevels.Jobs, cancellation).ConfigureAwait(false))
         {
             Reached.TryAdd(whole, null);
         }

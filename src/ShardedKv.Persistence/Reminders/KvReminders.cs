@@ -5,7 +5,6 @@ using System.Text;
 using Akka.Actor;
 using Akka.Event;
 using Google.Protobuf;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Typed;
@@ -199,7 +198,7 @@ public sealed class KvReminders
         var store = await StoreAsync(cancellation).ConfigureAwait(false);
         var retries = new RetryLoop(RetryPolicy.Default, store.Timeout);
         TimeBounds? now = Options.Time is { } time ? TimeBounds.Of(time) : null;
-        while ((now ??= await ITellsTime.OfAsync(store).WaitAsync(cancellation).ConfigureAwait(false)) is null)
+        while ((now ??= await IStoreInternals.Of(store).GetTimeAsync().WaitAsync(cancellation).ConfigureAwait(false)) is null)
         {
             var pause = retries.NextPause() ?? throw KvFailures.Of("The reading of the time", new Unavailable(reason));
             await Task.Delay(pause, cancellation).ConfigureAwait(false);

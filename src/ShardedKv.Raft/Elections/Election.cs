@@ -1,4 +1,5 @@
 using ShardedKv.Raft.Leading;
+using ShardedKv.Raft.Messages;
 
 namespace ShardedKv.Raft.Elections;
 

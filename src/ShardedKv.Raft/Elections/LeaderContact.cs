@@ -1,3 +1,5 @@
+using ShardedKv.Raft.Leases;
+
 namespace ShardedKv.Raft.Elections;
 
 /// <summary>

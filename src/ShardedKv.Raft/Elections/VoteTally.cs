@@ -1,3 +1,4 @@
+using ShardedKv.Raft.Memberships;
 using ShardedKv.Raft.Quorums;
 
 namespace ShardedKv.Raft.Elections;

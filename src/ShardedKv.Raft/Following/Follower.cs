@@ -1,4 +1,5 @@
 using ShardedKv.Raft.Log;
+using ShardedKv.Raft.Messages;
 using ShardedKv.Raft.Snapshots;
 
 namespace ShardedKv.Raft.Following;

@@ -1,4 +1,5 @@
 using ShardedKv.Raft.Leases;
+using ShardedKv.Raft.Messages;
 using ShardedKv.Raft.Quiescence;
 using ShardedKv.Raft.Reads;
 using ShardedKv.Raft.Replication;

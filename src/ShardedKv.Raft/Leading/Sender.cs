@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
+using ShardedKv.Raft.Messages;
 using ShardedKv.Raft.Replication;
+using ShardedKv.Raft.Snapshots;
 using ShardedKv.Raft.Transfer;
 
 namespace ShardedKv.Raft.Leading;

@@ -1,4 +1,4 @@
-namespace ShardedKv.Raft;
+namespace ShardedKv.Raft.Leases;
 
 /// <summary>
 /// Configures leases, which let a leader answer reads without a round of heartbeats (thesis §6.4.1) as long as clock
@@ -10,8 +10,7 @@ namespace ShardedKv.Raft;
 /// timeout.</param>
 /// <param name="DriftPercentMax">The maximum percentage, from 0 to 50, by which a replica's monotonic clock may run
 /// faster or slower than real time. If a clock drifts more, reads may be stale.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LeaseOptions(long PromiseMilliseconds, int DriftPercentMax)
+internal sealed record LeaseOptions(long PromiseMilliseconds, int DriftPercentMax)
 {
     /// <summary>
     /// How long a lease lasts by the leader's clock, counted from the sending of a round. If all clocks are within

@@ -1,8 +1,7 @@
-namespace ShardedKv.Raft;
+namespace ShardedKv.Raft.Leases;
 
 /// <summary>The result of <see cref="Replica.LeaseRead"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record LeaseReadResult
+internal abstract record LeaseReadResult
 {
     private LeaseReadResult()
     {

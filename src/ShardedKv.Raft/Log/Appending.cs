@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using ShardedKv.Raft.Messages;
 
 namespace ShardedKv.Raft.Log;
 

@@ -1,15 +1,14 @@
 using System.Collections.Immutable;
 using ShardedKv.Raft.Quorums;
 
-namespace ShardedKv.Raft;
+namespace ShardedKv.Raft.Memberships;
 
 /// <summary>Lists the voters and learners of a group. Two memberships are equal if their contents are.</summary>
 /// <remarks>
 /// A membership is a joint configuration (Raft §6) while <see cref="Outgoing"/> is not empty. Every decision then needs
 /// both a majority of <see cref="Voters"/> and a majority of <see cref="Outgoing"/>.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Membership
+internal sealed record Membership
 {
     /// <param name="voters">The voters, in ascending order and without duplicates. Otherwise the constructor throws
     /// <see cref="ArgumentException"/>.</param>

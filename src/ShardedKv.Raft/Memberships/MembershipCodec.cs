@@ -3,15 +3,14 @@ using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using ShardedKv.Raft.Messages;
 
-namespace ShardedKv.Raft;
+namespace ShardedKv.Raft.Memberships;
 
 /// <summary>Encodes and decodes the payload of an <see cref="EntryKind.Membership"/> entry.</summary>
 /// <remarks>
 /// The payload is a version byte followed by the voters, the outgoing voters and the learners, each as a count and that
 /// many replica IDs. Counts and IDs are varints. Each membership has exactly one encoding.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class MembershipCodec
+internal static class MembershipCodec
 {
     private const byte Version = 1;
 
@@ -28,7 +27,7 @@ public static class MembershipCodec
     /// valid membership.</exception>
     public static Membership Decode(ReadOnlyMemory<byte> bytes)
     {
-        var input = new WireReader(bytes);
+        var input = new MessageReader(bytes);
         var version = input.ReadByte();
         if (version != Version)
         {
@@ -48,7 +47,7 @@ public static class MembershipCodec
         WriteReplicas(output, membership.Learners);
     }
 
-    internal static Membership ReadMembership(ref WireReader input)
+    internal static Membership ReadMembership(ref MessageReader input)
     {
         var voters = ReadReplicas(ref input);
         var outgoing = ReadReplicas(ref input);
@@ -72,7 +71,7 @@ public static class MembershipCodec
         }
     }
 
-    private static ImmutableArray<ReplicaId> ReadReplicas(ref WireReader input)
+    private static ImmutableArray<ReplicaId> ReadReplicas(ref MessageReader input)
     {
         var count = input.ReadVarint();
         if (count > input.BytesLeft)

@@ -1,11 +1,10 @@
-namespace ShardedKv.Raft;
+namespace ShardedKv.Raft.Memberships;
 
 /// <summary>
 /// The result of <see cref="Replica.ProposeMembership"/>. Only <see cref="Accepted"/> means that the membership has
 /// changed.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record MembershipResult
+internal abstract record MembershipResult
 {
     private MembershipResult()
     {

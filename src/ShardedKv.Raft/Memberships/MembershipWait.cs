@@ -1,8 +1,7 @@
-namespace ShardedKv.Raft;
+namespace ShardedKv.Raft.Memberships;
 
 /// <summary>The reason why a membership change cannot start yet.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum MembershipWait
+internal enum MembershipWait
 {
     /// <summary>
     /// The leader has not yet committed an entry of its own term. Without that rule, disjoint majorities could decide

@@ -31,7 +31,7 @@ internal static class AppendCodec
         }
     }
 
-    public static AppendEntries Read(ReplicaId from, ReplicaId to, Term term, ref WireReader input)
+    public static AppendEntries Read(ReplicaId from, ReplicaId to, Term term, ref MessageReader input)
     {
         var round = input.ReadVarint();
         var commit = new LogIndex(input.ReadVarint());
@@ -66,7 +66,7 @@ internal static class AppendCodec
         };
     }
 
-    private static EntryKind ReadKind(ref WireReader input)
+    private static EntryKind ReadKind(ref MessageReader input)
     {
         var kind = input.ReadByte();
         return kind <= (byte)EntryKind.Membership

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace ShardedKv.Raft;
+namespace ShardedKv.Raft.Messages;
 
 /// <summary>
 /// Carries entries from the leader to a follower (Raft §5.3). Without entries it is a heartbeat, or a check whether the
@@ -11,8 +11,7 @@ namespace ShardedKv.Raft;
 /// <param name="Commit">The leader's commit index, which may be beyond these entries.</param>
 /// <param name="ReadRound">The leader's newest read round at the time of sending. The reply echoes it (thesis
 /// §6.4).</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AppendEntries(
+internal sealed record AppendEntries(
     LogPosition Previous, ImmutableArray<Entry> Entries, LogIndex Commit, long ReadRound) : Message
 {
     /// <summary>

@@ -1,5 +1,6 @@
 using ShardedKv.Raft.Elections;
 using ShardedKv.Raft.Following;
+using ShardedKv.Raft.Memberships;
 
 namespace ShardedKv.Raft.Messages;
 

@@ -1,7 +1,8 @@
 using System.Buffers;
-using ShardedKv.Raft.Messages;
+using ShardedKv.Raft.Memberships;
+using ShardedKv.Raft.Snapshots;
 
-namespace ShardedKv.Raft;
+namespace ShardedKv.Raft.Messages;
 
 /// <summary>Encodes and decodes Raft messages.</summary>
 /// <remarks>
@@ -11,8 +12,7 @@ namespace ShardedKv.Raft;
 /// <para>Each message carries the format version that introduced its kind, so an older build can still read all kinds
 /// that it knows.</para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class MessageCodec
+internal static class MessageCodec
 {
     private const byte RequestVoteKind = 1;
     private const byte VoteReplyKind = 2;
@@ -120,7 +120,7 @@ public static class MessageCodec
     /// a value is out of range.</exception>
     public static Message Read(ReadOnlyMemory<byte> bytes)
     {
-        var input = new WireReader(bytes);
+        var input = new MessageReader(bytes);
         var version = input.ReadByte();
         if (version is not (>= 1 and <= 4))
         {
@@ -142,7 +142,7 @@ public static class MessageCodec
         return message;
     }
 
-    private static Message ReadBody(byte kind, ReplicaId from, ReplicaId to, Term term, ref WireReader input)
+    private static Message ReadBody(byte kind, ReplicaId from, ReplicaId to, Term term, ref MessageReader input)
     {
         switch (kind)
         {
@@ -224,7 +224,7 @@ public static class MessageCodec
         _ => 4,
     };
 
-    private static bool ReadFlag(ref WireReader input) => input.ReadByte() switch
+    private static bool ReadFlag(ref MessageReader input) => input.ReadByte() switch
     {
         0 => false,
         1 => true,

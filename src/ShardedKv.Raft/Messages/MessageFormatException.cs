@@ -1,11 +1,10 @@
-namespace ShardedKv.Raft;
+namespace ShardedKv.Raft.Messages;
 
 /// <summary>
 /// Reports bytes that are not a message in a format that this build can read. The receiver should drop them and report
 /// the problem.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MessageFormatException : Exception
+internal sealed class MessageFormatException : Exception
 {
     public MessageFormatException()
     {

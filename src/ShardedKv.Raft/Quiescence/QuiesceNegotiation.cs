@@ -1,3 +1,4 @@
+using ShardedKv.Raft.Messages;
 using ShardedKv.Raft.Replication;
 
 namespace ShardedKv.Raft.Quiescence;

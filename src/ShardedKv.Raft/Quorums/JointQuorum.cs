@@ -1,3 +1,5 @@
+using ShardedKv.Raft.Memberships;
+
 namespace ShardedKv.Raft.Quorums;
 
 /// <summary>

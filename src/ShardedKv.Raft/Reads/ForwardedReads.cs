@@ -1,3 +1,5 @@
+using ShardedKv.Raft.Messages;
+
 namespace ShardedKv.Raft.Reads;
 
 /// <summary>

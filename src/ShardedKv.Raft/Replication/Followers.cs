@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
+using ShardedKv.Raft.Memberships;
 using ShardedKv.Raft.Quorums;
 
 namespace ShardedKv.Raft.Replication;

@@ -1,8 +1,7 @@
-namespace ShardedKv.Raft;
+namespace ShardedKv.Raft.Snapshots;
 
 /// <summary>Identifies a snapshot among those that one replica has created.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SnapshotId(long Value)
+internal readonly record struct SnapshotId(long Value)
 {
     public override string ToString() => $"snapshot{Value}";
 }

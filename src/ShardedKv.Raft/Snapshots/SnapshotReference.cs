@@ -1,4 +1,6 @@
-namespace ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
+
+namespace ShardedKv.Raft.Snapshots;
 
 /// <summary>
 /// Identifies a snapshot and describes what it covers. The caller transfers the snapshot's data outside of Raft's
@@ -7,8 +9,7 @@ namespace ShardedKv.Raft;
 /// <param name="Source">The replica that holds the snapshot.</param>
 /// <param name="Position">The last entry that the snapshot includes.</param>
 /// <param name="Membership">The membership in force at <paramref name="Position"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SnapshotReference(ReplicaId Source, SnapshotId Id, LogPosition Position, Membership Membership)
+internal sealed record SnapshotReference(ReplicaId Source, SnapshotId Id, LogPosition Position, Membership Membership)
 {
     public override string ToString() => $"{Id} of {Source} at {Position}";
 }

@@ -1,10 +1,9 @@
-namespace ShardedKv.Raft;
+namespace ShardedKv.Raft.Transfer;
 
 /// <summary>
 /// The result of <see cref="Replica.TransferLeadership"/>. A transfer that has started may still fail.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record TransferResult
+internal abstract record TransferResult
 {
     private TransferResult()
     {

@@ -1,16 +1,15 @@
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Engine.Bootstrap;
+using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
-using ShardedKv.Storage.Directories;
 using ShardedKv.Storage.Files;
 
-namespace ShardedKv.Storage;
+namespace ShardedKv.Storage.Directories;
 
 /// <summary>A node's identity and what it hosts, on disk. Every change is durable when its method returns. Thread-safe.</summary>
 /// <remarks>Holds LOCK, FORMAT, node.manifest, the journal and a store for each replica. The incarnation is made with the directory:
 /// a node whose directory was lost comes back as another.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class DataDirectory : IDisposable
+internal sealed class DataDirectory : IDisposable
 {
     private readonly object gate = new();
     private readonly DirectoryLock heldLock;
@@ -243,7 +242,7 @@ public sealed class DataDirectory : IDisposable
             }
 
             var tombstone = manifest.Tombstone(replica.Group);
-            if (!Core.Bootstrap.Tombstone.Allows(replica.Replica, tombstone))
+            if (!Engine.Bootstrap.Tombstone.Allows(replica.Replica, tombstone))
             {
                 throw new DataDirectoryException(
                     DataDirectoryRefusal.Tombstoned,

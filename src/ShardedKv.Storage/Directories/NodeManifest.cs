@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Engine.Bootstrap;
+using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Storage.Directories;
@@ -34,7 +35,7 @@ internal sealed record NodeManifest(
     public NodeManifest Without(GroupId group, ReplicaId removed) => this with
     {
         Replicas = Replicas.TryGetValue(group, out var hosted) && hosted.Replica == removed ? Replicas.Remove(group) : Replicas,
-        Tombstones = Tombstones.SetItem(group, Core.Bootstrap.Tombstone.After(removed, Tombstone(group))),
+        Tombstones = Tombstones.SetItem(group, Engine.Bootstrap.Tombstone.After(removed, Tombstone(group))),
     };
 
     /// <returns>What contradicts itself; null when nothing does.</returns>
@@ -42,7 +43,7 @@ internal sealed record NodeManifest(
     {
         foreach (var replica in Replicas.Values)
         {
-            if (!Core.Bootstrap.Tombstone.Allows(replica.Replica, Tombstone(replica.Group)))
+            if (!Engine.Bootstrap.Tombstone.Allows(replica.Replica, Tombstone(replica.Group)))
             {
                 return $"{replica.Replica} of {replica.Group} is listed as hosted, "
                     + $"but the replicas up to {Tombstone(replica.Group)} are listed as removed";

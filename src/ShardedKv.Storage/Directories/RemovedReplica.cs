@@ -1,11 +1,10 @@
 using ShardedKv.Storage.Files;
 
-namespace ShardedKv.Storage;
+namespace ShardedKv.Storage.Directories;
 
 /// <summary>The mark that a hosted replica is on its way out: store.removed beside its store. Made before the first of its events is deleted: begun again after
 /// that it would have forgotten what it promised its group, and may be asked to by a node that has not heard of its removal.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class RemovedReplica
+internal static class RemovedReplica
 {
     private const string Suffix = ".removed";
 

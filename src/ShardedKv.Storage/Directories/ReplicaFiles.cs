@@ -1,16 +1,16 @@
 using System.Globalization;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Snapshots;
 using ShardedKv.Storage.Files;
 
-namespace ShardedKv.Storage;
+namespace ShardedKv.Storage.Directories;
 
 /// <summary>The files of one replica: the store that is in use, the one that is staged beside it, and the snapshots made for
 /// others.</summary>
 /// <remarks>The store begins as store.db. A staged one is store-ID.db, and takes its place when the small file store.current names it: one
 /// rename, which a crash leaves done or undone. Renaming the store itself would need the old one closed first, and its readers with it;
 /// and a WAL that it left behind would be taken for the new one's. A RocksDB store is a directory under the same names.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ReplicaFiles
+internal sealed class ReplicaFiles
 {
     private const string PointerSuffix = ".current";
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
 using ShardedKv.Storage.Files;
 using ShardedKv.Storage.RocksDb;

@@ -1,18 +1,17 @@
-using ShardedKv.Core.Formats;
-using ShardedKv.Core.Integrity;
-using ShardedKv.Storage.Directories;
+using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Integrity;
 using ShardedKv.Storage.Files;
+using ShardedKv.Storage.Memory;
 using ShardedKv.Storage.RocksDb;
 using ShardedKv.Storage.Sqlite;
 using ShardedKv.Storage.Stores;
 
-namespace ShardedKv.Storage;
+namespace ShardedKv.Storage.Directories;
 
 /// <param name="Replica">Group and replica, as in the directory's name.</param>
 /// <param name="Rows">That were read and verified.</param>
 /// <param name="Withdrawn">Why the replica fetches another store from its group at the node's next start; null: its store is sound.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StoreFinding(string Replica, long Rows, string? Withdrawn)
+internal sealed record StoreFinding(string Replica, long Rows, string? Withdrawn)
 {
     /// <summary>The store was withdrawn for damage that it no longer has. A repair puts it back in use.</summary>
     internal bool IsSoundAgain { get; init; }
@@ -20,8 +19,7 @@ public sealed record StoreFinding(string Replica, long Rows, string? Withdrawn)
 
 /// <summary>Reads every row of every store of a node that does not run, and withdraws those that are damaged: their replicas keep their journals
 /// and fetch another store.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class StoreRepair
+internal static class StoreRepair
 {
     private const int PageRowsMax = 256;
 

@@ -1,11 +1,10 @@
 using ShardedKv.Storage.Files;
 
-namespace ShardedKv.Storage;
+namespace ShardedKv.Storage.Directories;
 
 /// <summary>The mark that a sync of a node's journal failed. What was never synced may read back as if it were, so that no replica begins from
 /// that journal until <c>skv repair</c> has rewritten it, not even in another process. The segmented log keeps a mark of its own.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class UnsyncedJournal
+internal static class UnsyncedJournal
 {
     private const string Name = "JOURNAL-SYNC-FAILED";
 

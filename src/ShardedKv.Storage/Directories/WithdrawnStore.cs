@@ -1,12 +1,10 @@
-using ShardedKv.Storage.Directories;
 using ShardedKv.Storage.Files;
 
-namespace ShardedKv.Storage;
+namespace ShardedKv.Storage.Directories;
 
 /// <summary>The mark that a replica's store must not be used any more, and why: store.withdrawn beside it. The replica's journal stays whole;
 /// another store is fetched from the group, whose snapshot then takes its place.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class WithdrawnStore
+internal static class WithdrawnStore
 {
     /// <summary>Ends the reason for a store whose rows differ from their hash.</summary>
     internal const string WrongHash = "do not match their hash";

@@ -1,8 +1,7 @@
-namespace ShardedKv.Storage;
+namespace ShardedKv.Storage.Files;
 
 /// <summary>Names the failure and the file.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StoreException : Exception
+internal sealed class StoreException : Exception
 {
     public StoreException(StoreFailure failure, string path, string detail, Exception? inner = null)
         : base($"{detail} (store '{path}', {failure})", inner)
@@ -18,7 +17,7 @@ public sealed class StoreException : Exception
 
     /// <param name="refused">An <see cref="IOException"/> or an <see cref="UnauthorizedAccessException"/>.</param>
     internal static StoreException OfDisk(string path, Exception refused) => new(
-        Files.FullDisk.IsMeantBy(refused) ? StoreFailure.DiskFull
+        Storage.Files.FullDisk.IsMeantBy(refused) ? StoreFailure.DiskFull
         : refused is IOException ? StoreFailure.InputOutput
         : StoreFailure.Inaccessible,
         path, refused.Message, refused);

@@ -1,8 +1,7 @@
-namespace ShardedKv.Storage;
+namespace ShardedKv.Storage.Files;
 
 /// <summary>Why a store cannot go on, as far as it changes what the caller does.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum StoreFailure
+internal enum StoreFailure
 {
     /// <summary>The file is not what was written: the replica must be rebuilt from its peers.</summary>
     Corrupt,

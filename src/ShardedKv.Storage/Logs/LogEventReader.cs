@@ -1,5 +1,4 @@
-namespace ShardedKv.Storage;
+namespace ShardedKv.Storage.Logs;
 
 /// <summary>Receives one event during a replay. The bytes are valid only during the call.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public delegate void LogEventReader(long sequenceNumber, ReadOnlySpan<byte> bytes);
+internal delegate void LogEventReader(long sequenceNumber, ReadOnlySpan<byte> bytes);

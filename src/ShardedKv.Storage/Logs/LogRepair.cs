@@ -4,7 +4,7 @@ using ShardedKv.Storage.Logs.Format;
 using ShardedKv.Storage.Logs.Index;
 using ShardedKv.Storage.Logs.Recovery;
 
-namespace ShardedKv.Storage;
+namespace ShardedKv.Storage.Logs;
 
 /// <summary>Makes a log usable again after a failed sync.</summary>
 /// <remarks>
@@ -12,8 +12,7 @@ namespace ShardedKv.Storage;
 /// but not on disk. The repair checks all segments, and copies the newest into a new file, whose sync can be trusted.
 /// It reports damage instead of truncating it, because the damaged data may have been acknowledged.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class LogRepair
+internal static class LogRepair
 {
     /// <exception cref="LogException">The log is damaged or in use, or the disk failed.</exception>
     public static LogRepairReport Run(string directory) => Locked(directory, files => Run(files));

@@ -1,4 +1,4 @@
-namespace ShardedKv.Storage;
+namespace ShardedKv.Storage.Logs;
 
 /// <summary>Reports the size and activity of a <see cref="SegmentedLog"/>.</summary>
 /// <param name="Segments">The number of segment files, including the one being written.</param>
@@ -9,7 +9,6 @@ namespace ShardedKv.Storage;
 /// <param name="SyncTime">The total time spent syncing those batches.</param>
 /// <param name="QueuedCalls">The number of calls that wait for the writer thread.</param>
 /// <param name="Failure">The failure that stopped the log, or null while it works.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LogStatus(
+internal sealed record LogStatus(
     int Segments, long TotalBytes, long LiveBytes, long Batches, TimeSpan SyncTime, int QueuedCalls,
     LogException? Failure);

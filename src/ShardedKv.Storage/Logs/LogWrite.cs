@@ -1,8 +1,7 @@
-namespace ShardedKv.Storage;
+namespace ShardedKv.Storage.Logs;
 
 /// <summary>
 /// A list of events of one persistence id that is stored atomically. Their sequence numbers must increase, but may have
 /// gaps.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LogWrite(string PersistenceId, IReadOnlyList<LogEvent> Events);
+internal sealed record LogWrite(string PersistenceId, IReadOnlyList<LogEvent> Events);

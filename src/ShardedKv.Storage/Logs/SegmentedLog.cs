@@ -8,7 +8,7 @@ using ShardedKv.Storage.Logs.Reading;
 using ShardedKv.Storage.Logs.Recovery;
 using ShardedKv.Storage.Logs.Writing;
 
-namespace ShardedKv.Storage;
+namespace ShardedKv.Storage.Logs;
 
 /// <summary>
 /// Stores the events of many persistence ids in one append-only log of segment files. A node uses it as the write-ahead
@@ -23,8 +23,7 @@ namespace ShardedKv.Storage;
 /// refused until <see cref="HighestAsync"/> is called for it, so that they cannot leave a gap. A failed sync stops the
 /// log until <see cref="LogRepair"/> has run.</para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SegmentedLog : IDisposable
+internal sealed class SegmentedLog : IDisposable
 {
     /// <summary>The longest persistence id, in bytes of UTF-8.</summary>
     public const int PersistenceIdBytesMax = 1000;

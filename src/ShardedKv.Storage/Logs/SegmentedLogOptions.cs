@@ -1,12 +1,11 @@
 using ShardedKv.Storage.Logs.Format;
 
-namespace ShardedKv.Storage;
+namespace ShardedKv.Storage.Logs;
 
 /// <summary>
 /// Sets the limits of a <see cref="SegmentedLog"/>. The log keeps at most <see cref="ReadersMax"/> + 9 files open.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SegmentedLogOptions
+internal sealed record SegmentedLogOptions
 {
     /// <summary>The smallest allowed <see cref="SegmentBytes"/>.</summary>
     public const long SegmentBytesMin = 16 * 1024;

@@ -1,7 +1,5 @@
 using System.Runtime.InteropServices;
-using ShardedKv.Core.Integrity;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Store;
 using ShardedKv.Engine.Store;
 
 namespace ShardedKv.Storage.Memory;

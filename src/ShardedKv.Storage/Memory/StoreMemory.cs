@@ -1,9 +1,8 @@
 using System.Numerics;
-using ShardedKv.Storage.Memory;
 using ShardedKv.Storage.RocksDb;
 using ShardedKv.Storage.Sqlite;
 
-namespace ShardedKv.Storage;
+namespace ShardedKv.Storage.Memory;
 
 /// <summary>What all stores of one node may hold in memory together, since their number is the node's and not a store's to know. Give
 /// each of them the same one.</summary>
@@ -12,8 +11,7 @@ namespace ShardedKv.Storage;
 /// since it takes no more. Pages: every connection to a file gets an equal share of the bound, at least
 /// <see cref="CacheBytesPerConnectionMin"/>; when stores are opened the others give back within a moment. All RocksDB
 /// stores share one block cache of the same bound. While stores of both engines are open, each engine has half.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StoreMemory
+internal sealed class StoreMemory
 {
     /// <summary>Below this SQLite reads its inner pages again and again; with more connections than that, the bound on pages is passed.
     /// </summary>

@@ -1,4 +1,3 @@
-using ShardedKv.Core.Store;
 using ShardedKv.Engine.Store;
 
 namespace ShardedKv.Storage.Memory;

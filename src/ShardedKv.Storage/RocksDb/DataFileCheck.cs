@@ -1,4 +1,5 @@
 using ShardedKv.Core.Wire;
+using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Storage.RocksDb;
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
+using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Storage.RocksDb;
 

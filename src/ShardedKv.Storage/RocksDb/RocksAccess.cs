@@ -1,4 +1,5 @@
 using ShardedKv.Core.Failures;
+using ShardedKv.Storage.Files;
 using static ShardedKv.Storage.RocksDb.RocksNative;
 
 namespace ShardedKv.Storage.RocksDb;

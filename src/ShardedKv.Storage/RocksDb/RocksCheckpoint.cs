@@ -1,6 +1,8 @@
 using System.Text.RegularExpressions;
 using ShardedKv.Core.Wire;
 using ShardedKv.Raft;
+using ShardedKv.Storage.Files;
+using ShardedKv.Storage.Memory;
 
 namespace ShardedKv.Storage.RocksDb;
 

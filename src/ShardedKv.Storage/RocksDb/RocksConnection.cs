@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using ShardedKv.Raft;
 using ShardedKv.Storage.Files;
+using ShardedKv.Storage.Memory;
 using static ShardedKv.Storage.RocksDb.RocksNative;
 
 namespace ShardedKv.Storage.RocksDb;

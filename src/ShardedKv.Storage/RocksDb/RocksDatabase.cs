@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using ShardedKv.Raft;
 using ShardedKv.Storage.Files;
+using ShardedKv.Storage.Memory;
 using static ShardedKv.Storage.RocksDb.RocksNative;
 
 namespace ShardedKv.Storage.RocksDb;

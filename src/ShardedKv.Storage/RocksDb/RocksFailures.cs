@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Storage.RocksDb;
 

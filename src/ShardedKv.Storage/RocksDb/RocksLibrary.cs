@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Runtime.InteropServices;
+using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Storage.RocksDb;
 

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using ShardedKv.Core.Store;
 using ShardedKv.Engine.Store;
 using ShardedKv.Storage.Files;
 using ShardedKv.Storage.Memory;

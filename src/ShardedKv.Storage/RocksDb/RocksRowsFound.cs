@@ -1,4 +1,5 @@
 using System.Buffers;
+using ShardedKv.Storage.Files;
 using static ShardedKv.Storage.RocksDb.RocksNative;
 
 namespace ShardedKv.Storage.RocksDb;

@@ -1,4 +1,4 @@
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 using ShardedKv.Storage.Files;
 using ShardedKv.Storage.Memory;

@@ -1,22 +1,20 @@
 using System.Diagnostics;
-using ShardedKv.Storage.Scrubs;
+using ShardedKv.Storage.Files;
 using ShardedKv.Storage.Sqlite;
 using ShardedKv.Storage.Stores;
 
-namespace ShardedKv.Storage;
+namespace ShardedKv.Storage.Scrubs;
 
 /// <param name="Rows">Read and verified so far.</param>
 /// <param name="Bytes">Of their keys and values.</param>
 /// <param name="Fraction">Of the store, estimated, 0 to 1; 1 once the pass is complete.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ScrubProgress(long Rows, long Bytes, double Fraction);
+internal sealed record ScrubProgress(long Rows, long Bytes, double Fraction);
 
 /// <summary>One pass over a store's file: reads every row and verifies it and its pages or files, slowly and beside everything else, so that damage at rest
 /// is found at this rate, and not only when somebody needs the row.</summary>
 /// <remarks>Rows are read as of their own step, so what is written meanwhile may be read or not. Pages in the system's cache are taken
 /// from there: a disk that rots under a cached page is found once it is read again.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StoreScrub
+internal sealed class StoreScrub
 {
     private readonly ReplicaStore store;
     private readonly long bytesPerSecond;
@@ -29,11 +27,6 @@ public sealed class StoreScrub
 
     /// <param name="bytesPerSecond">Of keys and values, at most.</param>
     /// <exception cref="StoreException">As <see cref="Step"/>.</exception>
-    public StoreScrub(SqliteOrderedStore store, long bytesPerSecond)
-        : this(store.Store, bytesPerSecond)
-    {
-    }
-
     internal StoreScrub(ReplicaStore store, long bytesPerSecond)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(bytesPerSecond);

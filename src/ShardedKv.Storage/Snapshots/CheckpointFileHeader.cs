@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
+using ShardedKv.Storage.Files;
 using ShardedKv.Storage.RocksDb;
 
 namespace ShardedKv.Storage.Snapshots;

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Snapshots;
 using ShardedKv.Storage.Files;
 using ShardedKv.Storage.RocksDb;
 using ShardedKv.Storage.Stores;

@@ -2,7 +2,9 @@ using System.Security.Cryptography;
 using ShardedKv.Core.Wire;
 using ShardedKv.Raft;
 using ShardedKv.Storage.Files;
+using ShardedKv.Storage.Memory;
 using ShardedKv.Storage.RocksDb;
+using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Storage.Snapshots;
 

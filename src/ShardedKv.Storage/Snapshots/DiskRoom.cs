@@ -1,3 +1,4 @@
+using ShardedKv.Storage.Files;
 using ShardedKv.Storage.Sqlite;
 
 namespace ShardedKv.Storage.Snapshots;

@@ -1,3 +1,5 @@
+using ShardedKv.Storage.Files;
+
 namespace ShardedKv.Storage.Snapshots;
 
 /// <summary>A snapshot that other replicas can fetch. Disposing of it deletes its files.</summary>

@@ -1,3 +1,5 @@
+using ShardedKv.Storage.Files;
+
 namespace ShardedKv.Storage.Snapshots;
 
 /// <summary>Builds a store from the chunks of a snapshot. Disposing of it deletes what is not finished.</summary>

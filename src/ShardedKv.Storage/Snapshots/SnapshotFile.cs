@@ -7,8 +7,7 @@ namespace ShardedKv.Storage.Snapshots;
 /// means nothing to a later life.</summary>
 /// <remarks>It takes the store's size on disk once more. Rejected: a stream from the living store, whose moment would have to be held open over every lost
 /// connection while the WAL grows.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SnapshotFile : IDisposable, ISnapshotChunks
+internal sealed class SnapshotFile : IDisposable, ISnapshotChunks
 {
     private readonly string path;
     private readonly SafeFileHandle handle;

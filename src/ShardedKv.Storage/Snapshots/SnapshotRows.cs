@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Storage.Snapshots;
 

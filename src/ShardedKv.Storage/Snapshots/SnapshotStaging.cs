@@ -1,11 +1,12 @@
 using System.Security.Cryptography;
 using ShardedKv.Raft;
+using ShardedKv.Storage.Files;
+using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Storage.Snapshots;
 
 /// <summary>Builds a new store's file from a snapshot's chunks, in their order, beside the store that is in use. One caller.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SnapshotStaging : IDisposable, ISnapshotStaging
+internal sealed class SnapshotStaging : IDisposable, ISnapshotStaging
 {
     private readonly SnapshotManifest manifest;
     private readonly string path;

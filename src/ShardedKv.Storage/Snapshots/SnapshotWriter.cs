@@ -1,7 +1,8 @@
 using System.Security.Cryptography;
 using Microsoft.Win32.SafeHandles;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Snapshots;
 using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Storage.Snapshots;
@@ -9,8 +10,7 @@ namespace ShardedKv.Storage.Snapshots;
 /// <summary>Writes one moment of a store to a file of chunks.</summary>
 /// <remarks>At full speed, on the caller's thread, since the moment pins the store's WAL until all of it is read. The file is not synced:
 /// nobody asks for it after a crash.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SnapshotWriter : IDisposable
+internal sealed class SnapshotWriter : IDisposable
 {
     // Above every stored key: those begin with 0x00 or 0x01 (StoreKeys).
     private static readonly byte[] KeysEnd = [0xFF];

@@ -8,8 +8,7 @@ namespace ShardedKv.Storage.Snapshots;
 /// behind it at the reader's. A source that pins a store's WAL is held for the seconds that writing takes, however slow the reader is.</summary>
 /// <remarks>The reader gets the first bytes while the last are written. The file is gone with this; what a crash leaves is its directory's to
 /// delete. One reader.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Spool : IDisposable
+internal sealed class Spool : IDisposable
 {
     private readonly string path;
     private readonly SafeFileHandle file;

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
-using ShardedKv.Core.Store;
 using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Store;
+using ShardedKv.Storage.Files;
 using ShardedKv.Storage.Memory;
 
 namespace ShardedKv.Storage.Sqlite;

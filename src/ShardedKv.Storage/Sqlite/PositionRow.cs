@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using ShardedKv.Core.Wire;
 using ShardedKv.Raft;
+using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Storage.Sqlite;
 

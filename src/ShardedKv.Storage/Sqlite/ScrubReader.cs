@@ -1,3 +1,5 @@
+using ShardedKv.Storage.Memory;
+
 namespace ShardedKv.Storage.Sqlite;
 
 /// <summary>Reads a store's rows from the file, a page at a time, each in a read transaction of its own: it pins no WAL. Its connection keeps

@@ -1,5 +1,5 @@
-using ShardedKv.Core.Store;
 using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Store;
 
 namespace ShardedKv.Storage.Sqlite;
 

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using ShardedKv.Core.Failures;
+using ShardedKv.Storage.Files;
 using ShardedKv.Storage.Sqlite.Vfs;
 using SQLitePCL;
 

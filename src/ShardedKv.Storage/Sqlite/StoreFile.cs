@@ -1,5 +1,6 @@
 using ShardedKv.Raft;
 using ShardedKv.Storage.Files;
+using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Storage.Sqlite;
 

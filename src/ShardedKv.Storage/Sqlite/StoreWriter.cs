@@ -1,3 +1,4 @@
+using ShardedKv.Storage.Files;
 using ShardedKv.Storage.Memory;
 
 namespace ShardedKv.Storage.Sqlite;

@@ -1,4 +1,3 @@
-using ShardedKv.Core.Store;
 using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 using ShardedKv.Storage.Memory;

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ShardedKv.Storage.Files;
 using ShardedKv.Storage.Memory;
 
 namespace ShardedKv.Storage.Stores;

@@ -1,4 +1,5 @@
 using ShardedKv.Raft;
+using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Storage.Stores;
 

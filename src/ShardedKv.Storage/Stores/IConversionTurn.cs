@@ -1,3 +1,5 @@
+using ShardedKv.Storage.Files;
+
 namespace ShardedKv.Storage.Stores;
 
 /// <summary>The node's permission to convert one SQLite store to RocksDB, with what that needs. Disposing of it lets

@@ -1,6 +1,6 @@
-using ShardedKv.Core.Store;
 using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
+using ShardedKv.Storage.Files;
 using ShardedKv.Storage.Memory;
 
 namespace ShardedKv.Storage.Stores;

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Storage.Stores;
 

@@ -1,14 +1,14 @@
+using ShardedKv.Storage.Files;
+using ShardedKv.Storage.Memory;
 using ShardedKv.Storage.Sqlite;
-using ShardedKv.Storage.Stores;
 
-namespace ShardedKv.Storage;
+namespace ShardedKv.Storage.Stores;
 
 /// <summary>Bounds of one replica's store. It holds up to <see cref="FrozenMax"/> + 2 tables of
 /// <see cref="MemtableBytesMax"/> in memory, and one batch: the frozen tables, the active one, and the one that was
 /// flushed last. While a restore or a moving shard fills a RocksDB store, the tables can be four times as large.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record OrderedStoreOptions
+internal sealed record OrderedStoreOptions
 {
     /// <summary>The active memtable is frozen and flushed at this size, overhead included; when no other waits, also at an eighth of it in values of 16 KiB and more.
     /// One batch may pass it.</summary>

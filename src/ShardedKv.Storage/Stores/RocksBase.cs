@@ -1,6 +1,7 @@
 using System.Numerics;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
+using ShardedKv.Storage.Files;
 using ShardedKv.Storage.Memory;
 using ShardedKv.Storage.RocksDb;
 using ShardedKv.Storage.Sqlite;

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
-using ShardedKv.Core.Store;
 using ShardedKv.Engine.Store;
+using ShardedKv.Storage.Files;
 using ShardedKv.Storage.Memory;
 using ShardedKv.Storage.RocksDb;
 

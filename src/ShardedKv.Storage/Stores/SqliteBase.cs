@@ -1,3 +1,4 @@
+using ShardedKv.Storage.Files;
 using ShardedKv.Storage.Memory;
 using ShardedKv.Storage.Sqlite;
 

@@ -1,5 +1,6 @@
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
+using ShardedKv.Storage.Files;
 using ShardedKv.Storage.Memory;
 using ShardedKv.Storage.Sqlite;
 

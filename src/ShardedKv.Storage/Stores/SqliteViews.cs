@@ -1,4 +1,6 @@
 using ShardedKv.Raft;
+using ShardedKv.Storage.Files;
+using ShardedKv.Storage.Memory;
 using ShardedKv.Storage.Sqlite;
 
 namespace ShardedKv.Storage.Stores;

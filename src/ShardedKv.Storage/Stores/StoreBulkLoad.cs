@@ -1,16 +1,15 @@
 using ShardedKv.Raft;
 using ShardedKv.Storage.Files;
+using ShardedKv.Storage.Memory;
 using ShardedKv.Storage.RocksDb;
 using ShardedKv.Storage.Sqlite;
-using ShardedKv.Storage.Stores;
 
-namespace ShardedKv.Storage;
+namespace ShardedKv.Storage.Stores;
 
 /// <summary>Makes a new store out of rows in key order, as a snapshot brings them, without memtable, journal or syncs in between.
 /// The store has another name until <see cref="Finish"/>; what a crash or <see cref="Dispose"/> leaves before that is deleted by the next
 /// opening or load of the same path. Used by one thread at a time.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StoreBulkLoad : IDisposable
+internal sealed class StoreBulkLoad : IDisposable
 {
     private readonly string path;
     private readonly IStoreLoad load;

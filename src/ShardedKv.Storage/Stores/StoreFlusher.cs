@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using ShardedKv.Raft;
+using ShardedKv.Storage.Files;
 using ShardedKv.Storage.Memory;
 
 namespace ShardedKv.Storage.Stores;

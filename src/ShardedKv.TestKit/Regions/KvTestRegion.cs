@@ -14,7 +14,7 @@ namespace ShardedKv.TestKit;
 /// The clock for TTLs, reminders, the deadlines of watches, and the expiry of write ids after an hour. Null uses the
 /// system clock.
 /// </param>
-public sealed class KvTestRegion(TimeProvider? time = null) : IKvStore, IServesBlockingCalls, ITellsTime
+public sealed class KvTestRegion(TimeProvider? time = null) : IKvStore, IServesBlockingCalls, IStoreInternals
 {
     /// <summary>Of a watch that names none, as in the real region's settings.</summary>
     private static readonly TimeSpan WatchDeadline = TimeSpan.FromSeconds(10);
@@ -109,7 +109,7 @@ public sealed class KvTestRegion(TimeProvider? time = null) : IKvStore, IServesB
         return cancellation.IsCancellationRequested ? Task.FromCanceled<KvReply>(cancellation) : Answer(request, deadline, cancellation);
     }
 
-    Task<TimeBounds?> ITellsTime.GetTimeAsync() => Task.FromResult<TimeBounds?>(TimeBounds.Of(_time));
+    Task<TimeBounds?> IStoreInternals.GetTimeAsync() => Task.FromResult<TimeBounds?>(TimeBounds.Of(_time));
 
     /// <summary>A blocking call overtakes all collected requests at once, because collecting needs the thread pool.
     /// </summary>

@@ -2,12 +2,12 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Routing;
-using ShardedKv.Core.Sessions;
-using ShardedKv.Engine.Expiry;
+using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Replicas;
+using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
 
 namespace ShardedKv.TestKit.Regions;

@@ -1,9 +1,9 @@
 using ShardedKv.Actors.Controller;
-using ShardedKv.Actors.Status;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
-using ShardedKv.Raft;
+using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Actors.Tests.Controller;
 

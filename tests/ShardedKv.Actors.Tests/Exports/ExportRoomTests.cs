@@ -1,7 +1,7 @@
 using ShardedKv.Actors.Exports;
 using ShardedKv.Actors.Tests.Replicas;
 using ShardedKv.Core.Keys;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Files;
 using ShardedKv.Storage.Snapshots;
 
 namespace ShardedKv.Actors.Tests.Exports;

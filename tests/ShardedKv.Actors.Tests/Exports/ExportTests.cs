@@ -1,9 +1,9 @@
 using System.Text;
 using ShardedKv.Actors.Exports;
 using ShardedKv.Backups;
-using ShardedKv.Core.Backups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Backups;
 
 namespace ShardedKv.Actors.Tests.Exports;
 

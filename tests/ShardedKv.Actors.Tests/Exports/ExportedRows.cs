@@ -1,5 +1,6 @@
 using ShardedKv.Actors.Exports;
-using ShardedKv.Core.Backups;
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Backups;
 
 namespace ShardedKv.Actors.Tests.Exports;
 

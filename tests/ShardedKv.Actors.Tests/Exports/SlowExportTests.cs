@@ -3,8 +3,9 @@ using ShardedKv.Actors.Replicas;
 using ShardedKv.Actors.Tests.Replicas;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Files;
 using ShardedKv.Storage.Snapshots;
+using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Actors.Tests.Exports;
 

@@ -1,5 +1,6 @@
-using ShardedKv.Storage;
+using ShardedKv.Storage.Directories;
 using ShardedKv.Storage.Files;
+using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Actors.Tests.Integrity;
 
@@ -32,7 +33,7 @@ internal static class AlteredStore
     /// <summary>Whether a row of data ends with this.</summary>
     public static bool Holds(string dataDirectory, byte[] value) => In(dataDirectory).Any(first =>
     {
-        using var store = SqliteOrderedStore.Open(ReplicaFiles.Open(first).Store, new OrderedStoreOptions());
+        using var store = ReplicaStore.Open(ReplicaFiles.Open(first).Store, new OrderedStoreOptions());
         using var snapshot = store.Snapshot();
         return snapshot.Scan(new byte[] { 1 }, new byte[] { 2 }).Any(row => row.Value.Span.EndsWith(value));
     });
@@ -47,9 +48,9 @@ internal static class AlteredStore
     {
         var altered = false;
         var other = file + ".altered";
-        using (var store = SqliteOrderedStore.Open(file, new OrderedStoreOptions()))
+        using (var store = ReplicaStore.Open(file, new OrderedStoreOptions()))
         using (var snapshot = store.Snapshot())
-        using (var load = StoreBulkLoad.Create(other, new OrderedStoreOptions { Engine = () => store.Store.Engine }))
+        using (var load = StoreBulkLoad.Create(other, new OrderedStoreOptions { Engine = () => store.Engine }))
         {
             foreach (var (key, row) in snapshot.Scan(new byte[] { 0 }, new byte[] { 2 }))
             {

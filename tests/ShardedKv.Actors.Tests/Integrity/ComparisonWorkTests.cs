@@ -3,9 +3,10 @@ using ShardedKv.Actors.Integrity;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Time;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Integrity;
 using ShardedKv.Engine.Integrity;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 
 namespace ShardedKv.Actors.Tests.Integrity;
 

@@ -2,7 +2,7 @@ using System.Text;
 using ShardedKv.Actors.Status;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Actors.Tests.Integrity;
 
@@ -124,7 +124,7 @@ public sealed class DamagedCommitTests
         var copy = Copy(store);
         try
         {
-            using var opened = SqliteOrderedStore.Open(copy, new OrderedStoreOptions());
+            using var opened = ReplicaStore.Open(copy, new OrderedStoreOptions());
             return opened.Durable.Index.Value;
         }
         finally

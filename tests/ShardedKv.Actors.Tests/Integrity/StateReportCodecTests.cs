@@ -1,7 +1,7 @@
 using ShardedKv.Actors.Integrity;
-using ShardedKv.Core.Integrity;
 using ShardedKv.Core.Keys;
 using ShardedKv.Engine.Integrity;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Tests.Integrity;

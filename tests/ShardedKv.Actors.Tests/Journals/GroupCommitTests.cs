@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using Akka.Dispatch;
 using ShardedKv.Actors.Journals;
 using ShardedKv.Actors.Threads;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Logs;
 
 namespace ShardedKv.Actors.Tests.Journals;
 

@@ -1,5 +1,5 @@
 using ShardedKv.Actors.Journals;
-using ShardedKv.Core.Life;
+using ShardedKv.Engine.Life;
 using ShardedKv.Storage;
 
 namespace ShardedKv.Actors.Tests.Journals;
@@ -14,7 +14,7 @@ public sealed class JournalFailureTests
     [InlineData(LogFailure.UnknownFormat, LifeEnd.JournalDamaged)]
     [InlineData(LogFailure.InputOutput, LifeEnd.JournalRefused)]
     [InlineData(LogFailure.DiskFull, LifeEnd.JournalRefused)]
-    public void A_failure_of_the_log_ends_a_life_by_what_it_was(LogFailure failure, LifeEnd expected)
+    internal void A_failure_of_the_log_ends_a_life_by_what_it_was(LogFailure failure, LifeEnd expected)
     {
         var cause = new LogException(failure, "log", "detail", "remedy");
 

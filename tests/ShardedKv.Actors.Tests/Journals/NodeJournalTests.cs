@@ -8,8 +8,12 @@ using ShardedKv.Actors.Settings;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 using ShardedKv.Storage;
+using ShardedKv.Storage.Directories;
+using ShardedKv.Storage.Logs;
 
 namespace ShardedKv.Actors.Tests.Journals;
 

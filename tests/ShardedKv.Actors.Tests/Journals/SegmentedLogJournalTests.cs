@@ -3,6 +3,7 @@ using Akka.Persistence;
 using ShardedKv.Actors.Journals;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Storage;
+using ShardedKv.Storage.Logs;
 
 namespace ShardedKv.Actors.Tests.Journals;
 

@@ -4,7 +4,7 @@ using Akka.Persistence;
 using Microsoft.Data.Sqlite;
 using ShardedKv.Actors.Journals;
 using ShardedKv.Actors.Settings;
-using ShardedKv.Core.Life;
+using ShardedKv.Engine.Life;
 using ShardedKv.Storage.Sqlite.Vfs;
 
 namespace ShardedKv.Actors.Tests.Journals;

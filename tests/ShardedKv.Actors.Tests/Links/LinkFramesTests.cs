@@ -1,6 +1,5 @@
 using System.Buffers;
 using ShardedKv.Actors.Links;
-using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Peers.Wire;
 
 namespace ShardedKv.Actors.Tests.Links;

@@ -3,6 +3,7 @@ using ShardedKv.Actors.Status;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Actors.Tests.Members;
 

@@ -5,6 +5,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Actors.Tests.Members;
 

@@ -1,7 +1,6 @@
 using System.Text;
 using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Settings;
-using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;

@@ -1,5 +1,3 @@
-using ShardedKv.Core.Meta;
-
 namespace ShardedKv.Actors.Tests.Members;
 
 /// <summary>Replicas of nodes that are gone come to life elsewhere, with real actors, sockets and disks.</summary>

@@ -3,9 +3,10 @@ using ShardedKv.Actors.Memory;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Routing;
 using ShardedKv.Engine.Admission;
+using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Messages;
 
 namespace ShardedKv.Actors.Tests.Memory;
 

@@ -3,13 +3,12 @@ using System.Text;
 using System.Text.RegularExpressions;
 using Akka.Actor;
 using Akka.Event;
-using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Status;
-using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Tests.Nodes;

@@ -3,10 +3,9 @@ using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Nodes;
 using ShardedKv.Actors.Status;
 using ShardedKv.Actors.Tests.Members;
-using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Tests.Nodes;

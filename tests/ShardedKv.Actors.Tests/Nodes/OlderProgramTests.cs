@@ -1,10 +1,9 @@
 using ShardedKv.Actors.Status;
 using ShardedKv.Actors.Tests.Members;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
-using ShardedKv.Storage;
+using ShardedKv.Engine.Meta;
+using ShardedKv.Storage.Directories;
 
 namespace ShardedKv.Actors.Tests.Nodes;
 

@@ -3,12 +3,9 @@ using System.Security.Cryptography;
 using System.Text.RegularExpressions;
 using Akka.Actor;
 using Akka.Event;
-using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Status;
-using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;
 using ShardedKv.Raft;
 

@@ -13,9 +13,11 @@ using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Time;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Meta;
+using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
-using ShardedKv.Storage;
+using ShardedKv.Raft.Memberships;
+using ShardedKv.Storage.Directories;
 
 namespace ShardedKv.Actors.Tests.Nodes;
 

@@ -2,8 +2,10 @@ using Akka.Event;
 using ShardedKv.Actors.Nodes;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
-using ShardedKv.Storage;
+using ShardedKv.Raft.Memberships;
+using ShardedKv.Storage.Directories;
 
 namespace ShardedKv.Actors.Tests.Nodes;
 

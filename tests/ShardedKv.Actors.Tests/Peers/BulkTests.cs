@@ -2,9 +2,10 @@ using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Peers.Wire;
 using ShardedKv.Actors.Settings;
-using ShardedKv.Core.Routing;
+using ShardedKv.Engine.Routing;
 using ShardedKv.Engine.Snapshots;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Snapshots;
 
 namespace ShardedKv.Actors.Tests.Peers;
 

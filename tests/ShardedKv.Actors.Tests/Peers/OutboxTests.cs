@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Settings;
-using ShardedKv.Core.Routing;
+using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Messages;
 
 namespace ShardedKv.Actors.Tests.Peers;
 

@@ -5,7 +5,7 @@ using Google.Protobuf;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Routing;
+using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Tests.Peers;

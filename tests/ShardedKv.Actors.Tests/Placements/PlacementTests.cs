@@ -1,7 +1,6 @@
 using System.Threading.Channels;
 using Akka.Actor;
 using ShardedKv.Actors.Placements;
-using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 

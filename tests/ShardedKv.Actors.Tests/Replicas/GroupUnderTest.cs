@@ -1,17 +1,18 @@
 using System.Collections.Immutable;
 using System.Text;
 using ShardedKv.Actors.Replicas;
-using ShardedKv.Actors.Snapshots;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Meta;
+using ShardedKv.Engine.Sessions;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
-using ShardedKv.Storage;
+using ShardedKv.Raft.Memberships;
+using ShardedKv.Raft.Snapshots;
 using ShardedKv.Storage.Snapshots;
+using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Actors.Tests.Replicas;
 

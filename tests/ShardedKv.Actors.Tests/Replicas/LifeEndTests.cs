@@ -2,10 +2,10 @@ using Microsoft.Data.Sqlite;
 using Npgsql;
 using ShardedKv.Actors.Journals;
 using ShardedKv.Actors.Replicas;
-using ShardedKv.Core.Formats;
-using ShardedKv.Core.Life;
+using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Life;
 using ShardedKv.Raft;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Actors.Tests.Replicas;
 

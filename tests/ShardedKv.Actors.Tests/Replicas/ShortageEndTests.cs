@@ -2,9 +2,10 @@ using System.Net.Sockets;
 using Microsoft.Data.Sqlite;
 using ShardedKv.Actors.Journals;
 using ShardedKv.Actors.Replicas;
-using ShardedKv.Core.Life;
+using ShardedKv.Engine.Life;
 using ShardedKv.Raft;
 using ShardedKv.Storage;
+using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Actors.Tests.Replicas;
 

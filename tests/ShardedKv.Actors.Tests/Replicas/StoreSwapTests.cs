@@ -1,8 +1,10 @@
 using ShardedKv.Actors.Snapshots;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Life;
 using ShardedKv.Raft;
-using ReplicaRecovery = ShardedKv.Core.Life.Recovery;
+using ShardedKv.Raft.Memberships;
+using ReplicaRecovery = ShardedKv.Engine.Life.Recovery;
 
 namespace ShardedKv.Actors.Tests.Replicas;
 

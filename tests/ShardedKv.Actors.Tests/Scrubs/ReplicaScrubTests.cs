@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Threading.Channels;
 using Akka.Actor;
 using Akka.TestKit;
@@ -8,9 +7,9 @@ using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Snapshots;
 using ShardedKv.Actors.Tests.Replicas;
 using ShardedKv.Actors.Time;
-using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Integrity;
+using ShardedKv.Engine.Integrity;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 
 namespace ShardedKv.Actors.Tests.Scrubs;
 

@@ -5,8 +5,8 @@ using ShardedKv.Actors.Regions;
 using ShardedKv.Actors.Serialization;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Life;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Life;
 using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
 

@@ -1,8 +1,8 @@
 using Akka.Configuration;
 using ShardedKv.Actors.Replicas;
 using ShardedKv.Actors.Settings;
-using ShardedKv.Core.Life;
 using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Life;
 
 namespace ShardedKv.Actors.Tests.Settings;
 
@@ -60,7 +60,7 @@ public sealed class SettingsTests
 
         Assert.Null(ShardedKvSettings.From(good).Raft.Lease);
         Assert.Equal(
-            new Raft.LeaseOptions(500, 10),
+            new Raft.Leases.LeaseOptions(500, 10),
             ShardedKvSettings.From(ConfigurationFactory.ParseString("sharded-kv.raft.lease-clock-drift-percent-max = 10").WithFallback(good)).Raft.Lease);
     }
 

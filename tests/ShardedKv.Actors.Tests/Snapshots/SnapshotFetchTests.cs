@@ -7,8 +7,10 @@ using ShardedKv.Actors.Snapshots;
 using ShardedKv.Actors.Tests.Replicas;
 using ShardedKv.Engine.Snapshots;
 using ShardedKv.Raft;
-using ShardedKv.Storage;
+using ShardedKv.Raft.Memberships;
+using ShardedKv.Raft.Snapshots;
 using ShardedKv.Storage.Snapshots;
+using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Actors.Tests.Snapshots;
 

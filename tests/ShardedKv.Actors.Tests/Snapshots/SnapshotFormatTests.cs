@@ -7,10 +7,11 @@ using ShardedKv.Actors.Replicas;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Snapshots;
 using ShardedKv.Actors.Tests.Replicas;
-using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Snapshots;
 using ShardedKv.Raft;
-using ShardedKv.Storage;
+using ShardedKv.Raft.Memberships;
+using ShardedKv.Raft.Snapshots;
 using ShardedKv.Storage.Snapshots;
 using ShardedKv.Storage.Stores;
 

@@ -3,6 +3,7 @@ using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Peers.Wire;
 using ShardedKv.Engine.Snapshots;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Snapshots;
 
 namespace ShardedKv.Actors.Tests.Snapshots;
 

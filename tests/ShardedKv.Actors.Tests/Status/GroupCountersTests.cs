@@ -1,5 +1,6 @@
 using ShardedKv.Actors.Metrics;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 
 namespace ShardedKv.Actors.Tests.Status;
 

@@ -1,12 +1,12 @@
 using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Status;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Controller;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Life;
 using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Life;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 
 namespace ShardedKv.Actors.Tests.Status;
 

@@ -5,7 +5,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Health;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Operations;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Network;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;

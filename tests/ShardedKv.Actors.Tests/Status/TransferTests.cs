@@ -3,8 +3,8 @@ using Akka.Event;
 using ShardedKv.Actors.Backups;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Deployments;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
 

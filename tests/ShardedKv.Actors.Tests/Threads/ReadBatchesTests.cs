@@ -1,7 +1,6 @@
 using ShardedKv.Actors.Replicas;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 

@@ -2,9 +2,9 @@ using ShardedKv.Backups.Points;
 using ShardedKv.Backups.Scheduling;
 using ShardedKv.Backups.Tests.Model;
 using ShardedKv.Backups.Writing;
-using ShardedKv.Core.Groups;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Histories;
-using ShardedKv.Node.Http;
 
 namespace ShardedKv.Backups.Tests.Histories;
 

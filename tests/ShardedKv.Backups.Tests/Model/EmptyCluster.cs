@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
-using ShardedKv.Core.Backups;
+using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Backups;
 using ShardedKv.Http.Json;
-using ShardedKv.Node.Http;
 
 namespace ShardedKv.Backups.Tests.Model;
 

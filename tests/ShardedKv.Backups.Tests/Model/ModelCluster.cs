@@ -1,10 +1,8 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Backups;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Node.Http;
+using ShardedKv.Engine.Backups;
 
 namespace ShardedKv.Backups.Tests.Model;
 

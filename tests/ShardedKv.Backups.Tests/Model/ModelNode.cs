@@ -2,9 +2,9 @@ using System.Collections.Concurrent;
 using ShardedKv.Backups.Points;
 using ShardedKv.Backups.Scheduling;
 using ShardedKv.Backups.Writing;
-using ShardedKv.Core.Backups;
-using ShardedKv.Core.Groups;
-using ShardedKv.Node.Http;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Backups;
 
 namespace ShardedKv.Backups.Tests.Model;
 

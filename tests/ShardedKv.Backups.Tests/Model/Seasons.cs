@@ -1,7 +1,7 @@
 using ShardedKv.Backups.Points;
 using ShardedKv.Backups.Restoring;
 using ShardedKv.Backups.Scheduling;
-using ShardedKv.Core.Groups;
+using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Backups.Tests.Model;
 

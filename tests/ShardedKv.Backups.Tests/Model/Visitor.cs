@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using ShardedKv.Backups.Restoring;
-using ShardedKv.Core.Backups;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Backups.Tests.Model;
 

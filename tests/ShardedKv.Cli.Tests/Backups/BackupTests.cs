@@ -1,11 +1,9 @@
-using System.Text;
 using ShardedKv.Actors.Exports;
 using ShardedKv.Backups;
 using ShardedKv.Backups.Restoring;
 using ShardedKv.Backups.Single;
 using ShardedKv.Backups.Writing;
 using ShardedKv.Cli.Backups;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;

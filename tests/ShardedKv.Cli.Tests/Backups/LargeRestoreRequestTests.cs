@@ -34,7 +34,7 @@ public sealed class LargeRestoreRequestTests : IDisposable
                 return new Rejected(RejectReason.FeatureLevel, "not all nodes are upgraded");
             }
 
-            partBytes.AddRange(request is Restore part ? [Core.Groups.RestoreCodec.Encode(part).Length] : []);
+            partBytes.AddRange(request is Restore part ? [Core.Requests.RestoreCodec.Encode(part).Length] : []);
             return null;
         };
 

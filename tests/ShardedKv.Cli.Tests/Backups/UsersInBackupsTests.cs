@@ -2,7 +2,6 @@ using ShardedKv.Cli.Backups;
 using ShardedKv.Cli.Security;
 using ShardedKv.Cli.Tests.Processes;
 using ShardedKv.Client;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Http.Json;

@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Status;
 using ShardedKv.Cli.Operations;
@@ -7,6 +5,7 @@ using ShardedKv.Cli.Terminal;
 using ShardedKv.Client.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
+using ShardedKv.Core.Operations;
 using ShardedKv.Node.Http;
 using ShardedKv.Raft;
 using ShardedKv.Testing.Servers;

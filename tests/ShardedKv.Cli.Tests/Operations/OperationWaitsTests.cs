@@ -5,6 +5,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Deployments;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Cli.Tests.Operations;

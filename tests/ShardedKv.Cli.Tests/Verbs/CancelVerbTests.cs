@@ -3,6 +3,7 @@ using ShardedKv.Cli.Terminal;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
+using ShardedKv.Core.Operations;
 using ShardedKv.Node.Http;
 using ShardedKv.Raft;
 

@@ -1,8 +1,9 @@
 using System.Text.RegularExpressions;
 using ShardedKv.Cli.Tests.Processes;
-using ShardedKv.Testing.Servers;
 using ShardedKv.Raft;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Logs;
+using ShardedKv.Storage.Stores;
+using ShardedKv.Testing.Servers;
 
 namespace ShardedKv.Cli.Tests.Verbs;
 

@@ -1,5 +1,5 @@
 using ShardedKv.Cli.Tests.Processes;
-using ShardedKv.Core.Groups;
+using ShardedKv.Core.Requests;
 using ShardedKv.Testing.Servers;
 
 namespace ShardedKv.Cli.Tests.Verbs;

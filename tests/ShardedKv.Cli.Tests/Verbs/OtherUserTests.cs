@@ -2,7 +2,8 @@ using ShardedKv.Cli.Certificates;
 using ShardedKv.Cli.Tests.Processes;
 using ShardedKv.Cli.Up;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Directories;
+using ShardedKv.Storage.Logs;
 
 namespace ShardedKv.Cli.Tests.Verbs;
 

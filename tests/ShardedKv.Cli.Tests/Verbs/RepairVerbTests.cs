@@ -2,6 +2,9 @@ using System.Text;
 using Microsoft.Data.Sqlite;
 using ShardedKv.Raft;
 using ShardedKv.Storage;
+using ShardedKv.Storage.Directories;
+using ShardedKv.Storage.Logs;
+using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Cli.Tests.Verbs;
 

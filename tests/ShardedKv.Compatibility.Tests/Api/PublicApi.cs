@@ -6,30 +6,6 @@ internal static class PublicApi
 {
     private const string Removed = "*REMOVED*";
 
-    /// <summary>Its value is part of its line, and rises with every new feature level.</summary>
-    private const string KnownLevel = "const ShardedKv.Core.Groups.FeatureLevels.Known = ";
-
-    /// <summary>
-    /// Members that C# cannot declare as they were, because another member now has their signature or the base class
-    /// has dropped them. A forwarder takes the same calls. Each pair is a part of the old line and its replacement.
-    /// </summary>
-    private static readonly (string Was, string Is)[] Forwarded =
-    [
-        (
-            "override ShardedKv.Actors.Journals.SegmentedLogJournal.ReadHighestSequenceNrAsync(",
-            "ShardedKv.Actors.Journals.SegmentedLogJournal.ReadHighestSequenceNrAsync("),
-        (
-            "now, ShardedKv.Core.Sessions.LogTime wallClock)",
-            "now, in ShardedKv.Core.Sessions.LogTime wallClock)"),
-        (
-            "Revision, ShardedKv.Core.Sessions.LogTime LogTime, ShardedKv.Core.Requests.RestoreMark? Restored",
-            "Revision, in ShardedKv.Core.Sessions.LogTime LogTime, ShardedKv.Core.Requests.RestoreMark? Restored"),
-        (
-            "ShardedKv.Core.HandOff.HandOffManifest.Deconstruct(",
-            "static ShardedKv.Core.HandOff.HandOffManifestExtensions.Deconstruct("
-                + "this ShardedKv.Core.HandOff.HandOffManifest! manifest, "),
-    ];
-
     /// <summary>The lines of both files of each library.</summary>
     public static string[][] Libraries() =>
     [
@@ -43,11 +19,7 @@ internal static class PublicApi
         var present = libraries
             .SelectMany(lines => lines.Except(Removals(lines)))
             .ToHashSet(StringComparer.Ordinal);
-        return [.. promised.Where(line => !IsKept(line))];
-
-        bool IsKept(string line) => present.Contains(line)
-            || line.StartsWith(KnownLevel, StringComparison.Ordinal)
-            || Forwarded.Any(pair => present.Contains(line.Replace(pair.Was, pair.Is, StringComparison.Ordinal)));
+        return [.. promised.Where(line => !present.Contains(line))];
     }
 
     /// <summary>The shipped lines that a library declares as removed.</summary>

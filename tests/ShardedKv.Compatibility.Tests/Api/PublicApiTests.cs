@@ -2,7 +2,7 @@ using ShardedKv.Compatibility.Tests.Records;
 
 namespace ShardedKv.Compatibility.Tests.Api;
 
-/// <summary>No public type or member of a release is ever removed.</summary>
+/// <summary>No supported type or member of the last release is removed.</summary>
 public sealed class PublicApiTests
 {
     private const string Member = "Shop.Cart.Clear() -> void";
@@ -38,5 +38,5 @@ public sealed class PublicApiTests
 
     private static void NoneIsLost(string[] lost) => Assert.True(
         lost.Length == 0,
-        $"Released programs use these members. Keep them, as obsolete forwarders if need be:\n{string.Join('\n', lost)}");
+        $"Programs that follow the last release's manual use these members:\n{string.Join('\n', lost)}");
 }

@@ -87,11 +87,13 @@ public sealed class ImmediateReadTests
     }
 
     /// <summary>The value of each key is the key. Every lock has been lost.</summary>
-    private sealed class EchoingRegion : IKvStore, IRegionStore
+    private sealed class EchoingRegion : IKvStore, IStoreInternals
     {
         public List<(ReadTier Tier, bool BorrowsValue)> Reads { get; } = [];
 
         public int Sent { get; private set; }
+
+        public bool IsRegion => true;
 
         public KvStore View => new(this, ViewOptions.Default);
 

@@ -27,15 +27,15 @@ public sealed class PutAllocationTests
         Assert.InRange(allocated, value.Length, BytesMax);
     }
 
-    private sealed class AcceptingRegion : IKvStore, IRegionStore
+    private sealed class AcceptingRegion : IKvStore, IStoreInternals
     {
         private readonly Task<KvReply> _written = Task.FromResult<KvReply>(new Done(new Revision(7)));
+
+        public bool IsRegion => true;
 
         public KvStore View => field ??= new KvStore(this, ViewOptions.Default);
 
         public bool RetriesUntilDeadline => true;
-
-        public KvReply? TryReadAtOnce(Get request) => null;
 
         public Task<KvReply> AskAsync(
             KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default) => _written;

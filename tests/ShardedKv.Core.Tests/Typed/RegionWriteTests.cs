@@ -108,15 +108,15 @@ public sealed class RegionWriteTests
     }
 
     /// <summary>Gives these replies in their order, and is silent afterwards.</summary>
-    private sealed class ScriptedRegion(params KvReply[] replies) : IKvStore, IRegionStore
+    private sealed class ScriptedRegion(params KvReply[] replies) : IKvStore, IStoreInternals
     {
         public List<Guid?> Ids { get; } = [];
+
+        public bool IsRegion => true;
 
         public KvStore View => new(this, ViewOptions.Default);
 
         public bool RetriesUntilDeadline { get; init; } = true;
-
-        public KvReply? TryReadAtOnce(Get request) => null;
 
         public Task<KvReply> AskAsync(
             KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default)

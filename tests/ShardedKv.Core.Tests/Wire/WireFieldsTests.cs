@@ -1,4 +1,3 @@
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Core.Tests.Wire;

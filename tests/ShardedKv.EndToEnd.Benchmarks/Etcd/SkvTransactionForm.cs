@@ -1,5 +1,4 @@
 using System.Text;
-using ShardedKv.Cli.Bench;
 using ShardedKv.EndToEnd.Benchmarks.Raw;
 
 namespace ShardedKv.EndToEnd.Benchmarks.Etcd;

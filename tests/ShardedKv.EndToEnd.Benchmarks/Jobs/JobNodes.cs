@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Akka.Actor;
 using Microsoft.Extensions.DependencyInjection;
 using ShardedKv.Actors;
-using ShardedKv.Core.Requests;
 using ShardedKv.EndToEnd.Benchmarks.Journals;
 using ShardedKv.EndToEnd.Benchmarks.Peers;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using ShardedKv.Actors;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Node.Http;
 
 namespace ShardedKv.EndToEnd.Benchmarks.Rollouts;

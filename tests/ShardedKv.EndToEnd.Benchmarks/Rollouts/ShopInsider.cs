@@ -5,6 +5,7 @@ using ShardedKv.Actors;
 using ShardedKv.Actors.Controller;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Node.Http;
 
 namespace ShardedKv.EndToEnd.Benchmarks.Rollouts;

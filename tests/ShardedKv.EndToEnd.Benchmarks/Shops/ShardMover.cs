@@ -1,9 +1,7 @@
 using Akka.Actor;
 using ShardedKv.Actors;
 using ShardedKv.Actors.Controller;
-using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Requests;
 
 namespace ShardedKv.EndToEnd.Benchmarks.Shops;
 

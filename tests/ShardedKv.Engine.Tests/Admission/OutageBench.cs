@@ -1,7 +1,7 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Routing;
 using ShardedKv.Engine.Admission;
+using ShardedKv.Engine.Routing;
 using ShardedKv.Engine.Tests.Routing;
 using ShardedKv.Raft;
 

@@ -1,6 +1,6 @@
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Routing;
 using ShardedKv.Engine.Admission;
+using ShardedKv.Engine.Routing;
 using ShardedKv.Engine.Tests.Routing;
 
 namespace ShardedKv.Engine.Tests.Admission;

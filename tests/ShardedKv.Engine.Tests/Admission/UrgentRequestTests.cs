@@ -1,9 +1,8 @@
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Life;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Routing;
-using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Routing;
+using ShardedKv.Engine.Sessions;
 
 namespace ShardedKv.Engine.Tests.Admission;
 

@@ -1,10 +1,10 @@
 using System.Text;
-using ShardedKv.Core.Backups;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Formats;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Backups;
+using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Tests.Groups;
 using ShardedKv.Raft;
 

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Tests.Meta;
 using ShardedKv.Raft;
 

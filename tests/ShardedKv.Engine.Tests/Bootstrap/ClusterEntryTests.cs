@@ -1,8 +1,7 @@
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Bootstrap;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Tests.Meta;
 using ShardedKv.Raft;
 

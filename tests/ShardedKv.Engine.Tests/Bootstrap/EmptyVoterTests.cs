@@ -1,5 +1,4 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Histories;
 using ShardedKv.Engine.Meta;

@@ -1,5 +1,5 @@
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Tests.Bootstrap;

@@ -1,7 +1,5 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Histories;
 using ShardedKv.Engine.Meta;

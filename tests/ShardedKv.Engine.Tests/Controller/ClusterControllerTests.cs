@@ -1,9 +1,9 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Keys;
 using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Tests.Members;
 using ShardedKv.Engine.Tests.Meta;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 
 namespace ShardedKv.Engine.Tests.Controller;
 

@@ -1,5 +1,6 @@
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Tests.Meta;
 using ShardedKv.Raft;
 

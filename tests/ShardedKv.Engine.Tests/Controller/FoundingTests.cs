@@ -1,7 +1,7 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Controller;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Tests.Meta;
 using ShardedKv.Raft;
 using static ShardedKv.Engine.Tests.Meta.MetaUnderTest;

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Controller;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Tests.Members;
 using ShardedKv.Engine.Tests.Meta;
 using ShardedKv.Raft;

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Engine.Controller;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 
 namespace ShardedKv.Engine.Tests.Controller;
 

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Tests.Store;
 using ShardedKv.Raft;
 using static ShardedKv.Engine.Tests.Controller.ControllerUnderTest;

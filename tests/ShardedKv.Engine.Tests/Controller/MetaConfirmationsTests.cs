@@ -1,4 +1,3 @@
-using ShardedKv.Actors.Controller;
 using ShardedKv.Engine.Controller;
 
 namespace ShardedKv.Engine.Tests.Controller;

@@ -1,5 +1,5 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Controller;
+using ShardedKv.Engine.Controller;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Tests.Controller;

@@ -1,9 +1,9 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Controller;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Deployments;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Tests.Deployments;
 using ShardedKv.Engine.Tests.Members;
 using ShardedKv.Engine.Tests.Meta;

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Controller;
 using ShardedKv.Core.Keys;
+using ShardedKv.Engine.Controller;
 using ShardedKv.Raft;
 using Xunit.Abstractions;
 using static ShardedKv.Engine.Tests.Controller.Plans;

@@ -1,6 +1,6 @@
-using ShardedKv.Core.Controller;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Engine.Tests.Meta;
 using ShardedKv.Raft;

@@ -1,6 +1,7 @@
-using ShardedKv.Core.Controller;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 using Xunit.Abstractions;
 using static ShardedKv.Engine.Tests.Controller.ControllerUnderTest;

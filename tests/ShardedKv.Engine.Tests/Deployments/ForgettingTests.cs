@@ -1,10 +1,11 @@
 using System.Runtime.CompilerServices;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Integrity;
 using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Deployments;
+using ShardedKv.Engine.Integrity;
 using ShardedKv.Engine.Tests.Members;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 
 namespace ShardedKv.Engine.Tests.Deployments;
 

@@ -1,8 +1,7 @@
 using ShardedKv.Actors.Controller;
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Deployments;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Tests.Controller;

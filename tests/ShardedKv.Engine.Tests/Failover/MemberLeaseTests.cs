@@ -1,9 +1,9 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Failover;
 using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Tests.Failover;

@@ -1,22 +1,23 @@
 using Google.Protobuf;
-using ShardedKv.Core.Backups;
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Controller;
-using ShardedKv.Core.Formats;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Backups;
 using ShardedKv.Engine.Batches;
+using ShardedKv.Engine.Bootstrap;
+using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Meta;
+using ShardedKv.Engine.Sessions;
 using ShardedKv.Engine.Tests.Groups;
 using ShardedKv.Engine.Tests.Meta;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 
 namespace ShardedKv.Engine.Tests.Formats;
 

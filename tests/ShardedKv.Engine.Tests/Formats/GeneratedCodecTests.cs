@@ -1,14 +1,12 @@
-using ShardedKv.Core.Backups;
-using ShardedKv.Core.Formats;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Backups;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.HandOff;
+using ShardedKv.Engine.Life;
 using ShardedKv.Engine.Watches;
 using ShardedKv.Raft;
 

@@ -1,17 +1,19 @@
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Controller;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Expiry;
-using ShardedKv.Engine.Tests.Controller;
+using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Meta;
+using ShardedKv.Engine.Sessions;
 using ShardedKv.Engine.Tests.Groups;
 using ShardedKv.Engine.Tests.Meta;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 
 namespace ShardedKv.Engine.Tests.Formats;
 

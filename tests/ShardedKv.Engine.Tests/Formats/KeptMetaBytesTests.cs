@@ -1,14 +1,10 @@
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Controller;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Life;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Bootstrap;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Tests.Controller;
-using ShardedKv.Engine.Tests.Groups;
 using ShardedKv.Engine.Tests.Meta;
 using ShardedKv.Raft;
 using static ShardedKv.Engine.Tests.Formats.KeptBytesTests;

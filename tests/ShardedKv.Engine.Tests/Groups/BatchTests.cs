@@ -1,7 +1,6 @@
 using System.Text;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Store;
 using ShardedKv.Engine.HandOff;
 using ShardedKv.Engine.Store;
 using static ShardedKv.Engine.Tests.Groups.GroupUnderTest;

@@ -1,11 +1,10 @@
-using ShardedKv.Core.Backups;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Store;
 using ShardedKv.Engine.Expiry;
+using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Scans;
 using ShardedKv.Engine.Sessions;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 using static ShardedKv.Engine.Tests.Groups.GroupUnderTest;
 

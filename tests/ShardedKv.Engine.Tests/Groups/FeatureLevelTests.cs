@@ -1,7 +1,7 @@
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Sessions;
 using static ShardedKv.Engine.Tests.Groups.GroupUnderTest;
 
 namespace ShardedKv.Engine.Tests.Groups;

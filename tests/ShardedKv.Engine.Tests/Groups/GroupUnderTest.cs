@@ -5,7 +5,9 @@ using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Meta;
+using ShardedKv.Engine.Sessions;
 using ShardedKv.Engine.Tests.Store;
 using ShardedKv.Raft;
 

@@ -1,5 +1,6 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Sessions;
 using static ShardedKv.Engine.Tests.Groups.GroupUnderTest;
 
 namespace ShardedKv.Engine.Tests.Groups;

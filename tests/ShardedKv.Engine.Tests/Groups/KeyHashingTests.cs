@@ -1,13 +1,13 @@
 using System.Text;
-using ShardedKv.Core.Backups;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Backups;
 using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.HandOff;
 using ShardedKv.Engine.Sessions;
+using ShardedKv.Engine.Store;
 
 namespace ShardedKv.Engine.Tests.Groups;
 

@@ -2,7 +2,7 @@ using System.Text;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Sessions;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Tests.Groups;

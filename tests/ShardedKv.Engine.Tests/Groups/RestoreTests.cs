@@ -1,12 +1,11 @@
-using System.Collections.Immutable;
 using System.Text;
-using ShardedKv.Core.Backups;
 using ShardedKv.Core.Collections;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.Integrity;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Integrity;
+using ShardedKv.Engine.Sessions;
+using ShardedKv.Engine.Store;
 using static ShardedKv.Engine.Tests.Groups.GroupUnderTest;
 
 namespace ShardedKv.Engine.Tests.Groups;

@@ -1,6 +1,6 @@
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Sessions;
 using ShardedKv.Engine.Transactions;
 
 namespace ShardedKv.Engine.Tests.Groups;

@@ -1,6 +1,6 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 using static ShardedKv.Engine.Tests.Groups.GroupUnderTest;
 

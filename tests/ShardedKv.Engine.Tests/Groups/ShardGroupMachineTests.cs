@@ -1,8 +1,8 @@
-using ShardedKv.Core.Formats;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Sessions;
 using ShardedKv.Raft;
 using static ShardedKv.Engine.Tests.Groups.GroupUnderTest;
 

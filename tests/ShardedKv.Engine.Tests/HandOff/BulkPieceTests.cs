@@ -1,5 +1,5 @@
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.HandOff;
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.HandOff;
 using ShardedKv.Engine.Sessions;
 using ShardedKv.Engine.Tests.Groups;
 using ShardedKv.Raft;

@@ -1,8 +1,8 @@
-using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.HandOff;
+using ShardedKv.Engine.Sessions;
 using ShardedKv.Engine.Tests.Groups;
 using ShardedKv.Raft;
 using static ShardedKv.Engine.Tests.HandOff.OneShardMoves;

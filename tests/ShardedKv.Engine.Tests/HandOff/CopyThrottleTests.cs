@@ -1,6 +1,6 @@
-using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.HandOff;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Tests.HandOff;

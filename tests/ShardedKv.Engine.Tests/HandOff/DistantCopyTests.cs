@@ -1,4 +1,3 @@
-using ShardedKv.Core.HandOff;
 using ShardedKv.Engine.HandOff;
 
 namespace ShardedKv.Engine.Tests.HandOff;

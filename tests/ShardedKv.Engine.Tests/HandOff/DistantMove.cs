@@ -1,7 +1,7 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;
+using ShardedKv.Engine.HandOff;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Engine.Tests.Groups;
 using ShardedKv.Engine.Tests.Replicas;

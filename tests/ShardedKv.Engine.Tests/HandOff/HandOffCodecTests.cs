@@ -1,10 +1,9 @@
 using Google.Protobuf;
-using ShardedKv.Core.Formats;
-using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.HandOff;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Tests.HandOff;
@@ -29,7 +28,7 @@ public sealed class HandOffCodecTests
     private static readonly StagedRow There = new(new byte[] { 2, 0x6B }, new byte[] { 1, 2, 3 });
     private static readonly StagedRow Gone = new(new byte[] { 2, 0x6C }, null);
 
-    public static TheoryData<HandOffCommand, string> Commands => new()
+    public static IEnumerable<object[]> Commands => new TheoryData<HandOffCommand, string>
     {
         { new Stage(Shard, Number, null, Rows, [There, Gone], null), "08012A240801100518AC022A08080110072202026B32090A02026B120301020332060A02026C18017805" },
         { new Stage(Shard, Number, Rows, Changes, [], new byte[] { 2 }), "08012A1A0801100518AC022208080110072202026B2A04080210093A01027805" },
@@ -47,7 +46,7 @@ public sealed class HandOffCodecTests
         { new Collected(Shard, Number), "08012A070805100518AC027805" },
     };
 
-    public static TheoryData<HandOffMessage, string> Messages => new()
+    public static IEnumerable<object[]> Messages => new TheoryData<HandOffMessage, string>
     {
         { new PullRows(Shard, Number, default, default), "08011001180520AC02" },
         { new PullRows(Shard, Number, new LogIndex(7), new byte[] { 2, 0x6B }), "08011001180520AC0228073A02026B" },
@@ -69,7 +68,7 @@ public sealed class HandOffCodecTests
 
     [Theory]
     [MemberData(nameof(Commands))]
-    public void Commands_are_kept_as_they_are(HandOffCommand command, string expected)
+    internal void Commands_are_kept_as_they_are(HandOffCommand command, string expected)
     {
         var bytes = HandOffCommandCodec.Encode(command);
         var message = GroupCommandMessage.Parser.ParseFrom(bytes);
@@ -82,7 +81,7 @@ public sealed class HandOffCodecTests
 
     [Theory]
     [MemberData(nameof(Messages))]
-    public void Messages_are_kept_as_they_are(HandOffMessage message, string expected)
+    internal void Messages_are_kept_as_they_are(HandOffMessage message, string expected)
     {
         var bytes = HandOffMessageCodec.Encode(message);
 
@@ -140,7 +139,7 @@ public sealed class HandOffCodecTests
             damaged = random.Chance(30) ? damaged[..random.Next(damaged.Length)] : damaged;
             try
             {
-                _ = i % samples.Length < Commands.Count ? (object)HandOffCommandCodec.Decode(damaged) : HandOffMessageCodec.Decode(damaged);
+                _ = i % samples.Length < Commands.Count() ? (object)HandOffCommandCodec.Decode(damaged) : HandOffMessageCodec.Decode(damaged);
             }
             catch (CoreFormatException)
             {

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.HandOff;

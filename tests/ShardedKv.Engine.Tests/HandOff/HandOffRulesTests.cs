@@ -1,12 +1,11 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Formats;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
-using ShardedKv.Core.Store;
+using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.HandOff;
+using ShardedKv.Engine.Sessions;
+using ShardedKv.Engine.Store;
 using ShardedKv.Engine.Tests.Groups;
 using ShardedKv.Engine.Tests.Store;
 using ShardedKv.Raft;

@@ -1,7 +1,6 @@
-using ShardedKv.Core.Configurations;
-using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.HandOff;
 using ShardedKv.Engine.Tests.Groups;
 using ShardedKv.Raft;
 

@@ -1,12 +1,9 @@
-using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Sessions;
-using ShardedKv.Core.Store;
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.HandOff;
 using ShardedKv.Engine.Store;
 using ShardedKv.Engine.Tests.Groups;
-using ShardedKv.Engine.Tests.Store;
 using ShardedKv.Raft;
 using static ShardedKv.Engine.Tests.HandOff.OneShardMoves;
 

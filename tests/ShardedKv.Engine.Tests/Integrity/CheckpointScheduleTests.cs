@@ -1,5 +1,5 @@
-using ShardedKv.Core.Integrity;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Integrity;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Tests.Integrity;

@@ -1,9 +1,8 @@
-using ShardedKv.Core.Integrity;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Sessions;
-using ShardedKv.Core.Store;
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Integrity;
+using ShardedKv.Engine.Store;
 using ShardedKv.Engine.Tests.Groups;
-using ShardedKv.Engine.Tests.Store;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Tests.Integrity;

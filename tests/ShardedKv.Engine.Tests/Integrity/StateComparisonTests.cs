@@ -1,5 +1,7 @@
-using ShardedKv.Core.Integrity;
+using ShardedKv.Engine.Integrity;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 
 namespace ShardedKv.Engine.Tests.Integrity;
 

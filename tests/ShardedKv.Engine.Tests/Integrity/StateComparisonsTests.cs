@@ -1,7 +1,8 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Integrity;
 using ShardedKv.Engine.Integrity;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 
 namespace ShardedKv.Engine.Tests.Integrity;
 

@@ -1,8 +1,8 @@
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.Integrity;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Sessions;
-using ShardedKv.Core.Store;
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Integrity;
+using ShardedKv.Engine.Store;
 using ShardedKv.Engine.Tests.Groups;
 using ShardedKv.Engine.Tests.Store;
 using ShardedKv.Raft;
@@ -165,7 +165,7 @@ public sealed class StateHashTests
     private static ShardId RoutedShard(string key) =>
         new(GroupUnderTest.Configuration(1).Shards.Single(s => s.Range.Contains(Key.FromText(key).RoutingKey)).Shard.Value);
 
-    private static ReadOnlyMemory<byte> CommandCodecOf(Core.Requests.Command command) => Core.Requests.CommandCodec.Encode(command);
+    private static ReadOnlyMemory<byte> CommandCodecOf(Engine.Sessions.Command command) => Engine.Sessions.CommandCodec.Encode(command);
 
     private static (byte[] Key, byte[] Row) ValueRowOf(MemoryStore store)
     {

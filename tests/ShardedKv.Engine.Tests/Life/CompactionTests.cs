@@ -1,6 +1,8 @@
 using ShardedKv.Core.Life;
 using ShardedKv.Engine.Life;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
+using ShardedKv.Raft.Messages;
 using static ShardedKv.Engine.Tests.Life.LifeUnderTest;
 
 namespace ShardedKv.Engine.Tests.Life;

@@ -1,5 +1,5 @@
-using ShardedKv.Core.Life;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Life;
 using ShardedKv.Raft;
 using static ShardedKv.Engine.Tests.Life.LifeUnderTest;
 

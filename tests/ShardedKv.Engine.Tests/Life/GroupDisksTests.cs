@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Life;
+using ShardedKv.Engine.Life;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 
 namespace ShardedKv.Engine.Tests.Life;
 
@@ -52,7 +53,7 @@ public sealed class GroupDisksTests
         Assert.Equal(TimeSpan.FromMilliseconds(40), DiskReport.Of(hasRoom: true, TimeSpan.FromMilliseconds(59)).WriteTime);
     }
 
-    public static GroupDisks Of(string disks) => Parse(disks).Known;
+    internal static GroupDisks Of(string disks) => Parse(disks).Known;
 
     private static (GroupDisks Known, Membership Members) Parse(string disks)
     {

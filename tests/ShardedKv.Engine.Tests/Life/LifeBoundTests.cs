@@ -1,5 +1,6 @@
-using ShardedKv.Core.Life;
+using ShardedKv.Engine.Life;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Messages;
 using static ShardedKv.Engine.Tests.Life.LifeUnderTest;
 
 namespace ShardedKv.Engine.Tests.Life;

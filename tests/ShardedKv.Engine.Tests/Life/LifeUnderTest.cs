@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.Life;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Life;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
+using ShardedKv.Raft.Messages;
 
 namespace ShardedKv.Engine.Tests.Life;
 

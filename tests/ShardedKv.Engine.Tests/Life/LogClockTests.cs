@@ -1,4 +1,4 @@
-using ShardedKv.Core.Sessions;
+using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Life;
 using ShardedKv.Raft;
 

@@ -1,8 +1,7 @@
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Life;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
-using ShardedKv.Raft;
+using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Sessions;
 using static ShardedKv.Engine.Tests.Life.LifeUnderTest;
 
 namespace ShardedKv.Engine.Tests.Life;

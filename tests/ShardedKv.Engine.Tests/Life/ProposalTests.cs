@@ -1,8 +1,9 @@
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.HandOff;
-using ShardedKv.Core.Life;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.HandOff;
+using ShardedKv.Engine.Life;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 using static ShardedKv.Engine.Tests.Life.LifeUnderTest;
 
 namespace ShardedKv.Engine.Tests.Life;

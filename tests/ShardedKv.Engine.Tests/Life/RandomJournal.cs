@@ -1,6 +1,7 @@
 using ShardedKv.Core.Life;
 using ShardedKv.Engine.Life;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 
 namespace ShardedKv.Engine.Tests.Life;
 

@@ -1,6 +1,5 @@
-using ShardedKv.Core.Life;
 using ShardedKv.Core.Requests;
-using ShardedKv.Raft;
+using ShardedKv.Engine.Life;
 using static ShardedKv.Engine.Tests.Life.LifeUnderTest;
 
 namespace ShardedKv.Engine.Tests.Life;

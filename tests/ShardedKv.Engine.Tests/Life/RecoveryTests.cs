@@ -1,6 +1,9 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Life;
+using ShardedKv.Engine.Life;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
+using ShardedKv.Raft.Messages;
 
 namespace ShardedKv.Engine.Tests.Life;
 

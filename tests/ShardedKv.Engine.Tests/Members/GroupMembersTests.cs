@@ -1,10 +1,11 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Controller;
-using ShardedKv.Core.Members;
-using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Members;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Tests.Life;
 using ShardedKv.Engine.Tests.Meta;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 using Xunit.Abstractions;
 
 namespace ShardedKv.Engine.Tests.Members;

@@ -1,5 +1,6 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 using Xunit.Abstractions;
 
@@ -78,6 +79,6 @@ public sealed class GroupsAutoTests(ITestOutputHelper output)
         var facts = fleet.Facts;
 
         Assert.IsType<PlaceReplica>(fleet.Next(facts: facts));
-        Assert.Null(fleet.Next(facts: facts with { Members = new Dictionary<GroupId, Core.Controller.GroupMembersFact>() }));
+        Assert.Null(fleet.Next(facts: facts with { Members = new Dictionary<GroupId, Engine.Controller.GroupMembersFact>() }));
     }
 }

@@ -1,13 +1,14 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Controller;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.Life;
 using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Tests.Meta;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 using Xunit.Abstractions;
 
 namespace ShardedKv.Engine.Tests.Members;

@@ -1,7 +1,6 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
-using ShardedKv.Engine.Tests.Meta;
-using ShardedKv.Raft;
+using ShardedKv.Engine.Meta;
 using Xunit.Abstractions;
 
 namespace ShardedKv.Engine.Tests.Members;

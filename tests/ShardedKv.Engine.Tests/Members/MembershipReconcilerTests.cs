@@ -1,8 +1,7 @@
-using System.Collections.Immutable;
-using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Life;
-using ShardedKv.Core.Members;
+using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Members;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 
 namespace ShardedKv.Engine.Tests.Members;
 

@@ -1,12 +1,13 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Life;
 using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Life;
 using ShardedKv.Engine.Network;
 using ShardedKv.Engine.Tests.Controller;
 using ShardedKv.Engine.Tests.Meta;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 
 namespace ShardedKv.Engine.Tests.Members;
 
@@ -112,7 +113,7 @@ internal sealed class SitedCluster
                     Array.ForEach(Up, other => node.RecordReport(ReportOf(other)));
                     break;
                 case ClusterEffect.Propose proposal:
-                    _fleet.Meta.Apply(Core.Meta.MetaCommandCodec.Decode(proposal.Command));
+                    _fleet.Meta.Apply(Engine.Meta.MetaCommandCodec.Decode(proposal.Command));
                     break;
                 case ClusterEffect.HandOver { Move: var move }:
                     var to = _fleet.State.Placements[move.Group].Find(move.To)!.Node;

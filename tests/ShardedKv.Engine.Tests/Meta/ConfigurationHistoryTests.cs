@@ -1,12 +1,10 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
-using Google.Protobuf;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Controller;
-using ShardedKv.Core.Formats;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;

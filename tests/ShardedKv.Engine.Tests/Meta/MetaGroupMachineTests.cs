@@ -1,11 +1,11 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Controller;
-using ShardedKv.Core.Formats;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
-using ShardedKv.Core.Store;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Meta;
+using ShardedKv.Engine.Store;
 using ShardedKv.Engine.Tests.Store;
 using ShardedKv.Raft;
 using static ShardedKv.Engine.Tests.Meta.MetaUnderTest;

@@ -1,10 +1,11 @@
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Controller;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Bootstrap;
+using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Tests.Store;
 using ShardedKv.Raft;
 

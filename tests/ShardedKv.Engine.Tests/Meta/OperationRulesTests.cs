@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Tests.Controller;
-using ShardedKv.Raft;
 using static ShardedKv.Engine.Tests.Controller.ControllerUnderTest;
 
 namespace ShardedKv.Engine.Tests.Meta;

@@ -1,16 +1,13 @@
 using System.Collections.Immutable;
 using ShardedKv.Actors.Status;
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Routing;
 using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Nodes;
+using ShardedKv.Engine.Routing;
 using ShardedKv.Engine.Tests.Formats;
 using ShardedKv.Engine.Tests.Routing;
 

@@ -1,8 +1,8 @@
 using Google.Protobuf;
-using ShardedKv.Core.Bootstrap;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Engine.Tests.Formats;
 using ShardedKv.Engine.Tests.Members;

@@ -1,11 +1,11 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Requests;
-using ShardedKv.Core.Routing;
 using ShardedKv.Engine.Admission;
 using ShardedKv.Engine.Cuts;
 using ShardedKv.Engine.Failover;
+using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Network;
 using ShardedKv.Engine.Replicas;
+using ShardedKv.Engine.Routing;
 using ShardedKv.Engine.Tests.Replicas;
 using ShardedKv.Engine.Tests.Routing;
 using ShardedKv.Raft;

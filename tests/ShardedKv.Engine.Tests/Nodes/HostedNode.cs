@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Life;
-using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
-using ShardedKv.Storage;
+using ShardedKv.Raft.Memberships;
 
 namespace ShardedKv.Engine.Tests.Nodes;
 
@@ -56,7 +56,7 @@ internal sealed class HostedNode : IReplicaRecords
             default, default, default, default, default, Membership.Of(voters.Select(voter => new ReplicaId(voter))), []),
         null,
         [],
-        ImmutableSortedDictionary<ShardId, Core.Store.RangeSize>.Empty);
+        ImmutableSortedDictionary<ShardId, Engine.Store.RangeSize>.Empty);
 
     /// <summary>It was there before the node's start.</summary>
     public HostedReplica Kept(int group, long replica)

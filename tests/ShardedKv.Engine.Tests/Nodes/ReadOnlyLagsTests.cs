@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Nodes;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 
 namespace ShardedKv.Engine.Tests.Nodes;
 

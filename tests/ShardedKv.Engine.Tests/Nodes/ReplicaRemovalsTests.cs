@@ -1,6 +1,6 @@
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
-using ShardedKv.Storage;
+using ShardedKv.Raft.Memberships;
 using static ShardedKv.Engine.Tests.Nodes.HostedNode;
 
 namespace ShardedKv.Engine.Tests.Nodes;

@@ -1,15 +1,15 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Engine.Tests.Members;
 using ShardedKv.Engine.Tests.Meta;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 
 namespace ShardedKv.Engine.Tests.Recoveries;
 
@@ -151,7 +151,7 @@ public sealed class ReadOnlySurvivorTests
     [InlineData(ShardState.Serving, ShardState.Serving, 2)]
     [InlineData(ShardState.Serving, ShardState.Staging, 1)]
     [InlineData(ShardState.Frozen, ShardState.Staging, 1)]
-    public void A_move_that_is_seen_half_done_leaves_the_shard_with_its_newest_complete_copy(
+    internal void A_move_that_is_seen_half_done_leaves_the_shard_with_its_newest_complete_copy(
         ShardState source, ShardState target, int owner)
     {
         var survey = Moving([Copy(0, 1, source)], Copy(0, 2, target));

@@ -1,11 +1,10 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Engine.Tests.Members;
 using ShardedKv.Engine.Tests.Meta;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 
 namespace ShardedKv.Engine.Tests.Recoveries;
 

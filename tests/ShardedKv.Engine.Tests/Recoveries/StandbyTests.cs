@@ -2,14 +2,14 @@ using System.Collections.Immutable;
 using ShardedKv.Actors.Status;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Engine.Replicas;
+using ShardedKv.Engine.Store;
 using ShardedKv.Engine.Tests.Members;
 using ShardedKv.Raft;
-using ShardedKv.Storage;
+using ShardedKv.Raft.Memberships;
 
 namespace ShardedKv.Engine.Tests.Recoveries;
 

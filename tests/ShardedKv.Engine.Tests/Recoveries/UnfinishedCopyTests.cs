@@ -1,7 +1,7 @@
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.HandOff;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Engine.Tests.Groups;
 using ShardedKv.Engine.Tests.HandOff;
@@ -28,7 +28,7 @@ public sealed class UnfinishedCopyTests
     public void A_key_that_arrived_locked_without_its_transaction_can_be_written()
     {
         var key = System.Text.Encoding.UTF8.GetBytes(MovedKey);
-        var target = Resumed([Shard], new StagedRow((byte[])[Core.Store.StoreKeys.LockKind, .. key], new byte[16]));
+        var target = Resumed([Shard], new StagedRow((byte[])[Engine.Store.StoreKeys.LockKind, .. key], new byte[16]));
 
         target.Reopen();
 

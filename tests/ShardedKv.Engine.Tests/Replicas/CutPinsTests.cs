@@ -1,9 +1,9 @@
 using System.Text;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Store;
 using ShardedKv.Engine.Cuts;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Store;
 using ShardedKv.Engine.Tests.Groups;
 using ShardedKv.Engine.Transactions;
 using ShardedKv.Raft;

@@ -1,6 +1,6 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.HandOff;
 using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.HandOff;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Engine.Tests.Members;
 using ShardedKv.Engine.Tests.Meta;

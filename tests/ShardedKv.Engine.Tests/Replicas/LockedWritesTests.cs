@@ -1,9 +1,10 @@
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Life;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Life;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Engine.Scans;
+using ShardedKv.Engine.Sessions;
 using ShardedKv.Engine.Tests.Network;
 using ShardedKv.Engine.Transactions;
 

@@ -1,5 +1,5 @@
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Engine.Tests.Life;
 using ShardedKv.Raft;

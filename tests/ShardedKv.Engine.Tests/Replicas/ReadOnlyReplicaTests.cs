@@ -1,14 +1,18 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Integrity;
-using ShardedKv.Core.Life;
 using ShardedKv.Engine.HandOff;
+using ShardedKv.Engine.Integrity;
+using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Network;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Engine.Snapshots;
+using ShardedKv.Engine.Store;
 using ShardedKv.Engine.Tests.Life;
 using ShardedKv.Engine.Tests.Network;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
+using ShardedKv.Raft.Snapshots;
 
 namespace ShardedKv.Engine.Tests.Replicas;
 

@@ -1,6 +1,4 @@
-using ShardedKv.Core.Life;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Life;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;

@@ -1,12 +1,11 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Life;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Life;
 using ShardedKv.Engine.Replicas;
+using ShardedKv.Engine.Sessions;
 using ShardedKv.Engine.Transactions;
 using ShardedKv.Engine.Watches;
 

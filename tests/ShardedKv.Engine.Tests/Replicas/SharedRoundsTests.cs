@@ -1,7 +1,7 @@
-using ShardedKv.Core.Configurations;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Engine.Tests.Network;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 
 namespace ShardedKv.Engine.Tests.Replicas;
 

@@ -1,5 +1,6 @@
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Cuts;
+using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 

@@ -1,14 +1,12 @@
 using System.Collections.Immutable;
 using System.Text;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Routing;
-using ShardedKv.Core.Sessions;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Routing;
+using ShardedKv.Engine.Store;
 using ShardedKv.Engine.Tests.Groups;
 using ShardedKv.Engine.Transactions;
 using ShardedKv.Raft;

@@ -1,7 +1,5 @@
 using System.Text;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Formats;

@@ -1,7 +1,6 @@
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
 using ShardedKv.Engine.Transactions;
 
 namespace ShardedKv.Engine.Tests.Routing;

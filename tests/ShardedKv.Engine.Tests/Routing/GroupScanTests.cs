@@ -1,12 +1,11 @@
-using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Formats;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Routing;
-using ShardedKv.Core.Store;
+using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Failover;
+using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Routing;
 using ShardedKv.Engine.Scans;
+using ShardedKv.Engine.Store;
 using ShardedKv.Engine.Tests.Groups;
 using ShardedKv.Engine.Transactions;
 using ShardedKv.Raft;

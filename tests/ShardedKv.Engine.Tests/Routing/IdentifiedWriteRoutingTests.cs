@@ -1,8 +1,6 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Routing;
-using ShardedKv.Core.Sessions;
 using static ShardedKv.Engine.Tests.Routing.RoutingBench;
 
 namespace ShardedKv.Engine.Tests.Routing;

@@ -1,12 +1,11 @@
 using System.Collections.Immutable;
 using System.Text;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Routing;
-using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Batches;
+using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Routing;
 using ShardedKv.Engine.Tests.Groups;
 
 namespace ShardedKv.Engine.Tests.Routing;

@@ -1,6 +1,6 @@
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Locks;
 using ShardedKv.Engine.Sessions;
 

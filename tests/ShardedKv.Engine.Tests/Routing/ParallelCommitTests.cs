@@ -1,8 +1,6 @@
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Transactions;
 using static ShardedKv.Engine.Tests.Routing.BankBench;
 

@@ -1,8 +1,8 @@
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Batches;
+using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.RangeDeletes;
 using ShardedKv.Engine.Scans;
 using ShardedKv.Engine.Tests.Groups;

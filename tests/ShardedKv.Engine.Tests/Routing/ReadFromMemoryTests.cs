@@ -1,6 +1,5 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Store;
 using ShardedKv.Engine.Store;
 using ShardedKv.Engine.Transactions;
 using ShardedKv.Raft;

@@ -1,11 +1,10 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Routing;
 using ShardedKv.Engine.Admission;
+using ShardedKv.Engine.Meta;
+using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Tests.Routing;

@@ -1,7 +1,8 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Routing;
+using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Tests.Routing;

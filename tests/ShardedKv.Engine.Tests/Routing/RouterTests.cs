@@ -1,13 +1,9 @@
-using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Routing;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Routing;
 using ShardedKv.Engine.Tests.Groups;
-using ShardedKv.Raft;
 using static ShardedKv.Engine.Tests.Routing.RoutingBench;
 
 namespace ShardedKv.Engine.Tests.Routing;

@@ -1,6 +1,7 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Formats;
 
 namespace ShardedKv.Engine.Tests.Routing;
 

@@ -1,12 +1,11 @@
 using System.Collections.Immutable;
 using System.Text;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Routing;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Meta;
+using ShardedKv.Engine.Routing;
 using ShardedKv.Engine.Scans;
 using ShardedKv.Engine.Tests.Groups;
 using ShardedKv.Raft;

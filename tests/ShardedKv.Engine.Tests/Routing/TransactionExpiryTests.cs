@@ -1,6 +1,6 @@
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Transactions;
 using static ShardedKv.Engine.Tests.Routing.BankBench;
 

@@ -1,8 +1,7 @@
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.HandOff;
 using ShardedKv.Engine.Tests.HandOff;
 using ShardedKv.Engine.Watches;
 

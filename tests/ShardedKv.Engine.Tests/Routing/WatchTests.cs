@@ -1,6 +1,6 @@
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Tests.Groups;
 using ShardedKv.Engine.Watches;
 
@@ -159,14 +159,14 @@ public sealed class WatchTests
         SessionToken? from = null;
         _bench.Read(KeyRange.Only(A), ref from);
         _bench.Write(new Put(A, "1"u8.ToArray()));
-        var kept = _bench.Group.Store.Snapshot().Scan(new byte[] { 1 }, new byte[] { 2 }).Count(row => ShardedKv.Core.Store.StoreKeys.IsChanges(row.Key.Span));
+        var kept = _bench.Group.Store.Snapshot().Scan(new byte[] { 1 }, new byte[] { 2 }).Count(row => ShardedKv.Engine.Store.StoreKeys.IsChanges(row.Key.Span));
         _bench.Pass(TimeSpan.FromMinutes(3));
 
         _bench.Group.Now = _bench.Group.Now.After((long)KeepChanges.For.TotalMilliseconds + 1);
         _bench.Write(new Put(A, "2"u8.ToArray()));
 
         Assert.Equal(1, kept);
-        Assert.DoesNotContain(_bench.Group.Store.Snapshot().Scan(new byte[] { 1 }, new byte[] { 2 }), row => ShardedKv.Core.Store.StoreKeys.IsChanges(row.Key.Span));
+        Assert.DoesNotContain(_bench.Group.Store.Snapshot().Scan(new byte[] { 1 }, new byte[] { 2 }), row => ShardedKv.Engine.Store.StoreKeys.IsChanges(row.Key.Span));
         _bench.Ask("client", new Watch(KeyRange.Only(A)) { From = from });
         Assert.IsType<Compacted>(_bench.AnswerTo("client"));
     }

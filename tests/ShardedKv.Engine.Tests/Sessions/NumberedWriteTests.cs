@@ -1,8 +1,7 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
-using ShardedKv.Engine.Tests.Groups;
+using ShardedKv.Engine.Sessions;
 using static ShardedKv.Engine.Tests.Groups.GroupUnderTest;
 
 namespace ShardedKv.Engine.Tests.Sessions;

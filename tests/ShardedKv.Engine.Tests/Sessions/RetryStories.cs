@@ -1,8 +1,8 @@
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Sessions;
+using ShardedKv.Engine.Store;
 using ShardedKv.Engine.Tests.Groups;
 using ShardedKv.Engine.Tests.Simulation;
 using ShardedKv.Engine.Tests.Store;

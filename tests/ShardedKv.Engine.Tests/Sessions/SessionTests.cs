@@ -1,6 +1,5 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Sessions;
 using ShardedKv.Engine.Tests.Groups;
 using static ShardedKv.Engine.Tests.Groups.GroupUnderTest;

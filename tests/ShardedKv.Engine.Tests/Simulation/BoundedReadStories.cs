@@ -1,8 +1,7 @@
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Life;
-using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Sessions;
 using ShardedKv.Engine.Tests.Groups;
-using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Tests.Simulation;
 
@@ -52,8 +51,8 @@ public sealed class BoundedReadStories
     {
         var trio = new Trio(seed);
         var leader = trio.Elect(0);
-        trio.Submit(leader, Core.Groups.GroupCommandCodec.Encode(
-            new Core.Groups.ApplyConfiguration(GroupUnderTest.Configuration(1, shards: 1), new StoreLimits())));
+        trio.Submit(leader, Engine.Groups.GroupCommandCodec.Encode(
+            new Engine.Groups.ApplyConfiguration(GroupUnderTest.Configuration(1, shards: 1), new StoreLimits())));
         return (trio, leader, (leader + 1) % 3);
     }
 }

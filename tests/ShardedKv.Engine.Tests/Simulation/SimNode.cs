@@ -1,9 +1,12 @@
 using ShardedKv.Core.Groups;
-using ShardedKv.Core.Life;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Store;
 using ShardedKv.Engine.Tests.Store;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
+using ShardedKv.Raft.Messages;
 
 namespace ShardedKv.Engine.Tests.Simulation;
 

@@ -1,10 +1,10 @@
 using System.Text;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Life;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Life;
 using ShardedKv.Engine.Tests.Groups;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Messages;
 
 namespace ShardedKv.Engine.Tests.Simulation;
 

@@ -1,5 +1,5 @@
 using ShardedKv.Engine.Snapshots;
-using ShardedKv.Raft;
+using ShardedKv.Raft.Snapshots;
 
 namespace ShardedKv.Engine.Tests.Snapshots;
 

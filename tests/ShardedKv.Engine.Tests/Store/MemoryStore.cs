@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Tests.Store;

@@ -1,7 +1,8 @@
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.Meta;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Meta;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 
 namespace ShardedKv.Engine.Tests.Store;
 

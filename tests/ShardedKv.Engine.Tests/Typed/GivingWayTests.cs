@@ -99,7 +99,7 @@ public sealed class GivingWayTests
     }
 
     /// <summary>Passes requests on without encoding them, as the store of an embedded node does.</summary>
-    private sealed class BenchRegion(BankBench bench) : IKvStore, IRegionStore
+    private sealed class BenchRegion(BankBench bench) : IKvStore, IStoreInternals
     {
         private int _requests;
 
@@ -107,11 +107,11 @@ public sealed class GivingWayTests
 
         public List<Transaction> Commits { get; } = [];
 
+        public bool IsRegion => true;
+
         public KvStore View => new(this, ViewOptions.Default);
 
         public bool RetriesUntilDeadline => true;
-
-        public KvReply? TryReadAtOnce(Get request) => null;
 
         public Task<KvReply> AskAsync(
             KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default)

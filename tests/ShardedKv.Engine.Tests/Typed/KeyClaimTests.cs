@@ -1,5 +1,6 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Engine.Tests.Replicas;
 using ShardedKv.Engine.Tests.Routing;

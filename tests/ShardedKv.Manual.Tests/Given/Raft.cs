@@ -1,8 +1,10 @@
 using ShardedKv.Raft;
+using ShardedKv.Raft.Messages;
+using ShardedKv.Raft.Snapshots;
 
 namespace ShardedKv.Manual.Tests.Given;
 
-public static class Raft
+internal static class Raft
 {
     public static Replica replica => null!;
 

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.MixedWorkload.Histories;
 

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Admission;
 using ShardedKv.Node.Http;
+using ShardedKv.Node.Server;
 using ShardedKv.Node.Tests.Fakes;
 
 namespace ShardedKv.Node.Tests.Admission;

@@ -13,6 +13,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Controller;
 using ShardedKv.Node.Hosting;
 using ShardedKv.Node.Security.Identities;
 using ShardedKv.Node.Settings;

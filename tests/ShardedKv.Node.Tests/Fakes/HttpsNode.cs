@@ -8,6 +8,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using ShardedKv.Actors.Certificates;
 using ShardedKv.Node.Certificates;
 using ShardedKv.Node.Http;
+using ShardedKv.Node.Server;
 using ShardedKv.Testing.Certificates;
 using ShardedKv.Testing.Processes;
 

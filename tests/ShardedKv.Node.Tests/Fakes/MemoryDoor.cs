@@ -4,8 +4,6 @@ using System.Text;
 using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Exports;
 using ShardedKv.Actors.Status;
-using ShardedKv.Backups;
-using ShardedKv.Backups.Restoring;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
@@ -18,7 +16,7 @@ using ShardedKv.Node.Door;
 namespace ShardedKv.Node.Tests.Fakes;
 
 /// <summary>A store in memory behind the door; its PutHash appends. <see cref="Next"/> makes it answer with a refusal instead.</summary>
-internal sealed class MemoryDoor : IStoreDoor, IExportsCuts, IInspectsNodes, IRecordsOrigin
+internal sealed class MemoryDoor : IStoreDoor
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<Key, (byte[] Value, Revision Revision)> _values = [];
@@ -102,12 +100,8 @@ internal sealed class MemoryDoor : IStoreDoor, IExportsCuts, IInspectsNodes, IRe
     public Task<bool> KeepHistoryAsync(string history) =>
         history.Length > 0 ? Task.FromResult(true) : throw new InvalidOperationException("there is no such history");
 
-    Task<ExportAnswer> IExportsCuts.ExportAsIsAsync(ShardId shard, TimeSpan deadline) => ExportAsync(shard, deadline);
-
-    Task<ExportAnswer> IExportsCuts.ExportAsync(ShardId shard, CutPlace? cut, TimeSpan deadline) =>
-        ExportAsync(shard, deadline);
-
-    public Task<ExportAnswer> ExportAsync(ShardId shard, TimeSpan deadline) => Task.FromResult(Export(shard));
+    public Task<ExportAnswer> ExportAsync(ShardId shard, CutPlace? cut, bool isAsIs, TimeSpan deadline) =>
+        Task.FromResult(Export(shard));
 
     public Task<BackupsDocument?> BackupsAsync(CancellationToken cancellation) =>
         Task.FromResult<BackupsDocument?>(new() { Scheduled = false });
@@ -115,9 +109,7 @@ internal sealed class MemoryDoor : IStoreDoor, IExportsCuts, IInspectsNodes, IRe
     public Task<RestorePointDocument> TakePointAsync(bool isFull, CancellationToken cancellation) =>
         Task.FromResult(new RestorePointDocument { Id = "20270131T020000123Z-7f3a", Keys = 1, NewBytes = 2 });
 
-    public BackupSource? OpenBackups(OptionNames names) => null;
-
-    public byte[] Metrics() => "# nothing\n"u8.ToArray();
+    public Task<byte[]> MetricsAsync() => Task.FromResult("# nothing\n"u8.ToArray());
 
     public Task<NodeHealth> HealthAsync() => Task.FromResult(Health);
 

@@ -1,15 +1,15 @@
 using System.Text;
 using ShardedKv.Actors.Exports;
-using ShardedKv.Core.Backups;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Backups;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Meta;
+using ShardedKv.Engine.Sessions;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Node.Tests.Fakes;
 
@@ -17,7 +17,7 @@ namespace ShardedKv.Node.Tests.Fakes;
 internal sealed class StoredShard : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("skv-node-").FullName;
-    private readonly SqliteOrderedStore _store;
+    private readonly ReplicaStore _store;
     private readonly ShardGroupMachine _machine;
     private readonly SessionId _session = new(Guid.NewGuid());
     private readonly List<IStoreSnapshot> _snapshots = [];
@@ -26,7 +26,7 @@ internal sealed class StoredShard : IDisposable
 
     public StoredShard()
     {
-        _store = SqliteOrderedStore.Open(Path.Combine(_directory, "store.db"), new OrderedStoreOptions());
+        _store = ReplicaStore.Open(Path.Combine(_directory, "store.db"), new OrderedStoreOptions());
         _machine = new ShardGroupMachine(new GroupId(1), _store);
         Apply(GroupCommandCodec.Encode(new ApplyConfiguration(
             new Configuration(new ConfigNumber(1), 1, InitialPlan.Spread(1, [new GroupId(1)])), new StoreLimits())));

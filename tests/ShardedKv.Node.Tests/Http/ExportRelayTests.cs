@@ -1,7 +1,7 @@
 using System.Net;
 using ShardedKv.Actors.Exports;
 using ShardedKv.Node.Tests.Fakes;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Files;
 using ShardedKv.Testing.Servers;
 
 namespace ShardedKv.Node.Tests.Http;

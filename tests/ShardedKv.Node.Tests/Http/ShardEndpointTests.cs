@@ -1,14 +1,11 @@
 using System.Collections.Immutable;
-using System.Net;
 using System.Text;
 using ShardedKv.Actors.Exports;
-using ShardedKv.Core.Backups;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Node.Backups;
 using ShardedKv.Node.Endpoints;
 using ShardedKv.Node.Http;

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using ShardedKv.Node.Http;
+using ShardedKv.Node.Server;
 using ShardedKv.Node.Tests.Fakes;
 
 namespace ShardedKv.Node.Tests.Http;

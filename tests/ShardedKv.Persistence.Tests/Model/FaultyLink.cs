@@ -5,7 +5,7 @@ using ShardedKv.TestKit;
 namespace ShardedKv.Persistence.Tests.Model;
 
 /// <summary>One member's way to the store. It refuses or delays some requests, and loses some answers.</summary>
-internal sealed class FaultyLink(KvTestRegion store, int seed) : IKvStore, ITellsTime
+internal sealed class FaultyLink(KvTestRegion store, int seed) : IKvStore, IStoreInternals
 {
     private readonly Random _random = new(seed);
     private volatile bool _hasCrashed;
@@ -13,7 +13,7 @@ internal sealed class FaultyLink(KvTestRegion store, int seed) : IKvStore, ITell
     /// <summary>Nothing reaches the store after this, not even the release of a lock.</summary>
     public void Crash() => _hasCrashed = true;
 
-    public Task<TimeBounds?> GetTimeAsync() => ((ITellsTime)store).GetTimeAsync();
+    public Task<TimeBounds?> GetTimeAsync() => ((IStoreInternals)store).GetTimeAsync();
 
     public async Task<KvReply> AskAsync(
         KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default)

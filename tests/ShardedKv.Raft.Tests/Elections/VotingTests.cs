@@ -1,4 +1,6 @@
 using ShardedKv.Raft.Elections;
+using ShardedKv.Raft.Memberships;
+using ShardedKv.Raft.Messages;
 
 namespace ShardedKv.Raft.Tests.Elections;
 

@@ -1,3 +1,5 @@
+using ShardedKv.Raft.Messages;
+
 namespace ShardedKv.Raft.Tests.Harness;
 
 /// <summary>An encoding where one value has one form: whatever byte is changed, it is noticed or says something else.</summary>

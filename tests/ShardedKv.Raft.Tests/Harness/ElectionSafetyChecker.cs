@@ -1,3 +1,5 @@
+using ShardedKv.Raft.Messages;
+
 namespace ShardedKv.Raft.Tests.Harness;
 
 /// <summary>Raft §5.2: at most one leader in a term, and no voter for two candidates of a term.</summary>

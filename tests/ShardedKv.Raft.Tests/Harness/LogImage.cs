@@ -1,4 +1,5 @@
 using System.Collections;
+using ShardedKv.Raft.Memberships;
 
 namespace ShardedKv.Raft.Tests.Harness;
 

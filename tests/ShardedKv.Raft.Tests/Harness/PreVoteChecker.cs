@@ -1,3 +1,5 @@
+using ShardedKv.Raft.Messages;
+
 namespace ShardedKv.Raft.Tests.Harness;
 
 /// <summary>Thesis §9.6: a term rises only by the order of a leader, or after a quorum said that it would vote.</summary>

@@ -1,4 +1,8 @@
 using System.Text;
+using ShardedKv.Raft.Leases;
+using ShardedKv.Raft.Memberships;
+using ShardedKv.Raft.Messages;
+using ShardedKv.Raft.Transfer;
 
 namespace ShardedKv.Raft.Tests.Harness;
 

@@ -1,3 +1,6 @@
+using ShardedKv.Raft.Messages;
+using ShardedKv.Raft.Snapshots;
+
 namespace ShardedKv.Raft.Tests.Harness;
 
 /// <summary>What stands around the replicas: carries out their Readies on disks, stores and network, and has every checker look on.</summary>

@@ -1,4 +1,5 @@
 using System.Buffers;
+using ShardedKv.Raft.Messages;
 
 namespace ShardedKv.Raft.Tests.Harness;
 

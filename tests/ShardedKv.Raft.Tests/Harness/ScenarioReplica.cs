@@ -1,4 +1,7 @@
 using System.Text;
+using ShardedKv.Raft.Memberships;
+using ShardedKv.Raft.Messages;
+using ShardedKv.Raft.Snapshots;
 
 namespace ShardedKv.Raft.Tests.Harness;
 

@@ -1,3 +1,5 @@
+using ShardedKv.Raft.Messages;
+
 namespace ShardedKv.Raft.Tests.Harness;
 
 /// <summary>Nothing leaves a replica that a crash could make untrue: terms, votes and acknowledged entries are on its disk.</summary>

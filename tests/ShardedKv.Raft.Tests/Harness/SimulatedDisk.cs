@@ -1,3 +1,5 @@
+using ShardedKv.Raft.Memberships;
+
 namespace ShardedKv.Raft.Tests.Harness;
 
 /// <summary>A journal that keeps what was completed, and forgets the rest when its replica crashes.</summary>

@@ -1,4 +1,5 @@
 using ShardedKv.Raft.Log;
+using ShardedKv.Raft.Messages;
 
 namespace ShardedKv.Raft.Tests;
 

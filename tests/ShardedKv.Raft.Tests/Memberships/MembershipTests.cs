@@ -1,4 +1,5 @@
 using ShardedKv.Raft.Memberships;
+using ShardedKv.Raft.Messages;
 using ShardedKv.Raft.Tests.Harness;
 
 namespace ShardedKv.Raft.Tests.Memberships;
@@ -11,7 +12,7 @@ public sealed class MembershipTests
     private static readonly ReplicaId Many = new(300);
 
     /// <summary>The bytes that are in journals and must read the same for ever.</summary>
-    public static TheoryData<string, Membership> Kept => new()
+    public static IEnumerable<object[]> Kept => new TheoryData<string, Membership>
     {
         { "01000000", new Membership([]) },
         { "0103010203" + "00" + "00", new Membership([One, Two, Three]) },
@@ -20,7 +21,7 @@ public sealed class MembershipTests
 
     [Theory]
     [MemberData(nameof(Kept))]
-    public void A_membership_has_these_bytes_and_these_bytes_are_that_membership(string bytes, Membership membership)
+    internal void A_membership_has_these_bytes_and_these_bytes_are_that_membership(string bytes, Membership membership)
     {
         Assert.Equal(bytes, Convert.ToHexString(MembershipCodec.Encode(membership)));
         Assert.Equal(membership, MembershipCodec.Decode(Convert.FromHexString(bytes)));
@@ -28,7 +29,7 @@ public sealed class MembershipTests
 
     [Theory]
     [MemberData(nameof(Kept))]
-    public void Any_changed_byte_is_refused_or_reads_as_another_membership_that_writes_the_same(string bytes, Membership membership) =>
+    internal void Any_changed_byte_is_refused_or_reads_as_another_membership_that_writes_the_same(string bytes, Membership membership) =>
         ChangedBytes.AreRefusedOrReadAsAnother(bytes, membership, changed => MembershipCodec.Decode(changed), MembershipCodec.Encode);
 
     [Theory]

@@ -1,5 +1,8 @@
 using System.Buffers;
 using System.Runtime.InteropServices;
+using ShardedKv.Raft.Memberships;
+using ShardedKv.Raft.Messages;
+using ShardedKv.Raft.Snapshots;
 using ShardedKv.Raft.Tests.Harness;
 
 namespace ShardedKv.Raft.Tests.Messages;
@@ -10,7 +13,7 @@ public sealed class MessageCodecTests
     private static readonly ReplicaId Two = new(2);
 
     /// <summary>One of each kind. The bytes are those that released builds wrote and must read the same for ever.</summary>
-    public static TheoryData<string, Message> Kept => new()
+    public static IEnumerable<object[]> Kept => new TheoryData<string, Message>
     {
         { "0101010207AC0206", new RequestVote(new LogPosition(new LogIndex(300), new Term(6))) { From = One, To = Two, Term = new Term(7) } },
         { "010202010701", new VoteReply(true) { From = Two, To = One, Term = new Term(7) } },
@@ -62,7 +65,7 @@ public sealed class MessageCodecTests
 
     [Theory]
     [MemberData(nameof(Kept))]
-    public void A_message_has_these_bytes_and_these_bytes_are_that_message(string bytes, Message message)
+    internal void A_message_has_these_bytes_and_these_bytes_are_that_message(string bytes, Message message)
     {
         Assert.Equal(bytes, Convert.ToHexString(Write(message)));
         Assert.Equal(message, MessageCodec.Read(Convert.FromHexString(bytes)));
@@ -70,7 +73,7 @@ public sealed class MessageCodecTests
 
     [Theory]
     [MemberData(nameof(Kept))]
-    public void A_message_cut_short_or_longer_is_refused(string bytes, Message message)
+    internal void A_message_cut_short_or_longer_is_refused(string bytes, Message message)
     {
         Assert.NotNull(message);
         var whole = Convert.FromHexString(bytes);
@@ -84,7 +87,7 @@ public sealed class MessageCodecTests
 
     [Theory]
     [MemberData(nameof(Kept))]
-    public void Any_changed_byte_is_refused_or_reads_as_another_message_that_writes_the_same(string bytes, Message message) =>
+    internal void Any_changed_byte_is_refused_or_reads_as_another_message_that_writes_the_same(string bytes, Message message) =>
         ChangedBytes.AreRefusedOrReadAsAnother(bytes, message, changed => MessageCodec.Read(changed), Write);
 
     [Theory]

@@ -1,3 +1,4 @@
+using ShardedKv.Raft.Memberships;
 using ShardedKv.Raft.Quorums;
 
 namespace ShardedKv.Raft.Tests.Quorums;
@@ -7,7 +8,7 @@ public sealed class JointQuorumTests
 {
     private const int Replicas = 5;
 
-    public static IEnumerable<Membership> All()
+    internal static IEnumerable<Membership> All()
     {
         for (var voters = 1; voters < 1 << Replicas; voters++)
         {

@@ -1,3 +1,4 @@
+using ShardedKv.Raft.Messages;
 using ShardedKv.Raft.Reads;
 
 namespace ShardedKv.Raft.Tests.Reads;

@@ -1,3 +1,4 @@
+using ShardedKv.Raft.Leases;
 using ShardedKv.Raft.Tests.Harness;
 
 namespace ShardedKv.Raft.Tests.Simulation;

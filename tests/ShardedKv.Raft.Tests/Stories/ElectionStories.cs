@@ -1,4 +1,6 @@
 using ShardedKv.Raft.Elections;
+using ShardedKv.Raft.Memberships;
+using ShardedKv.Raft.Messages;
 using ShardedKv.Raft.Tests.Harness;
 
 namespace ShardedKv.Raft.Tests.Stories;

@@ -1,4 +1,6 @@
 using System.Text;
+using ShardedKv.Raft.Memberships;
+using ShardedKv.Raft.Messages;
 
 namespace ShardedKv.Raft.Tests.Stories;
 

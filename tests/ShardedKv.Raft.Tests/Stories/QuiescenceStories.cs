@@ -1,3 +1,6 @@
+using ShardedKv.Raft.Leases;
+using ShardedKv.Raft.Memberships;
+using ShardedKv.Raft.Messages;
 using ShardedKv.Raft.Tests.Harness;
 
 namespace ShardedKv.Raft.Tests.Stories;

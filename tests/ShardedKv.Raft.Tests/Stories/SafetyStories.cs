@@ -1,3 +1,4 @@
+using ShardedKv.Raft.Messages;
 using ShardedKv.Raft.Tests.Harness;
 
 namespace ShardedKv.Raft.Tests.Stories;

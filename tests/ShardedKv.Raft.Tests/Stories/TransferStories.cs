@@ -1,4 +1,7 @@
+using ShardedKv.Raft.Memberships;
+using ShardedKv.Raft.Messages;
 using ShardedKv.Raft.Tests.Harness;
+using ShardedKv.Raft.Transfer;
 
 namespace ShardedKv.Raft.Tests.Stories;
 

@@ -1,3 +1,5 @@
+using ShardedKv.Raft.Memberships;
+using ShardedKv.Raft.Messages;
 using ShardedKv.Raft.Tests.Harness;
 
 namespace ShardedKv.Raft.Tests.Stories;

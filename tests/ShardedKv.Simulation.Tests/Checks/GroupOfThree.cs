@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Life;
+using ShardedKv.Engine.Life;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 using ShardedKv.Simulation.Disks;
 
 namespace ShardedKv.Simulation.Tests.Checks;

@@ -1,4 +1,6 @@
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
+using ShardedKv.Raft.Messages;
 using ShardedKv.Simulation.Checks;
 using ShardedKv.Simulation.Disks;
 
@@ -139,7 +141,7 @@ public sealed class RaftChecksTests
     public void A_compaction_beyond_what_the_store_keeps_is_seen()
     {
         var disk = GroupOfThree.Of(1, 1, 1);
-        var compact = new Core.Life.ReplicaEvent(HardState.Fresh, [], new Core.Life.Compact(GroupOfThree.At(1, 1), GroupOfThree.Three));
+        var compact = new Core.Life.ReplicaEvent(HardState.Fresh, [], new Engine.Life.Compact(GroupOfThree.At(1, 1), GroupOfThree.Three));
 
         Violates(Property.Persistence, () => PersistenceCheck.Written(disk, compact));
     }
@@ -205,9 +207,9 @@ public sealed class RaftChecksTests
     {
         var check = new LogTimeCheck(fastestPerMille: 1000);
         var disk = GroupOfThree.Of(1);
-        check.Applied(disk, new Core.Sessions.LogTime(5), TimeSpan.FromSeconds(1));
+        check.Applied(disk, new Core.Requests.LogTime(5), TimeSpan.FromSeconds(1));
 
-        Violates(Property.LogTime, () => check.Applied(disk, new Core.Sessions.LogTime(4), TimeSpan.FromSeconds(1)));
+        Violates(Property.LogTime, () => check.Applied(disk, new Core.Requests.LogTime(4), TimeSpan.FromSeconds(1)));
     }
 
     [Fact]
@@ -215,11 +217,11 @@ public sealed class RaftChecksTests
     {
         var check = new LogTimeCheck(fastestPerMille: 1100);
         var disk = GroupOfThree.Of(1);
-        check.Applied(disk, new Core.Sessions.LogTime(1100), TimeSpan.FromSeconds(1));
+        check.Applied(disk, new Core.Requests.LogTime(1100), TimeSpan.FromSeconds(1));
         check.Leapt(5000);
-        check.Applied(disk, new Core.Sessions.LogTime(6101), TimeSpan.FromSeconds(1));
+        check.Applied(disk, new Core.Requests.LogTime(6101), TimeSpan.FromSeconds(1));
 
-        Violates(Property.LogTime, () => check.Applied(disk, new Core.Sessions.LogTime(6102), TimeSpan.FromSeconds(1)));
+        Violates(Property.LogTime, () => check.Applied(disk, new Core.Requests.LogTime(6102), TimeSpan.FromSeconds(1)));
     }
 
     [Fact]

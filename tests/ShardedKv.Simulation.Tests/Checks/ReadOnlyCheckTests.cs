@@ -1,6 +1,10 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Life;
+using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
+using ShardedKv.Raft.Messages;
 using ShardedKv.Simulation.Checks;
 using ShardedKv.Simulation.Disks;
 

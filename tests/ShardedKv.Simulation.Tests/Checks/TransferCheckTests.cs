@@ -1,4 +1,5 @@
 using ShardedKv.Raft;
+using ShardedKv.Raft.Messages;
 using ShardedKv.Simulation.Checks;
 
 namespace ShardedKv.Simulation.Tests.Checks;

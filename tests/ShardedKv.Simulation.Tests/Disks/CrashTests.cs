@@ -1,5 +1,5 @@
-using ShardedKv.Core.Life;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Disks;
 using ShardedKv.Simulation.Tests.Checks;

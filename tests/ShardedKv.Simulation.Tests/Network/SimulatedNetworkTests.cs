@@ -1,4 +1,4 @@
-using ShardedKv.Core.Routing;
+using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Network;
 using ShardedKv.Simulation.Scenarios;

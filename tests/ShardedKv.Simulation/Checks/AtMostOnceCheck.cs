@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Formats;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Expiry;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Sessions;
 using ShardedKv.Engine.Transactions;
 using ShardedKv.Raft;
 

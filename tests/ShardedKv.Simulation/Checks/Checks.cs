@@ -1,12 +1,13 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Life;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.HandOff;
+using ShardedKv.Engine.Meta;
+using ShardedKv.Engine.Sessions;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Messages;
 using ShardedKv.Simulation.Clients;
 using ShardedKv.Simulation.Disks;
 using ShardedKv.Simulation.Reads;

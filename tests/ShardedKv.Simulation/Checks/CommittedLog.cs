@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Groups;
+using ShardedKv.Engine.Groups;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 
 namespace ShardedKv.Simulation.Checks;
 

@@ -1,6 +1,5 @@
 using System.Globalization;
-using ShardedKv.Core.Backups;
-using ShardedKv.Core.Keys;
+using ShardedKv.Engine.Backups;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Clients;
 

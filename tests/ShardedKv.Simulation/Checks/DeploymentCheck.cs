@@ -1,6 +1,6 @@
 using ShardedKv.Actors.Status;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Deployments;
 using ShardedKv.Simulation.Nodes;

@@ -1,5 +1,5 @@
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Sessions;
 using ShardedKv.Simulation.Clients;
 
 namespace ShardedKv.Simulation.Checks;

@@ -1,5 +1,6 @@
 using ShardedKv.Core.Life;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 using ShardedKv.Simulation.Disks;
 
 namespace ShardedKv.Simulation.Checks;

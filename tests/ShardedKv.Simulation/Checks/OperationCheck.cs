@@ -1,7 +1,8 @@
 using ShardedKv.Actors.Controller;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Simulation.Checks;
 

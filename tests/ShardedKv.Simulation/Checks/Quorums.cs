@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 
 namespace ShardedKv.Simulation.Checks;
 

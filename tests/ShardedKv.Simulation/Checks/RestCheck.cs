@@ -1,4 +1,4 @@
-using ShardedKv.Core.Groups;
+using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Messages;
 using ShardedKv.Simulation.Disks;
 
 namespace ShardedKv.Simulation.Checks;

@@ -1,4 +1,4 @@
-using ShardedKv.Core.Integrity;
+using ShardedKv.Engine.Integrity;
 using ShardedKv.Simulation.Disks;
 
 namespace ShardedKv.Simulation.Checks;

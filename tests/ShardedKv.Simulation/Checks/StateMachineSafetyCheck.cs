@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Groups;
+using ShardedKv.Engine.Groups;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Disks;
 

@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.Life;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Life;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 using ShardedKv.Simulation.Disks;
 
 namespace ShardedKv.Simulation.Checks;

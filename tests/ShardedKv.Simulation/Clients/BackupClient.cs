@@ -1,6 +1,6 @@
-using ShardedKv.Core.Backups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Backups;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Reports;
 using ShardedKv.Simulation.Scenarios;

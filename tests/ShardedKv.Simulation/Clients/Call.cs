@@ -1,6 +1,6 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Sessions;
 
 namespace ShardedKv.Simulation.Clients;
 

@@ -1,4 +1,5 @@
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Formats;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Network;
 using ShardedKv.Simulation.Time;

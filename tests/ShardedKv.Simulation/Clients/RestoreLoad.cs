@@ -1,5 +1,4 @@
 using System.Text;
-using ShardedKv.Core.Backups;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;

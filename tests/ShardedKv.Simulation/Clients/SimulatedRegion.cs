@@ -1,9 +1,10 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Routing;
-using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Admission;
+using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Meta;
+using ShardedKv.Engine.Routing;
+using ShardedKv.Engine.Sessions;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Checks;
 using ShardedKv.Simulation.Network;

@@ -1,7 +1,7 @@
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Clients;
 using ShardedKv.Simulation.Network;

@@ -1,7 +1,7 @@
 using ShardedKv.Actors.Controller;
-using ShardedKv.Core.Bootstrap;
-using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Nodes;
 using ShardedKv.Simulation.Scenarios;

@@ -1,11 +1,10 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Controller;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Deployments;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Checks;
 using ShardedKv.Simulation.Deployments;

@@ -1,12 +1,12 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Life;
-using ShardedKv.Core.Meta;
-using ShardedKv.Core.Store;
 using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Engine.Replicas;
+using ShardedKv.Engine.Store;
 using ShardedKv.Simulation.Nodes;
 
 namespace ShardedKv.Simulation.Cluster;

@@ -1,5 +1,4 @@
 using ShardedKv.Core.Meta;
-using ShardedKv.Raft;
 using ShardedKv.Simulation.Checks;
 using ShardedKv.Simulation.Founding;
 using ShardedKv.Simulation.Histories;

@@ -1,7 +1,7 @@
 using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Status;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Checks;
 using ShardedKv.Simulation.Nodes;

@@ -1,10 +1,9 @@
 using ShardedKv.Actors.Status;
-using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Checks;
 using ShardedKv.Simulation.Cluster;
 using ShardedKv.Simulation.Nodes;
-using ShardedKv.Simulation.Time;
 
 namespace ShardedKv.Simulation.Deployments;
 

@@ -1,4 +1,4 @@
-using ShardedKv.Core.Configurations;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Checks;
 using ShardedKv.Simulation.Nodes;

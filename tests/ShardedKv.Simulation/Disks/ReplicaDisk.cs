@@ -1,4 +1,5 @@
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 
 namespace ShardedKv.Simulation.Disks;
 

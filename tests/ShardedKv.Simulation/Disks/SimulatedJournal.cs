@@ -1,6 +1,8 @@
 using System.Numerics;
 using ShardedKv.Core.Life;
+using ShardedKv.Engine.Life;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 
 namespace ShardedKv.Simulation.Disks;
 

@@ -1,7 +1,8 @@
-using ShardedKv.Core.Life;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Failover;
 using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Simulation.Cluster;
 using ShardedKv.Simulation.Network;

@@ -1,9 +1,8 @@
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Routing;
-using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Failover;
 using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Meta;
+using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Checks;
 using ShardedKv.Simulation.Network;

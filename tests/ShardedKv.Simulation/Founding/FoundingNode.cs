@@ -1,4 +1,3 @@
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Histories;

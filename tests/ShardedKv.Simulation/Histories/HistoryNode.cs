@@ -1,8 +1,7 @@
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Histories;
+using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Simulation.Histories;
 

@@ -1,8 +1,6 @@
 using System.Collections.Immutable;
 using System.Text;
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Histories;
 using ShardedKv.Engine.Meta;

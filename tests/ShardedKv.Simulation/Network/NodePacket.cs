@@ -1,6 +1,4 @@
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Controller;
 using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Histories;

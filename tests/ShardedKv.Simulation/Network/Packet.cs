@@ -1,8 +1,9 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Routing;
 using ShardedKv.Engine.Replicas;
+using ShardedKv.Engine.Routing;
 using ShardedKv.Engine.Snapshots;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Snapshots;
 
 namespace ShardedKv.Simulation.Network;
 

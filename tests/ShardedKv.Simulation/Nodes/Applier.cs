@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.HandOff;
-using ShardedKv.Core.Life;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.HandOff;
+using ShardedKv.Engine.Life;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Engine.Transactions;
 using ShardedKv.Raft;

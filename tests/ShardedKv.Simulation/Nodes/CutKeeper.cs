@@ -1,8 +1,8 @@
-using ShardedKv.Core.Backups;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Backups;
 using ShardedKv.Engine.Cuts;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Store;
 using ShardedKv.Simulation.Network;
 
 namespace ShardedKv.Simulation.Nodes;

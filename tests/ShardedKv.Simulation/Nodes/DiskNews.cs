@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Life;
+using ShardedKv.Engine.Life;
 using ShardedKv.Simulation.Checks;
 
 namespace ShardedKv.Simulation.Nodes;

@@ -1,8 +1,7 @@
-using ShardedKv.Core.HandOff;
+using ShardedKv.Engine.HandOff;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Network;
-using ShardedKv.Simulation.Time;
 
 namespace ShardedKv.Simulation.Nodes;
 

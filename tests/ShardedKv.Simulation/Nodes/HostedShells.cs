@@ -1,4 +1,4 @@
-using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;

@@ -1,4 +1,4 @@
-using ShardedKv.Core.Life;
+using ShardedKv.Engine.Life;
 using ShardedKv.Simulation.Time;
 
 namespace ShardedKv.Simulation.Nodes;

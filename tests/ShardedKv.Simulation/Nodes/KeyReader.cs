@@ -1,6 +1,7 @@
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Expiry;
+using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Engine.Transactions;
 using ShardedKv.Raft;

@@ -1,10 +1,9 @@
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Histories;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Disks;
-using ShardedKv.Storage;
 
 namespace ShardedKv.Simulation.Nodes;
 
@@ -53,6 +52,6 @@ internal sealed class NodeDirectory(IncarnationId incarnation) : IReplicaRecords
     public void Remove(ReplicaDisk disk)
     {
         _replicas.Remove(disk.Group);
-        _tombstones[disk.Group] = Core.Bootstrap.Tombstone.After(disk.Replica, _tombstones.GetValueOrDefault(disk.Group));
+        _tombstones[disk.Group] = Engine.Bootstrap.Tombstone.After(disk.Replica, _tombstones.GetValueOrDefault(disk.Group));
     }
 }

@@ -1,11 +1,9 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Scenarios;
-using ShardedKv.Simulation.Time;
 
 namespace ShardedKv.Simulation.Nodes;
 

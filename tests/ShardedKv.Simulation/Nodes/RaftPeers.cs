@@ -1,5 +1,5 @@
 using System.Buffers;
-using ShardedKv.Raft;
+using ShardedKv.Raft.Messages;
 using ShardedKv.Simulation.Network;
 using ShardedKv.Simulation.Reports;
 

@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.Life;
-using ShardedKv.Core.Meta;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Replicas;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Clients;
 using ShardedKv.Simulation.Disks;

@@ -1,21 +1,19 @@
-using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Controller;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.Life;
-using ShardedKv.Core.Members;
-using ShardedKv.Core.Meta;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Cuts;
 using ShardedKv.Engine.Expiry;
+using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Members;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 using ShardedKv.Simulation.Cluster;
 using ShardedKv.Simulation.Disks;
 using ShardedKv.Simulation.Failover;
 using ShardedKv.Simulation.Network;
-using ShardedKv.Simulation.Time;
 
 namespace ShardedKv.Simulation.Nodes;
 

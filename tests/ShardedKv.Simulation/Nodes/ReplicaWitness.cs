@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Life;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Life;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Messages;
 using ShardedKv.Simulation.Checks;
 using ShardedKv.Simulation.Network;
 

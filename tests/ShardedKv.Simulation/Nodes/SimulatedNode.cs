@@ -1,7 +1,6 @@
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Life;
-using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Cluster;

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using ShardedKv.Raft;
 using ShardedKv.Simulation.Disks;
 
 namespace ShardedKv.Simulation.Nodes;

@@ -1,5 +1,6 @@
 using ShardedKv.Engine.Snapshots;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Snapshots;
 using ShardedKv.Simulation.Disks;
 using ShardedKv.Simulation.Network;
 using ShardedKv.Simulation.Time;

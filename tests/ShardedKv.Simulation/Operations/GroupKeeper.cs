@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Life;
-using ShardedKv.Core.Members;
+using ShardedKv.Engine.Members;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 using ShardedKv.Simulation.Nodes;
 using ShardedKv.Simulation.Time;
 

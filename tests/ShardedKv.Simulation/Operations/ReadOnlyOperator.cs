@@ -1,5 +1,5 @@
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Nodes;
 using ShardedKv.Simulation.Scenarios;

@@ -1,13 +1,13 @@
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Operations;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 using ShardedKv.Simulation.Checks;
 using ShardedKv.Simulation.Faults;
 using ShardedKv.Simulation.Nodes;
 using ShardedKv.Simulation.Time;
-using ShardedKv.Storage;
 
 namespace ShardedKv.Simulation.Recoveries;
 

@@ -4,7 +4,7 @@ using ShardedKv.Engine.Batches;
 using ShardedKv.Engine.Cuts;
 using ShardedKv.Engine.Scans;
 using ShardedKv.Engine.Transactions;
-using ShardedKv.Raft;
+using ShardedKv.Raft.Messages;
 
 namespace ShardedKv.Simulation.Reports;
 

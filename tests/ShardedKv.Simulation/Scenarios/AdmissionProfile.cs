@@ -1,5 +1,5 @@
-using ShardedKv.Core.Routing;
 using ShardedKv.Engine.Admission;
+using ShardedKv.Engine.Routing;
 
 namespace ShardedKv.Simulation.Scenarios;
 

@@ -22,7 +22,7 @@ internal static class ClusterWorlds
             Operations = random.Chance(50) ? [OperationKind.Transfer] : [],
 
             // Only the size of chunks is used, because the controller decides which shards move.
-            Moves = MoveWorlds.Of(seed).Moves! with { ChunkBytes = Core.HandOff.HandOffBounds.ChunkBytesMax },
+            Moves = MoveWorlds.Of(seed).Moves! with { ChunkBytes = Engine.HandOff.HandOffBounds.ChunkBytesMax },
             Members = new MemberProfile(
                 Milliseconds(1000, 3000, 6000),
                 ReplaceAfter: Milliseconds(1500, 4000, 60_000),

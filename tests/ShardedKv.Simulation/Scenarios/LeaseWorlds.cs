@@ -1,4 +1,5 @@
 using ShardedKv.Raft;
+using ShardedKv.Raft.Leases;
 using ShardedKv.Simulation.Operations;
 using ShardedKv.Simulation.Time;
 

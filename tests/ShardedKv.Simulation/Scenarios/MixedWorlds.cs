@@ -1,5 +1,6 @@
-using ShardedKv.Core.HandOff;
+using ShardedKv.Engine.HandOff;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Leases;
 using ShardedKv.Simulation.Time;
 
 namespace ShardedKv.Simulation.Scenarios;

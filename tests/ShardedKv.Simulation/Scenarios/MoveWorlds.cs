@@ -1,4 +1,4 @@
-using ShardedKv.Core.HandOff;
+using ShardedKv.Engine.HandOff;
 using ShardedKv.Simulation.Time;
 
 namespace ShardedKv.Simulation.Scenarios;

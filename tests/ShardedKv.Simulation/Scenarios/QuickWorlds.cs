@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Life;
+using ShardedKv.Engine.Life;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Operations;
 using ShardedKv.Simulation.Time;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Life;
+using ShardedKv.Engine.HandOff;
+using ShardedKv.Engine.Life;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Operations;
 using ShardedKv.Simulation.Time;

@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Life;
+using ShardedKv.Engine.Life;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Leases;
 using ShardedKv.Simulation.Operations;
 using ShardedKv.Simulation.Time;
 

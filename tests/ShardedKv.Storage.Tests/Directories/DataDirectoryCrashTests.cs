@@ -1,6 +1,9 @@
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Engine.Bootstrap;
+using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
+using ShardedKv.Storage.Directories;
 
 namespace ShardedKv.Storage.Tests.Directories;
 

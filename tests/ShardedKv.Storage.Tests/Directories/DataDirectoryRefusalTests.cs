@@ -1,8 +1,10 @@
 using System.Diagnostics;
 using System.Globalization;
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Engine.Bootstrap;
+using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 using ShardedKv.Storage.Directories;
 using ShardedKv.Storage.Files;
 

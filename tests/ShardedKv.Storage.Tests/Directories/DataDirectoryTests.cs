@@ -1,7 +1,11 @@
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Engine.Bootstrap;
+using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
+using ShardedKv.Storage.Directories;
 using ShardedKv.Storage.Files;
+using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Storage.Tests.Directories;
 
@@ -191,7 +195,7 @@ public sealed class DataDirectoryTests : IDisposable
             Assert.Equal([r1, r7], directory.ReplicaRecords);
             var path = directory.StorePath(G1, new ReplicaId(7));
             Assert.Equal(Path.Combine(Root, "stores", "g1-r7", "store.db"), path);
-            SqliteOrderedStore.Open(path, new OrderedStoreOptions()).Dispose();
+            ReplicaStore.Open(path, new OrderedStoreOptions()).Dispose();
             Assert.Throws<ArgumentException>(() => directory.StorePath(G1, new ReplicaId(8)));
             Assert.Throws<InvalidOperationException>(() => directory.AddReplica(Replica(1, 8)));
             Assert.Throws<InvalidOperationException>(() => directory.AddReplica(r7 with { Initial = Membership.Of() }));

@@ -1,7 +1,10 @@
 using ShardedKv.Raft;
+using ShardedKv.Raft.Snapshots;
+using ShardedKv.Storage.Directories;
 using ShardedKv.Storage.Files;
 using ShardedKv.Storage.Sqlite;
 using ShardedKv.Storage.Sqlite.Vfs;
+using ShardedKv.Storage.Stores;
 using SQLitePCL;
 
 namespace ShardedKv.Storage.Tests.Directories;

@@ -1,4 +1,6 @@
-using ShardedKv.Raft;
+using ShardedKv.Raft.Snapshots;
+using ShardedKv.Storage.Directories;
+using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Storage.Tests.Directories;
 

@@ -1,6 +1,7 @@
 using System.Text;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Raft;
+using ShardedKv.Storage.Directories;
 using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Storage.Tests.Directories;

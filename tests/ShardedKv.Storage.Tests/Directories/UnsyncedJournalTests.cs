@@ -1,4 +1,5 @@
 using ShardedKv.Core.Configurations;
+using ShardedKv.Storage.Directories;
 
 namespace ShardedKv.Storage.Tests.Directories;
 

@@ -1,5 +1,9 @@
 using ShardedKv.Core.Configurations;
+using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
+using ShardedKv.Raft.Snapshots;
+using ShardedKv.Storage.Directories;
 using ShardedKv.Storage.Stores;
 using ShardedKv.Storage.Tests.RocksDb;
 

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ShardedKv.Storage.Logs;
 using ShardedKv.Storage.Logs.Disk;
 
 namespace ShardedKv.Storage.Tests.Logs;

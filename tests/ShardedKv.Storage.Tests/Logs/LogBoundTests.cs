@@ -1,3 +1,5 @@
+using ShardedKv.Storage.Logs;
+
 namespace ShardedKv.Storage.Tests.Logs;
 
 /// <summary>What the log refuses, and where its bounds are.</summary>

@@ -1,3 +1,5 @@
+using ShardedKv.Storage.Logs;
+
 namespace ShardedKv.Storage.Tests.Logs;
 
 /// <summary>The files' size stays bounded, whatever lives on in old segments.</summary>

@@ -1,3 +1,4 @@
+using ShardedKv.Storage.Logs;
 using Xunit.Abstractions;
 
 namespace ShardedKv.Storage.Tests.Logs;

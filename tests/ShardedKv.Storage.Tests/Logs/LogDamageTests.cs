@@ -1,3 +1,4 @@
+using ShardedKv.Storage.Logs;
 using ShardedKv.Storage.Logs.Format;
 
 namespace ShardedKv.Storage.Tests.Logs;

@@ -1,3 +1,5 @@
+using ShardedKv.Storage.Logs;
+
 namespace ShardedKv.Storage.Tests.Logs;
 
 /// <summary>A disk that fails, and one that is full.</summary>

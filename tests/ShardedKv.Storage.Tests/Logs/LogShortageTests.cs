@@ -1,3 +1,5 @@
+using ShardedKv.Storage.Logs;
+
 namespace ShardedKv.Storage.Tests.Logs;
 
 /// <summary>A log in a process without file descriptors, and on a disk that is running out of room.</summary>

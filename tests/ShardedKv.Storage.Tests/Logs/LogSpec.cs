@@ -1,3 +1,5 @@
+using ShardedKv.Storage.Logs;
+
 namespace ShardedKv.Storage.Tests.Logs;
 
 /// <summary>A log on a disk in memory, driven by hand.</summary>

@@ -1,5 +1,7 @@
-using ShardedKv.Core.Store;
-using ShardedKv.Raft;
+using ShardedKv.Engine.Store;
+using ShardedKv.Raft.Snapshots;
+using ShardedKv.Storage.Directories;
+using ShardedKv.Storage.Files;
 using ShardedKv.Storage.Stores;
 using static ShardedKv.Storage.Tests.RocksDb.RocksStores;
 

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using ShardedKv.Core.Store;
 using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 using ShardedKv.Storage.Memory;

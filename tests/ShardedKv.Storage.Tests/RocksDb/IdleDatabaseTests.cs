@@ -1,6 +1,9 @@
 using System.Text;
 using ShardedKv.Core.Failures;
+using ShardedKv.Storage.Files;
+using ShardedKv.Storage.Memory;
 using ShardedKv.Storage.RocksDb;
+using ShardedKv.Storage.Scrubs;
 using ShardedKv.Storage.Stores;
 using ShardedKv.Storage.Tests.Stores;
 using static ShardedKv.Storage.Tests.RocksDb.RocksStores;

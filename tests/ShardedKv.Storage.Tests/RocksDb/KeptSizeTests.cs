@@ -1,4 +1,4 @@
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 using ShardedKv.Storage.Stores;
 using static ShardedKv.Storage.Tests.RocksDb.RocksStores;

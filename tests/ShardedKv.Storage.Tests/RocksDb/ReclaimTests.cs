@@ -1,4 +1,4 @@
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
 using ShardedKv.Storage.Memory;
 using ShardedKv.Storage.RocksDb;
 using ShardedKv.Storage.Stores;

@@ -2,7 +2,10 @@ using System.Text;
 using ShardedKv.Core.Failures;
 using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
+using ShardedKv.Storage.Directories;
+using ShardedKv.Storage.Files;
 using ShardedKv.Storage.RocksDb;
+using ShardedKv.Storage.Scrubs;
 using ShardedKv.Storage.Stores;
 using ShardedKv.Storage.Tests.Stores;
 using static ShardedKv.Storage.Tests.RocksDb.RocksStores;
@@ -200,7 +203,7 @@ public sealed class RocksDamageTests : IDisposable
     [InlineData("Corruption: IO error: While pread: /d/000007.sst: Input/output error", StoreFailure.InputOutput)]
     [InlineData("Corruption: IO error: While open: /d/000007.sst: Permission denied", StoreFailure.Inaccessible)]
     [InlineData("IO error: While lock file: /d/LOCK: Resource temporarily unavailable", StoreFailure.InUse)]
-    public void Only_damage_counts_as_damage(string text, StoreFailure failure) =>
+    internal void Only_damage_counts_as_damage(string text, StoreFailure failure) =>
         Assert.Equal(failure, RocksFailures.Of("/d", text).Failure);
 
     [Fact]

@@ -1,10 +1,9 @@
 using System.Buffers.Binary;
-using ShardedKv.Core.HandOff;
-using ShardedKv.Core.Integrity;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Store;
 using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.HandOff;
+using ShardedKv.Engine.Integrity;
 using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 using ShardedKv.Storage.Stores;

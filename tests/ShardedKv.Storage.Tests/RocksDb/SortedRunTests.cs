@@ -1,5 +1,7 @@
-using ShardedKv.Core.Integrity;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Integrity;
+using ShardedKv.Engine.Store;
+using ShardedKv.Storage.Files;
+using ShardedKv.Storage.Memory;
 using ShardedKv.Storage.RocksDb;
 using ShardedKv.Storage.Stores;
 using static ShardedKv.Storage.Tests.RocksDb.RocksStores;

@@ -1,3 +1,4 @@
+using ShardedKv.Storage.Files;
 using ShardedKv.Storage.Scrubs;
 using ShardedKv.Storage.Sqlite;
 using ShardedKv.Storage.Stores;
@@ -123,7 +124,7 @@ public abstract class StoreScrubTests(bool isRocksDb) : EngineTests(isRocksDb), 
             var at = bytes.AsSpan().IndexOf(System.Text.Encoding.ASCII.GetBytes($"key{row:d5}")) + 100;
             bytes[at] ^= 0x20;
             File.WriteAllBytes(FilePath, bytes);
-            using var store = SqliteOrderedStore.Open(FilePath, new OrderedStoreOptions());
+            using var store = ReplicaStore.Open(FilePath, new OrderedStoreOptions());
             var scrub = new StoreScrub(store, bytesPerSecond: 1L << 40);
 
             var found = Assert.Throws<StoreException>(() => Run(scrub));
@@ -138,7 +139,7 @@ public abstract class StoreScrubTests(bool isRocksDb) : EngineTests(isRocksDb), 
         public void Progress_follows_the_rows_and_goes_on_after_writes()
         {
             Make();
-            using var store = SqliteOrderedStore.Open(FilePath, new OrderedStoreOptions());
+            using var store = ReplicaStore.Open(FilePath, new OrderedStoreOptions());
             var scrub = new StoreScrub(store, bytesPerSecond: 1024 * 1024);
 
             Assert.True(scrub.Step(out var rest));

@@ -1,4 +1,6 @@
 using ShardedKv.Raft;
+using ShardedKv.Raft.Snapshots;
+using ShardedKv.Storage.Files;
 using ShardedKv.Storage.RocksDb;
 using ShardedKv.Storage.Snapshots;
 using ShardedKv.Storage.Stores;

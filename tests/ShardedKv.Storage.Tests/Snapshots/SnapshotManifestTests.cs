@@ -1,4 +1,6 @@
 using ShardedKv.Raft;
+using ShardedKv.Raft.Snapshots;
+using ShardedKv.Storage.Files;
 using ShardedKv.Storage.Snapshots;
 
 namespace ShardedKv.Storage.Tests.Snapshots;

@@ -1,6 +1,9 @@
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Snapshots;
+using ShardedKv.Storage.Files;
 using ShardedKv.Storage.Snapshots;
+using ShardedKv.Storage.Stores;
 using ShardedKv.Storage.Tests.Stores;
 
 namespace ShardedKv.Storage.Tests.Snapshots;
@@ -179,7 +182,7 @@ public abstract class SnapshotTransferTests(bool isRocksDb) : EngineTests(isRock
         SnapshotWriter.Write(moment, Id, Group, SnapshotPath, ChunkBytes, CancellationToken.None);
 
     // Some rows in the file, some in memory only.
-    private async Task<SqliteOrderedStore> FilledAsync(Random random, int batches)
+    private async Task<ReplicaStore> FilledAsync(Random random, int batches)
     {
         var store = Open(directory.Of("store.db"), new OrderedStoreOptions());
         for (var batch = 0; batch < batches; batch++)

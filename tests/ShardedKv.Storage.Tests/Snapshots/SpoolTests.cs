@@ -1,3 +1,4 @@
+using ShardedKv.Storage.Files;
 using ShardedKv.Storage.Snapshots;
 
 namespace ShardedKv.Storage.Tests.Snapshots;

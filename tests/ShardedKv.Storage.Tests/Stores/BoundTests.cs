@@ -1,3 +1,4 @@
+using ShardedKv.Storage.Files;
 using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Storage.Tests.Stores;
@@ -88,7 +89,7 @@ public abstract class BoundTests(bool isRocksDb) : EngineTests(isRocksDb), IDisp
     }
 
     /// <summary>A hundred rows, over those of before.</summary>
-    private async Task FlushAsync(SqliteOrderedStore store, string word)
+    private async Task FlushAsync(ReplicaStore store, string word)
     {
         store.Write(model.Next(1, [.. Enumerable.Range(0, 100).Select(i => ($"key{i}", (string?)$"{word} {new string('v', 400)}"))]));
         await store.FlushAsync().WaitAsync(Patience);
@@ -136,7 +137,7 @@ public abstract class BoundTests(bool isRocksDb) : EngineTests(isRocksDb), IDisp
         [Fact]
         public async Task The_log_starts_anew_and_stays_near_its_bound()
         {
-            using var store = SqliteOrderedStore.Open(FilePath, LazyOptions() with { WalBytesMax = 100_000 });
+            using var store = ReplicaStore.Open(FilePath, LazyOptions() with { WalBytesMax = 100_000 });
             var largest = 0L;
 
             for (var flush = 0; flush < 100; flush++)
@@ -155,7 +156,7 @@ public abstract class BoundTests(bool isRocksDb) : EngineTests(isRocksDb), IDisp
         {
             var checkpointed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             var flushes = 0;
-            using var store = SqliteOrderedStore.Open(FilePath, LazyOptions() with
+            using var store = ReplicaStore.Open(FilePath, LazyOptions() with
             {
                 WalBytesMax = 1,
                 SnapshotAgeMax = TimeSpan.Zero,
@@ -186,7 +187,7 @@ public abstract class BoundTests(bool isRocksDb) : EngineTests(isRocksDb), IDisp
         [Fact]
         public async Task Who_reads_the_whole_store_is_done_in_peace_while_others_that_take_as_long_expire()
         {
-            using var store = SqliteOrderedStore.Open(FilePath, ImpatientOptions());
+            using var store = ReplicaStore.Open(FilePath, ImpatientOptions());
             await FlushAsync(store, "before");
             var then = StoreModel.Text(model.Current);
             using var whole = store.LongSnapshot();
@@ -214,7 +215,7 @@ public abstract class BoundTests(bool isRocksDb) : EngineTests(isRocksDb), IDisp
             ];
 
             Assert.All(bad, options => Assert.Throws<ArgumentOutOfRangeException>(
-                () => SqliteOrderedStore.Open(FilePath, options).Dispose()));
+                () => ReplicaStore.Open(FilePath, options).Dispose()));
         }
     }
 }

@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 using ShardedKv.Storage.Stores;
 
@@ -72,7 +72,7 @@ public abstract class ConcurrencyTests(bool isRocksDb) : EngineTests(isRocksDb),
         return batch;
     }
 
-    private static int Read(SqliteOrderedStore store, Random random, CancellationToken stop)
+    private static int Read(ReplicaStore store, Random random, CancellationToken stop)
     {
         var last = LogPosition.Zero;
         var count = 0;

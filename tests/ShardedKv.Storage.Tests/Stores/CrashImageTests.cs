@@ -89,7 +89,7 @@ public sealed class CrashImageTests : IDisposable
     private async Task WriteWithImages(Random random)
     {
         var path = directory.Of("store.db");
-        SqliteOrderedStore? opened = null;
+        ReplicaStore? opened = null;
         var options = new OrderedStoreOptions
         {
             MemtableBytesMax = 4_000,
@@ -103,7 +103,7 @@ public sealed class CrashImageTests : IDisposable
                 }
             },
         };
-        using var store = opened = SqliteOrderedStore.Open(path, options);
+        using var store = opened = ReplicaStore.Open(path, options);
         for (var flush = 0; flush < 25; flush++)
         {
             for (var batch = random.Next(1, 6); batch > 0; batch--)
@@ -157,7 +157,7 @@ public sealed class CrashImageTests : IDisposable
 
     private static (LogPosition Position, string Text) OpenAndRead(string path)
     {
-        using var store = SqliteOrderedStore.Open(path, new OrderedStoreOptions());
+        using var store = ReplicaStore.Open(path, new OrderedStoreOptions());
         Assert.Equal(store.Applied, store.Durable);
         using var snapshot = store.Snapshot();
         return (store.Durable, StoreModel.Text(snapshot));

@@ -1,4 +1,6 @@
+using ShardedKv.Storage.Files;
 using ShardedKv.Storage.Sqlite;
+using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Storage.Tests.Stores;
 
@@ -35,7 +37,7 @@ public sealed class DamageTests : IDisposable
             File.WriteAllBytes(path, bytes);
             try
             {
-                using var store = SqliteOrderedStore.Open(path, LazyOptions());
+                using var store = ReplicaStore.Open(path, LazyOptions());
                 using var snapshot = store.Snapshot();
                 Assert.Equal(expected, StoreModel.Text(snapshot));
                 foreach (var row in model.Current)
@@ -62,7 +64,7 @@ public sealed class DamageTests : IDisposable
         Make();
         var damaged = Flip(FilePath, "key00200"u8, 7);
 
-        using var store = SqliteOrderedStore.Open(FilePath, LazyOptions());
+        using var store = ReplicaStore.Open(FilePath, LazyOptions());
         using var snapshot = store.Snapshot();
         var found = Assert.Throws<StoreException>(() => StoreModel.Get(snapshot, "key00200"));
 
@@ -82,7 +84,7 @@ public sealed class DamageTests : IDisposable
         bytes.AsSpan(first * StoreFile.PageBytes, StoreFile.PageBytes).CopyTo(bytes.AsSpan(second * StoreFile.PageBytes));
         File.WriteAllBytes(FilePath, bytes);
 
-        using var store = SqliteOrderedStore.Open(FilePath, LazyOptions());
+        using var store = ReplicaStore.Open(FilePath, LazyOptions());
         using var snapshot = store.Snapshot();
 
         Assert.Equal(StoreFailure.Corrupt, Assert.Throws<StoreException>(() => StoreModel.Get(snapshot, "key00350")).Failure);
@@ -111,7 +113,7 @@ public sealed class DamageTests : IDisposable
         AssertRefused(image);
 
         Assert.False(File.Exists(FilePath + "-wal"));
-        SqliteOrderedStore.Open(FilePath, LazyOptions()).Dispose();
+        ReplicaStore.Open(FilePath, LazyOptions()).Dispose();
     }
 
     [Trait("Scenario", "18")]
@@ -126,7 +128,7 @@ public sealed class DamageTests : IDisposable
             log.Write(garbage);
         }
 
-        using var store = SqliteOrderedStore.Open(image, LazyOptions());
+        using var store = ReplicaStore.Open(image, LazyOptions());
         using var snapshot = store.Snapshot();
 
         Assert.Equal(StoreModel.Text(model.Current), StoreModel.Text(snapshot));
@@ -149,7 +151,7 @@ public sealed class DamageTests : IDisposable
         var image = await CrashImage();
         Flip(image + "-wal", (int)new FileInfo(image + "-wal").Length - 100);
 
-        using var store = SqliteOrderedStore.Open(image, LazyOptions());
+        using var store = ReplicaStore.Open(image, LazyOptions());
         using var snapshot = store.Snapshot();
 
         Assert.Equal(model.Applied.Index.Value - 1, store.Durable.Index.Value);
@@ -160,7 +162,7 @@ public sealed class DamageTests : IDisposable
 
     private void Make()
     {
-        using var store = SqliteOrderedStore.Open(FilePath, LazyOptions());
+        using var store = ReplicaStore.Open(FilePath, LazyOptions());
         store.Write(model.Next(1, [.. Enumerable.Range(0, Rows).Select(i => ($"key{i:d5}", (string?)new string((char)('a' + i % 26), 300)))]));
     }
 
@@ -168,7 +170,7 @@ public sealed class DamageTests : IDisposable
     private async Task<string> CrashImage()
     {
         var image = directory.Of("image.db");
-        using var store = SqliteOrderedStore.Open(FilePath, LazyOptions());
+        using var store = ReplicaStore.Open(FilePath, LazyOptions());
         for (var commit = 0; commit < 3; commit++)
         {
             store.Write(model.Next(1, [.. Enumerable.Range(0, 50).Select(i => ($"key{i:d5}", (string?)$"{commit} {i}"))]));
@@ -199,7 +201,7 @@ public sealed class DamageTests : IDisposable
 
     private static void AssertRefused(string path)
     {
-        var refused = Assert.Throws<StoreException>(() => SqliteOrderedStore.Open(path, LazyOptions()).Dispose());
+        var refused = Assert.Throws<StoreException>(() => ReplicaStore.Open(path, LazyOptions()).Dispose());
 
         Assert.Equal(StoreFailure.Corrupt, refused.Failure);
         Assert.Contains(path, refused.Message, StringComparison.Ordinal);

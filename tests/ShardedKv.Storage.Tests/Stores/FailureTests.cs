@@ -1,4 +1,5 @@
 using ShardedKv.Raft;
+using ShardedKv.Storage.Files;
 using ShardedKv.Storage.Sqlite;
 using ShardedKv.Storage.Stores;
 
@@ -154,7 +155,7 @@ public abstract class FailureTests(bool isRocksDb) : EngineTests(isRocksDb), IDi
         {
             var failures = new List<StoreException>();
             LogPosition kept;
-            using (var store = SqliteOrderedStore.Open(FilePath, LazyOptions() with { FileBytesMax = 65_536 }))
+            using (var store = ReplicaStore.Open(FilePath, LazyOptions() with { FileBytesMax = 65_536 }))
             {
                 store.Failed += failures.Add;
                 store.Write(model.Next(1, ("a", "kept")));
@@ -177,7 +178,7 @@ public abstract class FailureTests(bool isRocksDb) : EngineTests(isRocksDb), IDi
             }
 
             Assert.Equal([StoreFailure.DiskFull], failures.Select(failure => failure.Failure));
-            using var again = SqliteOrderedStore.Open(FilePath, LazyOptions());
+            using var again = ReplicaStore.Open(FilePath, LazyOptions());
             Assert.Equal(kept, again.Durable);
             using var reopened = again.Snapshot();
             Assert.Equal("a=kept", StoreModel.Text(reopened));
@@ -218,7 +219,7 @@ public abstract class FailureTests(bool isRocksDb) : EngineTests(isRocksDb), IDi
                 AssertRefused(StoreFailure.InUse);
             }
 
-            SqliteOrderedStore.Open(FilePath, LazyOptions()).Dispose();
+            ReplicaStore.Open(FilePath, LazyOptions()).Dispose();
         }
 
         [Fact]
@@ -228,7 +229,7 @@ public abstract class FailureTests(bool isRocksDb) : EngineTests(isRocksDb), IDi
             var bytes = File.ReadAllBytes(FilePath);
             Damage(FilePath, bytes.AsSpan().IndexOf("needle"u8), 1);
 
-            using var store = SqliteOrderedStore.Open(FilePath, LazyOptions());
+            using var store = ReplicaStore.Open(FilePath, LazyOptions());
             using var snapshot = store.Snapshot();
             var found = Assert.Throws<StoreException>(() => StoreModel.Get(snapshot, "key"));
 

@@ -1,4 +1,5 @@
 using ShardedKv.Raft;
+using ShardedKv.Storage.Files;
 using ShardedKv.Storage.Sqlite.Vfs;
 using ShardedKv.Storage.Stores;
 using SQLitePCL;
@@ -51,7 +52,7 @@ public abstract class FaultyDiskTests(bool isRocksDb) : EngineTests(isRocksDb), 
         Probe = step => _ = step == FlushStep.Recovered && recovered?.TrySetResult() == true,
     };
 
-    private static string TextNow(SqliteOrderedStore store)
+    private static string TextNow(ReplicaStore store)
     {
         using var snapshot = store.Snapshot();
         return StoreModel.Text(snapshot);
@@ -68,7 +69,7 @@ public abstract class FaultyDiskTests(bool isRocksDb) : EngineTests(isRocksDb), 
             using var disk = FileFaults.Of(FilePath + "-wal");
             var recovered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             var failures = new List<StoreFailure>();
-            using (var store = SqliteOrderedStore.Open(FilePath, RetryingOptions(recovered)))
+            using (var store = ReplicaStore.Open(FilePath, RetryingOptions(recovered)))
             {
                 store.Failed += failure => failures.Add(failure.Failure);
                 store.Write(model.Next(1, ("a", "1")));
@@ -96,7 +97,7 @@ public abstract class FaultyDiskTests(bool isRocksDb) : EngineTests(isRocksDb), 
             }
 
             Assert.Equal([StoreFailure.DiskFull], failures);
-            using var again = SqliteOrderedStore.Open(FilePath, RetryingOptions());
+            using var again = ReplicaStore.Open(FilePath, RetryingOptions());
             Assert.Equal(model.Applied, again.Durable);
             Assert.Equal("a=2;b=2;c=3", TextNow(again));
         }
@@ -107,7 +108,7 @@ public abstract class FaultyDiskTests(bool isRocksDb) : EngineTests(isRocksDb), 
         {
             using var disk = FileFaults.Of(FilePath + "-wal");
             LogPosition kept;
-            using (var store = SqliteOrderedStore.Open(FilePath, RetryingOptions()))
+            using (var store = ReplicaStore.Open(FilePath, RetryingOptions()))
             {
                 store.Write(model.Next(1, ("a", "1")));
                 await store.FlushAsync().WaitAsync(Patience);
@@ -125,7 +126,7 @@ public abstract class FaultyDiskTests(bool isRocksDb) : EngineTests(isRocksDb), 
                 Assert.Equal(StoreFailure.InputOutput, Assert.Throws<StoreException>(() => store.Write(new(new LogPosition(new LogIndex(3), new Term(1))))).Failure);
             }
 
-            using var again = SqliteOrderedStore.Open(FilePath, RetryingOptions());
+            using var again = ReplicaStore.Open(FilePath, RetryingOptions());
             Assert.True(again.Durable >= kept && model.Knows(again.Durable), $"{again.Durable}");
             Assert.Equal(StoreModel.Text(model.At(again.Durable)), TextNow(again));
         }
@@ -133,13 +134,13 @@ public abstract class FaultyDiskTests(bool isRocksDb) : EngineTests(isRocksDb), 
         [Fact]
         public void A_read_that_the_disk_refuses_is_no_absent_key()
         {
-            using (var store = SqliteOrderedStore.Open(FilePath, RetryingOptions()))
+            using (var store = ReplicaStore.Open(FilePath, RetryingOptions()))
             {
                 store.Write(model.Next(1, [.. Enumerable.Range(0, 500).Select(i => ($"key{i:d5}", (string?)new string('x', 300)))]));
             }
 
             using var disk = FileFaults.Of(FilePath);
-            using var opened = SqliteOrderedStore.Open(FilePath, RetryingOptions());
+            using var opened = ReplicaStore.Open(FilePath, RetryingOptions());
             using var snapshot = opened.Snapshot();
             disk.Answer = operation => operation == FileOperation.Read ? ReadFailed : 0;
 

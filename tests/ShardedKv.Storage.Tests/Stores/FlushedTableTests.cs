@@ -1,6 +1,7 @@
 using System.Text;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
+using ShardedKv.Storage.Memory;
 using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Storage.Tests.Stores;
@@ -155,7 +156,7 @@ public abstract class FlushedTableTests(bool isRocksDb) : EngineTests(isRocksDb)
         Assert.Equal("kept", Get(busy, "key"));
     }
 
-    private static StoreBatch NextBatch(SqliteOrderedStore store, params (string Key, string Value)[] rows)
+    private static StoreBatch NextBatch(ReplicaStore store, params (string Key, string Value)[] rows)
     {
         var batch = new StoreBatch(new LogPosition(store.Applied.Index.Next(), new Term(1)));
         foreach (var (key, value) in rows)
@@ -166,14 +167,14 @@ public abstract class FlushedTableTests(bool isRocksDb) : EngineTests(isRocksDb)
         return batch;
     }
 
-    private static string? Get(SqliteOrderedStore store, string key)
+    private static string? Get(ReplicaStore store, string key)
     {
         using var snapshot = store.Snapshot();
         return StoreModel.Get(snapshot, key);
     }
 
     /// <summary>Fills a table with the rows, and has it flushed while the next table already has a write.</summary>
-    private async Task FlushWhileBusyAsync(SqliteOrderedStore store, params (string Key, string Value)[] rows)
+    private async Task FlushWhileBusyAsync(ReplicaStore store, params (string Key, string Value)[] rows)
     {
         store.Write(NextBatch(store, [.. rows, ("filling", Filling)]));
         store.Write(NextBatch(store, ("next", "x")));
@@ -181,13 +182,13 @@ public abstract class FlushedTableTests(bool isRocksDb) : EngineTests(isRocksDb)
         Assert.True(await flushed.WaitAsync(Patience));
     }
 
-    private Task FlushAllAsync(SqliteOrderedStore store)
+    private Task FlushAllAsync(ReplicaStore store)
     {
         mayFlush.Release(100);
         return store.FlushAsync().WaitAsync(Patience);
     }
 
-    private SqliteOrderedStore Open(string name, StoreMemory memory) => Open(directory.Of(name), new OrderedStoreOptions
+    private ReplicaStore Open(string name, StoreMemory memory) => Open(directory.Of(name), new OrderedStoreOptions
     {
         MemtableBytesMax = TableBytes,
         MemtableAgeMax = TimeSpan.FromHours(1),

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 using ShardedKv.Storage.Stores;
 
@@ -87,7 +87,7 @@ public abstract class IdleStoreTests(bool isRocksDb) : EngineTests(isRocksDb), I
         Assert.Equal(1, again.Durable.Index.Value);
     }
 
-    private static void Write(SqliteOrderedStore store, long index)
+    private static void Write(ReplicaStore store, long index)
     {
         var batch = new StoreBatch(new LogPosition(new LogIndex(index), new Term(1)));
         batch.Put([1], BitConverter.GetBytes(index));

@@ -34,7 +34,7 @@ public sealed class LargeValueTests : IDisposable
 
         Write(mayUpgrade: true, ("a", "small"), ("b", null), ("c", Large('C')));
         var removed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        using (var store = SqliteOrderedStore.Open(FilePath, new OrderedStoreOptions
+        using (var store = ReplicaStore.Open(FilePath, new OrderedStoreOptions
         {
             Probe = step => _ = step == FlushStep.Removed && removed.TrySetResult(),
         }))
@@ -52,13 +52,13 @@ public sealed class LargeValueTests : IDisposable
 
     private void Write(bool mayUpgrade, params (string Key, string? Value)[] writes)
     {
-        using var store = SqliteOrderedStore.Open(FilePath, new OrderedStoreOptions { MayUpgrade = () => mayUpgrade });
+        using var store = ReplicaStore.Open(FilePath, new OrderedStoreOptions { MayUpgrade = () => mayUpgrade });
         store.Write(model.Next(1, writes));
     }
 
     private string[] Read(params string[] keys)
     {
-        using var store = SqliteOrderedStore.Open(FilePath, new OrderedStoreOptions());
+        using var store = ReplicaStore.Open(FilePath, new OrderedStoreOptions());
         using var snapshot = store.Snapshot();
         return [.. keys.Select(key => StoreModel.Get(snapshot, key) ?? "none")];
     }

@@ -1,5 +1,5 @@
 using System.Runtime.InteropServices;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 using ShardedKv.Storage.Memory;
 

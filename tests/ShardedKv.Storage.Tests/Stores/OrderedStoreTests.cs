@@ -1,5 +1,6 @@
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
+using ShardedKv.Storage.Files;
 using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Storage.Tests.Stores;
@@ -248,7 +249,7 @@ public abstract class OrderedStoreTests(bool isRocksDb) : EngineTests(isRocksDb)
         Assert.Equal(new byte[3], value.ToArray());
     }
 
-    private static string TextNow(SqliteOrderedStore store)
+    private static string TextNow(ReplicaStore store)
     {
         using var snapshot = store.Snapshot();
         return StoreModel.Text(snapshot);
@@ -265,7 +266,7 @@ public abstract class OrderedStoreTests(bool isRocksDb) : EngineTests(isRocksDb)
         public async Task Large_values_become_durable_at_an_eighth_of_a_memtable_and_small_ones_wait()
         {
             var advanced = new TaskCompletionSource<LogPosition>(TaskCreationOptions.RunContinuationsAsynchronously);
-            using var store = SqliteOrderedStore.Open(FilePath, LazyOptions() with { MemtableBytesMax = 800_000 });
+            using var store = ReplicaStore.Open(FilePath, LazyOptions() with { MemtableBytesMax = 800_000 });
             store.DurableAdvanced += position => advanced.TrySetResult(position);
 
             store.Write(model.Next(1, [.. Enumerable.Range(0, 20).Select(key => ($"small{key}", (string?)new string('x', 10_000)))]));

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Text;
-using ShardedKv.Core.Store;
 using ShardedKv.Engine.Store;
+using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Storage.Tests.Stores;
 
@@ -42,7 +42,7 @@ public abstract class RandomOperationTests(bool isRocksDb) : EngineTests(isRocks
         private readonly List<IStoreSnapshot> snapshots = [];
         private readonly string path;
         private readonly OrderedStoreOptions options;
-        private SqliteOrderedStore store;
+        private ReplicaStore store;
         private long term = 1;
 
         public Run(int seed, string path, OrderedStoreOptions engine)
@@ -57,7 +57,7 @@ public abstract class RandomOperationTests(bool isRocksDb) : EngineTests(isRocks
                 ReadersMax = random.Next(1, 3),
                 WalBytesMax = random.Next(1, 300_000),
             };
-            store = SqliteOrderedStore.Open(path, options);
+            store = ReplicaStore.Open(path, options);
         }
 
         public async Task Step()
@@ -91,7 +91,7 @@ public abstract class RandomOperationTests(bool isRocksDb) : EngineTests(isRocks
                     break;
                 case 99 when random.Next(5) == 0:
                     Close();
-                    store = SqliteOrderedStore.Open(path, options);
+                    store = ReplicaStore.Open(path, options);
                     Assert.Equal(model.Applied, store.Applied);
                     break;
             }

@@ -1,4 +1,4 @@
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 using ShardedKv.Storage.Sqlite;
 using ShardedKv.Storage.Stores;
@@ -96,7 +96,7 @@ public abstract class RangeDeletionTests(bool isRocksDb) : EngineTests(isRocksDb
         return (int)connection.Number("SELECT count(*) FROM kv");
     }
 
-    private static string TextNow(SqliteOrderedStore store)
+    private static string TextNow(ReplicaStore store)
     {
         using var snapshot = store.Snapshot();
         return StoreModel.Text(snapshot);
@@ -115,7 +115,7 @@ public abstract class RangeDeletionTests(bool isRocksDb) : EngineTests(isRocksDb
             var tidy = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             var rows = 3 * RangeRemoval.RowsMax + 7;
             var deleting = false;
-            using (var store = SqliteOrderedStore.Open(FilePath, LazyOptions() with
+            using (var store = ReplicaStore.Open(FilePath, LazyOptions() with
             {
                 Probe = step =>
                 {
@@ -144,7 +144,7 @@ public abstract class RangeDeletionTests(bool isRocksDb) : EngineTests(isRocksDb
             foreach (var image in images)
             {
                 var again = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-                using (var store = SqliteOrderedStore.Open(image, LazyOptions() with
+                using (var store = ReplicaStore.Open(image, LazyOptions() with
                 {
                     Probe = step =>
                     {
@@ -170,7 +170,7 @@ public abstract class RangeDeletionTests(bool isRocksDb) : EngineTests(isRocksDb
         public async Task The_file_gives_its_space_back_after_a_deletion()
         {
             var tidied = new SemaphoreSlim(0);
-            using var store = SqliteOrderedStore.Open(FilePath, LazyOptions() with
+            using var store = ReplicaStore.Open(FilePath, LazyOptions() with
             {
                 Probe = step =>
                 {
@@ -225,7 +225,7 @@ public abstract class RangeDeletionTests(bool isRocksDb) : EngineTests(isRocksDb
         [Fact]
         public async Task The_size_of_a_range_is_estimated_within_its_stated_error_and_follows_deletions()
         {
-            using var store = SqliteOrderedStore.Open(FilePath, LazyOptions());
+            using var store = ReplicaStore.Open(FilePath, LazyOptions());
             var random = new Random(5);
             for (var batch = 0; batch < 100; batch++)
             {

@@ -1,5 +1,5 @@
 using System.Text;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 using ShardedKv.Storage.Memory;
 using ShardedKv.Storage.Stores;

@@ -1,5 +1,7 @@
 using System.Text;
 using ShardedKv.Raft;
+using ShardedKv.Storage.Files;
+using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Storage.Tests.Stores;
 
@@ -38,7 +40,7 @@ public abstract class StoreBulkLoadTests(bool isRocksDb) : EngineTests(isRocksDb
             Assert.Equal("a=1;b=;ba=3", StoreModel.Text(snapshot));
         }
 
-        var batch = new ShardedKv.Core.Store.StoreBatch(new LogPosition(new LogIndex(43), new Term(3)));
+        var batch = new ShardedKv.Engine.Store.StoreBatch(new LogPosition(new LogIndex(43), new Term(3)));
         batch.Put("c"u8.ToArray(), "4"u8.ToArray());
         store.Write(batch);
         using var after = store.Snapshot();
@@ -102,15 +104,15 @@ public abstract class StoreBulkLoadTests(bool isRocksDb) : EngineTests(isRocksDb
             }
 
             Assert.True(new FileInfo(image + ".tmp").Length > 32 << 20);
-            var refused = Assert.Throws<StoreException>(() => SqliteOrderedStore.Open(image + ".tmp", new OrderedStoreOptions()).Dispose());
+            var refused = Assert.Throws<StoreException>(() => ReplicaStore.Open(image + ".tmp", new OrderedStoreOptions()).Dispose());
             Assert.Equal(StoreFailure.Corrupt, refused.Failure);
 
-            SqliteOrderedStore.Open(image, new OrderedStoreOptions()).Dispose();
+            ReplicaStore.Open(image, new OrderedStoreOptions()).Dispose();
             Assert.Equal(["image.db"], Directory.GetFiles(directory.Path).Select(Path.GetFileName));
 
             // Beside a store that is there, too: a load of the same path that was never finished.
             File.WriteAllBytes(image + ".tmp", new byte[100]);
-            SqliteOrderedStore.Open(image, new OrderedStoreOptions()).Dispose();
+            ReplicaStore.Open(image, new OrderedStoreOptions()).Dispose();
             Assert.Equal(["image.db"], Directory.GetFiles(directory.Path).Select(Path.GetFileName));
         }
     }

@@ -1,6 +1,8 @@
 using System.Buffers.Binary;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
+using ShardedKv.Storage.Files;
+using ShardedKv.Storage.Memory;
 using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Storage.Tests.Stores;
@@ -125,7 +127,7 @@ public abstract class StoreMemoryTests(bool isRocksDb) : EngineTests(isRocksDb),
         }
     }
 
-    private SqliteOrderedStore Open(string name, StoreMemory memory, Action<FlushStep> probe) =>
+    private ReplicaStore Open(string name, StoreMemory memory, Action<FlushStep> probe) =>
         Open(directory.Of(name + ".db"), new OrderedStoreOptions
         {
             MemtableAgeMax = TimeSpan.FromHours(1),
@@ -134,7 +136,7 @@ public abstract class StoreMemoryTests(bool isRocksDb) : EngineTests(isRocksDb),
         });
 
     // One entry with a key of 8 bytes, which holds 192 bytes beside key and value.
-    private static void Write(SqliteOrderedStore store, long index, int valueBytes)
+    private static void Write(ReplicaStore store, long index, int valueBytes)
     {
         var batch = new StoreBatch(new LogPosition(new LogIndex(index), new Term(1)));
         batch.Put(Key((int)index), new byte[valueBytes]);

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using System.Text;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Storage.Tests.Stores;

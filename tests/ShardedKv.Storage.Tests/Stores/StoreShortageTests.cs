@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using ShardedKv.Storage.Files;
+using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Storage.Tests.Stores;
 

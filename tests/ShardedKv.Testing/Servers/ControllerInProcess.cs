@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Net;
 using Microsoft.Extensions.Logging.Abstractions;
 using ShardedKv.Actors.Controller;
-using ShardedKv.Actors.Exports;
 using ShardedKv.Actors.Status;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
@@ -10,6 +9,7 @@ using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Door;
 using ShardedKv.Node.Http;
+using ShardedKv.Node.Server;
 
 namespace ShardedKv.Testing.Servers;
 
@@ -76,13 +76,11 @@ public sealed class ControllerInProcess : IStoreDoor, IAsyncDisposable
         }
     }
 
-    public Task<ExportAnswer> ExportAsync(ShardId shard, TimeSpan deadline) => Task.FromResult<ExportAnswer>(new ExportAnswer.NoSuchShard());
-
     public NodeHealth Health { get; set; } = new NodeHealth.Serving();
 
     public Task<NodeHealth> HealthAsync() => Task.FromResult(Health);
 
-    public byte[] Metrics() => [];
+    public Task<byte[]> MetricsAsync() => Task.FromResult<byte[]>([]);
 
     public ValueTask DisposeAsync() => _listener.DisposeAsync();
 }

@@ -1,6 +1,6 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Testing.Servers;
@@ -11,7 +11,7 @@ public sealed class LostGroup
     private readonly MetaState _meta;
     private readonly GroupId _group;
 
-    public LostGroup(MetaState meta)
+    internal LostGroup(MetaState meta)
     {
         int[] all = [.. Enumerable.Range(0, meta.Nodes.Count)];
         _meta = meta;

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using ShardedKv.Actors;
 using ShardedKv.Node.Door;
 using ShardedKv.Node.Http;
+using ShardedKv.Node.Server;
 
 namespace ShardedKv.Testing.Servers;
 

@@ -6,28 +6,30 @@ using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Exports;
 using ShardedKv.Actors.Status;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Routing;
+using ShardedKv.Engine.Sessions;
 using ShardedKv.Node.Door;
 using ShardedKv.Node.Http;
+using ShardedKv.Node.Server;
 using ShardedKv.Raft;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Testing.Servers;
 
 /// <summary>The real listener over a real store and state machine of all shards, without a log between.</summary>
-public sealed class StoreInProcess : IStoreDoor, IKnowsAddresses, IAsyncDisposable
+public sealed class StoreInProcess : IStoreDoor, IAsyncDisposable
 {
     private static readonly GroupId Group = new(1);
 
     private readonly string _directory = Directory.CreateTempSubdirectory("skv-cli-").FullName;
     private readonly Lock _gate = new();
-    private readonly SqliteOrderedStore _store;
+    private readonly ReplicaStore _store;
     private readonly ShardGroupMachine _machine;
     private readonly ClusterRecord _record;
     private readonly SessionId _session = new(Guid.NewGuid());
@@ -37,7 +39,7 @@ public sealed class StoreInProcess : IStoreDoor, IKnowsAddresses, IAsyncDisposab
 
     private StoreInProcess(int shards, int level, StoreLimits limits)
     {
-        _store = SqliteOrderedStore.Open(Path.Combine(_directory, "store.db"), new OrderedStoreOptions());
+        _store = ReplicaStore.Open(Path.Combine(_directory, "store.db"), new OrderedStoreOptions());
         _machine = new ShardGroupMachine(Group, _store);
         var configuration = new Configuration(new ConfigNumber(1), 1, InitialPlan.Spread(shards, [Group]));
         _record = new ClusterRecord(new ClusterId(Guid.NewGuid()), level, limits, [configuration], ImmutableSortedDictionary<GroupId, ImmutableArray<NodeName>>.Empty, []);
@@ -53,14 +55,12 @@ public sealed class StoreInProcess : IStoreDoor, IKnowsAddresses, IAsyncDisposab
     public IKvStore? Region { get; set; }
 
     /// <summary>Answers instead of the store where it says something.</summary>
-    public Func<ShardId, ExportAnswer?> ExportInstead { get; set; } = _ => null;
+    internal Func<ShardId, ExportAnswer?> ExportInstead { get; set; } = _ => null;
 
     /// <summary>The hashes that it claims to lead. Null: like an earlier version, it offers clients nothing.</summary>
     public IEnumerable<RoutingRange>? Leads { get; set; }
 
-    IEnumerable<NodeRecord> IKnowsAddresses.HttpNodes => [];
-
-    (IEnumerable<RoutingRange> Ranges, KeyHashing Hashing)? IKnowsAddresses.Led =>
+    (IEnumerable<RoutingRange> Ranges, KeyHashing Hashing)? IStoreDoor.Led =>
         Leads is null ? null : (Leads, _record.Limits.Hashing);
 
     /// <summary>How many parts of restores the store was given.</summary>
@@ -90,6 +90,11 @@ public sealed class StoreInProcess : IStoreDoor, IKnowsAddresses, IAsyncDisposab
     {
         lock (_gate)
         {
+            if (request is TakeCut)
+            {
+                return Task.FromResult<KvReply>(new Rejected(RejectReason.FeatureLevel, "this store cannot take cuts"));
+            }
+
             if (Instead(request) is { } reply)
             {
                 return Task.FromResult(reply);
@@ -115,7 +120,7 @@ public sealed class StoreInProcess : IStoreDoor, IKnowsAddresses, IAsyncDisposab
         _record.Cluster.Value, 1, [new NodeRow("n1", $"{Address.Host}:{Address.Port}", null, true, true)], [new GroupRow(1, "n1", 1, 1, 1, [])],
         [.. _record.LastConfiguration().Shards.Select(shard => new ShardRow(shard.Shard.Value, "", "", 1, "Serving"))]));
 
-    public byte[] Metrics() => [];
+    public Task<byte[]> MetricsAsync() => Task.FromResult<byte[]>([]);
 
     public Task<NodeHealth> HealthAsync() => Task.FromResult<NodeHealth>(new NodeHealth.Serving());
 
@@ -126,8 +131,8 @@ public sealed class StoreInProcess : IStoreDoor, IKnowsAddresses, IAsyncDisposab
 
     public Task<RecordAnswer> RecordAsync(TimeSpan wait) => Task.FromResult<RecordAnswer>(new RecordAnswer.Confirmed(_record));
 
-    public Task<ExportAnswer> ExportAsync(ShardId shard, TimeSpan deadline) => Task.FromResult(
-        ExportInstead(shard) ?? new ExportAnswer.Ready(() =>
+    Task<ExportAnswer> IStoreDoor.ExportAsync(ShardId shard, CutPlace? cut, bool isAsIs, TimeSpan deadline) =>
+        Task.FromResult(cut is not null ? new ExportAnswer.CutGone() : ExportInstead(shard) ?? new ExportAnswer.Ready(() =>
         {
             var snapshot = _store.Snapshot();
             return new OpenExport(

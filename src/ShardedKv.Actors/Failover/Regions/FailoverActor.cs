@@ -3,7 +3,6 @@ using Akka.Event;
 using Google.Protobuf;
 using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Peers;
-using ShardedKv.Actors.Regions;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Stores;
 using ShardedKv.Actors.Threads;
@@ -12,6 +11,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Failover;
 using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Actors.Failover;
 

@@ -1,13 +1,12 @@
 using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors.Messages;
-using ShardedKv.Actors.Regions;
 using ShardedKv.Actors.Time;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Failover;
 using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Network;
 using ShardedKv.Raft;
 

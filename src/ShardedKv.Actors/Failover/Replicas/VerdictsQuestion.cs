@@ -1,8 +1,8 @@
 using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors.Replicas;
-using ShardedKv.Core.Life;
-using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Replicas;
 
 namespace ShardedKv.Actors.Failover;

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using ShardedKv.Actors.Nodes;
 using ShardedKv.Actors.Peers;
-using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Recoveries;
 
 namespace ShardedKv.Actors.Recoveries;

@@ -1,4 +1,3 @@
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Typed;
@@ -123,7 +122,7 @@ internal sealed class CollectionChanges(CollectionStore view)
         Func<StoredCollection, StoredCollection> change, CancellationToken cancellation)
     {
         if (await _store.ReadDefinitionAsync(cancellation).ConfigureAwait(false) is { Layout: CollectionLayout.Global }
-            && !await ITellsLevel.HasAsync(_store.Whole, FeatureLevels.LocalIndexes, cancellation)
+            && !await IStoreInternals.HasLevelAsync(_store.Whole, FeatureLevels.LocalIndexes, cancellation)
                 .ConfigureAwait(false))
         {
             throw KvFailures.Of(

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;

@@ -1,7 +1,5 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
-using ShardedKv.Core.Store;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Groups;

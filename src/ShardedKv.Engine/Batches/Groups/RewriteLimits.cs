@@ -1,4 +1,3 @@
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Groups;

@@ -1,6 +1,5 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Life;
 using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Engine.Batches;

@@ -1,5 +1,3 @@
-using ShardedKv.Core.Keys;
-using ShardedKv.Core.Life;
 using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Engine.Batches;

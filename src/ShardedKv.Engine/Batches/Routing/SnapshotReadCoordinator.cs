@@ -1,7 +1,6 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Routing;
 using ShardedKv.Engine.Transactions;
 

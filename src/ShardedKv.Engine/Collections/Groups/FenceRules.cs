@@ -1,6 +1,5 @@
 using ShardedKv.Core.Collections;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Store;
 using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Store;
 

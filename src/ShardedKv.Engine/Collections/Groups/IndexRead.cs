@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Collections;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Store;
 using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Scans;
 using ShardedKv.Engine.Store;

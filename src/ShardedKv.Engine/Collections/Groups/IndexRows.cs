@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using ShardedKv.Core.Collections;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Store;
 using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Store;
 

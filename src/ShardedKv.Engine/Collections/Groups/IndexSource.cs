@@ -1,5 +1,4 @@
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Store;
 using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Scans;
 using ShardedKv.Engine.Store;

@@ -1,10 +1,10 @@
 using Google.Protobuf;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Store;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Store;
 
 namespace ShardedKv.Engine.Collections;
 

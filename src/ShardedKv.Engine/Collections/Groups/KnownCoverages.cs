@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using ShardedKv.Core.Collections;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Collections;

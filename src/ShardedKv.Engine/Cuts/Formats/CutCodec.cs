@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Google.Protobuf;
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Transactions;
 using ShardedKv.Raft;

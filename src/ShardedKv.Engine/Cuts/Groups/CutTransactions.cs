@@ -1,10 +1,8 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
-using ShardedKv.Core.Store;
 using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Store;
 using ShardedKv.Engine.Transactions;
 
 namespace ShardedKv.Engine.Cuts;

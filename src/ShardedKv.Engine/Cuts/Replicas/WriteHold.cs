@@ -1,5 +1,5 @@
-using ShardedKv.Core.Life;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Life;
 using ShardedKv.Engine.Network;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;

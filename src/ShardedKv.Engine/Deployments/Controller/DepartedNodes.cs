@@ -1,6 +1,7 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Engine.Deployments;
 

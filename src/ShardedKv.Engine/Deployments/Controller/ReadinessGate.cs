@@ -1,10 +1,8 @@
-using ShardedKv.Actors.Controller;
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Controller;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
 

@@ -1,7 +1,8 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Deployments;

@@ -1,5 +1,5 @@
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Engine.Expiry;
 

@@ -1,6 +1,5 @@
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Sessions;
-using ShardedKv.Core.Store;
+using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Store;
 

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Life;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Life;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Expiry;

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Engine.Failover;
 

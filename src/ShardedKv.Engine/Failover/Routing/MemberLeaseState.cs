@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Raft;
 

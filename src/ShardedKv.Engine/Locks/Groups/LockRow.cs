@@ -1,7 +1,5 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
 using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Store;
 

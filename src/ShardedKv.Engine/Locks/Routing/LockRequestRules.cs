@@ -1,5 +1,3 @@
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Engine.Locks;

@@ -1,7 +1,7 @@
 using Google.Protobuf;
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Locks;
 using ShardedKv.Engine.Scans;

@@ -2,9 +2,9 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Routing;
 using ShardedKv.Engine.Scans;
+using ShardedKv.Engine.Sessions;
 
 namespace ShardedKv.Engine.RangeDeletes;
 

@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
 using Google.Protobuf;
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Groups;
 
 namespace ShardedKv.Engine.Recoveries;
 

@@ -1,4 +1,3 @@
-using ShardedKv.Core.Groups;
 using ShardedKv.Engine.Groups;
 using ShardedKv.Raft;
 

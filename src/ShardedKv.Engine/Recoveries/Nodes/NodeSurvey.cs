@@ -1,12 +1,12 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
-using ShardedKv.Core.Store;
 using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Nodes;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
 
 namespace ShardedKv.Engine.Recoveries;
 
@@ -67,7 +67,7 @@ internal sealed record ReplicaFindings(
         status.Term,
         status.LastLog,
         status.Membership,
-        hasCaughtUp && Core.Members.GroupMembers.Settled(status) is not null,
+        hasCaughtUp && Engine.Members.GroupMembers.Settled(status) is not null,
         store is null ? default : GroupRecord.LoadRecovery(store),
         store is null ? default : GroupRecord.Load(group, store).Configuration.Number,
         store is null ? [] : [.. ShardGenerations.Records(store).Select(ShardCopyFindings.Of)])

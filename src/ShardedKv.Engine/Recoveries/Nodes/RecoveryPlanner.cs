@@ -1,6 +1,6 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
+using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Engine.Recoveries;
 

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
+using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Engine.Recoveries;
 

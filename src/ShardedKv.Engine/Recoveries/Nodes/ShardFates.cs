@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
+using ShardedKv.Engine.Groups;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Recoveries;

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using ShardedKv.Core.Meta;
-using ShardedKv.Raft;
+using ShardedKv.Engine.Meta;
+using ShardedKv.Raft.Memberships;
 
 namespace ShardedKv.Engine.Recoveries;
 

@@ -1,10 +1,8 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
-using ShardedKv.Storage;
 
 namespace ShardedKv.Engine.Recoveries;
 

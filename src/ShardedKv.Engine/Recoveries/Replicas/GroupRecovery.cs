@@ -1,7 +1,8 @@
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.Life;
-using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Messages;
 
 namespace ShardedKv.Engine.Recoveries;
 

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Collections;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Formats;

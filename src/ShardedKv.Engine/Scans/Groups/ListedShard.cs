@@ -1,5 +1,4 @@
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Groups;
 
 namespace ShardedKv.Engine.Scans;

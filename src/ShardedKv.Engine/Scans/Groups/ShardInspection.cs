@@ -2,8 +2,6 @@ using System.Collections.Immutable;
 using System.Text;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
-using ShardedKv.Core.Store;
 using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Locks;
 using ShardedKv.Engine.Store;

@@ -1,8 +1,6 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
-using ShardedKv.Core.Store;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Engine.Store;
 using ShardedKv.Raft;

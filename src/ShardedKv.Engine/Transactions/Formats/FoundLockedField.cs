@@ -1,4 +1,4 @@
-using ShardedKv.Core.Sessions;
+using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Engine.Transactions;

@@ -1,6 +1,5 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Formats;
 
 namespace ShardedKv.Engine.Transactions;

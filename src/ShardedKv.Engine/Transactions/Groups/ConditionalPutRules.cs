@@ -1,11 +1,10 @@
 using System.Runtime.InteropServices;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
-using ShardedKv.Core.Store;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Sessions;
+using ShardedKv.Engine.Store;
 
 namespace ShardedKv.Engine.Transactions;
 

@@ -1,4 +1,4 @@
-using ShardedKv.Core.Sessions;
+using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Sessions;

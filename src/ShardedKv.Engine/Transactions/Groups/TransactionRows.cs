@@ -1,9 +1,8 @@
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Sessions;
-using ShardedKv.Core.Store;
+using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Store;
 
 namespace ShardedKv.Engine.Transactions;
 

@@ -1,13 +1,12 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
-using ShardedKv.Core.Store;
 using ShardedKv.Engine.Batches;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Sessions;
+using ShardedKv.Engine.Store;
 
 namespace ShardedKv.Engine.Transactions;
 

@@ -1,7 +1,5 @@
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Sessions;
 
 namespace ShardedKv.Engine.Transactions;
 

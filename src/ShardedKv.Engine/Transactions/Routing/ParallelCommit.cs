@@ -1,5 +1,5 @@
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Sessions;
 
 namespace ShardedKv.Engine.Transactions;
 

@@ -1,11 +1,8 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Sessions;
 using static ShardedKv.Engine.Transactions.CoordinatorState;
 
 namespace ShardedKv.Engine.Transactions;

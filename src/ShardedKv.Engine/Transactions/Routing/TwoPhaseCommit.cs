@@ -1,11 +1,8 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Routing;
+using ShardedKv.Engine.Sessions;
 
 namespace ShardedKv.Engine.Transactions;
 

@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Sessions;
 
 namespace ShardedKv.Engine.Transactions;
 

@@ -1,9 +1,7 @@
-using System.Collections.Immutable;
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Batches;
+using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Sessions;
 
 namespace ShardedKv.Engine.Transactions;

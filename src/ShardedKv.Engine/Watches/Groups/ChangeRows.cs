@@ -1,8 +1,7 @@
 using System.Runtime.InteropServices;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
 
 namespace ShardedKv.Engine.Watches;
 

@@ -1,6 +1,4 @@
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
 using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Engine.Watches;

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Store;
 using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Store;
 

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using ShardedKv.Core.Groups;
+using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Groups;
 

@@ -1,5 +1,4 @@
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
 
 namespace ShardedKv.Engine.Watches;
 

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Routing;
+using ShardedKv.Engine.Routing;
 
 namespace ShardedKv.Engine.Watches;
 

@@ -1,8 +1,7 @@
 using Google.Protobuf;
-using ShardedKv.Core.Formats;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Formats;
 
 namespace ShardedKv.Engine.Watches;

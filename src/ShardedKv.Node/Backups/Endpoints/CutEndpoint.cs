@@ -1,19 +1,16 @@
 using ShardedKv.Core.Requests;
 using ShardedKv.Http.Json;
 using ShardedKv.Http.Problems;
-using ShardedKv.Node.Door;
 using ShardedKv.Node.Http;
 
 namespace ShardedKv.Node.Backups;
 
 /// <summary><c>POST /v1/cuts</c>: one attempt to fix the instant that a backup shows.</summary>
-internal sealed class CutEndpoint(IStoreDoor door, HttpSettings settings)
+internal sealed class CutEndpoint(HttpSettings settings)
 {
     public async Task HandleAsync(Exchange exchange)
     {
-        var reply = door is IExportsCuts
-            ? await exchange.Store.AskAsync(new TakeCut(Guid.NewGuid()), settings.Deadline).ConfigureAwait(false)
-            : new Rejected(RejectReason.FeatureLevel, "this store cannot take cuts");
+        var reply = await exchange.Store.AskAsync(new TakeCut(Guid.NewGuid()), settings.Deadline).ConfigureAwait(false);
         if (reply is not CutTaken taken)
         {
             await exchange.ProblemAsync(ReplyProblems.Of(reply)).ConfigureAwait(false);

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using ShardedKv.Core.Requests;
 using ShardedKv.Http.Json;
 using ShardedKv.Http.Problems;
 using ShardedKv.Node.Door;
@@ -48,9 +47,7 @@ internal sealed class OriginEndpoint(IStoreDoor door)
 
     private async Task<Problem?> RecordAsync(OriginDocument origin, CancellationToken cancellation)
     {
-        var failure = door is IRecordsOrigin cluster
-            ? await cluster.RecordOriginAsync(origin, cancellation).ConfigureAwait(false)
-            : new Rejected(RejectReason.FeatureLevel, "this store cannot record an origin");
+        var failure = await door.RecordOriginAsync(origin, cancellation).ConfigureAwait(false);
         return failure is null ? null : ReplyProblems.Of(failure);
     }
 }

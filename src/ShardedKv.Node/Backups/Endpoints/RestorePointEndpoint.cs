@@ -15,9 +15,7 @@ internal sealed class RestorePointEndpoint(IStoreDoor door)
     {
         try
         {
-            var point = door is IInspectsNodes nodes
-                ? await nodes.TakePointAsync(query.IsTrue(QueryNames.Full), exchange.Gone).ConfigureAwait(false)
-                : throw new BackupException(BackupFailure.Refused, "this node stores no data; ask one that does");
+            var point = await door.TakePointAsync(query.IsTrue(QueryNames.Full), exchange.Gone).ConfigureAwait(false);
             var json = ContractJson.Line(point, ContractJson.Types.RestorePointDocument);
             await exchange.ContentAsync(json, "application/json").ConfigureAwait(false);
         }

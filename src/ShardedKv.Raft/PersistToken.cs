@@ -1,8 +1,7 @@
 namespace ShardedKv.Raft;
 
 /// <summary>Identifies the write of one <see cref="Ready"/>. A replica numbers its writes from 1.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct PersistToken(long Value) : IComparable<PersistToken>
+internal readonly record struct PersistToken(long Value) : IComparable<PersistToken>
 {
     public int CompareTo(PersistToken other) => Value.CompareTo(other.Value);
 

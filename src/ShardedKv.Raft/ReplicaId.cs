@@ -4,8 +4,7 @@ namespace ShardedKv.Raft;
 /// Identifies a replica by the number that the meta group issued. Numbers are never reused, so a replica that has lost
 /// its data returns under a new ID.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ReplicaId(long Value) : IComparable<ReplicaId>
+internal readonly record struct ReplicaId(long Value) : IComparable<ReplicaId>
 {
     public int CompareTo(ReplicaId other) => Value.CompareTo(other.Value);
 

@@ -1,8 +1,7 @@
 namespace ShardedKv.Raft;
 
 /// <summary>Says what an entry's payload contains. The numbers are sent and stored, so they must not change.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum EntryKind
+internal enum EntryKind
 {
     /// <summary>
     /// A new leader's first entry, which has no payload. Committing it also commits the entries of earlier terms (Raft

@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
+using ShardedKv.Raft.Messages;
 using ShardedKv.Raft.Persistence;
+using ShardedKv.Raft.Snapshots;
 
 namespace ShardedKv.Raft;
 
@@ -11,7 +13,7 @@ namespace ShardedKv.Raft;
 /// A message that reports this replica's term, vote or log must not leave before that state is durable, so such
 /// messages are held back until the write completes.
 /// </remarks>
-internal sealed class Outbox(ReplicaId self)
+internal sealed class MessageOutbox(ReplicaId self)
 {
     private readonly List<Message> _afterPersist = [];
 

@@ -1,8 +1,7 @@
 namespace ShardedKv.Raft;
 
 /// <summary>One entry of the Raft log. Two entries are equal if their contents are.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Entry(LogIndex Index, Term Term, EntryKind Kind, ReadOnlyMemory<byte> Payload)
+internal sealed record Entry(LogIndex Index, Term Term, EntryKind Kind, ReadOnlyMemory<byte> Payload)
 {
     public LogPosition Position => new(Index, Term);
 

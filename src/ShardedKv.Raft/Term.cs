@@ -1,8 +1,7 @@
 namespace ShardedKv.Raft;
 
 /// <summary>A Raft term (Raft §5.1). It is 0 before the first election, and each election increases it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Term(long Value) : IComparable<Term>
+internal readonly record struct Term(long Value) : IComparable<Term>
 {
     public static Term Zero => default;
 

@@ -5,7 +5,7 @@ namespace ShardedKv.Raft.Messages;
 /// <summary>
 /// Writes non-negative numbers as base-128 varints with the least significant group first, as protobuf does.
 /// </summary>
-internal static class WireWriter
+internal static class MessageWriter
 {
     private const int VarintBytesMax = 9;
 

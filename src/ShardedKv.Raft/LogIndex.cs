@@ -1,8 +1,7 @@
 namespace ShardedKv.Raft;
 
 /// <summary>The index of a log entry. The first entry has index 1, and 0 stands for the empty log.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct LogIndex(long Value) : IComparable<LogIndex>
+internal readonly record struct LogIndex(long Value) : IComparable<LogIndex>
 {
     public static LogIndex Zero => default;
 

@@ -1,6 +1,9 @@
-namespace ShardedKv.Raft.Tests.Words;
+using ShardedKv.Raft.Leases;
+using ShardedKv.Raft.Memberships;
 
-public sealed class WordsTests
+namespace ShardedKv.Raft.Tests;
+
+public sealed class ValueTypeTests
 {
     [Fact]
     public void Identifiers_print_as_they_are_spoken_of()

@@ -7,8 +7,7 @@ namespace ShardedKv.Raft;
 /// Positions are ordered by term and then by index, which is "more up-to-date" in Raft §5.4.1. The default value is
 /// <see cref="Zero"/>.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct LogPosition(LogIndex Index, Term Term) : IComparable<LogPosition>
+internal readonly record struct LogPosition(LogIndex Index, Term Term) : IComparable<LogPosition>
 {
     /// <summary>The position before the first entry, which every log matches.</summary>
     public static LogPosition Zero => default;

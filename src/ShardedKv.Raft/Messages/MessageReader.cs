@@ -1,12 +1,12 @@
 namespace ShardedKv.Raft.Messages;
 
 /// <summary>
-/// Reads what <see cref="WireWriter"/> wrote, and throws <see cref="MessageFormatException"/> for any other input.
+/// Reads what <see cref="MessageWriter"/> wrote, and throws <see cref="MessageFormatException"/> for any other input.
 /// </summary>
 /// <remarks>
 /// This is not a protobuf reader. Raft's messages have no field tags, and each number has only one valid encoding.
 /// </remarks>
-internal struct WireReader(ReadOnlyMemory<byte> input)
+internal struct MessageReader(ReadOnlyMemory<byte> input)
 {
     private ReadOnlyMemory<byte> _rest = input;
 

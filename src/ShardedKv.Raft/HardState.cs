@@ -7,8 +7,7 @@ namespace ShardedKv.Raft;
 /// <param name="Term">The newest term that the replica has seen.</param>
 /// <param name="VotedFor">The replica that received this replica's vote in <paramref name="Term"/>, or null if it has
 /// not voted.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HardState(Term Term, ReplicaId? VotedFor)
+internal sealed record HardState(Term Term, ReplicaId? VotedFor)
 {
     public static HardState Fresh { get; } = new(Term.Zero, null);
 }

@@ -4,8 +4,7 @@ namespace ShardedKv.Raft;
 /// A reading, in milliseconds, of a clock that never goes back and cannot be set. Readings are comparable only within
 /// one process.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct MonotonicTime(long Milliseconds) : IComparable<MonotonicTime>
+internal readonly record struct MonotonicTime(long Milliseconds) : IComparable<MonotonicTime>
 {
     public int CompareTo(MonotonicTime other) => Milliseconds.CompareTo(other.Milliseconds);
 
