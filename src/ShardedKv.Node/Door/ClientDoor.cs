@@ -39,7 +39,7 @@ internal sealed class ClientDoor(ShardedKvClientNode client) : IStoreDoor, IStor
 
     public Task<int?> GetLevelAsync(CancellationToken cancellation) => IStoreInternals.Of(client.Store).GetLevelAsync(cancellation);
 
-    public Task<byte[]> MetricsAsync() => Task.FromResult(PrometheusText.Write(_metrics.Collect()));
+    public Task<byte[]> MetricsAsync() => _metrics.CollectAsync();
 
     public Task<ClusterStatus> StatusAsync(TimeSpan wait) => throw NoNode;
 

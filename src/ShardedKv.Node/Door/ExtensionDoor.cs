@@ -91,7 +91,7 @@ internal sealed class ExtensionDoor(ShardedKvExtension extension) : IStoreDoor, 
     }
 
     /// <inheritdoc />
-    public Task<byte[]> MetricsAsync() => Task.FromResult(PrometheusText.Write(_metrics.Collect()));
+    public Task<byte[]> MetricsAsync() => _metrics.CollectAsync();
 
     /// <inheritdoc />
     public string? RestartReason => extension.RestartReason;

@@ -33,7 +33,7 @@ internal sealed class StatusEndpoint(IStoreDoor door)
         : exchange.ContentAsync(LiveText, TextMediaType).AsTask();
 
     public async Task MetricsAsync(Exchange exchange) =>
-        await exchange.ContentAsync(await CollectAsync(exchange.Gone).ConfigureAwait(false), PrometheusText.MediaType)
+        await exchange.ContentAsync(await CollectAsync(exchange.Gone).ConfigureAwait(false), MeterCollector.MediaType)
             .ConfigureAwait(false);
 
     public Task AddressesAsync(Exchange exchange)

@@ -1,14 +1,22 @@
+using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
+using System.Text;
+using Prometheus;
 
 namespace ShardedKv.Node.Metrics;
 
-/// <summary>Listens to one meter from now on, and says what its instruments stand at when it is asked. Any thread may measure and ask.</summary>
-/// <remarks>The meter itself, not its name: a process may have several nodes, and each shows its own figures.</remarks>
+/// <summary>Listens to one meter, and has its instruments written in the text format of Prometheus. Any thread may
+/// call it.</summary>
+/// <remarks>The library's own adapter for meters would give the metrics other names, and export counters as gauges.
+/// This one listens to the meter itself and not to its name, because a process may have several nodes.</remarks>
 internal sealed class MeterCollector : IDisposable
 {
+    public const string MediaType = "text/plain; version=0.0.4; charset=utf-8";
+
     private readonly Lock _gate = new();
-    private readonly SortedDictionary<string, CollectedInstrument> _instruments = new(StringComparer.Ordinal);
     private readonly MeterListener _listener = new();
+    private readonly CollectorRegistry _recorded = Prometheus.Metrics.NewCustomRegistry();
+    private readonly ConcurrentDictionary<Instrument, CollectedInstrument> _instruments = [];
 
     public MeterCollector(Meter meter)
     {
@@ -16,42 +24,47 @@ internal sealed class MeterCollector : IDisposable
         {
             if (ReferenceEquals(instrument.Meter, meter))
             {
-                var collected = new CollectedInstrument(instrument);
-                lock (_gate)
-                {
-                    _instruments[collected.Name] = collected;
-                }
-
-                listener.EnableMeasurementEvents(instrument, collected);
+                _instruments[instrument] = new(
+                    instrument, instrument.IsObservable ? Prometheus.Metrics.NewCustomRegistry() : _recorded);
+                listener.EnableMeasurementEvents(instrument);
             }
         };
-        _listener.SetMeasurementEventCallback<byte>((_, value, tags, state) => Record(state, value, tags));
-        _listener.SetMeasurementEventCallback<short>((_, value, tags, state) => Record(state, value, tags));
-        _listener.SetMeasurementEventCallback<int>((_, value, tags, state) => Record(state, value, tags));
-        _listener.SetMeasurementEventCallback<long>((_, value, tags, state) => Record(state, value, tags));
-        _listener.SetMeasurementEventCallback<float>((_, value, tags, state) => Record(state, value, tags));
-        _listener.SetMeasurementEventCallback<double>((_, value, tags, state) => Record(state, value, tags));
-        _listener.SetMeasurementEventCallback<decimal>((_, value, tags, state) => Record(state, (double)value, tags));
+        _listener.SetMeasurementEventCallback<int>((of, value, tags, _) => _instruments[of].Record(value, tags));
+        _listener.SetMeasurementEventCallback<long>((of, value, tags, _) => _instruments[of].Record(value, tags));
+        _listener.SetMeasurementEventCallback<double>((of, value, tags, _) => _instruments[of].Record(value, tags));
         _listener.Start();
     }
 
-    /// <summary>In the order of the names.</summary>
-    public IReadOnlyList<MetricFamily> Collect()
+    public async Task<byte[]> CollectAsync()
     {
-        lock (_gate)
+        using var text = new MemoryStream();
+        await Observe().CollectAndExportAsTextAsync(text).ConfigureAwait(false);
+        await _recorded.CollectAndExportAsTextAsync(text).ConfigureAwait(false);
+        foreach (var instrument in _instruments.Values.Where(instrument => instrument.IsIncomplete))
         {
-            foreach (var instrument in _instruments.Values)
-            {
-                instrument.Forget();
-            }
-
-            _listener.RecordObservableInstruments();
-            return [.. _instruments.Values.Select(instrument => instrument.Family())];
+            text.Write(Encoding.UTF8.GetBytes($"# Further series of {instrument.Name} are left out\n"));
         }
+
+        return text.ToArray();
     }
 
     public void Dispose() => _listener.Dispose();
 
-    private static void Record(object? state, double value, ReadOnlySpan<KeyValuePair<string, object?>> tags) =>
-        ((CollectedInstrument)state!).Record(value, tags);
+    /// <summary>Each collection has a new registry, so that a series ends when its instrument no longer reports it.
+    /// </summary>
+    private CollectorRegistry Observe()
+    {
+        var observed = Prometheus.Metrics.NewCustomRegistry();
+        lock (_gate)
+        {
+            foreach (var instrument in _instruments.Keys.Where(instrument => instrument.IsObservable))
+            {
+                _instruments[instrument] = new(instrument, observed);
+            }
+
+            _listener.RecordObservableInstruments();
+        }
+
+        return observed;
+    }
 }
