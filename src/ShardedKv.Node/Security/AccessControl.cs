@@ -14,8 +14,9 @@ internal abstract class AccessControl(IKvStore store, AuditLog audit) : IDisposa
 {
     private readonly RateLimits _rates = new();
 
-    /// <summary>Requests for locks are counted apart, so that a user's other work cannot cost it its locks.</summary>
-    private readonly RateLimits _lockRates = new();
+    /// <summary>Renewals and releases are counted apart, so that a user's other work cannot cost it its locks.
+    /// </summary>
+    private readonly RateLimits _renewalRates = new();
 
     public AuditLog Audit => audit;
 
@@ -40,7 +41,10 @@ internal abstract class AccessControl(IKvStore store, AuditLog audit) : IDisposa
             }
             else
             {
-                exchange.Store = new AuthorizedStore(store, this, caller);
+                exchange.Store = new AuthorizedStore(store, this, caller)
+                {
+                    IsUncounted = target.Resource == Resource.Lock,
+                };
                 using var open = target.Route.Rule is RouteRule.Export or RouteRule.Operate
                     ? AbortOnceRefused(exchange, target.Route)
                     : null;
@@ -60,11 +64,22 @@ internal abstract class AccessControl(IKvStore store, AuditLog audit) : IDisposa
         }
     }
 
+    /// <summary>Applies the rate limit to a request for a lock, whose kind is known only once its body is read.
+    /// </summary>
+    /// <exception cref="RefusalException">The caller is over its limit.</exception>
+    public void CountForLock(Caller caller, KvRequest request)
+    {
+        if (Count(caller, request.Type.Has(RequestTraits.Urgent) ? _renewalRates : _rates) is { } limited)
+        {
+            throw new RefusalException(limited);
+        }
+    }
+
     public virtual void Dispose()
     {
         Open.Dispose();
         _rates.Dispose();
-        _lockRates.Dispose();
+        _renewalRates.Dispose();
         audit.Dispose();
     }
 
@@ -79,15 +94,20 @@ internal abstract class AccessControl(IKvStore store, AuditLog audit) : IDisposa
     private IDisposable AbortOnceRefused(Exchange exchange, HttpRoute route) =>
         Open.Add(() => RouteRules.Refusal(Refresh(exchange.Caller), route) is null, exchange.Abort);
 
-    private Problem? RefusalOf(Caller caller, Exchange exchange, in RequestTarget target)
-    {
-        var rates = target.Resource == Resource.Lock ? _lockRates : _rates;
-        if (caller is { RateLimit: { } limit, Scope: { } user } && !rates.TryTake(user, limit))
-        {
-            return new Problem(
+    /// <returns>The refusal, if the caller is over its rate limit.</returns>
+    private static Problem? Count(Caller caller, RateLimits rates) =>
+        caller is { RateLimit: { } limit, Scope: { } user } && !rates.TryTake(user, limit)
+            ? new Problem(
                 ProblemTypes.RateLimited,
                 $"The user '{caller.Credential!.User}' may send {limit} requests per second to each node.")
-            { RetryAfter = TimeSpan.FromSeconds(1) };
+            { RetryAfter = TimeSpan.FromSeconds(1) }
+            : null;
+
+    private Problem? RefusalOf(Caller caller, Exchange exchange, in RequestTarget target)
+    {
+        if (target.Resource != Resource.Lock && Count(caller, _rates) is { } limited)
+        {
+            return limited;
         }
 
         var refusal = RouteRules.Refusal(caller, target.Route)

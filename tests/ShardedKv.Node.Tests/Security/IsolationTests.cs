@@ -199,16 +199,18 @@ public sealed class IsolationTests(SecuredNodes nodes)
     }
 
     [Fact]
-    public async Task A_user_at_its_rate_limit_can_still_use_its_locks()
+    public async Task A_user_at_its_rate_limit_still_renews_its_lock()
     {
-        var limited = await nodes.GrantedAsync("greedy", "greed", "read", "lock");
+        var limited = await nodes.GrantedAsync("greedy", "greed", "lock");
+        Assert.Equal(200, await StatusAsync("acquire", "greed"));
         await nodes.AdministerAsync("users/change", new { name = "greedy", rateLimit = 1 });
-        await SecuredNodes.UntilAsync(async () => (await nodes.SendAsync(limited, "GET /v1/kv/greed")).Status == 429);
+        await SecuredNodes.UntilAsync(async () => await StatusAsync("acquire", "greed/more") == 429);
 
-        var answer = await nodes.SendAsync(
-            limited, "POST /v1/lock", new { op = "acquire", @lock = "greed", holder = "job" });
+        Assert.Equal(200, await StatusAsync("renew", "greed"));
+        await SecuredNodes.UntilAsync(async () => await StatusAsync("renew", "greed") == 429);
 
-        Assert.True(answer.Status == 200, answer.Body);
+        async Task<int> StatusAsync(string op, string name) =>
+            (await nodes.SendAsync(limited, "POST /v1/lock", new { op, @lock = name, holder = "job" })).Status;
     }
 
     private static void IsRejected(RejectReason reason, KvReply reply) =>

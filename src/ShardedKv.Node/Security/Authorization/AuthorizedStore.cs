@@ -10,9 +10,18 @@ namespace ShardedKv.Node.Security.Authorization;
 /// that actor is the one thread that all requests of a node share.</remarks>
 internal sealed class AuthorizedStore(IKvStore store, AccessControl access, Caller caller) : IKvStore
 {
+    /// <summary>Whether the HTTP request has yet to be counted against its caller's rate limit.</summary>
+    public bool IsUncounted { get; set; }
+
     public Task<KvReply> AskAsync(
         KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default)
     {
+        if (IsUncounted)
+        {
+            IsUncounted = false;
+            access.CountForLock(caller, request);
+        }
+
         // An upload or a watch makes many requests, and the caller's rights can change between them.
         var now = access.Refresh(caller);
         if (request.Turn is { Use: TurnUse.Claim } turn
