@@ -19,7 +19,7 @@ internal sealed class HoconParserException : Exception
     }
 
     internal HoconParserException(int line, int position, string message, Exception? innerException = null)
-        : base($"{message}. At line {line}, position {position}.", innerException)
+        : base($"{message.TrimEnd('.')}. At line {line}, position {position}.", innerException)
     {
         LineNumber = line;
         LinePosition = position;

@@ -104,7 +104,7 @@ internal static class BackupVerb
             await ErrorOutput.LineAsync($"The backup is missing parts of the large value of {key}" + (isAsIs
                 ? ", which this node does not have."
                 : ". If it was replaced or deleted while the backup was running, run the backup again. "
-                    + "If a recovery has lost its parts, restore or delete the key."))
+                    + "If a recovery or an abandoned restore has lost its parts, restore or delete the key."))
                 .ConfigureAwait(false);
         }
 

@@ -77,7 +77,7 @@ internal sealed class RestoreVerb
     private readonly Option<bool> _abandon = new("--abandon")
     {
         Description = "Give up an interrupted restore for which the cluster waits. It then serves the part that is "
-            + "restored, whose events and read models can be incomplete.",
+            + "restored, whose events, read models and large values can be incomplete.",
     };
 
     private readonly Option<bool> _check = new("--check", "--dry-run")
@@ -183,7 +183,8 @@ internal sealed class RestoreVerb
             {
                 null => "The cluster does not wait for `skv restore`.",
                 "" => "The cluster serves again. Nothing had been restored.",
-                _ => $"The cluster serves again, with a part of the backup {held}.",
+                _ => $"The cluster serves again, with a part of the backup {held}. Its events, read models and large "
+                    + "values can be incomplete. For a whole copy, restore again into empty data directories.",
             }).ConfigureAwait(false);
             return ExitCode.Ok;
         }

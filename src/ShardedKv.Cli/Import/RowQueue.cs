@@ -68,7 +68,7 @@ internal sealed class RowQueue : IDisposable
                     new UsageException($"The input cannot be read: {failure.Message}"),
                 DecoderFallbackException => new UsageException(
                     $"The input cannot be read: {failure.Message}. Name the file's encoding, as in "
-                    + "--encoding windows-1252, or put binary data in key64 and value64, as base64."),
+                    + "--encoding windows-1252 or utf-16, or put binary data in key64 and value64, as base64."),
                 _ => failure,
             };
         }

@@ -86,7 +86,8 @@ internal sealed class ObjectParts(ObjectRequests store, Guid id)
     {
         var found = await FindAsync(number, cancellation).ConfigureAwait(false)
             ?? throw new ObjectException(
-                "The object was replaced or deleted while it was being read. Read the key again.");
+                "The object was replaced or deleted while it was being read. Read the key again. If that fails too, "
+                + "an abandoned restore or a recovery has left it without a part, so restore or delete the key.");
         return ObjectPart.Open(found.Value) ?? throw new ObjectException($"Part {number} of the object is damaged in the store. Restore the key from a backup.", found);
     }
 
