@@ -66,10 +66,12 @@ internal sealed class MemberChanges(ReplicaState state, Leadership leadership)
     /// <summary>
     /// Whether the replica lags by at most one append, so that a quorum that needs it will not stall the group.
     /// </summary>
-    /// <remarks>It must also have answered lately. A standby stays in the state Replicate however long it is silent,
-    /// and in an idle group a dead one lacks no entries.</remarks>
+    /// <remarks>It must also have answered lately, and since the last change of the members. A standby stays in the
+    /// state Replicate however long it is silent, and in an idle group a dead one lacks no entries. So one that died
+    /// just before its successor joined would otherwise get a vote together with that successor.</remarks>
     private bool HasCaughtUp(ReplicaId replica) =>
         leadership.Followers.Find(replica) is { State: ProgressState.Replicate } follower
         && state.Ticks - follower.HeardTick < state.Options.ElectionTicksMax
+        && follower.Match >= state.Members.CurrentIndex
         && state.Log.LastIndex.Value - follower.Match.Value <= state.Options.AppendEntriesMax;
 }

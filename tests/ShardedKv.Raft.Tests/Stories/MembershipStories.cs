@@ -115,6 +115,23 @@ public sealed class MembershipStories
         Assert.IsType<MembershipResult.Accepted>(cluster.ProposeMembership(1, Voters(1, 2, 3, 4)));
     }
 
+    [Fact]
+    public void A_standby_that_died_just_before_its_successor_joined_is_not_promoted()
+    {
+        var cluster = Led(Learning(Voters(1), 2), 3);
+        cluster.Run(3);
+        cluster.Isolate(2);
+        Assert.IsType<MembershipResult.Accepted>(cluster.ProposeMembership(1, Learning(Voters(1), 2, 3)));
+        cluster.Run(2);
+
+        var withDeadStandby = cluster.ProposeMembership(1, Voters(1, 2, 3));
+        cluster.Heal();
+        cluster.Run(3);
+
+        Assert.Equal(new MembershipResult.NotCaughtUp(new ReplicaId(2)), withDeadStandby);
+        Assert.IsType<MembershipResult.Accepted>(cluster.ProposeMembership(1, Voters(1, 2, 3)));
+    }
+
     /// <summary>Without it a new leader could start from a membership that another is overwriting.</summary>
     [Trait("Scenario", "13")]
     [Fact]
