@@ -171,7 +171,7 @@ internal sealed class NodeParts : IDisposable
         Run(Core.PeerSeen(hello, seen.Call));
         var before = Replicas.Disks.Known.Reports.GetValueOrDefault(seen.Peer.Node);
         Replicas.Disks.SetReport(seen.Peer.Node, seen.Disk);
-        if (IsOpen && seen.Disk.LastPoint != before.LastPoint)
+        if (IsOpen && (seen.Disk.IsStopping, seen.Disk.LastPoint) != (before.IsStopping, before.LastPoint))
         {
             Run(Core.TellCluster(cluster => cluster.CheckDeparture()));
         }

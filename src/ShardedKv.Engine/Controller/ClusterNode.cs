@@ -349,7 +349,9 @@ internal sealed class ClusterNode<TAsker>
         CheckDeparture();
     }
 
-    /// <summary>Call it at once when another node's entry in <see cref="ClusterView.LastPoint"/> has changed.</summary>
+    /// <summary>Call it at once when another node has begun to stop, or its entry in
+    /// <see cref="ClusterView.LastPoint"/> has changed. That node may be gone before the next step, and would then look
+    /// like one whose link has broken.</summary>
     public void CheckDeparture() => departure.Check(Meta, view, arrival.MayHaveBeenReplaced);
 
     /// <summary>Dequeues the oldest effect that the caller has yet to carry out.</summary>

@@ -1,7 +1,9 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Deployments;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Tests.Members;
+using ShardedKv.Engine.Tests.Meta;
 
 namespace ShardedKv.Engine.Tests.Deployments;
 
@@ -84,6 +86,20 @@ public sealed class DepartureTests
         Assert.True(node.Node.Departure.MustWait);
 
         node.Pass();
+        Assert.False(node.Node.Departure.MustWait);
+    }
+
+    [Fact]
+    public void A_temporary_node_does_not_wait_for_the_link_to_a_read_only_node()
+    {
+        fleet.Apply(new RegisterNode(fleet.Meta.NewRequest(), MetaUnderTest.Node(4) with { IsReadOnly = true }));
+        var node = Stop(isTemporary: true);
+        node.Stopping.UnionWith(fleet.State.VotingNodes.Keys);
+        node.Pass();
+        node.Silent.Add(new NodeName("n4"));
+
+        node.Pass();
+
         Assert.False(node.Node.Departure.MustWait);
     }
 

@@ -1,10 +1,12 @@
 using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Status;
+using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Deployments;
 using ShardedKv.Engine.Histories;
+using ShardedKv.Engine.Life;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Network;
 using ShardedKv.Engine.Nodes;
@@ -228,17 +230,20 @@ internal sealed class ClusterShell : INodeSurroundings
             Links.Connect(hello.From);
         }
 
-        var before = Links.LastPoint.GetValueOrDefault(hello.From);
+        var before = StopOf(hello.From);
         if (IsRunning && Links.Hear(hello, isOpen: _core.Entry.ExitReason is null || IsStopped) && !hello.IsClient)
         {
             Run(_core.PeerSeen(hello.Identity, call));
         }
 
-        if (Links.LastPoint.GetValueOrDefault(hello.From) != before)
+        if (StopOf(hello.From) != before)
         {
             Run(_core.TellCluster(cluster => cluster.CheckDeparture()));
         }
     }
+
+    private (bool IsStopping, LastPointStep Step) StopOf(NodeName peer) =>
+        (Links.Stopping.Contains(peer), Links.LastPoint.GetValueOrDefault(peer));
 
     private void Read(NodePacket packet)
     {

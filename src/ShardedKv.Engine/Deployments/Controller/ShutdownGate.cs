@@ -24,8 +24,8 @@ internal sealed class ShutdownGate(NodeRecord self, HostTraits host, Retirements
     /// <summary>A node that is gone this soon has stopped together with this one, and its farewell was lost.</summary>
     private const long TogetherMilliseconds = 100;
 
-    /// <summary>When each node was last seen running during this node's hand-over, unless it has begun to stop.
-    /// </summary>
+    /// <summary>When each node that could take a replica was last seen running during this node's hand-over, unless it
+    /// has begun to stop.</summary>
     private readonly Dictionary<NodeName, MonotonicTime> runningAt = [];
 
     private MonotonicTime? since;
@@ -41,7 +41,7 @@ internal sealed class ShutdownGate(NodeRecord self, HostTraits host, Retirements
             if (host.IsTemporary && meta is not null && IsRegistered(meta))
             {
                 retirements.Propose([self.Name], Retirement.HandsOver, meta, view);
-                view.Reachable.ToList().ForEach(node => runningAt[node] = view.Now);
+                view.Reachable.Where(meta.VotingNodes.ContainsKey).ToList().ForEach(node => runningAt[node] = view.Now);
                 view.Stopping.ToList().ForEach(node => runningAt.Remove(node));
             }
         }
