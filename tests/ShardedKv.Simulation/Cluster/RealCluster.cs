@@ -299,6 +299,14 @@ internal sealed class RealCluster
         var (settings, facts) = (Settings with { Holder = state.EpochHolder }, controller.Facts(state));
         facts = facts with { SteadyFor = TimeSpan.MaxValue };
 
+        // Until a leader has reported the end of one change, the controller does not look for the next.
+        if (state.Placements.Values.FirstOrDefault(placement => new PlacedGroup(
+            placement, facts.Members.GetValueOrDefault(placement.Group)) is { Fact: null } or { IsChanging: true })
+            is { } unreported)
+        {
+            return $"the leader of {unreported.Group} has not reported its members yet";
+        }
+
         // This controller knows no distances, and would give a far node its share of the leaders.
         var step = (object?)ControllerDirector.Next(state, settings, facts)
             ?? (_world.Links is null ? LeaderSpread.Next(state, settings, facts) : null);
