@@ -60,6 +60,12 @@ internal abstract class AccessControl(IKvStore store, AuditLog audit) : IDisposa
         }
         finally
         {
+            // A request for a lock that was refused or malformed has not reached the store, which counts the others.
+            if (target.Resource == Resource.Lock && exchange.Store is not AuthorizedStore { IsUncounted: false })
+            {
+                Count(exchange.Caller, _rates);
+            }
+
             audit.Record(exchange, target, isAnswered);
         }
     }

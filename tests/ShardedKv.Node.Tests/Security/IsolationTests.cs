@@ -213,6 +213,21 @@ public sealed class IsolationTests(SecuredNodes nodes)
             (await nodes.SendAsync(limited, "POST /v1/lock", new { op, @lock = name, holder = "job" })).Status;
     }
 
+    [Fact]
+    public async Task Malformed_requests_for_a_lock_count_against_the_rate_limit()
+    {
+        var limited = await nodes.GrantedAsync("sloppy", "slop", "read", "lock");
+        await nodes.AdministerAsync("users/change", new { name = "sloppy", rateLimit = 20 });
+
+        await SecuredNodes.UntilAsync(async () =>
+        {
+            // The reads alone stay below the limit.
+            await Task.Delay(100);
+            await Task.WhenAll(Enumerable.Range(0, 40).Select(_ => nodes.SendAsync(limited, "POST /v1/lock", new { })));
+            return (await nodes.SendAsync(limited, "GET /v1/kv/slop")).Status == 429;
+        });
+    }
+
     private static void IsRejected(RejectReason reason, KvReply reply) =>
         Assert.Equal(reason, Assert.IsType<Rejected>(reply).Reason);
 }
