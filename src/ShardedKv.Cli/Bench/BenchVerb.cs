@@ -70,6 +70,14 @@ internal static class BenchVerb
             return (int)ExitCode.Unavailable;
         }
 
+        if (result.Requests == 0 && !json)
+        {
+            var errors = string.Concat(result.Errors.Select(error => $" Error '{error.Key}': {error.Value} times."));
+            await ErrorOutput.LineAsync($"No request to {string.Join(", ", settings.Addresses)} succeeded.{errors}")
+                .ConfigureAwait(false);
+            return (int)ExitCode.Unavailable;
+        }
+
         await Output.LineAsync(json ? JsonSerializer.Serialize(result, BenchJsonContext.Default.BenchResult) : result.ToText()).ConfigureAwait(false);
         return (int)(result.Requests > 0 ? ExitCode.Ok : ExitCode.Unavailable);
     }
