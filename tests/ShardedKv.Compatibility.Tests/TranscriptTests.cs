@@ -41,11 +41,8 @@ public sealed class TranscriptTests : IDisposable
                 ["SKV_CREDENTIALS"] = _folder.Sub("credentials.json"),
             }));
 
-        if (release.Has("data-calls.txt"))
-        {
-            Differences.AreNone(
-                await HttpTranscript.DifferencesAsync(release.Transcript("data-calls.txt"), _http, node.Address));
-        }
+        Differences.AreNone(
+            await HttpTranscript.DifferencesAsync(release.Transcript("data-calls.txt"), _http, node.Address));
 
         Assert.Equal(0, await node.StopAsync());
     }

@@ -11,16 +11,26 @@ internal sealed partial record Example(string Page, int Number, string? Source, 
 {
     public string Name => $"{Page}, {Number}";
 
-    public static IEnumerable<Example> FindAll() => Pages.All.SelectMany(page =>
+    public static IEnumerable<Example> FindAll() =>
+        Pages.All.SelectMany(page => In(Path.GetRelativePath(Pages.Root, page), File.ReadAllText(page)));
+
+    /// <summary>The examples in the manual of the last release, in which a line <c>=== PATH</c> begins each page.
+    /// </summary>
+    public static IEnumerable<Example> OfLastRelease() => File
+        .ReadAllText(Path.Combine(Pages.Root, "tests", "ShardedKv.Manual.Tests", "LastRelease", "examples.txt"))
+        .Split("=== ", StringSplitOptions.RemoveEmptyEntries)
+        .SelectMany(page => In(page[..page.IndexOf('\n', StringComparison.Ordinal)], page));
+
+    private static IEnumerable<Example> In(string page, string text)
     {
-        var blocks = Block().Matches(File.ReadAllText(page)).ToArray();
+        var blocks = Block().Matches(text).ToArray();
         return blocks.Select((block, at) => new Example(
-            Path.GetRelativePath(Pages.Root, page),
+            page,
             at + 1,
             block.Groups["source"].Value is { Length: > 0 } source ? source : null,
             block.Groups["code"].Value,
             blocks[..at].SelectMany(before => Using().Matches(before.Groups["code"].Value)).Select(name => name.Groups[1].Value).Distinct()));
-    });
+    }
 
     [GeneratedRegex("^```csharp *(?<source>[^\n]*)\n(?<code>.*?)^```", RegexOptions.Multiline | RegexOptions.Singleline)]
     private static partial Regex Block();

@@ -4,10 +4,21 @@ namespace ShardedKv.Manual.Tests;
 public sealed class ExampleTests
 {
     private static readonly Example[] All = [.. Example.FindAll()];
+    private static readonly Example[] Released = [.. Example.OfLastRelease().Where(example => example.Source is null)];
 
     public static TheoryData<string> Written => new(All.Where(example => example.Source is null).Select(example => example.Name));
 
     public static TheoryData<string> Quoted => new(All.Where(example => example.Source is not null).Select(example => example.Name));
+
+    public static TheoryData<string> OfLastRelease => new(Released.Select(example => example.Name));
+
+    [Theory, MemberData(nameof(OfLastRelease))]
+    public void An_example_of_the_last_release_compiles_unchanged(string name)
+    {
+        var example = Released.Single(example => example.Name == name);
+
+        Assert.Empty(ExampleCompiler.Errors(example.Code, [.. example.Usings, .. Givens.Of(example.Page)]));
+    }
 
     [Theory, MemberData(nameof(Written))]
     public void An_example_compiles(string name)

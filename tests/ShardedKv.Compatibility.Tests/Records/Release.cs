@@ -10,7 +10,7 @@ internal sealed class Release(string commit)
     /// <summary>The commits of all of them.</summary>
     public static TheoryData<string> All => new(Directory.GetDirectories(Root).Select(folder => Path.GetFileName(folder)).Order(StringComparer.Ordinal));
 
-    /// <summary>Those whose calls and command lines are kept: the first one, and the newest, which has all that came in between.</summary>
+    /// <summary>The last release, whose calls and command lines are kept.</summary>
     public static TheoryData<string> Described => With("http-calls.txt");
 
     public static TheoryData<string> WithPublicApi => With("public-api.txt.gz");
