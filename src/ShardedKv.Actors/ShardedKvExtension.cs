@@ -114,6 +114,9 @@ public sealed class ShardedKvExtension : IExtension
             Operator = new NodeOperator(
                 this, new ClusterRecovery(settings.Node, calls, Logging.GetLogger(system, typeof(ClusterRecovery))),
                 BackupWork = new NodeBackups(this, calls, Logging.GetLogger(system, typeof(NodeBackups))));
+            var cluster = Operator;
+            var controller = Controller = system.SystemActorOf(
+                Props.Create(() => new ControllerProxy(cluster)), ControllerProxy.ActorName);
             var found = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             NodesFound = search is null ? Task.CompletedTask : found.Task;
             _node = search is { } gathering
@@ -151,7 +154,8 @@ public sealed class ShardedKvExtension : IExtension
 
             IActorRef Start(ShardedKvSettings with) => system.SystemActorOf(
                 Props.Create(() => new NodeActor(new NodeSpec(with, directory, clock, region, fence, meter, end, opened,
-                    placement, condition, calls, regions, clients))).WithDispatcher(NodeActor.Dispatcher), NodeActor.ActorName);
+                    placement, condition, calls, regions, clients, controller))).WithDispatcher(NodeActor.Dispatcher),
+                NodeActor.ActorName);
         }
         catch
         {
@@ -178,6 +182,15 @@ public sealed class ShardedKvExtension : IExtension
     /// this node is lost.
     /// </remarks>
     public IActorRef Region { get; }
+
+    /// <summary>
+    /// The way to the cluster's controller, on whichever node that runs. Ask it for a <see cref="Join"/>,
+    /// <see cref="JoinAuto"/>, <see cref="Leave"/> or <see cref="Move"/>, and it replies with an
+    /// <see cref="OperationAnswer"/>. It also takes <see cref="QueryConfiguration"/> and
+    /// <see cref="SubscribeToConfigurations"/>.
+    /// </summary>
+    /// <remarks>Each message is a new change. To retry one safely, give it an ID with <see cref="Operator"/>.</remarks>
+    public IActorRef Controller { get; }
 
     /// <summary>
     /// The task-based API for the same requests. In an actor, receive the reply as a message with

@@ -40,6 +40,7 @@ internal sealed class StoreStart(KvBootstrap? bootstrap, DecidedSettings decided
         }
 
         var node = ShardedKvExtension.Get(system);
+        registry.Register<ShardedKvController>(node.Controller);
         registry.Register<ShardedKvRegion>(node.Region);
 
         // The host stops its web server and other services first. Meanwhile a rollout must not count on this node.

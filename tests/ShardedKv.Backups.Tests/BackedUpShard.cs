@@ -58,7 +58,7 @@ internal sealed class BackedUpShard : IDisposable
         var header = new BackupHeader(
             new ClusterId(Cluster), default, default, range, default, new Revision(_revision), default, null);
         var before = parent is null ? null : ManifestOf(parent).Shards[0];
-        var shard = new ShardBackup(name.Id.ToString(), before) { FullSince = Now - TimeSpan.FromDays(7) }
+        var shard = new ShardBackup(name.Id.ToString(), before)
             .Write(Repository, header, Time, null, Rows(), default);
         shard = IsEarlierVersion ? shard with { Keys = null } : shard;
         var configuration = new ConfigurationDocument(

@@ -5,8 +5,8 @@ using Xunit.Abstractions;
 
 namespace ShardedKv.EndToEnd.Tests;
 
-/// <summary>New hosts replace those of a release, which hand nothing over when they stop: they are not temporary, and
-/// up to 796674c5 they know nothing of successors. SKV_OLDER_PROGRAM names that release's skv; without it, the first
+/// <summary>New hosts replace those of a release, which hand nothing over when they stop: they are not temporary.
+/// SKV_OLDER_PROGRAM names that release's skv; without it, the first
 /// nodes run the program under test too.</summary>
 public class FirstRolloutTests(ITestOutputHelper output)
 {
@@ -39,8 +39,6 @@ public class FirstRolloutTests(ITestOutputHelper output)
         var drain = await SkvProcess.RunAsync("drain", "n3", "--wait", "--address", last.Authority);
         Assert.True(drain.Code == 0, drain.Output + drain.Error);
 
-        await Eventually.HoldsAsync(
-            "the levels that do not wait", async () => await LevelAsync() >= RollbackTests.LastImmediateLevel, Logs);
         var status = await nodes.Status.WaitForAsync(last, "only the new nodes count", seen => StatusClient.Level(seen)
             && seen.Nodes.Where(node => !node.IsDrained).Select(node => node.Name).SequenceEqual(["n4", "n5", "n6"]));
         var listed = string.Join(' ', status.Nodes.Select(node => node.Name));

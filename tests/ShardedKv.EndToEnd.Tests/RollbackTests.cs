@@ -10,9 +10,6 @@ namespace ShardedKv.EndToEnd.Tests;
 /// <summary>All nodes get today's program, and then the one that SKV_OLDER_PROGRAM names again.</summary>
 public sealed partial class RollbackTests : IDisposable
 {
-    internal const int LastImmediateLevel = 50;
-
-    private const int RequestedPointsLevel = 47, ReadOnlyLevel = 48;
     private const string Settings = "sharded-kv { groups = 3, shards = 12 }";
 
     private static readonly string Newer = SkvProcess.Program;
@@ -34,24 +31,22 @@ public sealed partial class RollbackTests : IDisposable
         await using var nodes = await StartAsync($"sharded-kv.backup.target = \"{points}\"");
         var level = await LevelAsync(nodes);
         using var clients = new RecordingClients(nodes.Addresses, 3, 1, resolves: true, TimeSpan.FromMilliseconds(20));
-        await using var readOnly = level < ReadOnlyLevel ? null : await AddReadOnlyAsync(nodes);
-        TestNode[] all = readOnly is null ? [.. nodes.All] : [.. nodes.All, readOnly];
+        await using var readOnly = await AddReadOnlyAsync(nodes);
+        TestNode[] all = [.. nodes.All, readOnly];
 
-        // The levels that rise at once by default have to be held.
-        await ChangeAsync(nodes, all, Newer, level < LastImmediateLevel ? "off" : null);
+        await ChangeAsync(nodes, all, Newer, null);
         await RunAsync(Newer, nodes, "role", "add", "shop", "--read", "cart/");
         await RunAsync(Newer, nodes, "user", "add", "checkout", "--role", "shop", "--no-password");
         await RunAsync(Newer, nodes, "token", "create", "--user", "checkout");
-        await LaterRequests.AreDoneUpToAsync(level, _http, nodes[0].Address);
+        using var both = new StringContent(
+            """{"then":[{"op":"put","key":"later-a","value":"v"},{"op":"put","key":"later-b","value":"v"}]}""");
+        (await _http.PostAsync(new Uri(nodes[0].Address, "/v1/transaction"), both)).EnsureSuccessStatusCode();
         await ChangedRules.ExerciseAsync(_http, nodes[1].Address, "rules");
         var owner = (await StatusAsync(nodes, _ => true)).Shards[0].Group;
         await RunAsync(Newer, nodes, "move", "s0", $"g{(owner % 3) + 1}", "--wait");
         await RunAsync(Newer, nodes, "backup", "--out", single);
-        if (level >= RequestedPointsLevel)
-        {
-            await RunAsync(Newer, nodes, "backups", "take");
-            await RunAsync(Older, null, "restore", "--check", "--from", points);
-        }
+        await RunAsync(Newer, nodes, "backups", "take");
+        await RunAsync(Older, null, "restore", "--check", "--from", points);
 
         await clients.MoreAsync(100);
         await ChangeAsync(nodes, all, Older, null);
@@ -117,7 +112,7 @@ public sealed partial class RollbackTests : IDisposable
         return output;
     }
 
-    /// <param name="raiseAfter">Null leaves the setting out, because earlier releases refuse it.</param>
+    /// <param name="raiseAfter">Null leaves the setting out.</param>
     private static void Start(TestNode node, string program, string? raiseAfter)
     {
         node.EditSettings(text =>

@@ -45,7 +45,7 @@ public class RollingUpgradeTests(ITestOutputHelper output)
     [Fact]
     public async Task Nodes_are_upgraded_one_by_one_and_one_goes_back_while_every_request_is_done_once()
     {
-        Assert.True(File.Exists(Older), $"SKV_OLDER_PROGRAM names {Older}, which is not there. Name a built skv, or run tests/upgrades/rolling.sh, which builds one.");
+        Assert.True(File.Exists(Older), $"SKV_OLDER_PROGRAM names {Older}, which is not there. Name a built skv of the last release.");
         var seed = Random.Shared.Next();
         output.WriteLine($"seed {seed}; from {Older} to {Newer}");
         using var folder = new TestFolder();
@@ -60,7 +60,6 @@ public class RollingUpgradeTests(ITestOutputHelper output)
         await ChangeAsync(http, nodes, nodes[1], Newer);
         await MoveBothWaysAsync(nodes, nodes[2]);
         await ReadAsync(http, nodes);
-        await LaterRequests.AreDoneUpToAsync(level, http, nodes[0].Address);
         await clients.MoreAsync(100);
 
         if (Older != Newer)
@@ -72,7 +71,6 @@ public class RollingUpgradeTests(ITestOutputHelper output)
 
         await ChangeAsync(http, nodes, nodes[2], Newer);
         await RisesAsync(http, nodes);
-        await LaterRequests.AreDoneUpToAsync(FeatureLevels.Known, http, nodes[0].Address);
         await clients.MoreAsync(100);
 
         var history = await clients.EndAsync();
@@ -104,16 +102,13 @@ public class RollingUpgradeTests(ITestOutputHelper output)
         await ChangeAsync(http, nodes, nodes[0], Newer);
         await ChangeAsync(http, nodes, nodes[1], Newer);
 
-        // The oldest programs do not have these requests, so only the newer nodes are asked.
-        await Task.WhenAll(nodes.All.Take(2).Select(node => ChangedRules.ExerciseAsync(http, node.Address, node.Name)));
+        await Task.WhenAll(nodes.All.Select(node => ChangedRules.ExerciseAsync(http, node.Address, node.Name)));
         await RestsAsync(nodes);
 
         Assert.Equal(level, await LevelAsync(http, nodes[0]));
         await nodes.StopAsync();
 
         // A replica whose state hash differs fetches another store, which would hide the difference from the rows.
-        // The older program and this one word the same finding differently.
-        Assert.All(nodes.All, node => Assert.DoesNotContain("a majority; it differs in", node.Output));
         Assert.All(nodes.All, node => Assert.DoesNotContain("differs from that of the majority (", node.Output));
         Assert.All(Groups, group => Assert.All(nodes.All, node =>
             Assert.Equal(StoreRows.Of(nodes[0].DataDirectory, group), StoreRows.Of(node.DataDirectory, group))));
@@ -210,17 +205,8 @@ public class RollingUpgradeTests(ITestOutputHelper output)
     private static IEnumerable<int> Led(ClusterStatus status, string node) =>
         status.Groups.Where(group => group.Group != 0 && group.LeaderNode == node).Select(group => group.Group);
 
-    /// <summary>The levels that do not wait rise by themselves, and the later ones at an operator's command.</summary>
     private async Task RisesAsync(HttpClient http, TestNodes nodes)
     {
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
-        var since = Stopwatch.StartNew();
-        while (await LevelAsync(http, nodes[0]) is var level && level < RollbackTests.LastImmediateLevel)
-        {
-            Assert.True(since.Elapsed < HealthyMax, $"the cluster is still at feature level {level}");
-            await timer.WaitForNextTickAsync();
-        }
-
         var raised = await SkvProcess.RunAsync("raise-level", "--address", nodes[0].Address.Authority);
         Assert.True(raised.Code == 0, raised.Output + raised.Error);
         Assert.Equal(FeatureLevels.Known, await LevelAsync(http, nodes[0]));

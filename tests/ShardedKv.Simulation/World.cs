@@ -60,7 +60,7 @@ internal sealed class World
             _mover = new ShardMover(this, Source("moves"));
             if (scenario.Mixed?.RaiseAt is not null)
             {
-                _standIn.SetLevel(MixedProfile.PreviousLevel);
+                _standIn.SetLevel(FeatureLevels.Oldest);
             }
         }
 

@@ -102,19 +102,6 @@ public sealed class ObjectTests : ObjectTestBase
         Assert.Equal(bytes, await ReadAsync());
     }
 
-    [Fact]
-    public async Task A_cluster_of_an_earlier_version_gets_a_transaction()
-    {
-        var bytes = Bytes(2 * Part);
-        Store.AnswerNext(
-            new Rejected(RejectReason.IsObject, "a copy of a head"), request => request is Put && request.Key == Name);
-
-        Assert.IsType<Done>(await Store.PutObjectAsync(Name, new MemoryStream(bytes)));
-
-        Assert.Equal(0, Store.PlannedAnswers);
-        Assert.Equal(bytes, await ReadAsync());
-    }
-
     [Theory, InlineData("a"), InlineData("b"), InlineData("c"), InlineData("d"), InlineData("e"), InlineData("f")]
     public async Task An_upload_that_ended_with_a_transaction_is_not_done_again_after_an_upgrade(string name)
     {

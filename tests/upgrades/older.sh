@@ -1,11 +1,6 @@
 # Earlier programs, for the scripts that run them beside today's. Sourced, in the repository's root.
 
-# Commits that later ones run beside in one cluster, the newest last, as the manual lists them.
-listed_commits() {
-  sed -nE 's/^\| `([0-9a-f]{7,40})` \| yes.*/\1/p' src/docs/upgrades.md
-}
-
-# The newest of them that was released.
+# The newest commit that the manual lists as released.
 last_release() {
   sed -nE 's/^\| `([0-9a-f]{7,40})` \|.*\| yes \|$/\1/p' src/docs/upgrades.md | tail -1
 }

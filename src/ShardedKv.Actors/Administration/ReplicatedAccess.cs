@@ -5,15 +5,13 @@ using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Security;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Actors.Administration;
 
 /// <summary>One version of the cluster's users, roles and tokens.</summary>
-/// <param name="MayChange">False until all nodes are upgraded.</param>
-internal readonly record struct StoredAccess(long Version, ReadOnlyMemory<byte> Content, bool MayChange);
+internal readonly record struct StoredAccess(long Version, ReadOnlyMemory<byte> Content);
 
 internal enum ReplaceOutcome
 {
@@ -140,6 +138,5 @@ internal sealed class ReplicatedAccess
     public Task<DateTimeOffset?[]> ReadClocksAsync() =>
         Task.WhenAll((Known.State?.VotingNodes.Keys ?? []).Select(node => ClusterClock.ReadAsync(_calls, node)));
 
-    private static StoredAccess Of(MetaState state) =>
-        new(state.Access.Version, state.Access.Content, state.FeatureLevel >= FeatureLevels.Logins);
+    private static StoredAccess Of(MetaState state) => new(state.Access.Version, state.Access.Content);
 }

@@ -23,7 +23,7 @@ internal sealed record PointAnswer(bool Leads, BackupInfo? Point = null, string?
 
 /// <summary>Asks for the next bytes of a shard's export. The first call opens it.</summary>
 /// <param name="Offset">The bytes that the caller has. Null closes the export.</param>
-/// <param name="IsSummary">The caller needs only the header and the sum. Earlier versions send the rows too.</param>
+/// <param name="IsSummary">The caller needs only the header and the sum.</param>
 internal sealed record ExportCall(Guid Id, int Shard, string? Cut, long? Offset, bool IsSummary = false);
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]

@@ -51,11 +51,6 @@ internal sealed class ClusterOrigin(ShardedKvExtension node)
                 $"an origin needs the id of a backup, and 1 to {OriginLines.CountMax} entries that name its ancestors");
         }
 
-        if (Known is { FeatureLevel: < FeatureLevels.Backups })
-        {
-            return new Rejected(RejectReason.FeatureLevel, "an origin can be recorded once all nodes are upgraded");
-        }
-
         await AwaitSourceAsync(OriginLines.Read(ancestors), cancellation).ConfigureAwait(false);
         var change = ChangeOf(OriginStep.Adopt, point, ancestors);
         return await ChangeAsync(change, IsAdopted, cancellation).ConfigureAwait(false)

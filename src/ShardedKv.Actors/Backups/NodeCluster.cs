@@ -46,7 +46,7 @@ internal sealed class NodeCluster(ShardedKvExtension node, NodeCalls calls, stri
     {
         var meta = await MetaAsync(cancellation).ConfigureAwait(false);
         var access = await _users.SaveNewestKnownAsync(meta.Access.Content).ConfigureAwait(false);
-        return new ClusterFacts(History.Of(meta), meta.FeatureLevel)
+        return new ClusterFacts(History.Of(meta))
         {
             Node = $"{node.Settings.Node} on {Environment.MachineName}:{Path.GetFullPath(node.Settings.DataDirectory)}",
             Access = access,
@@ -237,12 +237,6 @@ internal sealed class NodeCluster(ShardedKvExtension node, NodeCalls calls, stri
         {
             var meta = await MetaAsync(cancellation).ConfigureAwait(false);
             var replicas = meta.Placements[MetaState.MetaGroup].Replicas;
-            if (meta.FeatureLevel < FeatureLevels.Backups)
-            {
-                throw new BackupException(
-                    BackupFailure.Refused, $"restore points cannot be requested yet: {FeatureLevels.Remedy}.");
-            }
-
             BackupWriter.RefuseIfHeld(meta.Origin.HeldFor);
             if (meta.Origin.Obstacle is { } restore)
             {

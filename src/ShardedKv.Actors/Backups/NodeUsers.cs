@@ -43,23 +43,18 @@ internal sealed class NodeUsers(ShardedKvExtension node)
 
         byte[] Decide(StoredAccess newest)
         {
-            var next = restore.Apply(Changeable(newest), TimeProvider.System.GetUtcNow());
+            var next = restore.Apply(AccessState.Decode(newest.Content), TimeProvider.System.GetUtcNow());
             answer.LoginRequired = next.IsLoginRequired;
             return next.Encode();
         }
     }
 
     /// <returns>The version of the change.</returns>
-    public Task<long> RequireLoginAsync() => ChangeAsync(newest => (Changeable(newest) with
+    public Task<long> RequireLoginAsync() => ChangeAsync(newest => (AccessState.Decode(newest.Content) with
     {
         IsLoginRequired = true,
         SigningKey = RandomNumberGenerator.GetBytes(AccessState.SigningKeyBytes),
     }).Encode());
-
-    /// <summary>A new cluster soon records that all of its nodes support users.</summary>
-    private static AccessState Changeable(StoredAccess newest) => newest.MayChange
-        ? AccessState.Decode(newest.Content)
-        : throw NotNow("users can be changed once all nodes of the cluster are upgraded");
 
     private static byte[] Saved(StoredAccess stored) => SavedAccess.Write(AccessState.Decode(stored.Content));
 

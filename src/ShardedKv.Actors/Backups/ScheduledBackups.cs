@@ -213,7 +213,7 @@ internal sealed class ScheduledBackups(
         }
         catch (NodeCallException)
         {
-            // It gets the next one, or it has an earlier version.
+            // It gets the next one.
             return false;
         }
     }

@@ -16,7 +16,6 @@ using ShardedKv.Actors.Status;
 using ShardedKv.Actors.Stores;
 using ShardedKv.Actors.Time;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Meta;
@@ -56,6 +55,7 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
     private SparseLog? _refusals;
     private PeerIdentity _self;
     private MetaState? _meta;
+    private string? _refusal;
 
     /// <param name="unnamed">Nodes that are known by their actor systems' addresses only, beside those that the settings name.</param>
     public ClientActor(
@@ -192,7 +192,11 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
         try
         {
             var meta = MetaStateCodec.Decode(peerMessage.Body);
-            if (_meta is null || (meta.Cluster == _meta.Cluster && meta.Version > _meta.Version))
+            if (meta.IsBelowOldestLevel)
+            {
+                _refusal = UpgradeGate.RefusalAt(meta.FeatureLevel, [peerMessage.Peer]);
+            }
+            else if (_meta is null || (meta.Cluster == _meta.Cluster && meta.Version > _meta.Version))
             {
                 Take(meta);
             }
@@ -232,7 +236,7 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
     /// <summary>Always to the same node while that is there, so that no request is counted twice.</summary>
     private void ReportLoad()
     {
-        if (_meta?.FeatureLevel >= FeatureLevels.Operators && _requests.Load() is { Requests: > 0 } load
+        if (_meta is not null && _requests.Load() is { Requests: > 0 } load
             && _peers.Reachable.Where(_meta.VotingNodes.ContainsKey).Order().ToList() is [var node, ..])
         {
             var report = new ClientLoad(load, _requests.BusiestKeys(KeyRange.All, ClientLoad.KeysMax));
@@ -264,7 +268,7 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
         }
 
         return _meta is null || _meta.Configurations.IsEmpty
-            ? new NodeHealth.NotServing("waiting for the store's nodes to form their cluster")
+            ? new NodeHealth.NotServing(_refusal ?? "waiting for the store's nodes to form their cluster")
             : _network.AddTo(new NodeHealth.Serving(), _peers.Reachable);
     }
 

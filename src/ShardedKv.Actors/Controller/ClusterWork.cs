@@ -28,15 +28,19 @@ internal sealed class ClusterWork
     /// that node's replicas, and no shard has to move.</summary>
     private static readonly TimeSpan TemporaryGrowsAfter = TimeSpan.FromMinutes(1);
 
+    private readonly IActorContext _context;
+    private readonly ShardedKvSettings _settings;
     private readonly DataDirectory _directory;
     private readonly PeerTable _peers;
     private readonly ILoggingAdapter _log;
     private readonly LeaderMoves _moves;
     private readonly Func<GroupId, IActorRef?> _find;
     private string? _zoneWarning;
+    private long _controllers;
 
     /// <param name="find">What runs this node's replica of a group.</param>
     public ClusterWork(
+        IActorContext context,
         NodeRecord self,
         ShardedKvSettings settings,
         DataDirectory directory,
@@ -44,7 +48,7 @@ internal sealed class ClusterWork
         ILoggingAdapter log,
         Func<GroupId, IActorRef?> find)
     {
-        (_directory, _peers, _log, _find) = (directory, peers, log, find);
+        (_context, _settings, _directory, _peers, _log, _find) = (context, settings, directory, peers, log, find);
         if (directory.Bootstrap is null)
         {
             SetNewMark(true);
@@ -61,16 +65,20 @@ internal sealed class ClusterWork
         };
         _moves = new LeaderMoves(settings.Node, peers, find);
         Node = new ClusterNode<IActorRef>(
-            self, DirectorSettingsOf(settings), settings.SpreadLeaders, () => new RequestId(Guid.NewGuid()), Random.Shared.NextInt64(long.MaxValue / 2), host);
+            self, DirectorSettingsOf(settings), () => new RequestId(Guid.NewGuid()),
+            Random.Shared.NextInt64(long.MaxValue / 2), host);
     }
 
     /// <summary>For the node's core, which gives it all its inputs.</summary>
     public ClusterNode<IActorRef> Node { get; }
 
+    /// <summary>The <see cref="ControllerActor"/>. Null unless this node leads g0.</summary>
+    public IActorRef? Controller { get; private set; }
+
     /// <summary>What the balancer is doing, and what is wrong with the preferred zone; null unless g0 is led here.
     /// </summary>
     public string? BalanceState =>
-        Node.BalanceState is { } state && _zoneWarning is not null ? $"{state} {_zoneWarning}" : Node.BalanceState;
+        Node.Controller is var (state, warning) ? $"{state} {warning}".TrimEnd() : null;
 
     /// <summary>The newest first.</summary>
     public IReadOnlyList<BalanceMoveRow> BalanceMoves { get; private set; } = [];
@@ -111,7 +119,7 @@ internal sealed class ClusterWork
     /// <summary>Call after each tick of the node.</summary>
     public void LogZoneWarning()
     {
-        var warning = Node.ZoneWarning;
+        var warning = Node.Controller?.ZoneWarning;
         if (warning is not null && warning != _zoneWarning)
         {
             _log.Warning("{0}", warning);
@@ -150,6 +158,12 @@ internal sealed class ClusterWork
                 break;
             case ClusterEffect.SaveLevelWait save:
                 SaveLevelWait(save.Waited);
+                break;
+            case ClusterEffect.ReplaceController { Term: var term }:
+                ReplaceController(term);
+                break;
+            case ClusterEffect.TellController tell:
+                Controller!.Tell(new ToController(tell.Input));
                 break;
             case ClusterEffect.AskReports:
                 foreach (var node in _peers.Reachable)
@@ -195,6 +209,24 @@ internal sealed class ClusterWork
         Balance = settings.Balance,
         PreferredLeaderZone = settings.PreferredLeaderZone,
     };
+
+    private void ReplaceController(Term? term)
+    {
+        if (Controller is not null)
+        {
+            _context.Stop(Controller);
+        }
+
+        Controller = null;
+        if (term is { } led)
+        {
+            // Like the node, it has a thread of its own, so that it works while the thread pool is starved.
+            var core = new ControllerCore(_settings.Node, led, DirectorSettingsOf(_settings), _settings.SpreadLeaders);
+            Controller = _context.ActorOf(
+                Props.Create(() => new ControllerActor(core)).WithDispatcher(_context.Props.Dispatcher),
+                $"controller-{++_controllers}");
+        }
+    }
 
     private void SetNewMark(bool isNew)
     {

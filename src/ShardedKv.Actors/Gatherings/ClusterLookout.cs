@@ -30,7 +30,7 @@ internal sealed class ClusterLookout(
         }
     }
 
-    /// <summary>Adds this node's history. An earlier release reads only the cluster's ID and the time.</summary>
+    /// <summary>Adds this node's history.</summary>
     public DiscoveryBootstrapMessage.Greeting Complete(DiscoveryBootstrapMessage.Greeting greeting) => greeting with
     {
         Store = _own.History is { IsStopped: false } own ? own.History.Cluster : null,

@@ -8,8 +8,8 @@ using ShardedKv.Core.Configurations;
 
 namespace ShardedKv.Actors.Gatherings;
 
-/// <summary>Asks for the cluster of a node whose greeting does not name it: one with a fixed list answers none, and an
-/// earlier release leaves the ID out. Every node tells a client, so this poses as one. One caller.</summary>
+/// <summary>Asks for the cluster of a node that has a fixed list, and so answers no greeting.
+/// Every node tells a client, so this poses as one. One caller.</summary>
 /// <remarks>Akka.Remote would not do, because it drops what is sent to the IP address of a node that announces a host
 /// name.</remarks>
 internal sealed class LinkProbe(ILinkTransport links, ShardedKvSettings settings, ActorSystem system, NodeClock clock)

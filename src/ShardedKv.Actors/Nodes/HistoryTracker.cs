@@ -3,7 +3,6 @@ using Akka.Event;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Stores;
 using ShardedKv.Actors.Threads;
-using ShardedKv.Core.Configurations;
 using ShardedKv.Engine.Histories;
 using ShardedKv.Storage.Directories;
 
@@ -62,17 +61,6 @@ internal sealed class HistoryTracker(NodeSpec spec, NodeParts node, ActorSystem 
     public void Publish()
     {
         var view = _view = Known.View;
-        var other = Known.Choice is { IsStopped: true } choice ? choice.Other.History.Cluster : (Guid?)null;
-
-        // A node of an earlier release stops if a node of its cluster sends YieldedTo. So a node that stopped because a
-        // recovery of the same cluster gave it up must not send it.
-        var yieldedTo = other is { } id && id != view.Own?.History.Cluster ? new ClusterId(id) : (ClusterId?)null;
-        if (node.Self.YieldedTo != yieldedTo)
-        {
-            node.Self = node.Self with { YieldedTo = yieldedTo };
-            node.Peers.TellAll(new IdentityIs(node.Self));
-        }
-
         _stores.HistoryIs(Known.IsStopped ? null : view.Own);
         spec.Condition.HistoryChoice = Known.Choice;
         spec.Condition.HistoryWarning = Known.IsStopped ? null : Known.Finding?.ToString();

@@ -131,6 +131,12 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
             case OperationQuery or ConfirmedMetaQuery or MetaConfirmed or MoveLeader or MetaCommand or LastPointEnded:
                 _node.Run(Core.TellCluster(ClusterWork.InputOf(message, Sender)));
                 break;
+            case FromController answer when answer.Controller.Equals(_node.Cluster.Controller):
+                _node.Run(Core.ControllerAnswered(answer.Output));
+                break;
+            case FromController:
+                // That controller's term has ended.
+                break;
             case JournalRemoved removed:
                 _node.Replicas.Handle(removed);
                 break;

@@ -76,6 +76,7 @@ internal sealed class NodeEffectRunner(
                 placements.Take(state);
                 _warmUp.StartOnce(state);
                 spec.Condition.Access.Follow(state);
+                spec.ControllerProxy.Tell(new MetaIs(state));
                 break;
             case NodeEffect.Elected:
                 leaders.Tell(node.Replicas.Replicas.Leaders);

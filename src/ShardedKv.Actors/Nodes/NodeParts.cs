@@ -75,7 +75,7 @@ internal sealed class NodeParts : IDisposable
         _placements = new PlacementFeed((ExtendedActorSystem)context.System, spec.Placement, region, clock);
         _leaders = new OwnLeaders(settings.Node, Peers, _placements);
         Cluster = new ClusterWork(
-            record, settings, directory, Peers, _log, group => Replicas!.Replicas.Find(group)?.Actor);
+            context, record, settings, directory, Peers, _log, group => Replicas!.Replicas.Find(group)?.Actor);
         Status = new StatusCollector(settings.Node, Peers, timers, _log);
         Standby = new Standby(record, directory.Path, clock, DiskThreads.Of(context.System), _log);
         Replicas = new ReplicaHost(
@@ -290,6 +290,12 @@ internal sealed class NodeParts : IDisposable
     /// </summary>
     public void Handle(ChildFailed failed)
     {
+        if (failed.Child.Equals(Cluster.Controller))
+        {
+            // The node stops, so that the meta group elects another one, whose controller goes on.
+            throw new InvalidOperationException($"The controller has failed: {failed.Failure}", failed.Failure);
+        }
+
         if (Connections.Failed(failed.Child) is not { } peer)
         {
             Replicas.Handle(failed);

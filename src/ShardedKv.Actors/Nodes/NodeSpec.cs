@@ -21,4 +21,4 @@ namespace ShardedKv.Actors.Nodes;
 internal sealed record NodeSpec(
     ShardedKvSettings Settings, DataDirectory Directory, NodeClock Clock, IActorRef Region, SharedFence Fence,
     NodeMeter Meter, NodeEnd End, LinkDoor? Door, SharedPlacement Placement,
-    NodeCondition Condition, NodeCalls Calls, RegionPartitions Regions, ClientLoads Clients);
+    NodeCondition Condition, NodeCalls Calls, RegionPartitions Regions, ClientLoads Clients, IActorRef ControllerProxy);

@@ -42,7 +42,7 @@ internal static class PeerMessageDispatcher
             case PeerMessageKind.StatusAnswer:
                 if (node.Status.HandleReport(peerMessage, node.LocalView) is { } report && !isStopped)
                 {
-                    node.Core.RecordReport(ReportedFacts.Of(report));
+                    node.Run(node.Core.RecordReport(ReportedFacts.Of(report)));
                 }
 
                 break;

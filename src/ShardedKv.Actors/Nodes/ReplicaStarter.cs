@@ -104,5 +104,5 @@ internal sealed class ReplicaStarter(
     }
 
     // The stores call this from their own threads.
-    private bool MayUpgradeStores() => Volatile.Read(ref _meta) is { MayUpgradeStores: true };
+    private bool MayUpgradeStores() => Volatile.Read(ref _meta) is { IsBelowOldestLevel: false };
 }

@@ -85,13 +85,6 @@ internal sealed class SecondClusterGuard(NodeSpec spec, NodeParts node, ITimerSc
             return;
         }
 
-        // An earlier release does not say whom it expects, but it has dialled this address. That means little with
-        // discovery, where addresses pass from one store to another.
-        if (isListed && call is { Callee: null, History: null })
-        {
-            call = call with { CalleeAddress = node.Self.Address };
-        }
-
         var joins = false;
         if (!node.Core.IsClosed && node.Core.Entry.CopiedReason is null)
         {

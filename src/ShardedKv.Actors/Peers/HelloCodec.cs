@@ -45,7 +45,6 @@ internal static class HelloCodec
         ObjectedAt = hello.ObjectedAt ?? 0,
         Callee = hello.Callee?.Value ?? "",
         CalleeAddress = hello.CalleeAddress,
-        YieldedTo = hello.Identity.YieldedTo is { } to ? ByteString.CopyFrom(to.Value.ToByteArray()) : ByteString.Empty,
         LedGroups = { hello.Leads.Select(led => (uint)led.Group.Value) },
         LedTerms = { hello.Leads.Select(led => (ulong)led.Term.Value) },
         QuarantinedUid = { IfItFits(hello.QuarantinedUid) },
@@ -74,7 +73,6 @@ internal static class HelloCodec
                 IsClient = hello.IsClient,
                 IsReadOnly = hello.IsReadOnly,
                 RestoresOnStart = hello.RestoresOnStart,
-                YieldedTo = hello.YieldedTo.IsEmpty ? null : new ClusterId(new Guid(hello.YieldedTo.Span)),
             },
             hello.Link,
             hello.KnownLink)

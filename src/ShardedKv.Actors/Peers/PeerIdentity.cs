@@ -24,13 +24,6 @@ internal sealed record PeerIdentity(
     /// <summary>Whether the sender is a client node, which sends requests but holds no data.</summary>
     public bool IsClient { get; init; }
 
-    /// <summary>
-    /// The cluster in whose favor this node's cluster has stopped, or null
-    /// (<see cref="Engine.Bootstrap.ClusterCall.YieldedTo"/>). It is the only reason for stopping that earlier releases
-    /// understand.
-    /// </summary>
-    public ClusterId? YieldedTo { get; init; }
-
     /// <summary>The value of <see cref="Engine.Bootstrap.NodeHello.RestoresOnStart"/>.</summary>
     public bool RestoresOnStart { get; init; }
 

@@ -73,7 +73,6 @@ internal abstract record PeerWire : IDeadLetterSuppression
             {
                 Incarnation = Identity.Incarnation,
                 History = History,
-                YieldedTo = Identity.YieldedTo,
                 CalleeAddress = CalleeAddress,
                 Leads = !Leads.IsEmpty,
                 ObjectedAt = ObjectedAt,

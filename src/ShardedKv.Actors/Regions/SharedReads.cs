@@ -23,7 +23,7 @@ internal sealed class SharedReads(DirectReads direct, NodeClock clock) : IShared
 
     public bool TryTake(GroupId group, in ReplicaRequest request, IActorRef origin, IActorRef replica)
     {
-        if (!request.IsRead || direct.Routes is not { Meta.FeatureLevel: >= FeatureLevels.SharedRounds }
+        if (!request.IsRead || direct.Routes is null
             || direct.PortOf(group) is not { } port
             || PendingReads<Caller>.Decode(request.Body) is not { } read
             || port.TryReadUnconfirmed(read) is not var (claim, reply))
@@ -39,8 +39,7 @@ internal sealed class SharedReads(DirectReads direct, NodeClock clock) : IShared
     }
 
     /// <summary>The <see cref="ReplicaRequest.SenderTerm"/> for a read that this node sends now.</summary>
-    public TermCheck? OwnTermIn(GroupId group) =>
-        direct.Routes is { Meta.FeatureLevel: >= FeatureLevels.SenderTerms } ? direct.PortOf(group)?.CurrentTerm : null;
+    public TermCheck? OwnTermIn(GroupId group) => direct.PortOf(group)?.CurrentTerm;
 
     public void Flush()
     {

@@ -44,11 +44,11 @@ internal sealed class StoreEngines
     public StoreEngine ForNewStores() =>
         _wantsRocksDb && _directory.AllowsRocksDb ? StoreEngine.RocksDb : StoreEngine.Sqlite;
 
-    /// <summary>Allows RocksDB in the data directory once the cluster permits it. Call with each new state of the
+    /// <summary>Allows RocksDB in an old data directory once the upgrade is final. Call with each new state of the
     /// cluster, before starting the replicas that it places on this node.</summary>
     public void ApplyClusterState(MetaState meta)
     {
-        if (_wantsRocksDb && meta.MayUseRocksDb && !_directory.AllowsRocksDb)
+        if (_wantsRocksDb && !meta.IsBelowOldestLevel && !_directory.AllowsRocksDb)
         {
             try
             {

@@ -199,7 +199,7 @@ internal sealed class StoreComparison : IExtension
         }
     }
 
-    /// <returns>Null if the member has no store or runs an earlier release, which then gets no message of ours.
+    /// <returns>Null if the member has no store.
     /// A member that is silent counts as one whose store is not known yet.</returns>
     private async Task<MemberStore?> AskAsync(Address member)
     {

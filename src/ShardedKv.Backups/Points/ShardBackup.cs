@@ -10,9 +10,6 @@ namespace ShardedKv.Backups.Points;
 /// <param name="Before">The shard in the previous point; null asks for a full copy.</param>
 internal sealed record ShardBackup(string Point, PointShard? Before)
 {
-    /// <summary>Only leaders of earlier versions send it. A full copy that is older is made again.</summary>
-    public DateTimeOffset FullSince { get; init; }
-
     /// <param name="time">The shard's time in milliseconds.</param>
     /// <param name="stateHash">As <see cref="PointShard.StateHash"/>. Without it, the rows are always compared.</param>
     /// <param name="rows">They are read twice if an earlier layer is damaged or cannot be read.</param>
@@ -21,7 +18,7 @@ internal sealed record ShardBackup(string Point, PointShard? Before)
         BackupRepository repository, BackupHeader header, long time, ulong? stateHash, IEnumerable<BackupRow> rows,
         CancellationToken cancellation)
     {
-        var before = Before is null || PointId.Parse(Before.Layers[0].Point)?.Time < FullSince ? null : Before;
+        var before = Before;
 
         // The revision alone would not do: after a rollback of the disks, other writes get the same revisions.
         // An empty shard has no hash.

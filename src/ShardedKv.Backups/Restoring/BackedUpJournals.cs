@@ -23,9 +23,6 @@ internal sealed class BackedUpJournals(BackedUpJobs jobs)
 
     public bool HasCollections { get; private set; }
 
-    /// <summary>Whether a collection needs <see cref="Core.Requests.FeatureLevels.LocalIndexes"/>.</summary>
-    public bool HasLocalIndexes { get; private set; }
-
     /// <returns>Null if the backup has no such journal.</returns>
     public byte[]? LayoutOf(string journal) => _layouts.GetValueOrDefault(journal);
 
@@ -49,7 +46,7 @@ internal sealed class BackedUpJournals(BackedUpJobs jobs)
             }
             else if (VersionFence.IsKey(row.Key.Span) || row.HasLocalEntries)
             {
-                (HasCollections, HasLocalIndexes) = (true, true);
+                HasCollections = true;
             }
 
             if (!ApplicationKey.TryRead(row.Key, out var key))

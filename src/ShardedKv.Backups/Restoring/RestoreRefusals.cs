@@ -20,22 +20,6 @@ internal static class RestoreRefusals
                 "If that was interrupted, run it again with the same options, or give up with `skv restore --abandon`.");
         }
 
-        if (target.FeatureLevel < FeatureLevels.Restores)
-        {
-            throw new BackupException(
-                BackupFailure.Refused,
-                $"the cluster is at feature level {target.FeatureLevel}, "
-                + $"and a restore needs level {FeatureLevels.Restores}. Upgrade all nodes first.");
-        }
-
-        if (backup.Survey.Journals.HasLocalIndexes && target.FeatureLevel < FeatureLevels.LocalIndexes)
-        {
-            throw new BackupException(
-                BackupFailure.Refused,
-                $"the cluster is at feature level {target.FeatureLevel}, and the backup's collections need level "
-                + $"{FeatureLevels.LocalIndexes}: {FeatureLevels.Remedy}. Nothing was changed.");
-        }
-
         if (backup.Survey.KeyBytes > target.Limits.KeyBytesMax
             || backup.Survey.ValueBytes > target.Limits.ValueBytesMax)
         {

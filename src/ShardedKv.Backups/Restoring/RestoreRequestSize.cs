@@ -8,7 +8,7 @@ namespace ShardedKv.Backups.Restoring;
 /// <param name="mayGrow">False if the cluster may have clients, which would wait behind large requests.</param>
 internal sealed class RestoreRequestSize(bool mayGrow)
 {
-    /// <summary>Nodes of every version take requests of this size.</summary>
+    /// <summary>The size of the first requests.</summary>
     public const int BytesMin = Restore.BytesMax;
 
     public const int BytesMax = Restore.BulkBytesMax;
@@ -34,6 +34,6 @@ internal sealed class RestoreRequestSize(bool mayGrow)
         }
     }
 
-    /// <summary>A node of an earlier version, or a proxy, has refused a large request.</summary>
+    /// <summary>A proxy has refused a large request.</summary>
     public void StaySmall() => _mayGrow = false;
 }

@@ -78,8 +78,7 @@ internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
         }
 
         // A node may be about to delete the very parts that the restore brings back.
-        var mayBeCleaned = backup.Survey.HasLargeValues && written.Count > 0 && !way.IsEmpty && target.HeldFor is null
-            && target.FeatureLevel >= FeatureLevels.Objects;
+        var mayBeCleaned = backup.Survey.HasLargeValues && written.Count > 0 && !way.IsEmpty && target.HeldFor is null;
         await using var paused = mayBeCleaned
             ? await cluster.PauseCleaningAsync(cancellation).ConfigureAwait(false)
             : null;

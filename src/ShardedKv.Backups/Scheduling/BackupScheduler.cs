@@ -1,6 +1,5 @@
 using ShardedKv.Backups.Points;
 using ShardedKv.Backups.Writing;
-using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Backups.Scheduling;
 
@@ -288,14 +287,6 @@ internal sealed class BackupScheduler(
         {
             _newest = new(points[^1], manifest);
             return null;
-        }
-
-        if (facts.FeatureLevel < FeatureLevels.Recoveries)
-        {
-            throw new BackupException(
-                BackupFailure.Refused,
-                $"the cluster is at feature level {facts.FeatureLevel}, and scheduled backups need level "
-                + $"{FeatureLevels.Recoveries}: {FeatureLevels.Remedy}");
         }
 
         if (!repository.IsEncrypted && !policy.UnencryptedUsers && request is not { Users: true })

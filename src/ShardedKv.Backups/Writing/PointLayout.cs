@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using ShardedKv.Backups.Points;
 using ShardedKv.Backups.Targets;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Histories;
 
 namespace ShardedKv.Backups.Writing;
@@ -16,7 +15,7 @@ internal interface IWritesPoints : ITakesCuts
 }
 
 /// <summary>What a point needs of the cluster's own records. They are read before its cut.</summary>
-internal sealed record ClusterFacts(History History, int FeatureLevel)
+internal sealed record ClusterFacts(History History)
 {
     public Guid Cluster => History.Cluster;
 
@@ -91,9 +90,7 @@ internal sealed class PointLayout(
             Dispose();
             var id = NewId(configuration.Cluster, now, sinceParent, cancellation);
             var clock = (_parent?.Clock ?? TimeSpan.Zero) + sinceParent + TimeSpan.FromMilliseconds(1);
-            _name = order.Facts.FeatureLevel >= FeatureLevels.Backups || _parent?.Clock is not null
-                ? PointName.At(clock, configuration.Cluster, id, _parent)
-                : new PointName(configuration.Cluster, id, _parent?.Id);
+            _name = PointName.At(clock, configuration.Cluster, id, _parent);
             _hold = new PointHold(repository.Target, configuration.Cluster, _parent?.Id, id, time, cancellation);
             var parent = ReadParent(cancellation);
             if (parent is not null && order.Facts.IsReplacedBy(parent))

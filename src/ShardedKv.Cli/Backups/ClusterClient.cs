@@ -4,7 +4,6 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using ShardedKv.Backups;
-using ShardedKv.Backups.Points;
 using ShardedKv.Client;
 using ShardedKv.Client.Http;
 using ShardedKv.Core.Configurations;
@@ -103,10 +102,9 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
         return cut?.Shards.ToDictionary(shard => shard.Shard, shard => shard.Cut);
     }
 
-    /// <returns>Why it has failed; null if it has not, or if the nodes are too old to record an origin.</returns>
+    /// <returns>Why it has failed; null if it has not.</returns>
     public async Task<string?> RecordOriginAsync(string point, string[] ancestors, CancellationToken cancellation)
     {
-        var manifests = Array.FindAll(ancestors, OriginLines.IsManifest);
         var origin = new OriginDocument { Point = point, Ancestors = ancestors };
         var request =
             NodeRequest.To(ClusterRoutes.Origin, ContractJson.Write(origin, ContractJson.Types.OriginDocument));
@@ -115,13 +113,7 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
             async attempt => await _cluster.Http.SendAsync(attempt.Node, request, attempt.Left, cancellation)
                 .ConfigureAwait(false) switch
             {
-                NodeAnswer.Answered { IsSuccess: true } or NodeAnswer.Answered { Status: 404 or 501 }
-                    or { IsUnknownPath: true } => new Verdict<string?>.Settled(null),
-
-                // Earlier versions take only the names of manifests.
-                NodeAnswer.Answered { Status: 400 } when manifests.Length < ancestors.Length =>
-                    new Verdict<string?>.Settled(manifests is [] ? null
-                        : await RecordOriginAsync(point, manifests, cancellation).ConfigureAwait(false)),
+                NodeAnswer.Answered { IsSuccess: true } => new Verdict<string?>.Settled(null),
                 var refused when refused is NodeAnswer.Answered { Status: < 500 } or { Foreign.Status: < 500 } =>
                     new Verdict<string?>.Settled(refused.Words),
                 var other => new Verdict<string?>.Elsewhere(other.Words),

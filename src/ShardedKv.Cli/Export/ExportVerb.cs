@@ -3,7 +3,6 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using ShardedKv.Cli.Credentials;
 using ShardedKv.Cli.Files;
-using ShardedKv.Cli.Keys;
 using ShardedKv.Cli.Options;
 using ShardedKv.Cli.Progress;
 using ShardedKv.Cli.Terminal;
@@ -91,7 +90,6 @@ internal sealed class ExportVerb
         var scan = new Scan(range) { Tier = _read.Tier(arguments), Limit = Scan.LimitMax };
         var patience = DurationOption.Read("--timeout", arguments.GetValue(_timeout)!);
         using var client = new KvClient(_connection.Read(arguments) with { Timeout = patience });
-        var check = ExportCheck.WarnAsync(_connection.Read(arguments), cancellation);
         var finding = LeftOutData.FindAsync(
             _connection.Read(arguments) with { Timeout = patience }, range, cancellation);
         var (start, end) = (ExportPosition.Beginning, ExportPosition.Beginning);
@@ -119,7 +117,6 @@ internal sealed class ExportVerb
             throw new OutputException($"The export cannot be written to '{path}': {failure.Message}");
         }
 
-        await ExportCheck.FinishAsync(check, cancellation).ConfigureAwait(false);
         var leftOut = await finding.ConfigureAwait(false) is [_, ..] found ? found : null;
         if (leftOut is not null && !arguments.GetValue(_json))
         {

@@ -97,8 +97,6 @@ internal sealed class ScanVerb
         using var client = new KvClient(_connection.Read(arguments) with { Timeout = patience });
 
         var asked = AskAsync(null, _session.Read(arguments));
-        var isExport = arguments.GetValue(_json) && scan.Content == ScanContent.Values;
-        var check = isExport ? ExportCheck.WarnAsync(_connection.Read(arguments), cancellation) : Task.CompletedTask;
         while (true)
         {
             var answer = await asked.ConfigureAwait(false);
@@ -114,7 +112,6 @@ internal sealed class ScanVerb
             await Output.BytesAsync(print(part, scan.Content)).ConfigureAwait(false);
             if (isLast || Output.HasNoReader)
             {
-                await ExportCheck.FinishAsync(check, cancellation).ConfigureAwait(false);
                 await _session.ShowAsync(arguments, answer).ConfigureAwait(false);
                 return (int)ExitCode.Ok;
             }

@@ -4,7 +4,6 @@ using ShardedKv.Cli.Terminal;
 using ShardedKv.Client;
 using ShardedKv.Client.Http;
 using ShardedKv.Core.Operations;
-using ShardedKv.Core.Requests;
 using ShardedKv.Http.Json;
 using ShardedKv.Http.Problems;
 using ShardedKv.Http.Recoveries;
@@ -93,7 +92,7 @@ internal sealed class RecoveryClient(KvClientOptions options, TimeSpan patience)
         // A node that has come back without its data has no history, and waits for this recovery to admit it.
         var running = views.Where(other => other?.Cluster == view?.Cluster && other?.Cluster is not null)
             .SelectMany(other => other!.Nodes.Where(node => node.Self))
-            .Where(node => node is not { History: null, SupportedLevel: >= FeatureLevels.Histories })
+            .Where(node => node.History is not null)
             .Select(node => node.Name)
             .Intersect(plan.LostNodes.Select(node => node.Value))
             .ToList();

@@ -17,7 +17,7 @@ internal static class LongTokens
 
         foreach (var (name, value) in request.Headers)
         {
-            if (!IsSplit(request, name, value))
+            if (!IsSplit(name, value))
             {
                 message.Headers.TryAddWithoutValidation(name, value);
                 continue;
@@ -29,13 +29,6 @@ internal static class LongTokens
             }
         }
     }
-
-    /// <summary>Whether a node of an earlier version may have refused a token because it read only its first piece.
-    /// </summary>
-    public static bool MayNeedWholeTokens(NodeRequest request, NodeAnswer answer) =>
-        answer is NodeAnswer.Answered { Status: 400 } refused
-        && (refused.Is(ProblemTypes.MalformedSessionToken) || refused.Is(ProblemTypes.MalformedSince))
-        && request.Headers.Any(header => IsSplit(request, header.Name, header.Value));
 
     /// <summary>Returns the answer as the node would have given it without the preference.</summary>
     public static NodeAnswer.Answered Restore(
@@ -73,8 +66,8 @@ internal static class LongTokens
         };
     }
 
-    private static bool IsSplit(NodeRequest request, string name, string value) =>
-        value.Length > ShortTokens.PieceCharactersMax && !request.KeepsTokensWhole
+    private static bool IsSplit(string name, string value) =>
+        value.Length > ShortTokens.PieceCharactersMax
         && name is StoreHeaders.SessionToken or StoreHeaders.LastEventId;
 
     private static string? SessionOf(NodeRequest request) =>

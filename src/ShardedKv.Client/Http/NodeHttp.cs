@@ -122,14 +122,7 @@ internal sealed class NodeHttp : IDisposable
 
             var answer = await ReadAsync(response, time.Token).ConfigureAwait(false);
             answer = LongTokens.Restore(request, response, answer);
-            if (!LongTokens.MayNeedWholeTokens(request, answer))
-            {
-                return ForeignAnswers.Judge(node, request.Target, WithAdvice(answer));
-            }
-
-            var rest = left - Stopwatch.GetElapsedTime(began);
-            return await SendOnceAsync(node, request with { KeepsTokensWhole = true }, token, rest, cancellation)
-                .ConfigureAwait(false);
+            return ForeignAnswers.Judge(node, request.Target, WithAdvice(answer));
         }
         catch (HttpRequestException failure) when (failure.HttpRequestError == HttpRequestError.SecureConnectionError)
         {

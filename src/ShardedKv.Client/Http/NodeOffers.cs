@@ -12,7 +12,7 @@ internal sealed class NodeOffers(NodeHttp http, Uri node, TimeProvider time)
 {
     public static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(2);
 
-    /// <summary>For an address that has answered but offers nothing, such as a node of an earlier version.</summary>
+    /// <summary>For an address that has answered but offers nothing.</summary>
     public static readonly TimeSpan RefusedInterval = TimeSpan.FromMinutes(1);
 
     private volatile Offer? _offer;

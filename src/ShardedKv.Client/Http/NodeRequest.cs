@@ -38,9 +38,6 @@ internal sealed record NodeRequest(HttpMethod Method, string Target, ReadOnlyMem
     /// <summary>Its answer can have a token that names every shard.</summary>
     public bool SpansShards { get; init; }
 
-    /// <summary>A long token goes into one header, as nodes of earlier versions need it.</summary>
-    public bool KeepsTokensWhole { get; init; }
-
     /// <summary>The caller sends it again by itself, and has to hear of an outage without delay.</summary>
     public bool IsPolled { get; init; }
 

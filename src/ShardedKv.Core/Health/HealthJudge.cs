@@ -5,8 +5,7 @@ namespace ShardedKv.Core.Health;
 
 /// <summary>Turns a status into the one verdict on the cluster's health. The console, <c>skv health</c> and the .NET
 /// health check only show its result, so a new kind of finding is added here and nowhere else.</summary>
-/// <remarks>A node adds the result to its status. <c>skv</c> judges the status again with its own probes, which also
-/// works for nodes of earlier releases.</remarks>
+/// <remarks>A node adds the result to its status. <c>skv</c> judges the status again with its own probes.</remarks>
 internal static class HealthJudge
 {
     /// <summary>The verdict if no node gives a status.</summary>

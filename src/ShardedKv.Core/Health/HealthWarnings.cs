@@ -47,15 +47,12 @@ internal static class HealthWarnings
             yield break;
         }
 
-        var level = status.FeatureLevel < FeatureLevels.SmallClusters ? FeatureLevels.SmallClusters : (int?)null;
         var voters = nodes.Voters.Where(node => status.Groups.Any(
             group => group.Replicas.Any(replica => replica.Node == node.Name && !replica.IsLeaving))).ToList();
         if (voters is [var voter])
         {
             var other = nodes.Voters.First(node => node != voter);
-            var copy = other.Replicas > 0 ? "keeps a copy that may lag"
-                : level is null ? "has no copy"
-                : $"gets no copy below feature level {level}";
+            var copy = other.Replicas > 0 ? "keeps a copy that may lag" : "has no copy";
             yield return Finding(
                 "one-voter", Warning,
                 $"only {voter.Name} votes, so only its copy of a write is certain; {other.Name} {copy}",
@@ -69,8 +66,7 @@ internal static class HealthWarnings
         {
             yield return Finding(
                 "two-voters", Note, $"the cluster stops while either of {Names(voters)} is down",
-                "Add a third node, or drain one of the two before you remove it."
-                    + (level is null ? "" : $" That drain needs feature level {level}."));
+                "Add a third node, or drain one of the two before you remove it.");
         }
     }
 

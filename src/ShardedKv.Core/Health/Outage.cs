@@ -117,15 +117,8 @@ internal static class Outage
         return string.Join(' ', advice);
     }
 
-    /// <summary>Below the level of small clusters, each replica of a data group needs a node that stays.</summary>
-    private static bool CanDrainMissingNodes(ClusterStatus status)
-    {
-        var staying = status.Nodes.Count(
-            node => node is { Reachable: true, IsDraining: false, IsDrained: false, IsReadOnly: false });
-        return !status.Groups.IsEmpty && status.Groups.All(group => group.LeaderNode is not null
-            && (status.FeatureLevel >= Requests.FeatureLevels.SmallClusters || group.Group == 0
-                || group.Replicas.Count(replica => !replica.IsLeaving) <= staying));
-    }
+    private static bool CanDrainMissingNodes(ClusterStatus status) =>
+        !status.Groups.IsEmpty && status.Groups.All(group => group.LeaderNode is not null);
 
     private static bool HasMajorities(ClusterStatus status, IEnumerable<string> down) =>
         status.Groups.All(group => HasMajority(group, node => !down.Contains(node)));

@@ -117,7 +117,7 @@ internal sealed class ObjectUpload(ObjectRequests store, Key key, ObjectPut with
         var reply = await SendAsync(write, cancellation).ConfigureAwait(false);
         if (reply is Rejected { Reason: RejectReason.IsObject })
         {
-            return await CommitByTransactionAsync(place, head, cancellation).ConfigureAwait(false);
+            throw GivenUp;
         }
 
         // A named upload that was refused keeps its parts, so that it can be tried again without sending them.
@@ -128,34 +128,6 @@ internal sealed class ObjectUpload(ObjectRequests store, Key key, ObjectPut with
 
         return reply;
     }
-
-    /// <summary>For a cluster with nodes of an earlier version. It also tells whether the upload was given
-    /// up.</summary>
-    private async Task<KvReply> CommitByTransactionAsync(
-        UploadPlace place, ObjectHead head, CancellationToken cancellation)
-    {
-        var record = ObjectKeys.Record(place.Id);
-        var isLive = new Compare(record, new IfValue(place.LiveRecord));
-        var transaction = new Transaction(
-            with.Condition is { } condition ? [isLive, new Compare(key, condition)] : [isLive],
-            [new Put(key, head.Encode()) { ExpiresAfter = with.ExpiresAfter }, new Delete(ObjectKeys.Alive(place.Id))],
-            [new Get(key)]);
-        var reply = await SendAsync(transaction, cancellation).ConfigureAwait(false);
-        return reply switch
-        {
-            TransactionDone { Conflict: null, Replies: [var done, ..] } => done,
-            TransactionDone { Conflict: { } key } when key == record => throw GivenUp,
-            TransactionDone { Replies: [Found found] } => new ConditionFailed(PresentOf(found)),
-            TransactionDone => new ConditionFailed(null),
-            TransactionRefused refused => refused.Why,
-            _ => reply,
-        };
-    }
-
-    private static PresentValue PresentOf(Found found) =>
-        found.Value.Length > PresentValue.BytesMax || ObjectHead.IsHead(found.Value.Span)
-            ? new(found.Revision, null)
-            : new(found.Revision, found.Value);
 
     private KvWrite WriteOf(ReadOnlyMemory<byte> value) => with.Condition is { } condition
         ? new CompareAndSet(key, condition, value) { ExpiresAfter = with.ExpiresAfter }

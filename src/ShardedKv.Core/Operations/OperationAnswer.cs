@@ -21,8 +21,7 @@ public abstract record OperationAnswer
     public sealed record Done(ConfigNumber Number) : OperationAnswer
     {
         /// <summary>
-        /// What the operation could not achieve, in words for people, or null. A drain says here that it cannot keep
-        /// out a node which the cluster has replaced and forgotten.
+        /// What the operation could not achieve, in words for people, or null.
         /// </summary>
         public string? Warning { get; init; }
     }

@@ -1,9 +1,16 @@
 namespace ShardedKv.Core.Requests;
 
-/// <summary>What a replica must know to apply an entry. A level is never reused; a cluster's level (g0) says what every node of it
-/// knows, and nobody writes what lies above it.</summary>
-/// <remarks>An entry's header names the highest level that one of its commands needs, and no more. Rejected: the cluster's level in every header. A leader
-/// that has not heard of g0 would not know it, and after a raise older programs could read nothing at all.</remarks>
+/// <summary>What a replica must know to apply an entry. A level is never reused. A cluster's level says what all of its
+/// nodes know, and nobody writes what lies above it.</summary>
+/// <remarks>
+/// <para>No cluster serves below <see cref="Oldest"/>, so no code chooses what to send or write by a lower level. Those
+/// levels stay because they <b>decide what a stored entry means</b>. A log is never rewritten, and each entry is applied
+/// at the level in its header, for ever. So a comparison with one of them must never be changed or removed.
+/// <c>StoredMeaningTests</c> lists all such comparisons, which are in the rules of the data groups and the meta group.
+/// A number that is missing here belongs to a level that no entry needs.</para>
+/// <para>An entry's header names the highest level that one of its commands needs. The cluster's level would not do: a
+/// leader that has not heard of the meta group does not know it.</para>
+/// </remarks>
 internal static class FeatureLevels
 {
     public const int First = 1;
@@ -26,8 +33,7 @@ internal static class FeatureLevels
     /// <summary>Writes under an id that their sender gave them.</summary>
     public const int RequestIds = 7;
 
-    /// <summary>A shard that moves keeps its own time. A group of any cluster writes it: the release before cannot run beside this one, so nobody is there who
-    /// does not know it.</summary>
+    /// <summary>A shard that moves keeps its own time. Clusters of any level have written it.</summary>
     public const int ShardTimes = 8;
 
     /// <summary>CompareAndDelete, and the condition that a key is there.</summary>
@@ -39,16 +45,13 @@ internal static class FeatureLevels
     /// <summary>g0 keeps where a node's links listen.</summary>
     public const int LinkAddresses = 11;
 
-    /// <summary>Stores keep large values apart from their keys (their format 3). No entry needs it: below it, a node may go back to a program that cannot open such a store.</summary>
-    public const int LargeValues = 12;
-
     /// <summary>Replicas answer a <see cref="Scan"/> of a shard. No entry needs it.</summary>
     public const int Scans = 13;
 
     /// <summary>Increment.</summary>
     public const int Counters = 14;
 
-    /// <summary>Keys may lie by a part of theirs: <see cref="Core.Keys.KeyHashing.Tag"/>, which only new clusters have.</summary>
+    /// <summary>Keys may lie by a part of theirs: <see cref="Keys.KeyHashing.Tag"/>.</summary>
     public const int KeyTags = 15;
 
     /// <summary>Keys that expire.</summary>
@@ -75,19 +78,12 @@ internal static class FeatureLevels
     /// <summary>Values that are stored in parts, below keys that listings and watches pass over.</summary>
     public const int Objects = 23;
 
-    /// <summary>Who asks how a transaction was decided says which part waits for it: of two transactions under one id, the second gets no answer that was meant for the first.</summary>
-    public const int TransactionParts = 24;
-
     /// <summary>An upload ends with an ordinary write of its key instead of a transaction. No entry needs it: all nodes
     /// must end uploads in the same way, or a retry at another node would be applied a second time.</summary>
     internal const int UploadWrites = 25;
 
     /// <summary>The changes that a shard keeps for watchers leave out the parts of large values.</summary>
     internal const int LeanChanges = 26;
-
-    /// <summary>Every replica reports in a listing how long each key has left. No entry needs it. Below this level, an
-    /// export can lack expiry times, and the command line warns of that.</summary>
-    public const int ListedExpiry = 27;
 
     /// <summary>A prepared key does not expire, and only the deciding shard recognizes a retry of a transaction.
     /// </summary>
@@ -121,15 +117,10 @@ internal static class FeatureLevels
     /// <summary>The request that sets a value and keeps the key's time to live.</summary>
     internal const int Overwrites = 37;
 
-    /// <summary>Stores are kept in RocksDB (their format 4). No entry needs it: below it, a node may go back to a
-    /// program that cannot open such a store.</summary>
-    internal const int RocksDbStores = 38;
-
     /// <summary>A shard that no client is using moves in larger pieces.</summary>
     internal const int BulkPieces = 39;
 
-    /// <summary>Watches can report the keys of Akka.Persistence. No entry needs it: an older replica would leave those
-    /// changes out.</summary>
+    /// <summary>Watches can report the keys of Akka.Persistence. No entry needs it.</summary>
     internal const int PersistenceWatches = 40;
 
     /// <summary>Nodes answer each other's calls, which scheduled backups need. Groups can be halted and resumed by a
@@ -138,9 +129,6 @@ internal static class FeatureLevels
 
     /// <summary>The meta group keeps users, roles and tokens, and a read can ask which user holds a lock.</summary>
     internal const int Logins = 42;
-
-    /// <summary>Nodes answer a round that confirms the reads of many groups at once. No entry needs it.</summary>
-    internal const int SharedRounds = 43;
 
     /// <summary>The meta group keeps verdicts on members of Akka.Cluster. A write can name its member, and a shard can
     /// revoke a member's writes.</summary>
@@ -182,9 +170,6 @@ internal static class FeatureLevels
     /// refuses a value that was indexed by an outdated definition.</summary>
     internal const int LocalIndexes = 52;
 
-    /// <summary>A read that one voter's node sends to another names the sender's term. No entry needs it.</summary>
-    internal const int SenderTerms = LocalIndexes;
-
     /// <summary>A group with one voter can have standbys, which it promotes in place. Drains can shrink a group to one
     /// voter.</summary>
     internal const int SmallClusters = 53;
@@ -207,9 +192,9 @@ internal static class FeatureLevels
     /// its standby.</summary>
     internal const int Switchovers = HeldRestores;
 
-    /// <summary>By default, the levels up to this one take effect as soon as all nodes know them, as earlier releases
-    /// have promised. Every higher level first waits, so that a release can be rolled back.</summary>
-    internal const int LastImmediate = ParallelCommits;
+    /// <summary>The highest level of the last release, and the lowest at which a cluster serves. The levels up to it
+    /// matter only for what a stored entry means.</summary>
+    internal const int Oldest = BulkRestores;
 
     /// <summary>Ends the message of a request that the cluster's level does not allow.</summary>
     internal const string Remedy =

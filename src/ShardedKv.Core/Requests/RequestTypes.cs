@@ -161,7 +161,7 @@ internal static class RequestTypes
 
     public static readonly RequestType BreakLock = LockBreak(RequestKind.BreakLock);
 
-    // A cut changes neither a log nor a store, so it needs no feature level. An older leader rejects its steps.
+    // A cut changes neither a log nor a store, so it needs no feature level.
     public static readonly RequestType CutStep = Declare(
         new("cut", RequestKind.CutStep, FeatureLevels.First, Subject.Shard, Access.Read), Urgent | HoldsWrites);
 

@@ -8,19 +8,11 @@ namespace ShardedKv.Core.Requests;
 internal static class RestoreParts
 {
     /// <returns>How many rows the shard has received, or why it has refused the first part.</returns>
+    /// <remarks>Parts that are sent together share log entries and syncs. A part behind one that has failed, or that
+    /// overtakes another, changes nothing, and the client continues from the count in the answer.</remarks>
     public static async Task<KvReply> AskAsync(Restore whole, Func<Restore, Task<KvReply>> ask)
     {
-        var reply = await AskAsync(Divide(whole, Restore.BulkBytesMax), ask).ConfigureAwait(false);
-        return whole.IsBulk && reply is Rejected { Reason: RejectReason.FeatureLevel }
-            ? await AskAsync(Divide(whole, Restore.BytesMax), ask).ConfigureAwait(false)
-            : reply;
-    }
-
-    /// <summary>Parts that are sent together share log entries and syncs. A part behind one that has failed, or that
-    /// overtakes another, changes nothing, and the client continues from the count in the answer.</summary>
-    private static async Task<KvReply> AskAsync(List<Restore> parts, Func<Restore, Task<KvReply>> ask)
-    {
-        var replies = await Task.WhenAll(parts.Select(ask)).ConfigureAwait(false);
+        var replies = await Task.WhenAll(Divide(whole, Restore.BulkBytesMax).Select(ask)).ConfigureAwait(false);
         return replies[0] is Restored ? replies.OfType<Restored>().MaxBy(restored => restored.Rows)! : replies[0];
     }
 

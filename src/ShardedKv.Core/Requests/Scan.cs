@@ -186,8 +186,7 @@ public readonly record struct ScannedRow(Key Key, Revision Revision, ReadOnlyMem
 {
     /// <summary>The time that the key has left, at least a millisecond; null if it never expires. To copy the key,
     /// pass it as <see cref="Put.ExpiresAfter"/>.</summary>
-    /// <remarks>Nodes of earlier versions do not report it, so it can also be null until all nodes are upgraded.
-    /// It changes from one read to the next, so equality ignores it.</remarks>
+    /// <remarks>It changes from one read to the next, so equality ignores it.</remarks>
     public TimeSpan? ExpiresIn { get; init; }
 
     public bool Equals(ScannedRow other) => Key == other.Key && Revision == other.Revision && Value.Span.SequenceEqual(other.Value.Span);

@@ -23,9 +23,8 @@ namespace ShardedKv.Core.Requests;
 /// </para>
 /// <para>
 /// With a <see cref="KvWrite.Id"/>, an unchanged retry within <see cref="StoreLimits.SessionLifetime"/> is applied at
-/// most once, in all shards. During a rolling upgrade from an earlier release, retry a transaction across shards within
-/// half of that time, because a later retry can repeat one shard's part. <see cref="OutcomeUnknown"/> can also mean
-/// that the transaction was applied but its results were lost; its reason then says so.
+/// most once, in all shards. <see cref="OutcomeUnknown"/> can also mean that the transaction was applied but its
+/// results were lost; its reason then says so.
 /// </para>
 /// <para>
 /// In each shard a transaction can return <see cref="Batch.ReadBytesMax"/> bytes of values, and its

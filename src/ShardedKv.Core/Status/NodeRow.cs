@@ -67,7 +67,7 @@ public sealed record NodeRow(string Name, string? HttpAddress, string? RemotingA
     /// <summary>Says why the cluster's scheduled backups are failing or late. It is null if they are not.</summary>
     public string? BackupWarning { get; init; }
 
-    /// <summary>The name of the node's history. Null if it has none yet, did not answer, or runs an earlier release.
+    /// <summary>The name of the node's history. Null if it has none yet, or did not answer.
     /// </summary>
     public string? History { get; init; }
 

@@ -74,11 +74,7 @@ internal static class ReliableRequests
         var reply = await new RetryLoop(Policy, left).ContinueAsync(store, identified, first, cancellation)
             .ConfigureAwait(false);
         taken.IsAnswered = reply is not OutcomeUnknown;
-
-        // A cluster with nodes of the first release has no request ids.
-        return reply is Rejected { Reason: RejectReason.FeatureLevel }
-            ? await new RetryLoop(Policy, left).AskAsync(store, write, cancellation).ConfigureAwait(false)
-            : reply;
+        return reply;
     }
 
     private static KvException FailureOf(KvRequest request, KvReply reply, CancellationToken cancellation)

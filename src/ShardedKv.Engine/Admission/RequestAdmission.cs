@@ -222,10 +222,7 @@ internal sealed class RequestAdmission<TClient>(
     /// the request starts or its deadline passes.</summary>
     public void TryStart(PendingRequest<TClient> pending, MonotonicTime now)
     {
-        if (routes.IsKnown)
-        {
-            pending.Request = LockRequestRules.AtLevel(pending.Request, routes.Meta.FeatureLevel);
-        }
+        pending.Request = LockRequestRules.WithLabel(pending.Request);
 
         var request = pending.Request;
         if (!routes.Admits(request))

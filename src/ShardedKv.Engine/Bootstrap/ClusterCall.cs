@@ -7,33 +7,24 @@ namespace ShardedKv.Engine.Bootstrap;
 /// Describes a hello from a cluster member (the caller) that tries to connect to the node that it expects at this
 /// node's address (the callee).
 /// </summary>
-/// <param name="Callee">The node name that the caller expects. Null if the caller runs an earlier release, which does
-/// not send it.</param>
+/// <param name="Callee">The node name that the caller expects. Null if the hello does not say.</param>
 internal sealed record ClusterCall(NodeName From, ClusterId Cluster, NodeName? Callee)
 {
     /// <summary>The ID of the caller's data directory.</summary>
     public IncarnationId Incarnation { get; init; }
 
-    /// <summary>The caller's report of its history. Null if the caller runs an earlier release.</summary>
+    /// <summary>The caller's report of its history. Null if the hello has none.</summary>
     public HistoryReport? History { get; init; }
 
-    /// <summary>The cluster in whose favor the caller's cluster has stopped, or null if there is none.</summary>
-    public ClusterId? YieldedTo { get; init; }
+    public bool IsStopped => History is { IsStopped: true };
 
-    public bool IsStopped => YieldedTo is not null || History is { IsStopped: true };
-
-    /// <summary>
-    /// The caller's history. For an earlier release this is a blank report, which matches every history of its cluster.
-    /// </summary>
+    /// <summary>The caller's history, or a blank report, which matches every history of its cluster.</summary>
     public HistoryReport Report => History ?? new(new History(Cluster.Value))
     {
         Node = From.Value,
         TimeOfDay = ObjectedAt,
         HasMajority = Leads || ObjectedAt is not null,
         IsBlank = true,
-        Choice = YieldedTo is { } to
-            ? new(new(new History(to.Value)) { HasMajority = true }, IsStopped: true, IsAutomatic: true, Number: 0)
-            : null,
     };
 
     /// <summary>

@@ -166,21 +166,10 @@ internal sealed class DiscoveryBootstrap
         _effects.TryDequeue(out effect);
 
     /// <summary>Builds the message with which this node announces itself.</summary>
-    /// <remarks>
-    /// Only the first node of a list creates a cluster. A member of a running cluster puts itself first, so that not
-    /// even a receiver of an earlier release creates a cluster from the list.
-    /// </remarks>
     private DiscoveryBootstrapMessage Greeting(bool isAnswer) =>
         OnlyAsks ? new DiscoveryBootstrapMessage.Question { IsReadOnly = true }
         : IsFormed ? new DiscoveryBootstrapMessage.Greeting(_total, [_self, .. _peers], isAnswer) { IsFormed = true }
         : new DiscoveryBootstrapMessage.Greeting(_total, _record.Decided, isAnswer);
-
-    /// <summary>
-    /// Returns whether the greeting shows that a cluster already exists. An earlier release does not say so, but it may
-    /// name this node as the sole founder, with a data directory that this node has lost.
-    /// </summary>
-    private bool TellsOfFormedCluster(DiscoveryBootstrapMessage.Greeting greeting) => greeting.IsFormed
-        || (greeting.Cluster is [var only] && only.Name == _self.Name && only.Incarnation != _self.Incarnation);
 
     private void Handle(FirstNode from, DiscoveryBootstrapMessage.Greeting greeting, MonotonicTime now)
     {
@@ -190,7 +179,7 @@ internal sealed class DiscoveryBootstrap
         }
 
         _hasMetRunningCluster |= greeting is { IsFormed: true, Cluster.Length: > 1 };
-        if (_record.Decided.IsEmpty && from != _self && TellsOfFormedCluster(greeting))
+        if (_record.Decided.IsEmpty && from != _self && greeting.IsFormed)
         {
             // A node that is not in its own list can only join.
             _record = _record with { IsFormed = true };

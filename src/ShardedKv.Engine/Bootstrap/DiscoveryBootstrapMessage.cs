@@ -27,7 +27,7 @@ internal abstract record DiscoveryBootstrapMessage
     public sealed record Question : DiscoveryBootstrapMessage
     {
         /// <summary>The sender is a read-only node that knows of no cluster, so the founders need not wait for its
-        /// greeting. Earlier releases take it for a client.</summary>
+        /// greeting.</summary>
         [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
         public bool IsReadOnly { get; init; }
     }
@@ -40,17 +40,16 @@ internal abstract record DiscoveryBootstrapMessage
         : DiscoveryBootstrapMessage
     {
         /// <summary>The cluster exists already, and the list has the sender and the nodes that it is connected to.
-        /// Otherwise the list has the founders. Earlier releases neither send nor read this.</summary>
+        /// Otherwise the list has the founders.</summary>
         public bool IsFormed { get; init; }
 
-        /// <summary>The ID of the sender's cluster. Null if it has none yet, or runs an earlier release.</summary>
+        /// <summary>The ID of the sender's cluster. Null if it has none yet.</summary>
         public Guid? Store { get; init; }
 
         /// <summary>The sender's time, in milliseconds since 1970. Null unless its cluster works.</summary>
         public long? TimeOfDay { get; init; }
 
-        /// <summary>An encoded <see cref="Histories.HistoryReport"/>. Null if the sender has no cluster yet, or runs an
-        /// earlier release.</summary>
+        /// <summary>An encoded <see cref="Histories.HistoryReport"/>. Null if the sender has no cluster yet.</summary>
         public byte[]? History { get; init; }
     }
 

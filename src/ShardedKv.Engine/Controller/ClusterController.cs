@@ -1,7 +1,6 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Balancing;
 using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Deployments;
@@ -10,11 +9,11 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Controller;
 
-/// <summary>Runs the controller on the node that leads the meta group (g0). It keeps the nodes' reports, measures how
+/// <summary>Holds the controller's knowledge beside the meta group (g0). It keeps the nodes' reports, measures how
 /// long each node has been unreachable, and passes those facts to <see cref="ControllerDirector"/>,
 /// <see cref="LeaderSpread"/> and the balancer, which choose the next step.</summary>
 /// <remarks>
-/// <para><see cref="ClusterNode{TAsker}"/> owns it, and calls it from one thread at a time. While the node leads g0,
+/// <para><see cref="ControllerCore"/> owns it, and calls it from one thread at a time. While the node leads g0,
 /// each round is a call to <see cref="Observe"/>, then to <see cref="RecordReport"/> with the node's own report if
 /// reports are due, and then to <see cref="Next"/>. Other nodes' reports arrive through <see cref="RecordReport"/> at
 /// any time.</para>
@@ -68,13 +67,14 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
 
     /// <summary>The distances between nodes. The node updates them even while another node leads the meta
     /// group.</summary>
-    public NodeDistances Distances { get; init; } = new();
+    public NodeDistances Distances { get; set; } = new();
 
     /// <summary>Whether a change is in progress whose next step depends on the groups' reports. Reports are then
     /// collected more often than the node ticks.</summary>
     public static bool IsBusy(MetaState? meta) =>
         meta is not null
-        && (meta.Planned is not null || !meta.Left.IsEmpty || meta.Operations.Any(operation => operation.IsPending)
+        && (meta.IsBelowOldestLevel || meta.Planned is not null || !meta.Left.IsEmpty
+            || meta.Operations.Any(operation => operation.IsPending)
             || meta.Placements.Values.Any(placement => placement.Replicas.Any(replica => replica.IsLeaving)
                 || (placement.Standbys.Any() && placement.Replicas.Length + placement.Standbys.Count() > 2)));
 
@@ -89,21 +89,10 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
         hasNewReports = true;
     }
 
-    /// <summary>Forgets the reports of nodes that have left. A node receives reports whenever it collects the status,
-    /// so this is needed even on a node that does not lead the meta group.</summary>
-    public void ForgetDeparted(MetaState meta, IEnumerable<NodeName> others) =>
-        reports.Keep(node => node == self || meta.Nodes.ContainsKey(node) || others.Contains(node));
-
     /// <summary>Whether another process may be running under this node's name; see
     /// <see cref="GroupReports.IsNameInUseElsewhere"/>. Only the leader of g0 calls it.</summary>
     public bool IsNameInUseElsewhere(NodeRecord node, IEnumerable<NodeName> others) =>
         reports.IsNameInUseElsewhere(node, others.Append(self));
-
-    /// <summary>Whether a read-only node asks to become a voter only because its program may not know the setting.
-    /// </summary>
-    public bool MayIgnoreReadOnly(MetaState meta, NodeRecord node) =>
-        !node.IsReadOnly && meta.IsReadOnly(node.Name)
-        && reports.FeatureLevels(reachable).GetValueOrDefault(node.Name) < FeatureLevels.ReadOnlyNodes;
 
     /// <summary>Whether all nodes that count for the feature level have reported that they support this
     /// level.</summary>
@@ -251,7 +240,7 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
             return new ControllerStep.Propose(command);
         }
 
-        if (meta is null || Since(handedOverAt) < HandOverPause)
+        if (meta is not { IsBelowOldestLevel: false } || Since(handedOverAt) < HandOverPause)
         {
             return null;
         }
@@ -266,7 +255,7 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
     // No leader is moved while a configuration is planned. A transfer pauses the group's writes, and the new leader
     // would have to restart the group's shard copies.
     private ControllerStep.HandOver? SpreadLeaders(MetaState meta, DirectorSettings director, ControllerFacts facts) =>
-        spreadsLeaders && meta is { FeatureLevel: >= FeatureLevels.Members, Planned: null }
+        spreadsLeaders && meta.Planned is null
         && LeaderSpread.Next(meta, director, facts) is { } move
         && meta.Placements[move.Group].Find(facts.Members[move.Group].Leader) is { } leads
             ? new ControllerStep.HandOver(move, leads.Node)

@@ -35,6 +35,14 @@ internal abstract record ClusterEffect
     /// <param name="Waited">Null deletes what was written.</param>
     public sealed record SaveLevelWait(TimeSpan? Waited) : ClusterEffect;
 
+    /// <summary>Stop this node's controller, if it has one, and start one for this term of g0.</summary>
+    /// <param name="Term">Null if the node no longer leads g0.</param>
+    public sealed record ReplaceController(Raft.Term? Term) : ClusterEffect;
+
+    /// <summary>Send the controller a message, and pass its answer to
+    /// <see cref="ClusterNode{TAsker}.ControllerAnswered"/> unless it was replaced in between.</summary>
+    public sealed record TellController(ControllerInput Input) : ClusterEffect;
+
     /// <summary>Ask all reachable nodes for a report on themselves and their groups.</summary>
     public sealed record AskReports : ClusterEffect;
 

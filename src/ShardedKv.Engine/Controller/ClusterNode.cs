@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Deployments;
 using ShardedKv.Engine.Meta;
@@ -12,7 +11,8 @@ using ShardedKv.Raft;
 namespace ShardedKv.Engine.Controller;
 
 /// <summary>Makes all of one node's decisions about the meta group (g0). It keeps the node's copy of g0's state
-/// current, forwards local requests to g0's leader, and runs the controller while this node is that leader.</summary>
+/// current, forwards local requests to g0's leader, and talks to the controller while this node is that leader.
+/// </summary>
 /// <remarks>
 /// <para>The class does no I/O, reads no clock and is not thread-safe. <c>NodeCore</c> drives it from the node's actor.
 /// For each input, it calls <see cref="SetView"/> with the current view, then the input method, and then
@@ -28,7 +28,7 @@ namespace ShardedKv.Engine.Controller;
 internal sealed class ClusterNode<TAsker>
 {
     private readonly Queue<ClusterEffect> effects = [];
-    private readonly ClusterController controller;
+    private readonly ControllerMailbox controller;
     private readonly MetaProposals proposals;
     private readonly MetaFollower follower;
     private readonly MetaConfirmations confirmations;
@@ -41,27 +41,25 @@ internal sealed class ClusterNode<TAsker>
     private readonly LastPointGate lastPoint;
     private readonly LeaderPreference preference;
     private readonly LevelWait levelWait;
-    private RequestId? warnedOf;
     private ClusterView view = new(default, [], [], [], null, null);
 
     /// <summary>Creates the logic for a node that has no state of g0 yet.</summary>
-    /// <param name="settings">The settings for the <see cref="ClusterController"/>.</param>
+    /// <param name="settings">The settings that the node shares with the controller.</param>
     /// <param name="newRequest">Returns a new request ID on each call.</param>
     /// <param name="firstQuestion">A random number from which <see cref="MetaConfirmations"/> numbers its
     /// questions.</param>
     public ClusterNode(
         NodeRecord self,
         DirectorSettings settings,
-        bool spreadsLeaders,
         Func<RequestId> newRequest,
         long firstQuestion,
         HostTraits? host = null)
     {
         (name, replicasWanted, host) = (self.Name, settings.ReplicasWanted, host ?? new HostTraits());
-        controller = new ClusterController(self.Name, settings, spreadsLeaders);
+        controller = new ControllerMailbox(effects);
         preference = new LeaderPreference(settings.PreferredLeaderZone, Distances);
         Links = new LinkMap(self.Name);
-        proposals = new MetaProposals(effects, MustWait);
+        proposals = new MetaProposals(effects, ProposeChecked);
         follower = new MetaFollower(self, effects, proposals, newRequest);
         confirmations = new MetaConfirmations(effects, firstQuestion);
         operations = new OperationWaiters<TAsker>(effects, proposals, confirmations);
@@ -69,27 +67,28 @@ internal sealed class ClusterNode<TAsker>
         arrival = new ReadinessGate(self, settings, host, effects, retirements, confirmations);
         lastPoint = new LastPointGate(self.Name, host, effects);
         departure = new ShutdownGate(self, host, retirements, lastPoint);
+        Upgrade = new UpgradeGate(effects);
         levelWait = new LevelWait(host.FeatureLevel, settings.LevelPolicy, host.SavedLevelWait, host.IsNew, effects);
     }
 
     /// <summary>The newest state of g0 that this node has applied. Null until it has one.</summary>
     public MetaState? Meta { get; private set; }
 
+    public UpgradeGate Upgrade { get; }
+
     /// <summary>What this node knows of the links between nodes. The caller sets it before <see cref="Tick"/>.
     /// </summary>
     public LinkMap Links { get; set; }
 
     /// <summary>The round trips in <see cref="Links"/>, with short-lived increases filtered out.</summary>
-    public NodeDistances Distances => controller.Distances;
+    public NodeDistances Distances { get; } = new();
 
     /// <inheritdoc cref="LeaderPreference.SuccessorRanks"/>
     public ImmutableDictionary<NodeName, int> SuccessorRanks =>
         Meta is null ? ImmutableDictionary<NodeName, int>.Empty : preference.SuccessorRanks(Meta, name);
 
-    /// <summary>A warning about the preferred zone for leaders. Null if there is none, or if this node does not lead
-    /// g0.</summary>
-    public string? ZoneWarning =>
-        view.Local is { Leads: not null } && Meta is not null ? controller.ZoneWarning(Meta) : null;
+    /// <inheritdoc cref="ControllerMailbox.Status"/>
+    public ControllerStatus? Controller => controller.Status;
 
     /// <summary>Whether a caller is waiting or a change is in progress. If so, call <see cref="Reconcile"/> soon,
     /// without waiting for the node's next tick.</summary>
@@ -113,27 +112,34 @@ internal sealed class ClusterNode<TAsker>
             ?? (arrival.IsUnconfirmed && !knowsLeader ? "this node has not heard from its cluster yet" : null);
 
     /// <summary>Whether this node, which is stopping, may close its replicas now.</summary>
-    public ShutdownDecision Departure => departure.Decide(Meta, view, arrival.MayHaveBeenReplaced);
+    public ShutdownDecision Departure => Meta is { IsBelowOldestLevel: true } || Upgrade.Refusal is not null
+        ? new(MustWait: false)
+        : departure.Decide(Meta, view, arrival.MayHaveBeenReplaced);
 
     /// <inheritdoc cref="Controller.LevelWait.Report"/>
     public LevelWaitReport? LevelWait => levelWait.Report;
 
-    /// <summary>What the balancer is doing. Null unless this node leads g0.</summary>
-    public string? BalanceState => view.Local is { Leads: not null } ? controller.BalanceState : null;
-
     /// <summary>Sets the time and the node's view of the cluster. Call it before every other input.</summary>
     /// <remarks>A read-only node has the voters confirm the meta group's state, because its own copy may be far
     /// behind.</remarks>
-    public void SetView(ClusterView now) => view = now.Local is { } local && Meta?.IsReadOnly(name) == true
-        ? now with { Local = local with { MayConfirm = false } }
-        : now;
+    public void SetView(ClusterView now)
+    {
+        view = now.Local is { } local && Meta?.IsReadOnly(name) == true
+            ? now with { Local = local with { MayConfirm = false } }
+            : now;
+        controller.StartOrStop(view);
+    }
 
     /// <summary>Does the node's periodic work. Call it once a second.</summary>
     public void Tick()
     {
         Distances.Update(view.Now, Meta?.VotingNodes.Keys ?? [], Links);
+        Upgrade.Tick(view);
         follower.Tick(Meta, view);
-        levelWait.Tick(Meta, name, view);
+        if (Upgrade.IsOpen)
+        {
+            levelWait.Tick(Meta!, name, view);
+        }
     }
 
     /// <summary>Applies a newer state of g0. If this node leads g0, it also sends the state to the other
@@ -149,17 +155,17 @@ internal sealed class ClusterNode<TAsker>
             || meta.Origin.Point != (Meta?.Origin.Point ?? "");
 
         // An older version that is started here learns from the saved state that it must not serve. Otherwise only its
-        // replica of g0 would stay down.
-        var isRaised = meta.FeatureLevel > (Meta?.FeatureLevel ?? FeatureLevels.LastImmediate);
-        if (isRestored || isRaised || meta.IsReadOnly(name) || meta.Access.Version != (Meta?.Access.Version ?? 0))
+        // replica of g0 would stay down. This version learns from it that it need not listen first.
+        var isRaised = meta.FeatureLevel > (Meta?.FeatureLevel ?? 0);
+        Upgrade.Apply(meta);
+        if (Upgrade.IsOpen
+            && (isRestored || isRaised || meta.IsReadOnly(name) || meta.Access.Version != (Meta?.Access.Version ?? 0)))
         {
             effects.Enqueue(new ClusterEffect.Save(MetaStateCodec.Encode(meta)));
         }
 
-        operations.Departed.Update(Meta, meta);
-        controller.ForgetDeparted(meta, view.Reachable);
         Meta = meta;
-        if (view.Local is { Leads: not null })
+        if (view.Local is { Leads: not null } && Upgrade.IsOpen)
         {
             follower.Publish(meta, view);
         }
@@ -179,10 +185,12 @@ internal sealed class ClusterNode<TAsker>
     /// lost, so the caller repeats it until g0's state shows the outcome.</summary>
     public void Propose(MetaCommand change)
     {
-        var mayPropose = change is RaiseLevel
-            ? view.Local is not { Leads: not null } || !MustWait(change)
-            : Meta?.FeatureLevel >= MetaCommandCodec.LevelOf(change);
-        if (mayPropose && !(change is ReplaceAccess && MustWait(change)))
+        var mayPropose = change is RaiseLevel || Meta?.FeatureLevel >= MetaCommandCodec.LevelOf(change);
+        if (mayPropose && view.Local is { Leads: not null })
+        {
+            ProposeChecked(change);
+        }
+        else if (mayPropose && !MustWait(change))
         {
             proposals.Propose(change, view.Local, proposalTargets.Next(Meta, view.Reachable));
         }
@@ -241,10 +249,12 @@ internal sealed class ClusterNode<TAsker>
                 proposals.Receive(body, view.Local);
                 break;
             case ClusterMessageKind.AskState:
-                follower.Answer(from, body, Meta, view);
+                follower.Answer(from, body, Upgrade.IsOpen ? Meta : null, view);
                 break;
             case ClusterMessageKind.State:
-                effects.Enqueue(new ClusterEffect.Adopt(MetaStateCodec.Decode(body), body));
+                var state = MetaStateCodec.Decode(body);
+                Upgrade.StateReceived(from, state);
+                effects.Enqueue(new ClusterEffect.Adopt(state, body));
                 break;
             case ClusterMessageKind.AskConfirmation:
                 var question = MetaQuestion.Decode(body.Span);
@@ -264,74 +274,38 @@ internal sealed class ClusterNode<TAsker>
         }
     }
 
-    /// <summary>Handles a hello from a node of an earlier release. After a recovery, such a node stops only if it
-    /// receives a state that bars it by name, and otherwise deletes its replicas. So a node that is not a member is
-    /// sent such a state, even if the survivors have never known it.</summary>
-    public void HandleOldReleaseHello(NodeRecord node)
-    {
-        if (Meta is { Recovery: { } recovery } && !Registration.IsDrained(Meta, node)
-            && Meta.Nodes.GetValueOrDefault(node.Name)?.Incarnation != node.Incarnation)
-        {
-            var barring = Meta with { Recovery = recovery with { Barred = [new(node.Name, node.Incarnation)] } };
-            effects.Enqueue(
-                new ClusterEffect.Tell(node.Name, ClusterMessageKind.State, MetaStateCodec.Encode(barring)));
-        }
-    }
-
     /// <summary>Records a node's report, which may be this node's own.</summary>
     public void RecordReport(NodeFacts report)
     {
-        controller.RecordReport(report);
+        controller.Tell(new ControllerInput.Report(report));
         arrival.RecordReport(report);
         levelWait.RecordReport(Meta, report);
     }
 
-    /// <summary>Runs one round of the controller if this node leads g0, and advances the node's readiness, its shutdown
-    /// and its waiting callers. Call it on a timer too, so that a proposal that was lost with its leader is made
-    /// again.</summary>
+    /// <summary>Begins a round of the controller if this node leads g0, and advances the node's readiness, its
+    /// shutdown and its waiting callers. Call it on a timer too, so that a proposal that was lost with its leader is
+    /// made again.</summary>
     /// <param name="own">Builds this node's report. It is called only if the report is needed.</param>
     public void Reconcile(Func<NodeFacts> own)
     {
-        if (view is { Local.Leads: { } term, Bootstrap: { } bootstrap })
+        controller.BeginRound(Meta, view, Distances);
+        if (Meta is not { IsBelowOldestLevel: true })
         {
-            if (controller.Observe(view.Now, term, Meta, view.Reachable, view.Stopping))
-            {
-                controller.RecordReport(own());
-                effects.Enqueue(new ClusterEffect.AskReports());
-            }
-
-            var step = controller.Next(Meta, bootstrap);
-            if (step?.Reason is { } reason)
-            {
-                effects.Enqueue(new ClusterEffect.Explain(reason));
-            }
-
-            // A node's replacement is refused whenever that node comes back. That is not a failure, so it is not
-            // logged.
-            if (step is ControllerStep.Propose { Command: FinishOperation { Outcome: OperationRefused refused } finish }
-                && finish.Operation != warnedOf
-                && Meta?.OperationOf(finish.Operation)?.Body is not Drain { Retirement: not null })
-            {
-                warnedOf = finish.Operation;
-                effects.Enqueue(new ClusterEffect.Warn($"Operation {finish.Operation} has failed: {refused.Reason}"));
-            }
-
-            switch (step)
-            {
-                case ControllerStep.Propose next:
-                    effects.Enqueue(new ClusterEffect.Propose(MetaCommandCodec.Encode(next.Command)));
-                    break;
-                case ControllerStep.HandOver next:
-                    effects.Enqueue(new ClusterEffect.HandOver(next.Move, next.From));
-                    break;
-                default:
-                    break;
-            }
+            arrival.Check(Meta, view, own);
         }
 
-        arrival.Check(Meta, view, own);
         CheckDeparture();
         AdvanceWaiters();
+    }
+
+    /// <summary>Carries out an answer of the controller.</summary>
+    /// <param name="own">As for <see cref="Reconcile"/>.</param>
+    public void ControllerAnswered(ControllerOutput output, Func<NodeFacts> own)
+    {
+        if (controller.Receive(output, own))
+        {
+            controller.BeginRound(Meta, view, Distances);
+        }
     }
 
     /// <summary>Notes that the application has stopped on a node that has backups. From now on,
@@ -352,23 +326,27 @@ internal sealed class ClusterNode<TAsker>
     /// <summary>Call it at once when another node has begun to stop, or its entry in
     /// <see cref="ClusterView.LastPoint"/> has changed. That node may be gone before the next step, and would then look
     /// like one whose link has broken.</summary>
-    public void CheckDeparture() => departure.Check(Meta, view, arrival.MayHaveBeenReplaced);
+    public void CheckDeparture() => departure.Check(Upgrade.IsOpen ? Meta : null, view, arrival.MayHaveBeenReplaced);
 
     /// <summary>Dequeues the oldest effect that the caller has yet to carry out.</summary>
     public bool TryNextEffect([NotNullWhen(true)] out ClusterEffect? effect) => effects.TryDequeue(out effect);
 
-    /// <summary>Whether g0's leader must drop this command for now. Its sender will propose it again.</summary>
-    private bool MustWait(MetaCommand command) => command switch
-    {
-        RegisterNode register => MustWaitToRegister(register.Node),
-        RaiseLevel raise => Meta is null || !controller.IsSupported(Meta, raise.FeatureLevel),
-        ReplaceAccess => lastPoint.RefusesWrites,
-        _ => false,
-    };
+    /// <summary>Whether this command must be dropped for now. Its sender will propose it again.</summary>
+    private bool MustWait(MetaCommand command) => command is ReplaceAccess && lastPoint.RefusesWrites;
 
-    private bool MustWaitToRegister(NodeRecord node) =>
-        controller.IsNameInUseElsewhere(node, view.Reachable.Where(other => Meta?.IsReadOnly(other) != true))
-        || (Meta is not null && controller.MayIgnoreReadOnly(Meta, node));
+    /// <summary>Proposes a command on g0's leader. The controller checks those that depend on the nodes' reports.
+    /// </summary>
+    private void ProposeChecked(MetaCommand command)
+    {
+        if (command is RegisterNode or RaiseLevel)
+        {
+            controller.Tell(new ControllerInput.Proposal(command, Meta, view));
+        }
+        else if (!MustWait(command))
+        {
+            effects.Enqueue(new ClusterEffect.Propose(MetaCommandCodec.Encode(command)));
+        }
+    }
 
     private MonotonicTime DeadlineAfter(TimeSpan wait) => new(view.Now.Milliseconds + (long)wait.TotalMilliseconds);
 

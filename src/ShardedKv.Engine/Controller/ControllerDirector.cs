@@ -46,7 +46,7 @@ internal static class ControllerDirector
             ? null
             : new AcquireEpoch(StepId.Of(state, settings, "epoch", state.Epoch), settings.Holder)
             {
-                Expected = state.FeatureLevel < FeatureLevels.HandOff ? null : state.Epoch,
+                Expected = state.Epoch,
             };
     }
 
@@ -65,6 +65,11 @@ internal static class ControllerDirector
 
     private static MetaCommand? Step(MetaState state, DirectorSettings settings, ControllerFacts facts)
     {
+        if (state.IsBelowOldestLevel)
+        {
+            return IsUpgraded(state, facts) ? RaiseTo(FeatureLevels.Oldest, state, settings) : null;
+        }
+
         if (state.Configurations.IsEmpty)
         {
             return Founding.Next(state, settings);
@@ -83,8 +88,20 @@ internal static class ControllerDirector
 
     private static RaiseLevel? Raise(MetaState state, DirectorSettings settings, ControllerFacts facts) =>
         CommonLevel(state, settings, facts) is var level && level > state.FeatureLevel
-            ? new RaiseLevel(StepId.Of(state, settings, "level", level), state.Epoch, level)
+            ? RaiseTo(level, state, settings)
             : null;
+
+    private static RaiseLevel RaiseTo(int level, MetaState state, DirectorSettings settings) =>
+        new(StepId.Of(state, settings, "level", level), state.Epoch, level);
+
+    /// <summary>Whether a majority of the meta group and every reachable node have the <see cref="UpgradeGate"/>. This
+    /// does not wait for the other nodes, because a dead one could not be replaced while the gate is closed.</summary>
+    private static bool IsUpgraded(MetaState state, ControllerFacts facts) =>
+        state.Nodes.Keys.Where(node => !facts.GoneFor.ContainsKey(node))
+            .All(node => facts.FeatureLevels.GetValueOrDefault(node) > FeatureLevels.Oldest)
+        && facts.Members.GetValueOrDefault(MetaState.MetaGroup)?.Members.IsQuorum(voter =>
+            state.Placements[MetaState.MetaGroup].Find(voter) is { } replica
+            && facts.FeatureLevels.ContainsKey(replica.Node)) == true;
 
     /// <summary>
     /// An operation that is refused after its plan was announced leaves copies of shards behind. A group drops them

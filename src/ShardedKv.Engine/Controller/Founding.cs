@@ -29,7 +29,7 @@ internal static class Founding
 
             // A level never falls, so a cluster that restores a backup starts low. The level rises once the restore
             // point's level is known.
-            FeatureLevel = settings.Bootstrap.RestoresOnStart ? FeatureLevels.LastImmediate : FeatureLevels.Known,
+            FeatureLevel = settings.Bootstrap.RestoresOnStart ? FeatureLevels.Oldest : FeatureLevels.Known,
         };
     }
 

@@ -38,22 +38,22 @@ internal sealed class LevelWait(
     private TimeSpan _waited = saved ?? TimeSpan.Zero;
     private TimeSpan? _saved = saved;
     private bool _inherits = hasNewDirectory && saved is null;
-    private bool _isOver = level <= policy.LastImmediate;
+    private bool _isOver = level <= FeatureLevels.Oldest;
     private MonotonicTime? _tickedAt;
     private MonotonicTime? _askedAt;
 
     /// <summary>The report that this node sends to the others. Null if it has no level to wait for.</summary>
     public LevelWaitReport? Report => _isOver ? null : new(
-        _waited >= policy.Delay ? level : policy.LastImmediate,
+        _waited >= policy.Delay ? level : FeatureLevels.Oldest,
         _inherits ? null : (long)_waited.TotalMilliseconds,
         (long?)(policy.Delay - _waited)?.TotalMilliseconds);
 
     /// <summary>Call on each tick of the node.</summary>
-    public void Tick(MetaState? meta, NodeName self, ClusterView view)
+    public void Tick(MetaState meta, NodeName self, ClusterView view)
     {
         var passed = TimeSpan.FromMilliseconds((view.Now.Milliseconds - _tickedAt?.Milliseconds) ?? 0);
         _tickedAt = view.Now;
-        _isOver |= meta?.FeatureLevel >= level;
+        _isOver |= meta.FeatureLevel >= level;
         if (_isOver)
         {
             Save(null);
@@ -65,10 +65,10 @@ internal sealed class LevelWait(
             (_waited, _inherits) = (TimeSpan.Zero, false);
             Save(null);
         }
-        else if (meta is not null)
+        else
         {
             // An unreachable node may have another version, so the time without it does not count.
-            if (NodesThatMustRun(meta).All(node => node == self || view.Reachable.Contains(node)))
+            if (meta.VotingNodes.Keys.All(node => node == self || view.Reachable.Contains(node)))
             {
                 _waited += passed < TickMax ? passed : TickMax;
             }
@@ -103,14 +103,6 @@ internal sealed class LevelWait(
             (_waited, _inherits) = (count, false);
         }
     }
-
-    /// <summary>Returns the nodes that must be reachable for time to count. A node without replicas is included, or the
-    /// level would rise unexpectedly when it is drained. At the early levels it is not, because a replaced node stays
-    /// listed for ever.</summary>
-    private static IEnumerable<NodeName> NodesThatMustRun(MetaState meta) =>
-        meta.FeatureLevel >= FeatureLevels.Deployments
-            ? meta.VotingNodes.Keys
-            : meta.Placements.Values.SelectMany(placement => placement.Replicas).Select(replica => replica.Node);
 
     private void AskOthers(MonotonicTime now)
     {

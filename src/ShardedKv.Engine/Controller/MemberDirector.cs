@@ -7,7 +7,7 @@ namespace ShardedKv.Engine.Controller;
 /// <summary>Chooses the next change to a group's placement. It replaces replicas that are lost or on draining nodes,
 /// and adds missing ones. With <c>groups = auto</c>, it also spreads replicas evenly over zones and nodes.</summary>
 /// <remarks>A placement is only the desired membership, which the group's leader then carries out
-/// (<see cref="Engine.Members.GroupMembers"/>). Each group has one change at a time, and only a few groups change at once. A
+/// (<see cref="Members.GroupMembers"/>). Each group has one change at a time, and only a few groups change at once. A
 /// change never waits for a shard hand-off.</remarks>
 internal static class MemberDirector
 {
@@ -20,11 +20,6 @@ internal static class MemberDirector
     /// <returns>Null if there is nothing to do until the state or the facts change.</returns>
     public static MetaCommand? Next(MetaState state, DirectorSettings settings, ControllerFacts facts)
     {
-        if (state.FeatureLevel < FeatureLevels.Members)
-        {
-            return null;
-        }
-
         PlacedGroup[] groups =
             [.. state.Placements.Values.Select(
                 placement => new PlacedGroup(placement, facts.Members.GetValueOrDefault(placement.Group)))];
@@ -32,11 +27,9 @@ internal static class MemberDirector
         var changes = new PlacementChanges(state, settings, loads, groups);
         var isSingle = state.Placements.GetValueOrDefault(MetaState.MetaGroup) is { Replicas.Length: 1 };
 
-        // The move of an only vote cannot be taken back if the new node turns out to be gone for good. Nor can any
-        // replacement below the level of deployments.
-        var drainsWait = (isSingle && facts.MayStopTogether)
-            || ((isSingle || state.FeatureLevel < FeatureLevels.Deployments)
-                && loads.Usable.Any(node => !facts.IsRunning(node.Name) || facts.Unconfirmed.Contains(node.Name)));
+        // The move of an only vote cannot be taken back if the new node turns out to be gone for good.
+        var drainsWait = isSingle && (facts.MayStopTogether
+            || loads.Usable.Any(node => !facts.IsRunning(node.Name) || facts.Unconfirmed.Contains(node.Name)));
         return (MetaCommand?)Removal(state, settings, loads, groups)
             ?? changes.Replace(loads.IsLost)
             ?? (drainsWait ? null : changes.Replace(replica => loads.IsDraining(replica.Node)))

@@ -10,7 +10,7 @@ namespace ShardedKv.Engine.Controller;
 /// <remarks>
 /// <para>Reads are batched. One numbered question is outstanding at a time, and its answer serves only the callers that
 /// arrived before it was sent. If no answer comes, a new question is sent, to the next node if it was not a local one.
-/// That also skips nodes of older releases, which do not answer. Each caller is answered exactly once.</para>
+/// Each caller is answered exactly once.</para>
 /// <para>Requests for keys never wait for these reads. Trusting a copy by its age was rejected, because that would
 /// depend on clocks.</para>
 /// </remarks>

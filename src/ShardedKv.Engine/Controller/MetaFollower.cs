@@ -52,20 +52,9 @@ internal sealed class MetaFollower(
         }
 
         // A node that has been retired while it stops must not come back.
-        if (view.Stopping.Contains(self.Name))
-        {
-            return;
-        }
-
-        // A read-only node first learns the feature level, because an older release could not apply its registration.
-        if (self.IsReadOnly && (known is null || Registration.ReadOnlyRefusal(known, self) is not null))
-        {
-            return;
-        }
-
-        if (known is null
-            ? view.Local is null
-            : Registration.IsDue(known, self) && !Registration.IsDrained(known, self))
+        if (known is { IsBelowOldestLevel: false } && !view.Stopping.Contains(self.Name)
+            && Registration.IsDue(known, self) && !Registration.IsDrained(known, self)
+            && !(self.IsReadOnly && Registration.ReadOnlyRefusal(known, self) is not null))
         {
             proposals.Propose(new RegisterNode(newRequest(), self), view.Local, next);
         }

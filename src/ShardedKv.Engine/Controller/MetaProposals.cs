@@ -6,9 +6,8 @@ namespace ShardedKv.Engine.Controller;
 
 /// <summary>Forwards a node's commands to the leader of g0. A command may be lost, so its sender checks g0's state and
 /// proposes it again if it was not applied.</summary>
-/// <param name="mustWait">Tells the leader of g0 to drop a received command for now. For example, the command would
-/// register a second process under a node's name, or raise the feature level above what some node supports.</param>
-internal sealed class MetaProposals(Queue<ClusterEffect> effects, Func<MetaCommand, bool> mustWait)
+/// <param name="received">Gets each command that arrives at the leader of g0.</param>
+internal sealed class MetaProposals(Queue<ClusterEffect> effects, Action<MetaCommand> received)
 {
     // A proposal is forwarded at most once. Two nodes that each believe that the other leads would otherwise loop.
     private const byte NotForwarded = 0;
@@ -46,12 +45,7 @@ internal sealed class MetaProposals(Queue<ClusterEffect> effects, Func<MetaComma
 
         if (local is { Leads: not null })
         {
-            // Registering a second process under a node's name would displace the first. The sender retries, and the
-            // first process may have ended by then.
-            if (!mustWait(command))
-            {
-                effects.Enqueue(new ClusterEffect.Propose(bytes));
-            }
+            received(command);
         }
         else if (message.Span[0] == NotForwarded && local?.Leader is { } leader)
         {

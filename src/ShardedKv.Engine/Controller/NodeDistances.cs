@@ -23,6 +23,9 @@ internal sealed class NodeDistances
     public TimeSpan? Between(NodeName one, NodeName other) =>
         pairs.GetValueOrDefault(one.CompareTo(other) < 0 ? (one, other) : (other, one)).Known;
 
+    /// <summary>Returns a copy that later updates do not change.</summary>
+    public NodeDistances Snapshot() => new() { pairs = pairs, Longest = Longest };
+
     /// <summary>Updates the distances from the measured links. Call it about once a second. Time in which this node was
     /// paused does not count.</summary>
     /// <param name="nodes">The cluster's nodes. All others are forgotten.</param>

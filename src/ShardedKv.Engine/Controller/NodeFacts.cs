@@ -13,7 +13,7 @@ internal sealed record NodeFacts(NodeName Node)
     /// <summary>The highest feature level that the node's version supports, or 0 if it is unknown.</summary>
     public int FeatureLevel { get; init; }
 
-    /// <summary>Null if the node agrees to <see cref="FeatureLevel"/> without a wait, as earlier releases do.</summary>
+    /// <summary>Null if the node agrees to <see cref="FeatureLevel"/> without a wait.</summary>
     public LevelWaitReport? LevelWait { get; init; }
 
     /// <summary>The number of replicas to which this node would grow every group if it were the controller. It is 0 if

@@ -1,7 +1,5 @@
 using ShardedKv.Actors.Controller;
-using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
-using ShardedKv.Engine.Deployments;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 
@@ -28,8 +26,6 @@ internal sealed class OperationWaiters<TAsker>(
     /// <summary>Whether a caller is waiting. If so, <see cref="Advance"/> is needed sooner than the node's next
     /// tick.</summary>
     public bool HasWaiters => waiting.Count > 0;
-
-    public DepartedNodes Departed { get; } = new();
 
     /// <summary>Adds a caller. The next <see cref="Advance"/> proposes its operation.</summary>
     /// <param name="id">Identifies the operation. A retry with the same ID is the same operation.</param>
@@ -68,7 +64,7 @@ internal sealed class OperationWaiters<TAsker>(
         var state = waiting.Confirmed is { } confirmed && confirmed.Version > (meta?.Version ?? 0) ? confirmed : meta;
         if (state?.OperationOf(waiting.Id) is { } operation)
         {
-            return Outcome(operation, waiting.Operation, state) ?? (isOver ? new OperationAnswer.Pending() : null);
+            return Outcome(operation, waiting.Operation) ?? (isOver ? new OperationAnswer.Pending() : null);
         }
 
         // Wait for the first configuration, which the controller publishes by itself. An earlier proposal would be
@@ -87,8 +83,8 @@ internal sealed class OperationWaiters<TAsker>(
         {
             // A proposal can be delayed for any time, and g0 accepts it if the reason for refusing has passed by then.
             var reason = RefusalWording.Of(fault, state, waiting.Operation);
-            return waiting.Operation is Drain drain && Departed.WasDone(state, drain)
-                ? Done(drain, state.LastConfiguration().Number, state)
+            return waiting.Operation is Drain { Nodes: [_, ..] nodes } && nodes.All(state.IsKeptOut)
+                ? new OperationAnswer.Done(state.LastConfiguration().Number)
                 : waiting.ProposedAt is null ? new OperationAnswer.Refused(reason)
                 : new OperationAnswer.Unknown(
                     $"the operation cannot be carried out now, but was sent before that was known: {reason}");
@@ -126,21 +122,10 @@ internal sealed class OperationWaiters<TAsker>(
         }
     }
 
-    private OperationAnswer.Done Done(OperationBody asked, ConfigNumber number, MetaState state)
-    {
-        var warning = asked is Drain drain ? Departed.Warning(state, drain) : null;
-        if (warning is not null)
-        {
-            effects.Enqueue(new ClusterEffect.Warn($"A drain has succeeded with a warning: {warning}."));
-        }
-
-        return new OperationAnswer.Done(number) { Warning = warning };
-    }
-
-    private OperationAnswer? Outcome(Operation operation, OperationBody asked, MetaState state) => operation switch
+    private static OperationAnswer? Outcome(Operation operation, OperationBody asked) => operation switch
     {
         _ when !operation.Body.IsSameAs(asked) => new OperationAnswer.OtherOperation(),
-        { Outcome: OperationDone done } => Done(asked, done.Number, state),
+        { Outcome: OperationDone done } => new OperationAnswer.Done(done.Number),
         { Outcome: OperationRefused refused } => new OperationAnswer.Refused(refused.Reason),
         _ => null,
     };

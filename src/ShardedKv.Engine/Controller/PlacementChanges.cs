@@ -106,17 +106,11 @@ internal sealed class PlacementChanges(
     }
 
     /// <summary>Grows a group from one voter to three. Two standbys catch up first, and are then promoted together,
-    /// so that the group can lose either at any moment. Lower feature levels promote one at a time, and those without
-    /// standbys just wait for two running nodes.</summary>
+    /// so that the group can lose either at any moment. Lower feature levels promote one at a time.</summary>
     private PlaceReplica? TowardsThreeVoters(Placement placement)
     {
         var running = loads.Usable.Where(node => !Has(placement, node) && loads.TakesCopies(node.Name)).ToList();
         var standbys = running.Select(placement.StandbyOn).OfType<ReplicaPlacement>().ToList();
-        if (state.FeatureLevel < FeatureLevels.SmallClusters)
-        {
-            return running.Count >= 2 ? Place(placement, null) : null;
-        }
-
         if (standbys.Count >= 2 || placement.Standbys.Count() >= MetaRules.ReplicasMax)
         {
             return PromoteTwo(placement, standbys.FindAll(loads.HasCaughtUp));

@@ -1,5 +1,4 @@
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Engine.Controller;
@@ -34,7 +33,7 @@ internal static class RefusalWording
     {
         var obstacle = DrainRules.Pending(state).FirstOrDefault(pending => pending.Drain.Retirement is null
             && OperationRules.FaultOnSubmission(Without(state, pending.Operation), refused) is null).Drain;
-        return obstacle is null || state.FeatureLevel < FeatureLevels.Deployments
+        return obstacle is null
             ? Of(stored)
             : $"{Of(stored)}; the drain of {string.Join(", ", obstacle.Nodes)} is still pending, and "
                 + $"'skv cancel {obstacle.Nodes[0]}' takes it back";

@@ -1,5 +1,4 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 
@@ -18,7 +17,7 @@ internal static class RequestedLeaderMove
     public static LeaderMove? Next(
         MetaState state, GroupId group, string address, Func<Placement, NodeName, LeaderFit>? fit = null)
     {
-        if (state.FeatureLevel < FeatureLevels.Members || state.Planned is not null
+        if (state.Planned is not null
             || !state.Placements.TryGetValue(group, out var placement)
             || state.Nodes.Values.FirstOrDefault(node => node.Address == address) is not { } to
             || state.Draining().Contains(to.Name)

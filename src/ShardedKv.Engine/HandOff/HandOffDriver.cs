@@ -50,9 +50,6 @@ internal sealed class HandOffDriver
     /// <summary>How much the copies slow this group's own clients down.</summary>
     internal Slowdown Slowdown { get; set; } = Slowdown.NoClients;
 
-    /// <summary>True if every node of the cluster supports <see cref="Core.Requests.FeatureLevels.BulkPieces"/>.</summary>
-    internal bool SupportsBulkPieces { get; set; }
-
     /// <summary>Whether copies measure round-trip times with probes. Without probes they assume that every group is
     /// near.</summary>
     internal bool MeasuresDistance { get; init; }
@@ -301,7 +298,7 @@ internal sealed class HandOffDriver
     private void StartAttempt(ShardCopy copy, MonotonicTime now)
     {
         var sharing = Math.Clamp(copies.Values.Count(other => !other.Tracker.IsCaughtUp), 1, options.CopiesMax);
-        copy.MayUseBulk = SupportsBulkPieces && !IsBesideClients;
+        copy.MayUseBulk = !IsBesideClients;
         copy.WindowBytes = Math.Min(HandOffBounds.WindowBytesMax, MemoryBudgetBytes) / sharing;
         copy.StartAttempt(now);
     }

@@ -28,7 +28,7 @@ internal abstract record HandOffMessage
     internal int Window { get; init; }
 
     /// <summary>In a piece of rows, how much copying slows the source's clients down. The source's leader notes it on
-    /// the request, from which the answer takes it. Null if the source is of an earlier version.</summary>
+    /// the request, from which the answer takes it.</summary>
     internal Slowdown? Slowdown { get; init; }
 }
 

@@ -132,8 +132,7 @@ internal static class HandOffSource
         return Changes(pull, until, chunk, record, snapshot);
     }
 
-    /// <summary>Limits the part of the log that one answer scans. A round that has begun keeps its end, which a leader
-    /// of an earlier version may have chosen.</summary>
+    /// <summary>Limits the part of the log that one answer scans. A round that has begun keeps its end.</summary>
     public static ImmutableArray<Entry> RoundOf(PullChanges pull, ImmutableArray<Entry> log) =>
         pull.Until == LogIndex.Zero && log.Length > HandOffBounds.RoundEntriesMax
             ? log[..HandOffBounds.RoundEntriesMax]

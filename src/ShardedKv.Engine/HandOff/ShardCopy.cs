@@ -348,11 +348,6 @@ internal sealed class ShardCopy
         {
             Attempt.Group.Slowdown = slowdown;
         }
-        else if (sourceAt != LogIndex.Zero)
-        {
-            // A source of an earlier version does not tell about its clients, but its log grows with their writes.
-            Attempt.Group.Slowdown = pulled.At > sourceAt ? Slowdown.Unknown : Slowdown.NoClients;
-        }
 
         sourceAt = pulled.At;
         hasSeveralPieces |= !pulled.IsEnd;

@@ -61,17 +61,14 @@ internal static class HistoryRules
     /// <summary>Decides how much this node may communicate with a peer. The nodes of a stopped history still replicate
     /// among themselves, so that each applies its log and its data can be saved completely.</summary>
     /// <param name="own">This node's report, as it is sent to the peer.</param>
-    /// <param name="theirs">The peer's report, or null if the peer is a client, an empty node or an earlier
-    /// release.</param>
+    /// <param name="theirs">The peer's report, or null if the peer is a client or an empty node.</param>
     /// <param name="cluster">The peer's cluster, or null if it has none.</param>
     public static Contact ContactWith(
         HistoryReport own, NodeRecord self, HistoryReport? theirs, IncarnationId peer, ClusterId? cluster)
     {
         if (theirs is null)
         {
-            // A peer of an earlier release learns through the link that its cluster has yielded to an older one. But it
-            // would mistake a node that a recovery has declared lost for one that still runs, so such a node must not
-            // connect.
+            // A client learns through the link that its cluster has yielded to an older one.
             return cluster is { } other && other.Value != own.History.Cluster ? Contact.None
                 : own.Choice is not { IsStopped: true } choice ? Contact.Full
                 : choice.Other.History.Cluster != own.History.Cluster ? Contact.StatusOnly

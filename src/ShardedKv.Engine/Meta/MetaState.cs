@@ -41,13 +41,9 @@ internal sealed record MetaState(
     /// one.</summary>
     public int FeatureLevel { get; init; } = FeatureLevels.Known;
 
-    /// <summary>Whether stores may be written in this version's formats. Below that level, a node may still be
-    /// downgraded to its previous version.</summary>
-    internal bool MayUpgradeStores => FeatureLevel >= FeatureLevels.LargeValues;
-
-    /// <summary>Whether RocksDB stores may be used, because no node can be downgraded to a version without
-    /// them.</summary>
-    internal bool MayUseRocksDb => FeatureLevel >= FeatureLevels.RocksDbStores;
+    /// <summary>True if the cluster serves nothing until its level has risen. Until then its stores also keep their
+    /// formats, so that its old program can run again.</summary>
+    internal bool IsBelowOldestLevel => FeatureLevel < FeatureLevels.Oldest;
 
     /// <summary>The next configuration, which is announced so that shards can be copied but is not in force yet. Null
     /// if there is no plan.</summary>

@@ -40,7 +40,7 @@ internal sealed record LinkMap(NodeName Self)
     private IEnumerable<NodeName> Neighbours => Own.Where(link => link.Value.CanRelay).Select(link => link.Key);
 
     /// <summary>Returns the links of <paramref name="node"/>. The result is null if they are unknown, because that node
-    /// is unreachable or runs an earlier release.</summary>
+    /// is unreachable.</summary>
     public ImmutableSortedDictionary<NodeName, LinkState>? LinksOf(NodeName node) =>
         node == Self ? Own : Reports.GetValueOrDefault(node)?.Links;
 

@@ -15,15 +15,14 @@ internal static class HealthRules
     /// <param name="waitingFor">What the node waits for while it is not a member, or knows no configuration.</param>
     /// <param name="leaderless">The groups that have a voter on this node and no known leader.</param>
     /// <param name="behind">The groups whose voter on this node has not caught up since it started.</param>
-    /// <param name="drained">The reason why the node no longer takes part in the cluster, or null if there is
-    /// none.</param>
+    /// <param name="obstacle">The reason why the node takes no part in the cluster, or null if there is none.</param>
     public static NodeHealth Of(
         MetaState? meta, bool isMember, string waitingFor, IReadOnlyList<GroupId> leaderless,
-        IReadOnlyList<GroupId> behind, string? drained = null)
+        IReadOnlyList<GroupId> behind, string? obstacle = null)
     {
-        if (drained is not null)
+        if (obstacle is not null)
         {
-            return new NodeHealth.NotServing(drained);
+            return new NodeHealth.NotServing(obstacle);
         }
 
         if (!isMember || meta is null || meta.Configurations.IsEmpty)
@@ -140,7 +139,6 @@ internal static class HealthRules
         : health is NodeHealth.NotServing missing && fence.FaultReason is { } fault
             ? new NodeHealth.NotServing($"{missing.Reason}; {fault}")
         : health is NodeHealth.Serving && fence.AwaitsLease ? new NodeHealth.NotServing(
-            "waiting for a membership lease from the meta group (g0), which needs a majority of its nodes, and all nodes "
-            + "upgraded to a version with failover")
+            "waiting for a membership lease from the meta group (g0), which needs a majority of its nodes")
         : health;
 }

@@ -70,8 +70,18 @@ internal sealed class NodeCore<TActor, TAsker>(
     /// The caller must already have passed that state to <see cref="ClusterEntry.RestoreHistory"/>, before it created
     /// any link.</remarks>
     /// <param name="saved">The state that the previous run saved in the data directory, if any.</param>
-    public Effects Begin(MetaState? saved) =>
-        Input(EntryEffects, () => saved is null ? [] : IfAccepted(saved, () => Apply(saved)));
+    public Effects Begin(MetaState? saved) => Input(
+        () =>
+        {
+            if (around.View.Bootstrap is not null)
+            {
+                cluster.Upgrade.Restarted(saved);
+            }
+
+            replicas.SetHeld(cluster.Upgrade.IsListening);
+            return EntryEffects();
+        },
+        () => saved is null ? [] : IfAccepted(saved, () => Apply(saved)));
 
     /// <summary>Call once a second.</summary>
     public Effects Tick() => entry.IsHalted || IsClosed ? [] : Input(
@@ -82,6 +92,7 @@ internal sealed class NodeCore<TActor, TAsker>(
             cluster.Links = around.Links;
             cluster.Tick();
         }),
+        ReleaseReplicas,
         ReconcileNow,
         () => _isRouting ? [] : Route(),
         () => ReplicaEffects(replicas.Tick));
@@ -99,15 +110,12 @@ internal sealed class NodeCore<TActor, TAsker>(
 
             return EntryEffects();
         },
-        () => call is { History: null } ? ClusterEffects(() => cluster.HandleOldReleaseHello(hello.Node)) : []);
+        () => cluster.Upgrade.IsOpen ? [] : ClusterEffects(() => cluster.Upgrade.PeerSeen(hello.Node.Name)));
 
     public Effects PeerLost(NodeName peer) => TellEntry(node => node.PeerLost(peer));
 
-    /// <summary>
-    /// Records another node's report about itself. It has no effects until the next <see cref="Tick"/> or
-    /// <see cref="Reconcile"/>.
-    /// </summary>
-    public void RecordReport(NodeFacts report) => cluster.RecordReport(report);
+    /// <summary>Records another node's report about itself.</summary>
+    public Effects RecordReport(NodeFacts report) => TellCluster(node => node.RecordReport(report));
 
     /// <summary>Handles a state that this node's own replica of the meta group has applied.</summary>
     /// <remarks>
@@ -136,6 +144,9 @@ internal sealed class NodeCore<TActor, TAsker>(
 
     /// <summary>Runs the next step of the controller, of the readiness check and of a graceful shutdown.</summary>
     public Effects Reconcile() => Input(ReconcileNow);
+
+    public Effects ControllerAnswered(ControllerOutput output) =>
+        TellCluster(node => node.ControllerAnswered(output, around.Facts));
 
     /// <summary>Runs an input that concerns only <see cref="Entry"/>, such as a received bootstrap record.</summary>
     public Effects TellEntry(Action<ClusterEntry> input) => Input(() =>
@@ -209,7 +220,9 @@ internal sealed class NodeCore<TActor, TAsker>(
         var isDrained = entry.DrainedReason is not null;
         var now = IsClosed
             ? new NodeEffect.Admit("this node has stopped")
-            : new NodeEffect.Admit(entry.Refusal(isAlone: isDrained && around.View.Reachable.Count == 0), isDrained);
+            : new NodeEffect.Admit(
+                entry.Refusal(isAlone: isDrained && around.View.Reachable.Count == 0) ?? cluster.Upgrade.Refusal,
+                isDrained);
         return now == _admission ? [] : [_admission = now];
     }
 
@@ -224,8 +237,11 @@ internal sealed class NodeCore<TActor, TAsker>(
         () => [new NodeEffect.TellReplicas(state)],
         Route,
         () => ClusterEffects(() => cluster.ApplyState(state)),
+        ReleaseReplicas,
         () => [new NodeEffect.Publish(state)],
         ReconcileNow);
+
+    private Effects ReleaseReplicas() => ReplicaEffects(() => replicas.SetHeld(cluster.Upgrade.IsListening));
 
     /// <summary>
     /// Applies a state from the local replica of the meta group, and saves it first if the node could not do without
@@ -261,7 +277,9 @@ internal sealed class NodeCore<TActor, TAsker>(
     private Effects Adopt(MetaState state, ReadOnlyMemory<byte> bytes)
     {
         var save = new NodeEffect.SaveState(bytes);
-        return IfAccepted(state, () => InOrder(() => [save], () => save.IsSaved ? Apply(state) : []));
+        return state.IsBelowOldestLevel
+            ? []
+            : IfAccepted(state, () => InOrder(() => [save], () => save.IsSaved ? Apply(state) : []));
     }
 
     /// <summary>Runs <paramref name="step"/> only if <see cref="ClusterEntry.CheckState"/> accepts the state.</summary>
@@ -276,7 +294,7 @@ internal sealed class NodeCore<TActor, TAsker>(
     private Effects Route()
     {
         _isRouting |= !cluster.MayHaveBeenReplaced && !replicas.Replicas.All.Any(replica => replica.IsLeaving);
-        return _isRouting && Meta is { } state ? [new NodeEffect.Route(state)] : [];
+        return _isRouting && Meta is { IsBelowOldestLevel: false } state ? [new NodeEffect.Route(state)] : [];
     }
 
     private Effects ReconcileNow() => entry.IsHalted ? [] : ClusterEffects(() => cluster.Reconcile(around.Facts));
@@ -350,9 +368,11 @@ internal sealed class NodeCore<TActor, TAsker>(
     {
         var (view, own) = (around.View, replicas.Replicas);
         var isMember = view.Bootstrap is not null;
+        var obstacle = entry.ExitReason ?? cluster.Upgrade.Refusal
+            ?? (cluster.Upgrade.WaitingFor is { } level ? $"waiting for {level}" : null);
         var health = _isLeaving
             ? new NodeHealth.NotServing("this node is stopping") { IsStopping = true }
-            : HealthRules.Of(Meta, isMember, entry.WaitingFor, own.Leaderless, own.Behind, entry.ExitReason)
+            : HealthRules.Of(Meta, isMember, entry.WaitingFor, own.Leaderless, own.Behind, obstacle)
                 .ForRollouts(waitingFor, fragility);
         if (health is NodeHealth.NotServing missing && !_isLeaving && entry.ExitReason is null
             && around.Isolation is { } isolation)

@@ -49,6 +49,7 @@ internal sealed class NodeReplicas<TActor>(
     private MetaState? meta;
     private BootstrapRecord? entered;
     private bool isStopping;
+    private bool isHeld;
     private int ticksSinceReconcile;
 
     /// <summary>The replicas that the node hosts now.</summary>
@@ -87,6 +88,17 @@ internal sealed class NodeReplicas<TActor>(
         }
 
         Reconcile();
+    }
+
+    /// <summary>While the replicas are held, none is started or removed.</summary>
+    public void SetHeld(bool value)
+    {
+        (var wasHeld, isHeld) = (isHeld, value);
+        if (wasHeld && !isHeld && entered is not null)
+        {
+            Enter(entered);
+            Reconcile();
+        }
     }
 
     /// <summary>Retries the creations and removals that failed on disk. Call it periodically.</summary>
@@ -280,7 +292,7 @@ internal sealed class NodeReplicas<TActor>(
     {
         placed.Clear();
         ticksSinceReconcile = 0;
-        if (meta is null || isStopping)
+        if (meta is null || isStopping || isHeld)
         {
             return;
         }
@@ -337,7 +349,7 @@ internal sealed class NodeReplicas<TActor>(
 
     private void Host(HostedReplica hosted, ImmutableSortedDictionary<ReplicaId, NodeName> nodes, bool campaignsFirst)
     {
-        if (isStopping || Replicas.Find(hosted.Group) is not null
+        if (isStopping || isHeld || Replicas.Find(hosted.Group) is not null
             || !Tombstone.Allows(hosted.Replica, disk.Tombstone(hosted.Group)))
         {
             return;

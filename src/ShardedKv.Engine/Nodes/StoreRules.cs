@@ -10,12 +10,12 @@ namespace ShardedKv.Engine.Nodes;
 internal sealed record MemberStore(
     string Address, Guid? Store, ImmutableArray<string> Uses, ImmutableArray<string> Roles, bool IsRefused)
 {
-    /// <summary>An encoded <see cref="HistoryReport"/>. Null from a client node or an earlier release.</summary>
+    /// <summary>An encoded <see cref="HistoryReport"/>. Null from a client node.</summary>
     public byte[]? History { get; init; }
 
     /// <summary>
     /// The shard regions that host entities on the member, by name. Each has the shards of some sample IDs, or null if
-    /// its entities do not run next to their data. Null from an earlier release.
+    /// its entities do not run next to their data.
     /// </summary>
     public Dictionary<string, Dictionary<string, string>?>? Regions { get; init; }
 

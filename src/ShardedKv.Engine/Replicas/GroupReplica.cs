@@ -206,16 +206,22 @@ internal sealed class GroupReplica<TOrigin>
         ReconcileShards(status);
         handOffs.Tick(now);
         EnqueueExpirySearch(expired.Tick(status.Role == ReplicaRole.Leader, life.LogTime, firstExpiry));
-        if (trimming.IsDue(shards is not null && nodes.Refusal is not null, cluster?.FeatureLevel ?? 0, now))
+        if (trimming.IsDue(shards is not null && cluster is not null && nodes.Refusal is not null, now))
         {
             Propose(TrimChanges.Encode());
         }
     }
 
     /// <summary>Call when the cluster's metadata changes. A leader then moves its group towards the new placement and
-    /// configuration.</summary>
+    /// configuration. It does not while the cluster's level is too low, because an earlier release may still take over
+    /// again.</summary>
     public void Follow(MetaState newest)
     {
+        if (newest.IsBelowOldestLevel)
+        {
+            return;
+        }
+
         cluster = newest;
         latency.AreShardsMoving = newest.Planned is not null;
         sleep.NoteClusterChange(newest, shards);

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Requests;
 using ShardedKv.Engine.HandOff;
 using ShardedKv.Engine.Life;
 using ShardedKv.Engine.Meta;
@@ -45,7 +44,6 @@ internal sealed class HandOffCoordinator(HandOffOptions options, Func<MonotonicT
         {
             (view, meta) = (shards, known);
             driver.Slowdown = slowdownAt(now);
-            driver.SupportsBulkPieces = known.FeatureLevel >= FeatureLevels.BulkPieces;
             driver.Follow(shards, known.Planned, now);
         }
     }

@@ -1,4 +1,3 @@
-using ShardedKv.Core.Requests;
 using ShardedKv.Engine.HandOff;
 using ShardedKv.Engine.Life;
 using ShardedKv.Engine.Meta;
@@ -12,10 +11,6 @@ internal sealed class SleepRules(int? groupsMin)
     /// <summary>A sleeping group notices later that its leader is cut off, which only many groups make worthwhile.
     /// </summary>
     public const int AutoGroupsMin = 32;
-
-    /// <summary>Released nodes can be put to sleep, but do not wake when their leader's node is lost. None of them
-    /// knows this level.</summary>
-    private const int LevelMin = FeatureLevels.Logins;
 
     /// <summary>Whether the replica must stay awake. Each tick recomputes it, and news between ticks can only set
     /// it.</summary>
@@ -36,7 +31,7 @@ internal sealed class SleepRules(int? groupsMin)
             return null;
         }
 
-        NeedsTicks = cluster is not { FeatureLevel: >= LevelMin } || cluster.Placements.Count <= groups
+        NeedsTicks = cluster is null || cluster.Placements.Count <= groups
             || shards is null || isWaiting || HasUnfinished || disks.NeedLeadersMoved || IsChanging(shards, cluster);
         return !NeedsTicks;
     }

@@ -20,8 +20,8 @@ internal sealed class CoordinatorRunner<TClient>(
     private int _scansOfSeveral;
 
     /// <returns>Null if one shard answers the request in one step.</returns>
-    public Coordinator? CoordinatorOf(KvRequest request) => RequestPlans.CoordinatorOf(
-        request, newId, routes.Meta.FeatureLevel, options.CommitsInParallel(caller.Links));
+    public Coordinator? CoordinatorOf(KvRequest request) =>
+        RequestPlans.CoordinatorOf(request, newId, options.CommitsInParallel(caller.Links));
 
     public bool HasCapacityFor(KvRequest request, Coordinator coordinator) => !coordinator.IsScan
         || ScansOf(RequestGroups.Only(request, routes)) < options.ScansMaxOver(routes.Configuration.Shards.Length);

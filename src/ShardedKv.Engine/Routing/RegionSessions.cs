@@ -55,7 +55,7 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
             // A write with an ID does not use this region's session, because it may be retried through another region.
             if (request.Bytes.IsEmpty)
             {
-                request.Number = level >= FeatureLevels.WriteNumbers ? givenNumber : null;
+                request.Number = givenNumber;
                 request.OpenedAt = (request.Number is { } known
                     ? _clients.OpenedAtOf(known.Client, request.Shard)
                     : null)
@@ -88,7 +88,7 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
 
         request.Ticket = session.IssueTicket();
         request.OpenedAt = session.OpenedAt;
-        request.CanBeFollowed = level >= FeatureLevels.OrderedWrites && session.OpenedAt != SessionStamp.Unknown;
+        request.CanBeFollowed = session.OpenedAt != SessionStamp.Unknown;
         request.After = AfterOf(request);
         request.Bytes = Encode(session.Stamp(request.Ticket), request.Request, level, request.After);
         return true;
@@ -203,16 +203,15 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
             ? session
             : null;
 
-    /// <summary>Some levels change what an ordinary write does, so from the first of them on every write names the
-    /// cluster's level (<see cref="ApplyScope.Level"/>).</summary>
+    /// <summary>Some levels change what an ordinary write does, so every write names the cluster's level
+    /// (<see cref="ApplyScope.Level"/>).</summary>
     private byte[] Encode(SessionStamp stamp, KvRequest write, int level, long after = 0)
     {
-        var checksToken = write.Holding is not null && level >= FeatureLevels.CheckedTokens;
         var check = write.Holding is { IsRefuted: true } ? TokenCheck.Refuted : TokenCheck.Unchecked;
         return CommandCodec.Encode(new Command(stamp, write)
         {
-            Level = level > FeatureLevels.TransactionParts ? Math.Min(level, FeatureLevels.Known) : 0,
-            TokenCheck = checksToken ? check : TokenCheck.Trusted,
+            Level = Math.Min(level, FeatureLevels.Known),
+            TokenCheck = write.Holding is null ? TokenCheck.Trusted : check,
             After = after,
             Writer = write is ReleaseLock { RevokesWriter: true } release
                 ? release.Holder.Value

@@ -31,18 +31,20 @@ internal static class RequestPlans
         : null;
 
     /// <param name="newId">Generates identifiers that are unique in the cluster.</param>
-    /// <param name="level">The cluster's feature level.</param>
     /// <param name="inTwoRounds">As <see cref="TransactionCoordinator.MayCommitInParallel"/>.</param>
     /// <returns>Null if one shard answers the request in one step.</returns>
     public static Coordinator? CoordinatorOf(
-        KvRequest request, Func<SessionId> newId, int level, bool inTwoRounds = false) => request switch
+        KvRequest request, Func<SessionId> newId, bool inTwoRounds = false) => request switch
         {
-            Transaction transaction => TwoPhaseCommit.For(transaction, newId, level, inParallel: true, inTwoRounds),
-            UnfinishedTransaction left => new TransactionRecovery(left, level),
-            Scan scan => new ScanCoordinator(scan, level),
+            Transaction transaction => new TransactionCoordinator(transaction, newId)
+            {
+                MayPrepareInParallel = true,
+                MayCommitInParallel = inTwoRounds,
+            },
+            UnfinishedTransaction left => new TransactionRecovery(left),
+            Scan scan => new ScanCoordinator(scan),
             Watch { From: null } watch => new WatchStartCoordinator(watch),
-            GetMany { IsOfOneMoment: true } get when level >= FeatureLevels.Transactions =>
-                new SnapshotReadCoordinator(get, newId, level),
+            GetMany { IsOfOneMoment: true } get => new SnapshotReadCoordinator(get, newId),
             GetMany get => new GetManyCoordinator(get),
             PutMany put => new PutManyCoordinator(put),
             DeleteRange range => new RangeDeleteCoordinator(range),
@@ -50,7 +52,7 @@ internal static class RequestPlans
             Get { Holding: not null } get => new FencedReadCoordinator(get),
             AcquireLock { Waits: true } acquire => new LockWaitCoordinator(acquire),
             Put put when VersionFence.NameToRaise(put.Key) is { } name => new FenceCoordinator(name, put.Value),
-            KvWrite write when ObjectRules.UploadEndedBy(write) is { } head => new UploadCommit(write, head, level),
+            KvWrite write when ObjectRules.UploadEndedBy(write) is { } head => new UploadCommit(write, head),
             _ => null,
         };
 

@@ -18,8 +18,7 @@ namespace ShardedKv.Engine.Routing;
 /// </remarks>
 /// <param name="write">A <see cref="Put"/> or <see cref="CompareAndSet"/>.</param>
 /// <param name="upload">The head that the write's value holds, and whether the upload repeats an earlier one.</param>
-/// <param name="level">The cluster's feature level.</param>
-internal sealed class UploadCommit(KvWrite write, (ObjectHead Head, bool IsRepeated) upload, int level) : Coordinator
+internal sealed class UploadCommit(KvWrite write, (ObjectHead Head, bool IsRepeated) upload) : Coordinator
 {
     private readonly Key record = ObjectKeys.Record(upload.Head.Id);
     private TransactionStep? commitProbe;
@@ -50,16 +49,13 @@ internal sealed class UploadCommit(KvWrite write, (ObjectHead Head, bool IsRepea
     {
         switch (step, reply)
         {
-            case (Step.ReadsRecord, Found found) when level >= FeatureLevels.UploadWrites && IsKeptForKey(found):
+            case (Step.ReadsRecord, Found found) when IsKeptForKey(found):
                 step = commitProbe is null ? Step.Writes : Step.LooksForTransaction;
                 return commitProbe ?? WriteOfHead();
             case (Step.LooksForTransaction, StepDone):
                 step = Step.Writes;
                 return WriteOfHead();
-
-            // Earlier versions refuse the write in the same way, and the uploader then sends a transaction.
             case (Step.ReadsRecord, Found or NotFound):
-            case (Step.LooksForTransaction, Rejected { Reason: RejectReason.RequestIdReused }):
                 answer = ObjectRules.Copied;
                 return null;
             default:
@@ -68,9 +64,9 @@ internal sealed class UploadCommit(KvWrite write, (ObjectHead Head, bool IsRepea
         }
     }
 
-    /// <summary>Builds a step that detects whether the first attempt was committed as a transaction, before the
-    /// cluster's feature level rose. The step changes nothing, and is refused if that transaction's commit has used its
-    /// ID.</summary>
+    /// <summary>Builds a step that detects whether the first attempt was committed as a transaction, as it was
+    /// below <see cref="FeatureLevels.UploadWrites"/>. The step changes nothing, and is refused if that transaction's
+    /// commit has used its ID.</summary>
     private TransactionStep CommitProbeFor(RequestId id, Configuration configuration, KeyHashing hashing)
     {
         var alive = ObjectKeys.Alive(upload.Head.Id);

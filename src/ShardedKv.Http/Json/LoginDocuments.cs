@@ -80,7 +80,7 @@ internal sealed class NodeAddressesDocument
     [Field("The nodes that have an HTTP address and a zone, or are read-only. It is left out if there are none.")]
     public NodeLocationDocument[]? Nodes { get; set; }
 
-    [Field("What the answering node offers. Nodes of earlier versions leave it out.")]
+    [Field("What the answering node offers.")]
     public AnsweringNodeDocument? ThisNode { get; set; }
 }
 

@@ -38,8 +38,8 @@ internal static class ReplyProblems
     }
 
     /// <summary>
-    /// A write with an Idempotency-Key may be a retry of one that was done. The reason may come from a node of an
-    /// earlier version, whose wording does not allow for that.
+    /// A write with an Idempotency-Key may be a retry of one that was done. The reason may come from a layer that
+    /// does not know that.
     /// </summary>
     private static string OfThisAttempt(string reason) =>
         reason.Replace("nothing was done", "this attempt did nothing", StringComparison.Ordinal);

@@ -55,9 +55,7 @@ export const findingsOf = (status, isWanted) =>
 
 /** @returns {{level: 'ok' | 'warning' | 'failure', word: string, sentence: string, reasons: string[]}} */
 export function healthOf(status) {
-  // Behind a load balancer, the status can come from a node of an earlier release.
-  const { verdict, summary } = status.health
-    ?? { verdict: 'unknown', summary: 'The node that answered runs an older version. Use `skv health`' };
+  const { verdict, summary } = status.health;
   return {
     level: levels[verdict] ?? 'warning',
     word: verdict[0].toUpperCase() + verdict.slice(1),

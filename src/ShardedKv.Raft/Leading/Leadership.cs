@@ -291,7 +291,7 @@ internal sealed class Leadership
             Quiescing.Stop();
             CompleteRead(new RoundRead(request.From, request.Request), _state.Cursor.Commit);
 
-            // A follower of an earlier release learns the commit index only from appends.
+            // The follower serves the read only once it knows that commit index.
             follower.HeartbeatDue |= follower.SentCommit < _state.Cursor.Commit;
         }
         else

@@ -217,7 +217,7 @@ internal sealed class DataDirectory : IDisposable
         lock (gate)
         {
             ObjectDisposedException.ThrowIf(disposed, this);
-            DirectoryDisk.Use(Path, () => FormatFile.Write(Path, Cluster, allowsRocksDb: true));
+            DirectoryDisk.Use(Path, () => FormatFile.Write(Path, Cluster));
             allowsRocksDb = true;
         }
     }

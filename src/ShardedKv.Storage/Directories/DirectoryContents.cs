@@ -15,14 +15,11 @@ internal static class DirectoryContents
 
     private static void DeleteUnfinished(string path)
     {
-        foreach (var name in new[] { FormatFile.Name, NodeManifestFile.Name, KeptMetaFile.Name, LevelWaitFile.Name })
+        string[] names =
+            [FormatFile.Name, NodeManifestFile.Name, KeptMetaFile.Name, LevelWaitFile.Name, GatheringFile.Name];
+        foreach (var name in names)
         {
             Patiently.Delete(Path.Combine(path, name + Durably.UnfinishedSuffix));
-        }
-
-        if (!File.Exists(Path.Combine(path, LevelWaitFile.Name)))
-        {
-            Patiently.Delete(Path.Combine(path, LevelWaitFile.WitnessName));
         }
     }
 

@@ -7,13 +7,12 @@ namespace ShardedKv.Storage.Directories;
 
 /// <summary>FORMAT: what the directory is, for every version to read before anything else. A directory without it was never used.
 /// </summary>
-/// <remarks>Format 1 had no kind of journal in its manifest. It is read, and written as 2 with the first change.
-/// Format 3 may have RocksDB stores, which an older version would take for damaged SQLite files.</remarks>
+/// <remarks>Format 1 has no kind of journal in its manifest, and format 2 has no RocksDB stores. Both are read.
+/// </remarks>
 internal static class FormatFile
 {
     public const string Name = "FORMAT";
 
-    private const int SqliteVersion = 2;
     private const int Version = 3;
     private const int OldestVersion = 1;
     private const string Title = "sharded-kv data directory\n";
@@ -21,18 +20,13 @@ internal static class FormatFile
     private const string ClusterMark = "cluster ";
     private const string NoCluster = "none";
 
-    /// <summary>A directory that may have RocksDB stores keeps saying so.</summary>
-    public static void Write(string directory, ClusterId? cluster, bool allowsRocksDb = false)
-    {
-        var version = allowsRocksDb || AllowsRocksDb(directory) ? Version : SqliteVersion;
-        Durably.Replace(
-            Path.Combine(directory, Name),
-            ChecksummedText.Seal($"{Title}{VersionMark}{version}\n{ClusterMark}{cluster?.ToString() ?? NoCluster}\n"));
-    }
+    public static void Write(string directory, ClusterId? cluster) => Durably.Replace(
+        Path.Combine(directory, Name),
+        ChecksummedText.Seal($"{Title}{VersionMark}{Version}\n{ClusterMark}{cluster?.ToString() ?? NoCluster}\n"));
 
     public static bool AllowsRocksDb(string directory) => Path.Combine(directory, Name) is var path
         && File.Exists(path)
-        && CheckVersion(path, File.ReadAllText(path)) > SqliteVersion;
+        && CheckVersion(path, File.ReadAllText(path)) == Version;
 
     /// <returns>Null while the node is of no cluster.</returns>
     public static ClusterId? Read(string directory)

@@ -6,8 +6,8 @@ namespace ShardedKv.Storage.Directories;
 
 /// <summary>Keeps a node's <see cref="HistoryReport"/>, so that a restart forgets neither a stop nor the time of the
 /// last write.</summary>
-/// <remarks>Earlier releases ignore this file. They know only the mark <c>YIELDED</c>, with the ID of the cluster that
-/// goes on. So a stop for another cluster also writes that mark, and counts exactly while the mark is there.</remarks>
+/// <remarks>A stop for another cluster also writes the mark <c>YIELDED</c>, with the ID of the cluster that goes on,
+/// and counts exactly while that mark is there. Some old data directories have only the mark.</remarks>
 internal static class HistoryFile
 {
     private const string Name = "HISTORY";

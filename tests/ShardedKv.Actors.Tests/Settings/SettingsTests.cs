@@ -95,14 +95,14 @@ public sealed class SettingsTests
         Assert.False(off.SpreadLeaders);
     }
 
-    [Theory, InlineData("auto", 24, 50), InlineData("3d", 72, 0), InlineData("off", null, 0)]
-    public void A_feature_level_waits_as_long_as_the_setting_says(string value, int? hours, int lastImmediate)
+    [Theory, InlineData("auto", 24), InlineData("3d", 72), InlineData("off", null)]
+    public void A_feature_level_waits_as_long_as_the_setting_says(string value, int? hours)
     {
         var config = ConfigurationFactory.ParseString($"sharded-kv.raise-level-after = {value}");
 
         var settings = ShardedKvSettings.From(config.WithFallback(ConfigurationFactory.ParseString(Good)));
 
-        Assert.Equal(new LevelPolicy(hours * TimeSpan.FromHours(1), lastImmediate), settings.LevelPolicy);
+        Assert.Equal(new LevelPolicy(hours * TimeSpan.FromHours(1)), settings.LevelPolicy);
     }
 
     [Theory]

@@ -3,7 +3,6 @@ using ShardedKv.Backups.Scheduling;
 using ShardedKv.Backups.Tests.Model;
 using ShardedKv.Backups.Writing;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Histories;
 
 namespace ShardedKv.Backups.Tests.Histories;
@@ -35,7 +34,7 @@ internal sealed class Site : IWritesPoints, IBackupObserver
             Interval = TimeSpan.FromSeconds(IntervalSeconds),
             KeepFor = TimeSpan.FromSeconds(keepForSeconds),
         };
-        Facts = copyOf?.Facts ?? new(new History(_data.Id), FeatureLevels.Backups);
+        Facts = copyOf?.Facts ?? new(new History(_data.Id));
         target.Sites.Add(this);
         target.Storage.Written += file => Leader.HasCrashed |=
             CrashesAfterPublishing && PointName.Parse(file) is { } point && target.Takers[$"{point.Id}"] == this;

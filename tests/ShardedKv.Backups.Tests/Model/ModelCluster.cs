@@ -43,13 +43,12 @@ internal sealed class ModelCluster
 
     public Guid Id { get; }
 
-    public int FeatureLevel { get; set; } = FeatureLevels.Backups;
-
     public ImmutableArray<Ancestor> Ancestors { get; set; } = [];
 
     public ImmutableArray<ShardState> Shards { get; private set; }
 
-    public ConfigurationDocument Configuration => new(Id, 1, FeatureLevel, new LimitsDocument(99, 999, 1, 1, 1), Map);
+    public ConfigurationDocument Configuration =>
+        new(Id, 1, FeatureLevels.Known, new LimitsDocument(99, 999, 1, 1, 1), Map);
 
     public static List<string> TextOf(IEnumerable<BackupRow> rows) =>
     [

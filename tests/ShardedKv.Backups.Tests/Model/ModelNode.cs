@@ -3,7 +3,6 @@ using ShardedKv.Backups.Points;
 using ShardedKv.Backups.Scheduling;
 using ShardedKv.Backups.Writing;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Backups;
 
 namespace ShardedKv.Backups.Tests.Model;
@@ -83,7 +82,7 @@ internal sealed class ModelNode : IWritesPoints, IBackupObserver
     }
 
     public Task<ClusterFacts> FactsAsync(CancellationToken cancellation) => Task.FromResult(
-        new ClusterFacts(new(_world.Cluster.Id), _world.Cluster.FeatureLevel) { Ancestors = _world.Cluster.Ancestors });
+        new ClusterFacts(new(_world.Cluster.Id)) { Ancestors = _world.Cluster.Ancestors });
 
     public Task<ConfigurationDocument> ConfigurationAsync(CancellationToken cancellation) =>
         Task.FromResult(_world.Cluster.Configuration);
@@ -144,9 +143,8 @@ internal sealed class ModelNode : IWritesPoints, IBackupObserver
                 }
 
                 var sum = state.Rows.Values.Aggregate(default(BackupSum), (all, row) => all.With(row));
-                var hash = _world.Cluster.FeatureLevel < FeatureLevels.Backups ? (ulong?)null : sum.Hash;
                 var header = ModelCluster.HeaderOf(_world.Cluster.Id, shard, state.Revision);
-                return copy.Work[shard].Write(_repository, header, 0, hash, state.Rows.Values, cancellation);
+                return copy.Work[shard].Write(_repository, header, 0, sum.Hash, state.Rows.Values, cancellation);
             }),
         ];
     }

@@ -1,7 +1,6 @@
 using ShardedKv.Backups.Points;
 using ShardedKv.Backups.Restoring;
 using ShardedKv.Backups.Scheduling;
-using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Backups.Tests.Model;
 
@@ -24,10 +23,7 @@ internal sealed class Seasons(BackupWorld world)
 
     public void Run(TimeSpan time)
     {
-        // Until all nodes are upgraded, the points have the names of the released format.
-        world.Cluster.FeatureLevel = FeatureLevels.Recoveries;
         world.Run(Policy.KeepFor * 1.5 * world.Random.NextDouble(), () => WriteSome(world));
-        world.Cluster.FeatureLevel = FeatureLevels.Backups;
         world.Run(GapMax);
         for (var season = 0; world.Activities.Now < time; season++)
         {

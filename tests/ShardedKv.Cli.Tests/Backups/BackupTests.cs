@@ -346,19 +346,15 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
-    public async Task A_cluster_of_level_two_and_one_with_tighter_limits_are_refused_with_the_reason()
+    public async Task A_cluster_with_tighter_limits_is_refused_with_the_reason()
     {
         await using var source = await StoreInProcess.StartAsync(1);
         source.Put("key", "value");
         await BackUpAsync(source, "b");
-        await using var old = await StoreInProcess.StartAsync(1, level: FeatureLevels.ConditionalWrites);
         await using var tight = await StoreInProcess.StartAsync(1, limits: new StoreLimits(KeyBytesMax: 3, ValueBytesMax: 4));
 
-        var level = await Assert.ThrowsAsync<BackupException>(() => RestoreAsync(old, "b"));
         var limits = await Assert.ThrowsAsync<BackupException>(() => RestoreAsync(tight, "b"));
 
-        Assert.Equal(BackupFailure.Refused, level.Failure);
-        Assert.Matches("level 2.* level 3", level.Message);
         Assert.Equal(BackupFailure.Refused, limits.Failure);
         Assert.Matches("3 .* 5 bytes.* 3 .* 4 bytes", limits.Message);
     }

@@ -102,12 +102,7 @@ public sealed class UsersInBackupsTests : IAsyncLifetime, IDisposable
         _nodes.Add(await NodeHost.StartAsync(settings));
         var node = new Secured(_nodes[^1].HttpAddress, "none");
         using var cluster = new ClusterClient(node.With("none"), Patience);
-        using var limit = new CancellationTokenSource(Patience);
-        while ((await cluster.ConfigurationAsync(limit.Token)).FeatureLevel < FeatureLevels.Logins)
-        {
-            await Task.Delay(50, limit.Token);
-        }
-
+        await cluster.ConfigurationAsync(CancellationToken.None);
         var admin = new UserChangeDocument { Name = "admin", Password = Password + name, AddRoles = ["admin"] };
         await node.Access("none").ChangeAsync(AuthRoutes.AddUser, admin);
         node = node with { Session = await LogInAsync(node, name) };

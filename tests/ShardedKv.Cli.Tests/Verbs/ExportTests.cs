@@ -22,17 +22,4 @@ public sealed class ExportTests
         Assert.Equal((0, "3600000ms\n4711", ""), await skv.BashAsync($"skv get login --with-expiry -a {to.Address}"));
         Assert.Equal((0, "never\ndave", ""), await skv.BashAsync($"skv get owner --with-expiry -a {to.Address}"));
     }
-
-    [SkippableFact]
-    public async Task An_export_warns_while_a_node_of_an_earlier_version_can_serve_it()
-    {
-        await using var store = await StoreInProcess.StartAsync(1, FeatureLevels.TransactionParts);
-        using var skv = new Skv();
-        store.Put("owner", "dave");
-
-        var (code, output, error) = await skv.BashAsync($"skv scan --json -a {store.Address}");
-
-        Assert.Equal((0, """{"key":"owner","revision":1,"value":"dave"}""" + "\n"), (code, output));
-        Assert.StartsWith("skv: warning: Until all nodes are upgraded", error, StringComparison.Ordinal);
-    }
 }

@@ -42,16 +42,6 @@ public sealed class GatheringLaterTests
     }
 
     [Fact]
-    public void A_wiped_sole_founder_joins_a_node_of_an_earlier_release_that_still_names_it()
-    {
-        var wiped = Start(Node(1) with { Incarnation = new IncarnationId(Guid.AllBitsSet) });
-
-        wiped.Handle(Node(2), new DiscoveryBootstrapMessage.Greeting(1, [Node(1)], IsAnswer: true), Now);
-
-        Assert.Equal([Node(2)], Effects(wiped).OfType<DiscoveryBootstrapEffect.Found>().Single().Nodes.AsEnumerable());
-    }
-
-    [Fact]
     public void A_member_whose_peers_were_all_replaced_starts_as_soon_as_one_of_their_successors_answers()
     {
         var successor = Start(Node(7), [Node(5), Node(6)]);

@@ -57,16 +57,6 @@ public sealed class SecondClusterTests
     }
 
     [Fact]
-    public void A_call_of_an_earlier_release_stops_only_a_new_cluster()
-    {
-        var call = Call with { Cluster = Released, Callee = null };
-
-        Assert.True(Yields(call, Soon));
-        Assert.False(Yields(call with { Leads = false }, Soon));
-        Assert.False(Yields(call, Later));
-    }
-
-    [Fact]
     public void A_founder_that_has_moved_to_the_address_of_another_stores_member_goes_on()
     {
         var moved = Self with { Address = "elsewhere:1" };
@@ -135,7 +125,7 @@ public sealed class SecondClusterTests
     }
 
     [Fact]
-    public void A_restored_cluster_yields_neither_to_a_call_nor_because_a_node_of_an_earlier_release_has()
+    public void A_restored_cluster_does_not_yield_to_a_call()
     {
         var entry = Member(Self);
         entry.RestoreHistory(new MetaState(
@@ -146,19 +136,8 @@ public sealed class SecondClusterTests
         });
 
         entry.HandleCall(Call);
-        entry.HandleCall(new ClusterCall(new NodeName("n2"), Own, Self.Name) { YieldedTo = Call.Cluster });
 
         Assert.False(entry.Histories.IsStopped);
-    }
-
-    [Theory, InlineData(Soon, true), InlineData(Later, false)]
-    public void Only_a_new_cluster_follows_a_node_of_an_earlier_release_that_has_yielded(long now, bool yields)
-    {
-        var entry = Member(Self, now: now);
-
-        entry.HandleCall(new ClusterCall(new NodeName("n2"), Own, Self.Name) { YieldedTo = Call.Cluster });
-
-        Assert.Equal(yields, entry.Histories.IsStopped);
     }
 
     [Fact]

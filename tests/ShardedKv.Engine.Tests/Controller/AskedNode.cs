@@ -22,7 +22,7 @@ internal sealed class AskedNode
 
     public AskedNode(MetaState known)
     {
-        _node = new ClusterNode<int>(MetaUnderTest.Node(3), MetaUnderTest.Settings(), spreadsLeaders: true, NewRequest, firstQuestion: 1000);
+        _node = new ClusterNode<int>(MetaUnderTest.Node(3), MetaUnderTest.Settings(), NewRequest, firstQuestion: 1000);
         Follow(known);
     }
 

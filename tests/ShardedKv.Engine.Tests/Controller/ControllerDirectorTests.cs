@@ -66,23 +66,23 @@ public sealed class ControllerDirectorTests
     [Fact]
     public void The_clusters_level_rises_to_what_every_registered_node_knows()
     {
-        var controller = new ControllerUnderTest(level: FeatureLevels.RequestIds);
+        var controller = new ControllerUnderTest(level: FeatureLevels.Oldest);
         var nodes = controller.State.Nodes.Keys.ToArray();
         ControllerFacts Told(params int[] levels) => new() { FeatureLevels = nodes.Zip(levels).ToDictionary(told => told.First, told => told.Second) };
 
         Assert.Null(controller.Next(facts: Told([.. nodes.Skip(1).Select(_ => FeatureLevels.Known)])));
-        Assert.Null(controller.Next(facts: Told([FeatureLevels.RequestIds, .. nodes.Skip(1).Select(_ => FeatureLevels.Known)])));
-        var raise = Assert.IsType<RaiseLevel>(controller.Next(facts: Told([FeatureLevels.ConditionalDeletes, .. nodes.Skip(1).Select(_ => FeatureLevels.Known)])));
-        Assert.Equal(FeatureLevels.ConditionalDeletes, raise.FeatureLevel);
+        Assert.Null(controller.Next(facts: Told([FeatureLevels.Oldest, .. nodes.Skip(1).Select(_ => FeatureLevels.Known)])));
+        var raise = Assert.IsType<RaiseLevel>(controller.Next(facts: Told([FeatureLevels.Oldest + 1, .. nodes.Skip(1).Select(_ => FeatureLevels.Known)])));
+        Assert.Equal(FeatureLevels.Oldest + 1, raise.FeatureLevel);
         Assert.IsType<MetaConflict>(controller.Meta.Apply(raise with { Request = controller.Meta.NewRequest(), Epoch = raise.Epoch - 1 }));
         Assert.IsType<MetaRefused>(controller.Meta.Apply(raise with { Request = controller.Meta.NewRequest(), FeatureLevel = FeatureLevels.Known + 1 }));
-        Assert.Equal(FeatureLevels.RequestIds, controller.State.FeatureLevel);
+        Assert.Equal(FeatureLevels.Oldest, controller.State.FeatureLevel);
 
         Assert.IsType<MetaAccepted>(controller.Meta.Apply(raise));
         Assert.IsType<MetaAccepted>(controller.Meta.Apply(raise with { Request = controller.Meta.NewRequest(), FeatureLevel = FeatureLevels.First }));
 
-        Assert.Equal(FeatureLevels.ConditionalDeletes, controller.State.FeatureLevel);
-        Assert.Null(controller.Next(facts: Told([FeatureLevels.ConditionalDeletes, .. nodes.Skip(1).Select(_ => FeatureLevels.Known)])));
+        Assert.Equal(FeatureLevels.Oldest + 1, controller.State.FeatureLevel);
+        Assert.Null(controller.Next(facts: Told([FeatureLevels.Oldest + 1, .. nodes.Skip(1).Select(_ => FeatureLevels.Known)])));
     }
 
     /// <summary>Sizes change while copies are under way; the plan that copies follow does not.</summary>

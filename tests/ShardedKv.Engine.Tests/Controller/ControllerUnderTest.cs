@@ -57,7 +57,12 @@ internal sealed class ControllerUnderTest
     }
 
     public MetaCommand? Next(string holder = "n1/t1", ControllerFacts? facts = null) =>
-        ControllerDirector.Next(Meta.Machine.State, Settings(holder), facts ?? Ready);
+        ControllerDirector.Next(Ungated(Meta.Machine.State), Settings(holder), facts ?? Ready);
+
+    /// <summary>Lets the controller write entries of an old feature level, so that tests can check what they mean.
+    /// </summary>
+    private static MetaState? Ungated(MetaState? state) =>
+        state is { IsBelowOldestLevel: true } ? state with { FeatureLevel = FeatureLevels.Oldest } : state;
 
     /// <summary>Until there is nothing left to do.</summary>
     public List<MetaCommand> Run(string holder = "n1/t1")

@@ -22,7 +22,8 @@ public sealed class FailedOperationWarningTests
     private List<string> WarningsOf(OperationBody operation)
     {
         var node = new ClusterNode<object>(
-            MetaUnderTest.Node(1), cluster.Settings(), spreadsLeaders: false, cluster.Meta.NewRequest, 0);
+            MetaUnderTest.Node(1), cluster.Settings(), cluster.Meta.NewRequest, 0);
+        var controller = new InlineController(node, new("n1"), cluster.Settings());
         var local = new MetaReplica(new Term(2), new("n1"), MayConfirm: true);
         var others = cluster.State.Nodes.Keys.Skip(1).ToList();
         var (warnings, refusals) = (new List<string>(), 0);
@@ -32,7 +33,7 @@ public sealed class FailedOperationWarningTests
             node.SetView(new ClusterView(new(minute * 60_000L), others, others, [], local, MetaUnderTest.Bootstrap(3)));
             node.ApplyState(cluster.State);
             node.Reconcile(() => new NodeFacts(new("n1")));
-            while (node.TryNextEffect(out var effect))
+            foreach (var effect in controller.Effects(() => new NodeFacts(new("n1"))))
             {
                 if (effect is ClusterEffect.Warn(var text))
                 {

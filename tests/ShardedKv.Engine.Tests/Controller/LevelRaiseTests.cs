@@ -10,16 +10,18 @@ namespace ShardedKv.Engine.Tests.Controller;
 /// <summary>An operator raises the feature level, which n1 as the meta group's leader checks again.</summary>
 public sealed class LevelRaiseTests
 {
-    private const int Old = FeatureLevels.Operators;
+    private const int Old = FeatureLevels.Oldest;
 
     private static readonly NodeName[] Others = [new("n2"), new("n3")];
 
     private readonly MetaUnderTest _meta = MetaUnderTest.Initialized(level: Old);
     private readonly ClusterNode<object> _leader;
+    private readonly InlineController _controller;
 
     public LevelRaiseTests()
     {
-        _leader = new(MetaUnderTest.Node(1), MetaUnderTest.Settings(), spreadsLeaders: false, _meta.NewRequest, 0);
+        _leader = new(MetaUnderTest.Node(1), MetaUnderTest.Settings(), _meta.NewRequest, 0);
+        _controller = new(_leader, new("n1"), MetaUnderTest.Settings());
         _leader.ApplyState(_meta.State);
         Look(Others);
         _leader.RecordReport(Holding(Others[0], FeatureLevels.Known));
@@ -53,8 +55,11 @@ public sealed class LevelRaiseTests
     {
         _leader.SetView(new ClusterView(
             default, there, Others, [], new MetaReplica(new Term(2), new("n1"), true), MetaUnderTest.Bootstrap(3)));
-        _leader.Reconcile(() => Holding(new("n1"), FeatureLevels.Known));
+        _leader.Reconcile(Own);
+        Assert.DoesNotContain(_controller.Effects(Own), effect => effect is ClusterEffect.Warn);
     }
+
+    private static NodeFacts Own() => Holding(new("n1"), FeatureLevels.Known);
 
     private bool IsProposed(bool isPassedOn)
     {
@@ -69,7 +74,7 @@ public sealed class LevelRaiseTests
         }
 
         var isProposed = false;
-        while (_leader.TryNextEffect(out var effect))
+        foreach (var effect in _controller.Effects(Own))
         {
             isProposed |= effect is ClusterEffect.Propose(var bytes) && MetaCommandCodec.Decode(bytes) == raise;
         }

@@ -10,7 +10,7 @@ namespace ShardedKv.Engine.Tests.Controller;
 /// <summary>The node n1 of three, with a version that is one level ahead of its cluster.</summary>
 public sealed class LevelWaitTests
 {
-    private const int Old = FeatureLevels.LastImmediate, New = Old + 1;
+    private const int Old = FeatureLevels.Oldest, New = Old + 1;
 
     private static readonly NodeName Self = new("n1"), Second = new("n2"), Third = new("n3");
 
@@ -35,17 +35,6 @@ public sealed class LevelWaitTests
     }
 
     [Fact]
-    public void By_default_the_released_levels_do_not_wait_and_leave_no_file()
-    {
-        _meta = _meta with { FeatureLevel = FeatureLevels.Operators };
-        _wait = new LevelWait(Old, LevelPolicy.Default, null, false, _effects);
-
-        Run(TimeSpan.FromMinutes(2));
-
-        Assert.Equal((null, null), (_wait.Report, _saved));
-    }
-
-    [Fact]
     public void A_held_level_is_never_agreed_to_and_its_wait_begins_when_the_hold_ends()
     {
         Run(TimeSpan.FromHours(23));
@@ -53,7 +42,7 @@ public sealed class LevelWaitTests
 
         Run(TimeSpan.FromDays(3));
 
-        Assert.Equal((0, null), (_wait.Report!.AgreedLevel, _wait.Report.LeftMs));
+        Assert.Equal((Old, null), (_wait.Report!.AgreedLevel, _wait.Report.LeftMs));
         Assert.Equal(0, Start(LevelPolicy.Default).Report!.WaitedMs);
     }
 
@@ -79,21 +68,23 @@ public sealed class LevelWaitTests
         Assert.Equal(5_000, _wait.Report!.WaitedMs);
     }
 
-    [Theory, InlineData(Old, false), InlineData(FeatureLevels.Operators, true)]
-    public void An_absent_node_without_replicas_stops_the_wait_unless_it_stays_listed_for_ever(int level, bool counts)
+    [Fact]
+    public void An_absent_node_without_replicas_stops_the_wait()
     {
-        _meta = _meta with { FeatureLevel = level, Nodes = _meta.Nodes.Add(new NodeName("n4"), MetaUnderTest.Node(4)) };
+        _meta = _meta with { Nodes = _meta.Nodes.Add(new NodeName("n4"), MetaUnderTest.Node(4)) };
 
         Run(TimeSpan.FromHours(1));
 
-        Assert.Equal(counts, _wait.Report!.WaitedMs > 0);
+        Assert.Equal(0, _wait.Report!.WaitedMs);
     }
 
     [Fact]
     public void A_node_saves_the_state_in_which_the_level_has_risen()
     {
-        var node = new ClusterNode<string>(MetaUnderTest.Node(1), MetaUnderTest.Settings(), false, () => default, 0);
+        var node = new ClusterNode<string>(MetaUnderTest.Node(1), MetaUnderTest.Settings(), () => default, 0);
         node.ApplyState(_meta);
+        Assert.True(node.TryNextEffect(out _));
+        node.ApplyState(_meta with { Version = _meta.Version + 1 });
         Assert.False(node.TryNextEffect(out _));
 
         node.ApplyState(_meta with { FeatureLevel = New });

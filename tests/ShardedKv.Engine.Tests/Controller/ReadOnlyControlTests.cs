@@ -146,25 +146,5 @@ public sealed class ReadOnlyControlTests
         Assert.Matches("preferred-leader-zone.*'far'.*read-only", controller.ZoneWarning(fleet.State));
     }
 
-    [Theory, InlineData(FeatureLevels.ReadOnlyNodes - 1, false), InlineData(FeatureLevels.ReadOnlyNodes, true)]
-    public void It_becomes_a_voter_only_with_a_program_that_knows_the_setting(int level, bool isRegistered)
-    {
-        var leader = new ClusterNode<object>(MetaUnderTest.Node(1), fleet.Settings(), false, fleet.Meta.NewRequest, 0);
-        var local = new MetaReplica(new Term(1), First, MayConfirm: true);
-        leader.SetView(new ClusterView(default, [Reader.Name], [Reader.Name], [], local, MetaUnderTest.Bootstrap(3)));
-        leader.ApplyState(fleet.State);
-        leader.Reconcile(() => new NodeFacts(First));
-        leader.RecordReport(new NodeFacts(Reader.Name) { FeatureLevel = level });
-        while (leader.TryNextEffect(out _))
-        {
-            // Only the answer to the registration matters.
-        }
-
-        var register = MetaCommandCodec.Encode(new RegisterNode(fleet.Meta.NewRequest(), MetaUnderTest.Node(4)));
-        leader.Receive(Reader.Name, ClusterMessageKind.Propose, (byte[])[0, .. register]);
-
-        Assert.Equal(isRegistered, leader.TryNextEffect(out var effect) && effect is ClusterEffect.Propose);
-    }
-
     private void Register(NodeRecord node) => fleet.Apply(new RegisterNode(fleet.Meta.NewRequest(), node));
 }

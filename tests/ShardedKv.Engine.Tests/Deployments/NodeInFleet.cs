@@ -16,7 +16,7 @@ internal sealed class NodeInFleet(Fleet fleet, int number, HostTraits host)
     private long now;
 
     public ClusterNode<object> Node { get; } = new(
-        MetaUnderTest.Node(number), fleet.Settings(), spreadsLeaders: false, fleet.Meta.NewRequest, 0, host);
+        MetaUnderTest.Node(number), fleet.Settings(), fleet.Meta.NewRequest, 0, host);
 
     public HashSet<NodeName> Stopping { get; } = [];
 

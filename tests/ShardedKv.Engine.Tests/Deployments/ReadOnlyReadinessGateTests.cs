@@ -106,7 +106,7 @@ public sealed class ReadOnlyReadinessGateTests
     }
 
     private ClusterNode<object> Start(HostTraits host) =>
-        new(self, fleet.Settings(), spreadsLeaders: false, fleet.Meta.NewRequest, 0, host);
+        new(self, fleet.Settings(), fleet.Meta.NewRequest, 0, host);
 
     /// <summary>Lets time pass a second at a time. The meta group applies what the node proposes.</summary>
     private void Pass(ClusterNode<object> node, int seconds = 1)

@@ -1,10 +1,8 @@
-using ShardedKv.Actors.Controller;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Deployments;
 using ShardedKv.Engine.Meta;
-using ShardedKv.Engine.Tests.Controller;
 using ShardedKv.Engine.Tests.Members;
 using ShardedKv.Engine.Tests.Meta;
 
@@ -80,16 +78,14 @@ public sealed class RetirementTests
     {
         Replace(1, by: 4);
         Replace(2, by: 5);
-        var departed = new DepartedNodes();
 
         // The second drain also names a node that is drained already.
         foreach (var drain in (Drain[])[new([Name(1)]), new([Name(1), Name(2)])])
         {
-            Assert.False(departed.WasDone(fleet.State, drain));
+            Assert.False(drain.Nodes.All(fleet.State.IsKeptOut));
             fleet.Submit(drain);
             fleet.Run();
-            Assert.True(departed.WasDone(fleet.State, drain));
-            Assert.Null(departed.Warning(fleet.State, drain));
+            Assert.True(drain.Nodes.All(fleet.State.IsKeptOut));
         }
 
         Assert.Equal([Name(1), Name(2)], fleet.State.Drained.Select(node => node.Name));
@@ -111,24 +107,6 @@ public sealed class RetirementTests
         state = OperationLedger.Finish(state, drain, new OperationDone(default));
 
         Assert.True(Registration.IsDrained(state, MetaUnderTest.Node(1)));
-    }
-
-    [Theory]
-    [InlineData(false), InlineData(true)]
-    public void A_drain_of_a_node_that_was_retired_below_the_level_succeeds_with_a_warning(bool wasDrainedBefore)
-    {
-        var older = new Fleet(nodes: 4, groups: 3, level: FeatureLevels.Histories - 1);
-        DrainedNode[] drained = wasDrainedBefore ? [new(Name(4), default)] : [];
-        var node = new AskedNode(older.State);
-        older.Die(4);
-        older.Run();
-        node.Follow(older.State with { Drained = [.. drained] });
-
-        node.Ask(new Drain([Name(4)]), TimeSpan.FromSeconds(1));
-        node.Confirm(node.Told(), null);
-
-        Assert.Empty(older.State.Retired);
-        Assert.StartsWith("the drain does not keep out n4", Assert.IsType<OperationAnswer.Done>(node.Answer()).Warning);
     }
 
     [Fact]
@@ -155,21 +133,6 @@ public sealed class RetirementTests
 
         Assert.Equal(before, fleet.State.Placements);
         Assert.Empty(fleet.State.Operations);
-    }
-
-    [Fact]
-    public void An_older_node_that_has_left_for_good_holds_back_no_level_and_disappears()
-    {
-        var older = new Fleet(nodes: 4, groups: 3, level: FeatureLevels.Deployments - 1);
-        older.Die(1);
-        older.Run();
-        var levels = older.State.Nodes.Keys.Skip(1).ToDictionary(node => node, _ => FeatureLevels.Known);
-
-        older.Apply(older.Next(facts: older.Facts with { FeatureLevels = levels }));
-        older.Run();
-
-        Assert.Equal(FeatureLevels.Known, older.State.FeatureLevel);
-        Assert.Equal(["n2", "n3", "n4"], older.State.Nodes.Keys.Select(node => node.Value));
     }
 
     [Fact]

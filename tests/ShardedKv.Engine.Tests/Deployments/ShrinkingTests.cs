@@ -89,12 +89,12 @@ public sealed class ShrinkingTests
     [Fact]
     public void A_vanished_voter_of_the_meta_group_holds_back_the_feature_level()
     {
-        var fleet = new Fleet(nodes: 4, groups: 1, founders: 4, level: FeatureLevels.Deployments - 1);
+        var fleet = new Fleet(nodes: 4, groups: 1, founders: 4, level: FeatureLevels.Oldest);
         var levels = fleet.State.Nodes.Keys.Take(3).ToDictionary(node => node, _ => FeatureLevels.Known);
 
         fleet.Die(4);
 
-        Assert.Null(fleet.Next(facts: fleet.Facts with { FeatureLevels = levels }));
+        Assert.IsNotType<RaiseLevel>(fleet.Next(facts: fleet.Facts with { FeatureLevels = levels }));
     }
 
     [Fact]

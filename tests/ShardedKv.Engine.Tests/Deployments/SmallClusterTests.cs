@@ -200,21 +200,6 @@ public sealed class SmallClusterTests
     }
 
     [Fact]
-    public void Below_the_level_the_second_node_gets_no_vote_and_it_gets_its_copy_when_the_level_rises()
-    {
-        var fleet = new Fleet(nodes: 1, groups: 1, auto: true, level: FeatureLevels.SmallClusters - 1);
-        fleet.Add(2);
-        fleet.Run();
-        Assert.Equal(["r1", "r2"], Members(fleet));
-
-        fleet.Apply(new RaiseLevel(fleet.Meta.NewRequest(), fleet.State.Epoch, FeatureLevels.SmallClusters));
-        fleet.Run();
-        fleet.Meta.Reopen();
-
-        KeptBytesTests.Kept(MetaStateCodec.Encode(fleet.State), StoredState);
-    }
-
-    [Fact]
     public void The_stored_state_and_command_open_whole()
     {
         var state = MetaStateCodec.Decode(Convert.FromHexString(StoredState));
@@ -223,6 +208,7 @@ public sealed class SmallClusterTests
 
         Assert.All(state.Placements.Values, placement =>
             Assert.Equal("n2", Assert.Single(placement.Standbys).Node.Value));
+        KeptBytesTests.Kept(MetaStateCodec.Encode(state), StoredState);
         KeptBytesTests.Kept(MetaCommandCodec.Encode(place), StoredCommand);
         Assert.Equal(place, MetaCommandCodec.Decode(Convert.FromHexString(StoredCommand)));
     }

@@ -68,7 +68,7 @@ public sealed class StoredDeploymentTests
         var retire = Retiring("n4", Retirement.IsReplaced);
         Assert.NotNull(OperationRules.FaultOnSubmission(fleet.State, retire));
 
-        fleet.Apply(new RaiseLevel(fleet.Meta.NewRequest(), fleet.State.Epoch, FeatureLevels.Deployments));
+        fleet.Apply(new RaiseLevel(fleet.Meta.NewRequest(), fleet.State.Epoch, FeatureLevels.Oldest));
         fleet.Away("n4", TimeSpan.FromSeconds(1));
         fleet.Submit(retire);
         fleet.Run();

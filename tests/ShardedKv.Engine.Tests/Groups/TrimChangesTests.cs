@@ -42,16 +42,15 @@ public sealed class TrimChangesTests
     }
 
     [Fact]
-    public void A_leader_trims_every_fifteen_seconds_of_refusals_once_all_nodes_know_the_command()
+    public void A_leader_trims_every_fifteen_seconds_of_refusals()
     {
         var trimming = new ChangeTrimming();
 
-        Assert.Equal([false, false], [IsDue(0, level: 30), IsDue(20, level: 30)]);
         Assert.Equal([false, false, true, false, true], [IsDue(21), IsDue(35), IsDue(36), IsDue(50), IsDue(51)]);
         Assert.Equal([false, false], [IsDue(60, refuses: false), IsDue(70)]);
 
-        bool IsDue(int second, bool refuses = true, int level = FeatureLevels.TrimmedChanges) =>
-            trimming.IsDue(refuses, level, new MonotonicTime(second * 1_000L));
+        bool IsDue(int second, bool refuses = true) =>
+            trimming.IsDue(refuses, new MonotonicTime(second * 1_000L));
     }
 
     private void Put(int bytes) =>

@@ -33,18 +33,16 @@ public sealed class BulkPieceTests
     [InlineData(true), InlineData(false)]
     public void Each_piece_is_asked_for_once_whether_it_comes_before_or_after_the_one_before_is_applied(bool comesEarly)
     {
-        Move(new HandOffDriver(new HandOffOptions()) { SupportsBulkPieces = true }, comesEarly);
+        Move(new HandOffDriver(new HandOffOptions()), comesEarly);
 
         Assert.Equal((6, 6, 4), (pieces.Count, questions, askedAhead));
         Assert.Equal(FeatureLevels.BulkPieces, pieces.Max(LevelOf));
     }
 
-    [Theory]
-    [InlineData(false, false), InlineData(true, true)]
-    public void Beside_clients_or_older_nodes_the_pieces_stay_small(bool isKnown, bool hasClients)
+    [Fact]
+    public void Beside_clients_the_pieces_stay_small()
     {
-        Move(new HandOffDriver(new HandOffOptions()) { SupportsBulkPieces = isKnown, IsBesideClients = hasClients },
-            true);
+        Move(new HandOffDriver(new HandOffOptions()) { IsBesideClients = true }, true);
 
         Assert.Equal((Rows / 2, 0), (pieces.Count, askedAhead));
         Assert.Equal(FeatureLevels.HandOff, pieces.Max(LevelOf));
@@ -53,7 +51,7 @@ public sealed class BulkPieceTests
     [Fact]
     public void Where_a_bulk_piece_never_arrives_in_time_the_copy_goes_on_with_small_ones()
     {
-        Move(new HandOffDriver(new HandOffOptions()) { SupportsBulkPieces = true }, true, losesBulk: true);
+        Move(new HandOffDriver(new HandOffOptions()), true, losesBulk: true);
 
         Assert.Equal((Rows / 2, (Rows / 2) + 4), (pieces.Count, questions));
     }
@@ -79,7 +77,7 @@ public sealed class BulkPieceTests
     /// <returns>The most commands that were under way at once.</returns>
     private int MoveWithSlowLog(int? loses)
     {
-        var driver = new HandOffDriver(new HandOffOptions()) { SupportsBulkPieces = true };
+        var driver = new HandOffDriver(new HandOffOptions());
         var (now, log, proposals, most) = (new MonotonicTime(0), new Queue<HandOffCommand>(), 0, 0);
         driver.Follow(target.Machine.HandOffs, null, now);
         while (target.Shards() != "s0 c2 Serving")

@@ -32,7 +32,7 @@ internal sealed class DistantMove
         var before = MovingGroup.Configuration(1, [.. Enumerable.Repeat(1, shards)]);
         moved = MovingGroup.Configuration(2, [.. Enumerable.Repeat(2, shards)]);
         (source, target) = (new MovingGroup(1).At(before), new MovingGroup(2).At(before));
-        Driver = new(options ?? new()) { SupportsBulkPieces = true, MeasuresDistance = true };
+        Driver = new(options ?? new()) { MeasuresDistance = true };
     }
 
     public HandOffDriver Driver { get; }

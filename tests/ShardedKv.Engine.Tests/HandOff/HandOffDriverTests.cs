@@ -295,7 +295,7 @@ public sealed class HandOffDriverTests
 
     [Theory]
     [InlineData(true, 5, 5, 140)]
-    [InlineData(false, 5, 6, 140)]
+    [InlineData(false, 5, 6, 20)]
     [InlineData(false, 5, 5, 20)]
     public void After_a_piece_that_is_announced_there_is_a_rest_while_clients_use_one_of_the_groups(
         bool isBesideClients, long sourceAt, long sourceAtNext, long nextAt)

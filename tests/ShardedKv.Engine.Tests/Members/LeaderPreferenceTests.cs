@@ -102,7 +102,7 @@ public sealed class LeaderPreferenceTests
         var cluster = Settled(new() { Far = 100, Rate = 1_000 });
 
         Assert.Equal("2 2 0", cluster.Led);
-        Assert.Equal("The load and the data are balanced.", cluster[cluster.MetaLeader].BalanceState);
+        Assert.Equal("The load and the data are balanced.", cluster[cluster.MetaLeader].Controller?.BalanceState);
     }
 
     [Theory]
@@ -138,7 +138,8 @@ public sealed class LeaderPreferenceTests
     {
         var cluster = Settled(new(zones, preferred) { Far = far });
 
-        Assert.Equal((led, metaLeader, null), (cluster.Led, cluster.MetaLeader, cluster[metaLeader].ZoneWarning));
+        Assert.Equal(
+            (led, metaLeader, null), (cluster.Led, cluster.MetaLeader, cluster[metaLeader].Controller!.ZoneWarning));
     }
 
     [Fact]
@@ -172,7 +173,7 @@ public sealed class LeaderPreferenceTests
     {
         var cluster = Settled(new(preferred: preferred));
 
-        Assert.Equal((led, Setting + warning), (cluster.Led, cluster[cluster.MetaLeader].ZoneWarning));
+        Assert.Equal((led, Setting + warning), (cluster.Led, cluster[cluster.MetaLeader].Controller!.ZoneWarning));
     }
 
     /// <summary>Gives the leaders time to move, and checks that they then stay.</summary>

@@ -143,7 +143,6 @@ public sealed class LeaderSpreadTests(ITestOutputHelper output)
         Assert.Null(Wish(9));
         Assert.Null(Wish(3, state => Draining(state, 3)));
         Assert.Null(Wish(3, state => state with { Planned = state.LastConfiguration() }));
-        Assert.Null(Wish(3, state => state with { FeatureLevel = FeatureLevels.Members - 1 }));
 
         static string? Wish(int node, Func<MetaState, MetaState>? change = null)
         {

@@ -20,6 +20,7 @@ internal sealed class SitedCluster
     private readonly Fleet _fleet;
     private readonly string[] _preferred;
     private readonly ClusterNode<object>[] _nodes;
+    private readonly InlineController[] _controllers;
     private readonly int[] _leaders = [3, 3, 3, 3, 3];
     private readonly long[] _terms = [1, 1, 1, 1, 1];
     private long _now;
@@ -31,11 +32,12 @@ internal sealed class SitedCluster
         _fleet = new Fleet(nodes: 3, groups: 4, zones: zones.Split(','));
         _preferred = preferred.Split(',');
         _nodes = [.. Numbers.Select(node => new ClusterNode<object>(
-            _fleet.State.Nodes[Name(node)],
-            _fleet.Settings() with { PreferredLeaderZone = _preferred[node - 1], Balance = WeighedCluster.Settings },
-            spreadsLeaders,
-            _fleet.Meta.NewRequest,
-            firstQuestion: 0))];
+            _fleet.State.Nodes[Name(node)], SettingsOf(node), _fleet.Meta.NewRequest, firstQuestion: 0))];
+        _controllers =
+            [.. Numbers.Select(node => new InlineController(this[node], Name(node), SettingsOf(node), spreadsLeaders))];
+
+        DirectorSettings SettingsOf(int node) =>
+            _fleet.Settings() with { PreferredLeaderZone = _preferred[node - 1], Balance = WeighedCluster.Settings };
     }
 
     /// <summary>The round trip between n1 and n2, in milliseconds; null if it is not measured.</summary>
@@ -76,7 +78,7 @@ internal sealed class SitedCluster
     public void Wish(int node)
     {
         this[node].MoveLeader(new GroupId(1), Name(_leaders[1]), MetaUnderTest.Node(node).Address);
-        CarryOut(this[node]);
+        CarryOut(node);
     }
 
     public void Pass(int seconds)
@@ -96,16 +98,17 @@ internal sealed class SitedCluster
                 node.Links = MapOf(number);
                 node.Tick();
                 node.Reconcile(() => ReportOf(number));
-                CarryOut(node);
+                CarryOut(number);
             }
         }
     }
 
     private static NodeName Name(int node) => MetaUnderTest.Node(node).Name;
 
-    private void CarryOut(ClusterNode<object> node)
+    private void CarryOut(int number)
     {
-        while (node.TryNextEffect(out var effect))
+        var node = this[number];
+        foreach (var effect in _controllers[number - 1].Effects(() => ReportOf(number)))
         {
             switch (effect)
             {

@@ -101,11 +101,12 @@ public sealed class OriginTests
     public void A_node_reports_the_restores_status_and_gives_clients_no_shard_map_before_its_end()
     {
         var meta = Restoring();
-        var node = new ClusterNode<string>(MetaUnderTest.Node(1), MetaUnderTest.Settings(), false, meta.NewRequest, 0);
+        var node = new ClusterNode<string>(MetaUnderTest.Node(1), MetaUnderTest.Settings(), meta.NewRequest, 0);
         Change(meta, OriginStep.Report, "half done");
 
         Assert.Equal(new NodeHealth.NotServing("half done"), HealthRules.Of(meta.State, true, "", [], []));
         node.ApplyState(meta.State);
+        Assert.True(node.TryNextEffect(out _));
         var early = StateOfClients();
         Assert.Equal((0, "half done"), (early.Configurations.Length, early.Origin.Obstacle));
 
@@ -136,28 +137,6 @@ public sealed class OriginTests
         KeptBytesTests.Kept(
             BootstrapCodec.Encode(new(MetaUnderTest.Cluster, []) { RestoresOnStart = true }),
             "08011210AAAAAAAA0000000000000000000000012001");
-    }
-
-    [Fact]
-    public void A_cluster_of_the_level_before_serves_and_records_an_origin_once_it_is_raised()
-    {
-        var meta = MetaUnderTest.Initialized(level: FeatureLevels.Backups - 1);
-        var node = new ClusterNode<string>(MetaUnderTest.Node(1), MetaUnderTest.Settings(), false, meta.NewRequest, 0);
-        var adopt = new ChangeOrigin(meta.NewRequest(), OriginStep.Adopt, "p1", Ancestors);
-        node.SetView(new ClusterView(default, [], [], [], new MetaReplica(new Raft.Term(1), null, true), null));
-        node.ApplyState(meta.State);
-        while (node.TryNextEffect(out _))
-        {
-        }
-
-        node.Propose(adopt);
-        Assert.False(node.TryNextEffect(out _));
-        Assert.Null(meta.State.Origin.ToMessage());
-
-        meta.Apply(new RaiseLevel(meta.NewRequest(), meta.State.Epoch, FeatureLevels.Backups));
-        meta.Apply(adopt);
-        meta.Reopen();
-        Assert.Equal((false, "p1"), (meta.State.Origin.IsRestoring, meta.State.Origin.Point));
     }
 
     [Fact]

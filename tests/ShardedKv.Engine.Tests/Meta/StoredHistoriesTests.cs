@@ -50,26 +50,11 @@ public sealed class StoredHistoriesTests
     }
 
     [Fact]
-    public void A_cluster_of_the_level_before_remembers_the_nodes_that_it_retires_once_it_is_raised()
+    public void A_state_of_the_level_before_keeps_its_bytes_and_has_no_retired_node()
     {
-        var fleet = new Fleet(nodes: 1, groups: 1, level: FeatureLevels.Histories - 1);
-        Retire(2);
-        KeptBytesTests.Kept(MetaStateCodec.Encode(fleet.State), StateBefore);
+        var state = MetaStateCodec.Decode(Convert.FromHexString(StateBefore));
 
-        fleet.Apply(new RaiseLevel(fleet.Meta.NewRequest(), fleet.State.Epoch, FeatureLevels.Histories));
-        Retire(3);
-        KeptBytesTests.Kept(MetaStateCodec.Encode(fleet.State), StoredState);
-
-        fleet.Submit(new Drain([MetaUnderTest.Node(3).Name]));
-        fleet.Run();
-        Assert.True(Registration.IsDrained(fleet.State, MetaUnderTest.Node(3)));
-
-        void Retire(int node)
-        {
-            fleet.Add(node);
-            fleet.Die(node);
-            fleet.Run();
-            fleet.Meta.Reopen();
-        }
+        Assert.Empty(state.Retired);
+        KeptBytesTests.Kept(MetaStateCodec.Encode(state), StateBefore);
     }
 }

@@ -192,12 +192,10 @@ public sealed class ReadOnlySurvivorTests
         .Select(replica => replica.Node.Value + (replica.IsLeaving ? ":leaving" : ""))
         .Concat(placement.ReadOnly.Select(replica => replica.Node.Value + ":read-only")));
 
-    [Theory]
-    [InlineData(FeatureLevels.Histories - 1, new long[] { 0, 0, 9 })]
-    [InlineData(FeatureLevels.Histories, new long[] { 7, 8, 9 })]
-    public void The_numbers_of_earlier_recoveries_are_kept_from_their_level_on(int level, long[] lineage)
+    [Fact]
+    public void The_numbers_of_earlier_recoveries_are_kept()
     {
-        var state = Meta with { FeatureLevel = level };
+        var state = Meta;
         var survey = TookOver(TookOver(Survey(4), G1), G2);
 
         foreach (var number in (long[])[7, 8, 9])
@@ -207,8 +205,7 @@ public sealed class ReadOnlySurvivorTests
             state = MetaStateCodec.Decode(MetaStateCodec.Encode(recovered));
         }
 
-        Assert.Equal(lineage, state.Recovery!.Lineage);
-        Assert.Equal(level < FeatureLevels.Histories, state.Recovery.Earlier.IsEmpty);
+        Assert.Equal([7, 8, 9], state.Recovery!.Lineage.AsEnumerable());
     }
 
     private static MetaState Apply(MetaState state, MetaCommand command) =>

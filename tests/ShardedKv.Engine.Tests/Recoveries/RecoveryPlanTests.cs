@@ -31,7 +31,7 @@ public sealed class RecoveryPlanTests
         Assert.Empty(plan.ShardsAtRisk);
     }
 
-    [Theory, InlineData(FeatureLevels.BulkPieces, FeatureLevels.Recoveries), InlineData(FeatureLevels.Operators, null)]
+    [Theory, InlineData(FeatureLevels.Oldest - 1, FeatureLevels.Oldest), InlineData(FeatureLevels.Oldest, null)]
     public void The_plan_names_the_feature_level_if_the_recovery_raises_it(int level, int? raised)
     {
         var surveys = Surveys([Serving(1)], []).Select(one => one with { Meta = Meta with { FeatureLevel = level } });

@@ -183,11 +183,10 @@ internal sealed class BankBench
     }
 
     /// <summary>The cluster rises to the newest feature level.</summary>
-    /// <param name="regions">Only the first so many regions hear of it.</param>
-    public void RaiseLevel(int regions = int.MaxValue)
+    public void RaiseLevel()
     {
         _meta = _meta with { Version = _meta.Version + 1, FeatureLevel = FeatureLevels.Known };
-        _regions.Take(regions).ToList().ForEach(region => region.Configure(_meta, new MonotonicTime(_time)));
+        _regions.ForEach(region => region.Configure(_meta, new MonotonicTime(_time)));
     }
 
     /// <summary>The regions measure this round trip, and the group's leader does not, as with a client node.</summary>

@@ -61,14 +61,6 @@ public sealed class FencingTests
         Assert.Equal(Assert.IsType<Counted>(first), _bench.Do(write));
     }
 
-    [Fact]
-    public void Below_the_feature_level_a_shard_believes_any_higher_token_as_the_previous_release_does()
-    {
-        _bench = new BankBench(level: FeatureLevels.TransactionParts);
-
-        Assert.IsType<Done>(_bench.Do(new Put(Report, default) { Holding = new LockToken(Name, 99) }));
-    }
-
     private LockToken Acquire() =>
         Assert.IsType<LockHeld>(_bench.Do(new AcquireLock(Name, Holder, TimeSpan.FromMinutes(1)))).Token;
 }

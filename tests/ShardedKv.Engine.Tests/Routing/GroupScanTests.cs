@@ -21,13 +21,12 @@ public sealed class GroupScanTests
     private static readonly Scan All = new(KeyRange.All);
 
     [Theory]
-    [InlineData(FeatureLevels.FewerSteps, 64, 3, 3), InlineData(FeatureLevels.FewerSteps, 1_024, 2, 4)]
-    [InlineData(FeatureLevels.FewerSteps - 1, 64, 3, 64)]
-    public void Every_shard_is_in_one_request_to_its_group(int level, int shards, int groups, int requests)
+    [InlineData(64, 3, 3), InlineData(1_024, 2, 4)]
+    public void Every_shard_is_in_one_request_to_its_group(int shards, int groups, int requests)
     {
         var configuration = GroupUnderTest.Configuration(1, shards, groups);
 
-        var parts = new ScanCoordinator(All, level).Begin(configuration, KeyHashing.Tag).Cast<ScanShard>().ToList();
+        var parts = new ScanCoordinator(All).Begin(configuration, KeyHashing.Tag).Cast<ScanShard>().ToList();
 
         Assert.Equal(requests, parts.Count);
         Assert.Equal(
@@ -162,7 +161,7 @@ public sealed class GroupScanTests
     [Fact]
     public void A_large_count_goes_on_in_each_shard_after_the_key_at_which_the_group_has_stopped()
     {
-        var coordinator = new ScanCoordinator(All with { Content = ScanContent.Count }, FeatureLevels.Known);
+        var coordinator = new ScanCoordinator(All with { Content = ScanContent.Count });
         coordinator.Begin(GroupUnderTest.Configuration(1, 2), KeyHashing.Tag);
 
         coordinator.HandleReply(0, new Scanned([], ShardScan.CountMax, Key.FromText("m")));
@@ -200,7 +199,7 @@ public sealed class GroupScanTests
     private static IEnumerable<RoutingRange> RangesOf(ScanShard part) => part.Others.Prepend(part.Shard);
 
     private static KvRequest OfAllShards(Scan scan, int shards) => Assert.Single(
-        new ScanCoordinator(scan, FeatureLevels.Known).Begin(GroupUnderTest.Configuration(1, shards), KeyHashing.Tag));
+        new ScanCoordinator(scan).Begin(GroupUnderTest.Configuration(1, shards), KeyHashing.Tag));
 
     /// <summary>Counts the rows that it hands out at more than the length that a merge reads.</summary>
     private sealed class CountingSnapshot(IStoreSnapshot inner) : IStoreSnapshot

@@ -1,8 +1,6 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Locks;
-using ShardedKv.Engine.Sessions;
 
 namespace ShardedKv.Engine.Tests.Routing;
 
@@ -115,15 +113,6 @@ public sealed class OperatedLockTests
         Assert.IsType<LockHeld>(_bench.Do(Renew("bob")));
         var late = new Put(Name, new byte[1]) { Holding = new LockToken(Name, token) };
         Assert.Equal(RejectReason.LockLost, Assert.IsType<Rejected>(_bench.Do(late)).Reason);
-    }
-
-    [Fact]
-    public void Below_its_feature_level_a_label_is_left_out_so_that_the_entry_is_the_same_as_before()
-    {
-        var request = LockRequestRules.AtLevel(Acquire("ann"), FeatureLevels.Operators - 1);
-
-        Assert.Equal(FeatureLevels.Locks, CommandLevel.Of(request));
-        Assert.Equal(RequestCodec.Encode(Acquire("ann") with { Label = null }), RequestCodec.Encode(request));
     }
 
     /// <summary>The bytes are fixed: stores have them.</summary>

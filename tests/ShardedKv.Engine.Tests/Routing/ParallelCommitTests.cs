@@ -21,13 +21,10 @@ public sealed class ParallelCommitTests
     private BankBench _bench = Warm(new BankBench(regions: 2));
 
     [Theory]
-    [InlineData(2, RoundTrip, FeatureLevels.ParallelCommits, 2)]
-    [InlineData(ParallelCommit.PartsMax, RoundTrip, FeatureLevels.ParallelCommits, 2)]
-    [InlineData(2, 1, FeatureLevels.ParallelCommits, 3)]
-    [InlineData(2, RoundTrip, FeatureLevels.ParallelCommits - 1, 3)]
-    public void Distant_nodes_save_a_round(int shards, int roundTrip, int level, int expected)
+    [InlineData(2, RoundTrip, 2), InlineData(ParallelCommit.PartsMax, RoundTrip, 2), InlineData(2, 1, 3)]
+    public void Distant_nodes_save_a_round(int shards, int roundTrip, int expected)
     {
-        _bench = Warm(new BankBench(regions: 2, level: level), roundTrip);
+        _bench = Warm(new BankBench(regions: 2), roundTrip);
 
         _bench.Ask("client", Counting(KeysInLockOrder(shards)) with { Id = Order.Id });
         var rounds = 0;

@@ -15,8 +15,6 @@ namespace ShardedKv.Engine.Tests.Routing;
 /// <summary>Scans over all shards of a group, by way of the router, against a sorted list.</summary>
 public sealed class ScanTests
 {
-    private const int AsksEachShard = FeatureLevels.FewerSteps - 1;
-
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(5);
 
     private readonly GroupUnderTest _group;
@@ -30,19 +28,17 @@ public sealed class ScanTests
     {
     }
 
-    private ScanTests(int shards, int level = FeatureLevels.Known)
+    /// <param name="groups">The router asks each group by itself. One store answers for all of them.</param>
+    private ScanTests(int shards, int groups = 1)
     {
         _group = GroupUnderTest.Serving(shards: shards);
-        var configuration = GroupUnderTest.Configuration(1, shards);
-        var placement = new Placement(GroupUnderTest.Group, 1, [new(new ReplicaId(1), new NodeName("n1"), default)]);
+        var configuration = GroupUnderTest.Configuration(1, shards, groups);
+        var placements = configuration.Shards.Select(shard => shard.Group).Distinct().ToImmutableSortedDictionary(
+            group => group, group => new Placement(group, 1, [new(new ReplicaId(1), new NodeName("n1"), default)]));
         _router.Configure(
             new MetaState(
                 new ClusterId(new Guid(1, 0, 0, new byte[8])), new StoreLimits(), shards, 1, ImmutableSortedDictionary<NodeName, NodeRecord>.Empty, [configuration],
-                ImmutableSortedDictionary<GroupId, Placement>.Empty.Add(GroupUnderTest.Group, placement),
-                1, "test", 2, 3)
-            {
-                FeatureLevel = level,
-            },
+                placements, 1, "test", 2, 3),
             new MonotonicTime(0));
     }
 
@@ -51,7 +47,7 @@ public sealed class ScanTests
     public void Parts_of_any_size_show_every_key_once_and_in_order(int seed)
     {
         ShowsEveryKeyOnce(seed);
-        new ScanTests(shards: 8, AsksEachShard).ShowsEveryKeyOnce(seed);
+        new ScanTests(shards: 8, groups: 8).ShowsEveryKeyOnce(seed);
     }
 
     [Fact]
@@ -73,7 +69,7 @@ public sealed class ScanTests
     [InlineData(false), InlineData(true)]
     public void Large_rows_that_are_dropped_while_the_shards_reply_come_in_later_answers(bool descending)
     {
-        var many = new ScanTests(shards: 32, AsksEachShard);
+        var many = new ScanTests(shards: 32, groups: 32);
         for (var i = 0; i < 60; i++)
         {
             many.Put($"k{i:00}", new string('v', i % 4 == 0 ? 10 : StoreLimits.ValueBytesCeiling - i));
@@ -123,7 +119,7 @@ public sealed class ScanTests
     [Fact]
     public void One_shard_that_does_not_answer_leaves_no_scan_that_passes_for_whole()
     {
-        var tests = new ScanTests(shards: 8, AsksEachShard);
+        var tests = new ScanTests(shards: 8, groups: 8);
         tests.Put("a", "1");
         tests._router.Accept("client", new Scan(KeyRange.All), Deadline, new MonotonicTime(0));
         var parts = tests.Effects();
@@ -142,7 +138,7 @@ public sealed class ScanTests
     [Theory]
     [InlineData("{cart17}/", 1), InlineData("{cart17}", 1), InlineData("carts/{cart17}/x", 1), InlineData("{cart17", 8), InlineData("{}", 8), InlineData("cart17", 8)]
     public void Keys_that_belong_together_are_asked_of_their_shard_alone(string prefix, int shards) =>
-        Assert.Equal(shards, new ScanCoordinator(new Scan(KeyRange.Prefix(prefix)), FeatureLevels.Known)
+        Assert.Equal(shards, new ScanCoordinator(new Scan(KeyRange.Prefix(prefix)))
             .Begin(GroupUnderTest.Configuration(1, 8), KeyHashing.Tag)
             .Sum(part => 1 + ((ScanShard)part).Others.Length));
 

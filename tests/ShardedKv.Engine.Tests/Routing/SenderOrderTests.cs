@@ -17,12 +17,11 @@ public sealed class SenderOrderTests
     private BankBench _bench = new();
 
     [Theory]
-    [InlineData(FeatureLevels.Known, 1), InlineData(FeatureLevels.Known, 2), InlineData(FeatureLevels.Known, 3)]
-    [InlineData(FeatureLevels.OrderedWrites - 1, 4)]
-    public void Writes_and_reads_take_effect_in_order_although_messages_are_reordered_and_lost(int level, int seed)
+    [InlineData(1), InlineData(2), InlineData(3)]
+    public void Writes_and_reads_take_effect_in_order_although_messages_are_reordered_and_lost(int seed)
     {
         var random = new Random(seed);
-        _bench = new BankBench(seed, level: level) { IsLost = _ => random.Next(20) == 0 };
+        _bench = new BankBench(seed) { IsLost = _ => random.Next(20) == 0 };
         for (var number = 1; number <= 100; number++)
         {
             var id = number % 15 == 0 ? RequestId.FromText($"{number}") : (RequestId?)null;
@@ -39,17 +38,14 @@ public sealed class SenderOrderTests
         Assert.All([25, 50, 75, 100], number => Assert.Equal($"{number}", ValueOf($"read {number}")));
     }
 
-    [Theory]
-    [InlineData(FeatureLevels.Known, SenderOrder<string>.WritesAheadMax)]
-    [InlineData(FeatureLevels.OrderedWrites - 1, 1)]
-    public void Writes_of_one_key_are_sent_together_if_shards_can_keep_their_order(int level, int expected)
+    [Fact]
+    public void Writes_of_one_key_are_sent_together()
     {
-        _bench = new BankBench(level: level);
         _bench.Do(new Increment(Counter));
 
         TellIncrements(1_000);
 
-        Assert.Equal(expected, _bench.UnderWay.Count());
+        Assert.Equal(SenderOrder<string>.WritesAheadMax, _bench.UnderWay.Count());
     }
 
     [Fact]
@@ -136,8 +132,12 @@ public sealed class SenderOrderTests
     [Fact]
     public void A_queued_request_is_answered_by_its_deadline_although_the_queue_moves()
     {
-        _bench = new BankBench(level: FeatureLevels.OrderedWrites - 1);
-        TellIncrements(100);
+        // Writes with IDs are sent one at a time.
+        for (var number = 1; number <= 100; number++)
+        {
+            _bench.Tell($"{number}", new Increment(Counter) { Id = RequestId.FromText($"{number}") });
+        }
+
         for (var second = 0; second < 6; second++)
         {
             _bench.Pass(900);

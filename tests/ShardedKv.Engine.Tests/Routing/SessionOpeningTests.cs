@@ -125,18 +125,6 @@ public sealed class SessionOpeningTests
         Assert.Equal(new LogTime(9_000_000), CommandOf(Assert.Single(_bench.Effects())).Stamp.OpenedAt);
     }
 
-    /// <summary>Its nodes do not all know the numbers; the id alone says the same.</summary>
-    [Fact]
-    public void Below_their_level_numbers_are_left_out()
-    {
-        var bench = new RoutingBench();
-        bench.Configure(FeatureLevels.WriteNumbers - 1);
-
-        var stamp = CommandOf(bench.AcceptOne("a", Numbered(7), Deadline)).Stamp;
-
-        Assert.Equal((1, default(SessionId?)), (stamp.Sequence, stamp.Name));
-    }
-
     private static Put Numbered(int number) =>
         PutOf("1") with { Id = RequestId.FromText($"{number}"), Number = new WriteNumber(new Guid(1, 2, 3, new byte[8]), number, number - 1) };
 

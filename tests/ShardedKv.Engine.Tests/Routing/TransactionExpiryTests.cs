@@ -63,27 +63,6 @@ public sealed class TransactionExpiryTests
         Assert.NotNull(_bench.Group.Machine.FindExpired(_bench.Group.Store.Snapshot(), _bench.Group.Now));
     }
 
-    /// <summary>Replicas of both releases must hold the same bytes, so the entries keep their old meaning.</summary>
-    [Fact]
-    public void Below_the_feature_level_it_expires_as_it_did_in_the_previous_release()
-    {
-        _bench = new BankBench(level: FeatureLevels.TransactionParts);
-        PrepareAndLetExpire(new Increment(Pens, -1));
-
-        Assert.Equal(["-1", ""], Texts(Finish()));
-        Assert.All(_bench.Group.Log, entry => Assert.InRange(
-            EntryBatchCodec.Decode(entry.Payload).FeatureLevel, FeatureLevels.First, FeatureLevels.TransactionParts));
-    }
-
-    [Fact]
-    public void Below_the_feature_level_a_part_that_is_refused_too_late_is_reported_as_an_unknown_outcome()
-    {
-        _bench = new BankBench(level: FeatureLevels.TransactionParts);
-        PrepareAndLetExpire(new CompareAndSet(Pens, new IfAbsent(), "none"u8.ToArray()), new Increment(Pens, -1));
-
-        Assert.Contains($"'{Pens}'", Assert.IsType<OutcomeUnknown>(Finish()).Reason, StringComparison.Ordinal);
-    }
-
     private void PrepareAndLetExpire(params KvRequest[] operations)
     {
         _bench.Do(new Put(Pens, "1000"u8.ToArray()) { ExpiresAfter = TimeSpan.FromMilliseconds(30) });

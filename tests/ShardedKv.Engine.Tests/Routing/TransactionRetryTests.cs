@@ -20,11 +20,9 @@ public sealed class TransactionRetryTests
 
     private BankBench _bench = new();
 
-    [Theory]
-    [InlineData(FeatureLevels.TransactionParts), InlineData(FeatureLevels.Known)]
-    public void A_retry_of_a_committed_transaction_that_times_out_is_not_told_that_nothing_was_done(int level)
+    [Fact]
+    public void A_retry_of_a_committed_transaction_that_times_out_is_not_told_that_nothing_was_done()
     {
-        _bench = new BankBench(level: level);
         _bench.Do(Order);
         _bench.IsLost = _ => true;
 
@@ -226,7 +224,7 @@ public sealed class TransactionRetryTests
     [Theory, InlineData(1), InlineData(3)]
     public void A_retry_after_an_upgrade_is_not_applied_again(int shards)
     {
-        _bench = new BankBench(level: FeatureLevels.TransactionParts);
+        _bench = new BankBench(level: FeatureLevels.Oldest);
         var order = Order with { Then = Order.Then[..shards] };
         var first = _bench.Do(order);
         _bench.RaiseLevel();
@@ -238,52 +236,8 @@ public sealed class TransactionRetryTests
     }
 
     [Fact]
-    public void A_retry_through_a_node_that_has_not_heard_of_the_upgrade_is_not_refused()
+    public void An_aborted_attempt_is_not_refused_for_an_operation_of_the_branch_that_does_not_apply()
     {
-        _bench = new BankBench(regions: 2, level: FeatureLevels.TransactionParts);
-        _bench.RaiseLevel(regions: 1);
-        var first = Assert.IsType<TransactionDone>(_bench.Do(Order));
-
-        _bench.Ask("again", Order, region: 1);
-        _bench.Run(milliseconds: 200);
-
-        Assert.IsType<OutcomeUnknown>(_bench.AnswerTo("again"));
-        Assert.Equal(0, _bench.LockedKeys);
-        Assert.Equal(first, _bench.Do(Order));
-        Assert.Equal(["1", "1", "1"], Texts(_bench.Do(new GetMany([.. Keys]))));
-    }
-
-    /// <param name="commits">Else the token is refused from the start.</param>
-    [Theory, InlineData(false), InlineData(true)]
-    public void A_fenced_retry_through_such_a_node_gets_no_other_answer_than_at_first(bool commits)
-    {
-        _bench = new BankBench(regions: 2, level: FeatureLevels.TransactionParts);
-        _bench.RaiseLevel(regions: 1);
-        var fenced = Order with { Holding = Acquire("a") };
-        var committed = commits ? _bench.Do(fenced) : null;
-        _bench.Do(new ReleaseLock(Keys[2], LockHolder.FromText("a")));
-        if (commits)
-        {
-            _bench.Do(new Get(Keys[0]) { Holding = Acquire("b") });
-        }
-
-        var first = committed ?? Assert.IsType<Rejected>(_bench.Do(fenced));
-        _bench.Ask("again", fenced, region: 1);
-        _bench.Run(milliseconds: 200);
-
-        Assert.IsType<OutcomeUnknown>(_bench.AnswerTo("again"));
-        Assert.Equal(0, _bench.LockedKeys);
-        Assert.Equal(first, _bench.Do(fenced));
-
-        LockToken Acquire(string holder) => Assert.IsType<LockHeld>(
-            _bench.Do(new AcquireLock(Keys[2], LockHolder.FromText(holder), TimeSpan.FromMinutes(1)))).Token;
-    }
-
-    [Theory]
-    [InlineData(FeatureLevels.TransactionParts), InlineData(FeatureLevels.Known)]
-    public void An_aborted_attempt_is_not_refused_for_an_operation_of_the_branch_that_does_not_apply(int level)
-    {
-        _bench = new BankBench(level: level);
         _bench.Do(new Put(Keys[0], "text"u8.ToArray()));
         var guarded = Order with { If = [new Compare(Keys[2], new IfPresent())], Else = [new Get(Keys[0])] };
         _bench.IsDelayed = request => request is TransactionStep { Kind: StepKind.Commit };

@@ -10,22 +10,14 @@ using static ShardedKv.Engine.Tests.Routing.BankBench;
 namespace ShardedKv.Engine.Tests.Routing;
 
 /// <summary>Transactions over one shard and over several, by way of regions that may die in their midst.</summary>
-public class TransactionTests
+public sealed class TransactionTests
 {
     private const int Accounts = 5;
     private const long Each = 100;
 
     private static readonly Key[] Keys = BankBench.KeysOfShards(Accounts);
 
-    private readonly BankBench _bench;
-    private readonly int _level;
-
-    public TransactionTests()
-        : this(FeatureLevels.Known)
-    {
-    }
-
-    protected TransactionTests(int level) => (_level, _bench) = (level, new BankBench(level: level));
+    private readonly BankBench _bench = new();
 
     [Fact]
     public void A_confirmation_leaves_with_the_next_write_to_its_group()
@@ -81,7 +73,7 @@ public class TransactionTests
     {
         for (var part = 0; part < 3; part++)
         {
-            var bench = new BankBench((100 * seed) + part, regions: 3, level: _level);
+            var bench = new BankBench((100 * seed) + part, regions: 3);
             var random = new Random(seed + part);
             foreach (var key in Keys)
             {
@@ -160,7 +152,7 @@ public class TransactionTests
     {
         for (var seed = 0; seed < 40; seed++)
         {
-            var bench = new BankBench(seed, level: _level);
+            var bench = new BankBench(seed);
             var transaction = new Transaction([], [.. Keys[..4].Select(key => new Increment(key))], [])
             {
                 Id = RequestId.FromText("again"),
@@ -251,7 +243,7 @@ public class TransactionTests
     [Fact]
     public void A_shard_that_is_full_of_answers_finishes_a_transaction_all_the_same()
     {
-        var bench = new BankBench(limits: new StoreLimits { SessionsMax = 4 }, level: _level);
+        var bench = new BankBench(limits: new StoreLimits { SessionsMax = 4 });
         var transaction = new Transaction([], [.. Keys[..2].Select(key => new Increment(key))], []);
         bench.Do(transaction);
         foreach (var (key, number) in Keys[..2].SelectMany(key => Enumerable.Range(0, 4).Select(number => (key, number))))
@@ -358,7 +350,7 @@ public class TransactionTests
         var first = new Transaction([], [new Increment(keys[0], 1), new Increment(keys[3], 1)], []) { Id = RequestId.FromText("order 17") };
         for (var run = 0; run < 300; run++)
         {
-            var bench = new BankBench(run, regions: 2, level: _level);
+            var bench = new BankBench(run, regions: 2);
             bench.Ask("first", first);
             for (var step = 0; step < run % 12; step++)
             {
@@ -381,6 +373,3 @@ public class TransactionTests
         }
     }
 }
-
-/// <summary>The same while a node of the release d557741 keeps the cluster's feature level down.</summary>
-public sealed class LegacyTransactionTests() : TransactionTests(FeatureLevels.TransactionParts);

@@ -95,7 +95,7 @@ public sealed class EmbeddedAccessBackupTests : IDisposable
             options.Config = $"sharded-kv.backup {{\n{backup.Replace('\\', '/')}\n}}";
         });
         await SecuredNodes.UntilAsync(() =>
-            Task.FromResult(cluster[0].Extension.Access.Current is { MayChange: true }));
+            Task.FromResult(cluster[0].Extension.Access.Current is not null));
         return cluster;
     }
 

@@ -37,10 +37,14 @@ internal sealed class DeploymentCheck(World world, Hosts hosts)
     }
 
     /// <summary>Called when a node says that it is ready, or lets its region route requests.</summary>
-    public static void Serves(SimulatedNode node, MetaState state) => Must(
-        node.Cluster!.Setup is not { Host: { IsTemporary: true, IsRestarted: true } } setup
-            || state.Version >= setup.CommittedVersion,
-        $"{node.Name} has returned, and serves by a state that is older than its start");
+    public static void Serves(SimulatedNode node, MetaState state)
+    {
+        Must(!state.IsBelowOldestLevel, $"{node.Name} serves at feature level {state.FeatureLevel}");
+        Must(
+            node.Cluster!.Setup is not { Host: { IsTemporary: true, IsRestarted: true } } setup
+                || state.Version >= setup.CommittedVersion,
+            $"{node.Name} has returned, and serves by a state that is older than its start");
+    }
 
     /// <summary>Called several times a second.</summary>
     public void Look()

@@ -1,5 +1,6 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Simulation.Checks;
@@ -164,7 +165,8 @@ internal sealed class MetaCheck(HandOffCheck handOffs)
         // A node that has been away for so long that it holds nothing does not count.
         var old = state.Placements.Values.SelectMany(placement => placement.Replicas).Select(replica => replica.Node)
             .Distinct().Where(node => OldNodes.Contains(node) || IsLevelWaiting(node)).ToList();
-        if (state.FeatureLevel < before.FeatureLevel || (state.FeatureLevel > before.FeatureLevel && old.Count > 0))
+        var mayRise = before.IsBelowOldestLevel ? state.FeatureLevel == FeatureLevels.Oldest : old.Count == 0;
+        if (state.FeatureLevel < before.FeatureLevel || (state.FeatureLevel > before.FeatureLevel && !mayRise))
         {
             throw new PropertyViolation(
                 Property.FeatureLevel,

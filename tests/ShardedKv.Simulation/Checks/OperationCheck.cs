@@ -1,7 +1,6 @@
 using ShardedKv.Actors.Controller;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Simulation.Checks;
@@ -21,8 +20,6 @@ internal sealed class OperationCheck
     /// <summary>The nodes whose directories were kept out when they left, or have been since.</summary>
     private readonly HashSet<NodeName> _keptOut = [];
 
-    /// <summary>The nodes that have left at a feature level at which the meta group forgets them.</summary>
-    private readonly HashSet<NodeName> _forgotten = [];
     private IEnumerable<NodeRecord> _nodes = [];
 
     public void Committed(MetaState state)
@@ -53,10 +50,9 @@ internal sealed class OperationCheck
         var outcome = state.OperationOf(id)?.Outcome;
         var isTrue = answer switch
         {
-            // Draining a node again succeeds without a second operation, and so does draining a forgotten one.
-            OperationAnswer.Done done when body is Drain drain && outcome is not OperationDone => drain.Nodes.All(
-                node => _keptOut.Contains(node)
-                    || (_forgotten.Contains(node) && (done.Warning is not null || state.IsKeptOut(node)))),
+            // Draining a node again succeeds without a second operation.
+            OperationAnswer.Done when body is Drain drain && outcome is not OperationDone =>
+                drain.Nodes.All(_keptOut.Contains),
             OperationAnswer.Done done => outcome == new OperationDone(done.Number),
             OperationAnswer.Refused => outcome is not OperationDone,
             OperationAnswer.Pending => outcome is not null,
@@ -82,11 +78,6 @@ internal sealed class OperationCheck
         {
             _departed[node.Name] = new DrainedNode(node.Name, node.Incarnation);
             _keptOut.Remove(node.Name);
-            _forgotten.Remove(node.Name);
-            if (state.FeatureLevel < FeatureLevels.Histories)
-            {
-                _forgotten.Add(node.Name);
-            }
         }
 
         _keptOut.UnionWith(_departed.Values.Where(state.Drained.Contains).Select(node => node.Name));
@@ -105,7 +96,7 @@ internal sealed class OperationCheck
             Drain drain => !state.Placements.Values
                 .SelectMany(placement => placement.Hosted)
                 .Any(replica => drain.Nodes.Contains(replica.Node))
-                && drain.Nodes.All(node => _keptOut.Contains(node) || _forgotten.Contains(node)),
+                && drain.Nodes.All(_keptOut.Contains),
             _ => throw new InvalidOperationException($"no case for {operation.Body.GetType().Name}"),
         };
     }

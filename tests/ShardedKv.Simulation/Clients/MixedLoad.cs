@@ -47,15 +47,11 @@ internal sealed class MixedLoad(World world, MixedProfile profile)
             return;
         }
 
-        if (profile.RaiseAt is not { } raiseAt)
+        Start(Options("a"));
+        if (profile.RaiseAt is { } raiseAt)
         {
-            Start(Options("a"));
-            return;
+            world.Upgrade(raiseAt, () => Start(Options("b")));
         }
-
-        // Entries of the previous level keep its rules, which are wrong for these options.
-        Start(Options("a") with { ExpiryMax = null, ForgesTokens = false, LargePercent = 0, ComparesKeysTwice = false });
-        world.Upgrade(raiseAt, () => Start(Options("b")));
     }
 
     /// <exception cref="PropertyViolation">A reply was wrong, or a round could not be judged.</exception>

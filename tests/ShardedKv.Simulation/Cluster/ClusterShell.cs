@@ -30,8 +30,6 @@ internal sealed class ClusterShell : INodeSurroundings
     /// <summary>The time between two steps of the controller while something is under way.</summary>
     private static readonly TimeSpan BusyInterval = TimeSpan.FromMilliseconds(100);
 
-    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
-
     private static readonly TimeSpan MailDelayMax = TimeSpan.FromMilliseconds(2);
 
     /// <summary>A stopping node hands over its leaderships for up to this time before it tries to close.</summary>
@@ -42,6 +40,7 @@ internal sealed class ClusterShell : INodeSurroundings
     private readonly HostedShells _shells;
     private readonly NodeSetup _setup;
     private readonly NodeCore<ReplicaShell, Action<object>> _core;
+    private ControllerCore? _controller;
     private TimeSpan _lastMailAt;
     private MetaState? _applied;
     private bool _directsSoon;
@@ -59,7 +58,6 @@ internal sealed class ClusterShell : INodeSurroundings
         var cluster = new ClusterNode<Action<object>>(
             node.Record,
             world.Cluster!.Settings,
-            spreadsLeaders: true,
             () => new RequestId(setup.NewId()),
             firstQuestion: (long)(setup.Random.NextUInt64() >> 2),
             setup.Host);
@@ -266,7 +264,7 @@ internal sealed class ClusterShell : INodeSurroundings
                 Links.Send(packet.From, new NodePacket.Report(Facts()));
                 break;
             case NodePacket.Report report:
-                _core.RecordReport(report.Facts);
+                Run(_core.RecordReport(report.Facts));
                 break;
             case NodePacket.HandOver order:
                 Tell(order.Move.Group, shell => shell.HandOver(order.Move.To));
@@ -407,12 +405,6 @@ internal sealed class ClusterShell : INodeSurroundings
                 // Only a recovery or a lost voter makes a second history in these worlds.
                 _node.Directory.History = _core.Entry.Histories.Own;
                 break;
-            case RefuseBootstrap refusal when _node.IsReadOnly && _world.Scenario.Mixed?.RaiseAt is not null
-                && refusal.Reason.Contains("feature level", StringComparison.Ordinal):
-                // It has come before the upgrade has ended, and its operator tries again.
-                _node.Crash();
-                _world.Time.After(RetryPause, _node.Start);
-                break;
             default:
                 throw new PropertyViolation(
                     Property.MetaState, $"{_node.Name} is set up correctly, and yet reports {effect}");
@@ -428,7 +420,7 @@ internal sealed class ClusterShell : INodeSurroundings
                 break;
             case ClusterEffect.Propose propose:
                 _world.Trace.Line($"{_node.Name}", $"proposes {MetaCommandCodec.Decode(propose.Command)}");
-                var command = RollingUpgrade.AsWrittenAt(_setup.Host.FeatureLevel, propose.Command);
+                var command = _world.Cluster!.Upgrade.AsWrittenAt(_setup.Host.FeatureLevel, propose.Command);
                 Tell(MetaState.MetaGroup, shell => shell.Propose(command));
                 break;
             case ClusterEffect.Confirm confirm:
@@ -439,6 +431,14 @@ internal sealed class ClusterShell : INodeSurroundings
                 break;
             case ClusterEffect.SaveLevelWait save:
                 _node.Directory.LevelWait = save.Waited;
+                break;
+            case ClusterEffect.ReplaceController { Term: var term }:
+                _controller = term is { } led
+                    ? new ControllerCore(_node.Name, led, _world.Cluster!.Settings, spreadsLeaders: true)
+                    : null;
+                break;
+            case ClusterEffect.TellController tell:
+                TellController(_controller!, tell.Input);
                 break;
             case ClusterEffect.AskReports:
                 Links.There.ToList().ForEach(peer => Links.Send(peer, new NodePacket.AskReport(_node.Name)));
@@ -481,6 +481,15 @@ internal sealed class ClusterShell : INodeSurroundings
                 throw new InvalidOperationException($"no case for {effect.GetType().Name}");
         }
     }
+
+    /// <summary>The controller is an actor of its own, so its input and its answer both take time.</summary>
+    private void TellController(ControllerCore controller, ControllerInput input) => Post(() =>
+    {
+        if (controller.Handle(input) is { } output)
+        {
+            Post(() => Run(controller == _controller ? _core.ControllerAnswered(output) : []));
+        }
+    });
 
     /// <returns>False if the disk has refused the state, or the process has died.</returns>
     private bool SaveState(ReadOnlyMemory<byte> state)

@@ -168,8 +168,7 @@ internal sealed class RealCluster
             missesStates = random.Chance(State is null ? 15 : 60) ? random.UpTo(MissedStatesMax) : TimeSpan.Zero;
         }
 
-        // An old version leaves no mark.
-        node.Directory.IsNew &= !Upgrade.Old.Contains(node.Name);
+        // An old version deletes the wait for a level that it does not know.
         node.Directory.LevelWait = Upgrade.Old.Contains(node.Name) ? null : node.Directory.LevelWait;
         return new NodeSetup(_bootstrapNodes[node.Name], random)
         {
@@ -225,10 +224,9 @@ internal sealed class RealCluster
             ?? NextStep(state);
     }
 
-    /// <summary>An old version neither succeeds other nodes nor waits before it stops.</summary>
     private HostTraits HostOf(SimulatedNode node)
     {
-        var deployments = Upgrade.Old.Contains(node.Name) ? null : _world.Scenario.Deployments;
+        var deployments = _world.Scenario.Deployments;
         return new HostTraits
         {
             IsNew = node.Directory.IsNew,

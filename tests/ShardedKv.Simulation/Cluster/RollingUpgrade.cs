@@ -4,7 +4,6 @@ using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Nodes;
-using ShardedKv.Simulation.Scenarios;
 using ShardedKv.Simulation.Time;
 
 namespace ShardedKv.Simulation.Cluster;
@@ -35,20 +34,20 @@ internal sealed class RollingUpgrade(World world, SeededRandom random)
         && world.NodeOf(name) is var node && node.Directory.Incarnation == upgrade.Directory
         && world.Time.Now - upgrade.At < node.Clock.True(LevelDelay);
 
-    public static ReadOnlyMemory<byte> AsWrittenAt(int level, ReadOnlyMemory<byte> command) =>
-        level < FeatureLevels.Known && MetaCommandCodec.Decode(command) is InitializeMeta first
-            ? MetaCommandCodec.Encode(first with { FeatureLevel = level })
+    /// <summary>Lowers the level of a command that founds the cluster.</summary>
+    public ReadOnlyMemory<byte> AsWrittenAt(int level, ReadOnlyMemory<byte> command) =>
+        (world.Scenario.Deployments?.FoundedAt ?? level) is var founded and < FeatureLevels.Known
+        && MetaCommandCodec.Decode(command) is InitializeMeta first
+            ? MetaCommandCodec.Encode(first with { FeatureLevel = founded })
             : command;
 
     /// <summary>The nodes that still have the old version.</summary>
     public SortedSet<NodeName> Old { get; } =
-        world.Scenario is { Mixed.RaiseAt: not null } or { Deployments.BeginsWithOldRelease: true }
+        world.Scenario is { Mixed.RaiseAt: not null } or { Deployments.FoundedAt: FeatureLevels.Oldest }
             ? [.. world.Nodes.Take(world.Scenario.Founders).Select(node => node.Name)]
             : [];
 
-    public int LevelOf(SimulatedNode node) => !Old.Contains(node.Name) ? FeatureLevels.Known
-        : world.Scenario.Deployments is null ? MixedProfile.PreviousLevel
-        : FeatureLevels.Operators;
+    public int LevelOf(SimulatedNode node) => Old.Contains(node.Name) ? FeatureLevels.Oldest : FeatureLevels.Known;
 
     /// <param name="raised">Called when all regions know the new level, unless the load has ended by then.</param>
     public void Begin(TimeSpan after, Action raised)

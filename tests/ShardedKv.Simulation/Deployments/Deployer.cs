@@ -1,7 +1,6 @@
 using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Status;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Requests;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Checks;
 using ShardedKv.Simulation.Nodes;
@@ -46,11 +45,8 @@ internal sealed class Deployer
 
     public Hosts Hosts { get; }
 
-    /// <summary>How many nodes may go without a successor. An older meta group cannot shrink.</summary>
-    private int Surplus =>
-        Hosts.Running.Count - (_profile.IsSmall ? 1 : CanShrink ? _world.Scenario.Replicas : _profile.Founders);
-
-    private bool CanShrink => Hosts.Status?.FeatureLevel >= FeatureLevels.Deployments;
+    /// <summary>How many nodes may go without a successor.</summary>
+    private int Surplus => Hosts.Running.Count - (_profile.IsSmall ? 1 : _world.Scenario.Replicas);
 
     private Wait Healthy =>
         new("a healthy cluster", _world.Scenario.Members!.ReplaceAfter + WaitMax, () => Hosts.AreHealthy);
@@ -128,7 +124,7 @@ internal sealed class Deployer
         0 => Restart(_random.Pick(Hosts.Running)),
         1 => _random.Chance(50) ? Restart([.. Hosts.Running]) : Wipe(),
         2 or 3 when Hosts is { Forgotten: { } forgotten, Running.Count: < NodesMax } => [Ready(Hosts.Start(forgotten))],
-        4 or 5 when Surplus > 0 || CanShrink => Drain(_random.Pick(Hosts.Running)),
+        4 or 5 => Drain(_random.Pick(Hosts.Running)),
         6 or 7 or 8 when Surplus > 0 => _profile.AreTemporary && _random.Chance(70) ? HandOver() : ScaleIn(),
         6 or 7 when Hosts.Running.Count < NodesMax => ScaleOut(),
         _ => RollOut(),
@@ -275,7 +271,7 @@ internal sealed class Deployer
     }
 
     private IEnumerable<Wait> HandOver() => HandOver(_random.Shuffled(Hosts.Running)
-        .Take(_random.Chance(60) ? Surplus : 1).Where(node => !_world.Cluster!.Upgrade.Old.Contains(node.Name)));
+        .Take(_random.Chance(60) ? Surplus : 1));
 
     /// <summary>Stops temporary nodes at once. One that does not end cleanly is started again.</summary>
     private IEnumerable<Wait> HandOver(IEnumerable<SimulatedNode> nodes)

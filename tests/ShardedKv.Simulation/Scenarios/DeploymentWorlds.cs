@@ -1,3 +1,4 @@
+using ShardedKv.Core.Requests;
 using ShardedKv.Simulation.Time;
 
 namespace ShardedKv.Simulation.Scenarios;
@@ -23,7 +24,7 @@ internal static class DeploymentWorlds
                 IsSmall = true,
                 Founders = random.Pick([1, 1, 1, 2, 3]),
                 Steps = 4 + random.Next(6),
-                BeginsWithOldRelease = false,
+                FoundedAt = null,
             },
         };
     }
@@ -48,7 +49,9 @@ internal static class DeploymentWorlds
                 Steps: 2 + random.Next(4),
                 AreTemporary: random.Chance(50),
                 HandOverMax: Seconds(1, 4, 25),
-                BeginsWithOldRelease: random.Chance(25)),
+                FoundedAt: !random.Chance(25) ? null
+                    : random.Chance(70) ? FeatureLevels.Oldest
+                    : FeatureLevels.Operators),
         };
 
         TimeSpan Seconds(params int[] choices) => TimeSpan.FromSeconds(random.Pick(choices));

@@ -1,5 +1,3 @@
-using ShardedKv.Core.Requests;
-
 namespace ShardedKv.Simulation.Scenarios;
 
 /// <summary>The clients of a world that runs the mixed workload.</summary>
@@ -7,10 +5,6 @@ namespace ShardedKv.Simulation.Scenarios;
 /// <param name="Pace">About how long one log entry takes. Short deadlines and times to live are scaled to it.</param>
 internal sealed record MixedProfile(int Clients, int Requests, TimeSpan ThinkMax, TimeSpan Pace, int LargePercent)
 {
-    /// <summary>The feature level of the release d557741, the lowest that a rolling upgrade from a release begins at.
-    /// </summary>
-    public const int PreviousLevel = FeatureLevels.TransactionParts;
-
     /// <summary>The cluster starts at the previous level and is raised then. Null: it starts at the newest.</summary>
     public TimeSpan? RaiseAt { get; init; }
 

@@ -42,9 +42,6 @@ internal static class ReadOnlyWorlds
         {
             Kind = $"{world.Kind}, read-only nodes",
             ReadOnly = profile,
-
-            // That release cannot have read-only nodes.
-            Deployments = world.Deployments is { } hosts ? hosts with { BeginsWithOldRelease = false } : null,
             Load = world.Load with { Regions = world.Load.Regions + profile.Regions },
             Life = world.Life with { Compaction = ShortLogs(random) },
             Mixed = mixed.IsCalm ? mixed : mixed with { Requests = 45, ThinkMax = TimeSpan.FromMilliseconds(150) },

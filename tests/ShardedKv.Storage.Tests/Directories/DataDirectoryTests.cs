@@ -20,14 +20,15 @@ public sealed class DataDirectoryTests : IDisposable
     public void Dispose() => temporary.Dispose();
 
     [Fact]
-    public void A_directory_that_may_have_RocksDB_stores_keeps_a_format_that_older_versions_refuse()
+    public void A_directory_of_format_two_gets_RocksDB_stores_only_once_that_is_allowed()
     {
         var format = Path.Combine(Root, "FORMAT");
-        using (var directory = DataDirectory.Open(Root, new NodeName("n1")))
+        DataDirectory.Open(Root, N1).Dispose();
+        File.WriteAllBytes(format, ChecksummedText.Seal("sharded-kv data directory\nformat 2\ncluster none\n"));
+        using (var directory = DataDirectory.Open(Root, N1))
         {
-            Assert.Contains("format 2\n", File.ReadAllText(format), StringComparison.Ordinal);
+            Assert.False(directory.AllowsRocksDb);
             directory.AllowRocksDb();
-            directory.SaveJournal("segmented-log");
         }
 
         using var again = DataDirectory.Open(Root, new NodeName("n1"));

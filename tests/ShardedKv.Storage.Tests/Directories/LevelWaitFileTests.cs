@@ -28,15 +28,6 @@ public sealed class LevelWaitFileTests : IDisposable
     }
 
     [Fact]
-    public void The_wait_is_void_after_a_release_that_does_not_know_it_has_started()
-    {
-        File.Delete(Path.Combine(_folder.Path, "gathering.tmp"));
-        Reopen();
-
-        Assert.Null(LevelWaitFile.Load(_folder.Path, Level));
-    }
-
-    [Fact]
     public void The_wait_is_void_after_a_version_of_another_level_has_started()
     {
         Assert.Null(LevelWaitFile.Load(_folder.Path, Level - 1));

@@ -154,7 +154,7 @@ public sealed class StoreInProcess : IStoreDoor, IAsyncDisposable
 
     private KvReply Gather(KvRequest request)
     {
-        var coordinator = RequestPlans.CoordinatorOf(request, static () => new SessionId(Guid.NewGuid()), FeatureLevels.Known)!;
+        var coordinator = RequestPlans.CoordinatorOf(request, static () => new SessionId(Guid.NewGuid()))!;
         var parts = new Queue<(int Place, KvRequest Asked)>(coordinator.Begin(_record.LastConfiguration(), _record.Limits.Hashing).Index());
         while (parts.TryDequeue(out var part) || coordinator.PendingParts.TryDequeue(out part))
         {

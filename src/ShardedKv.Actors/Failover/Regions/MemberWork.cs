@@ -3,7 +3,6 @@ using Akka.Event;
 using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Time;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Failover;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Meta;
@@ -48,7 +47,7 @@ internal sealed class MemberWork(
 
     public void Follow(MetaState meta)
     {
-        if (meta is { FeatureLevel: >= FeatureLevels.Failover, Configurations.IsEmpty: false })
+        if (!meta.Configurations.IsEmpty)
         {
             // There may be a new keeper, or a verdict to fetch.
             var isNews = meta.Verdicts.Version != _meta?.Verdicts.Version;

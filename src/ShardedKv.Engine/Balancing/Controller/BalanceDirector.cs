@@ -1,6 +1,5 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
@@ -24,10 +23,9 @@ internal sealed class BalanceDirector(BalanceSettings settings, bool movesLeader
     public void RecordReports(MonotonicTime now, MetaState state, IEnumerable<NodeFacts> reports) =>
         rates.Update(now, state.LastConfiguration(), reports);
 
-    /// <summary>Returns the nodes' load and size, or null while the feature level is too low or
-    /// <see cref="ClusterWeights.Of"/> has no result.</summary>
+    /// <summary>Returns the nodes' load and size, or null while <see cref="ClusterWeights.Of"/> has no result.</summary>
     public ClusterWeights? Weigh(MetaState state, DirectorSettings director, ControllerFacts facts) =>
-        state.FeatureLevel < FeatureLevels.Operators ? null : ClusterWeights.Of(state, director, facts, rates);
+        ClusterWeights.Of(state, director, facts, rates);
 
     /// <inheritdoc cref="Balancer.Overloads"/>
     public Func<GroupId, NodeName, bool>? Overloads(ClusterWeights? cluster) => balancer.Overloads(cluster);
@@ -42,8 +40,7 @@ internal sealed class BalanceDirector(BalanceSettings settings, bool movesLeader
             return null;
         }
 
-        var obstacle = state.FeatureLevel < FeatureLevels.Operators ? "Waiting until all nodes are upgraded."
-            : !facts.GoneFor.Keys.All(state.IsReadOnly) ? "Waiting until all nodes are up."
+        var obstacle = !facts.GoneFor.Keys.All(state.IsReadOnly) ? "Waiting until all nodes are up."
             : ClusterController.IsBusy(state) ? "Waiting until the cluster's operations have finished."
             : cluster is null ? "Waiting until every group has a leader and all of its replicas."
             : null;

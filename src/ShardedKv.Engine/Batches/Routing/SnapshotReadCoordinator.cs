@@ -11,7 +11,7 @@ namespace ShardedKv.Engine.Batches;
 /// at one moment between the reads. If the keys keep changing or stay locked, a transaction reads them instead, and its
 /// locks keep writers out. If a shard does not answer, its keys get a failure, and the other keys are returned without
 /// the snapshot guarantee.</remarks>
-internal sealed class SnapshotReadCoordinator(GetMany whole, Func<SessionId> newId, int level) : Coordinator
+internal sealed class SnapshotReadCoordinator(GetMany whole, Func<SessionId> newId) : Coordinator
 {
     /// <summary>After this many reads a transaction takes over. Reads are tried first because a transaction writes to
     /// the log of every shard.</summary>
@@ -88,8 +88,8 @@ internal sealed class SnapshotReadCoordinator(GetMany whole, Func<SessionId> new
         return null;
     }
 
-    private TwoPhaseCommit Transaction() =>
-        TwoPhaseCommit.For(new Transaction([], [.. whole.Keys.Select(key => new Get(key))], []), newId, level);
+    private TransactionCoordinator Transaction() =>
+        new(new Transaction([], [.. whole.Keys.Select(key => new Get(key))], []), newId);
 
     private void Ask(Coordinator next)
     {

@@ -18,9 +18,6 @@ namespace ShardedKv.Engine.Cuts;
 /// </remarks>
 internal sealed class CutCoordinator(Guid cut) : Coordinator
 {
-    private static readonly Rejected OlderLeader = new(
-        RejectReason.FeatureLevel, "a node runs a version that cannot take part in a cut; upgrade all nodes");
-
     private Configuration _configuration = Configuration.Empty;
     private KeyHashing _hashing;
     private RoutingKey[] _routes = [];
@@ -93,7 +90,6 @@ internal sealed class CutCoordinator(Guid cut) : Coordinator
 
     private KvReply FailureOf(KvReply reply) => reply switch
     {
-        Rejected => OlderLeader,
         CutAnswer when _phase is CutPhase.Pin or CutPhase.Check => new Unavailable(
             "the cut was abandoned because writes had to go on before all groups had answered. "
             + "If that keeps happening, raise sharded-kv.backup.write-hold-max on all nodes"),

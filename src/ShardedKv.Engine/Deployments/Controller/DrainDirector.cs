@@ -1,6 +1,5 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Recoveries;
@@ -28,7 +27,7 @@ internal static class DrainDirector
         {
             var reason = drain.Retirement is not null && drain.Nodes.All(facts.IsRunning)
                 ? "the node is running"
-                : facts.ImpossibleDrains.GetValueOrDefault(operation.Id) ?? Deadlock(state, settings, facts, drain);
+                : facts.ImpossibleDrains.GetValueOrDefault(operation.Id);
             if (reason is not null && !(drain.Retirement is null && DrainRules.IsDone(state, drain)))
             {
                 return OperationDirector.Finish(state, operation, settings, new OperationRefused(reason));
@@ -55,7 +54,7 @@ internal static class DrainDirector
             return OperationDirector.Finish(state, done, settings, new OperationDone(state.LastConfiguration().Number));
         }
 
-        return state.FeatureLevel < FeatureLevels.Deployments ? null : facts.GoneFor.Keys.Order()
+        return facts.GoneFor.Keys.Order()
             .Where(node => IsLongGone(state, settings, facts, node)
                 && state.Placements.Values.All(placement => !Holds(node, placement) || CanShrink(state, placement)))
             .Select(node => Retirements.DrainOf(node, Retirement.IsReplaced, state)).OfType<Drain>()
@@ -83,14 +82,6 @@ internal static class DrainDirector
         facts.GoneFor.TryGetValue(node, out var gone) && gone >= settings.ReplaceAfter
         && state.Nodes.TryGetValue(node, out var record) && record.Incarnation != RecoveryRecord.NoDirectory
         && (!record.IsReadOnly || record.IsTemporary);
-
-    /// <summary>Below the level at which drains can be cancelled, one that lacks nodes would keep its own node from
-    /// replacing a lost one, and the lost one keeps the level from rising.</summary>
-    private static string? Deadlock(MetaState state, DirectorSettings settings, ControllerFacts facts, Drain drain) =>
-        state.FeatureLevel < FeatureLevels.Deployments && drain.Nodes.All(facts.IsRunning)
-            ? DrainRules.TooFewRunning(
-                state, facts.GoneFor.Where(gone => gone.Value >= settings.ReplaceAfter).Select(gone => gone.Key))
-            : null;
 
     private static bool Holds(NodeName node, Placement placement) =>
         placement.Replicas.Any(replica => replica.Node == node);

@@ -11,7 +11,7 @@ namespace ShardedKv.Engine.Deployments;
 
 /// <summary>Says what each pending operation waits for, in words that follow "waiting for".</summary>
 /// <remarks>It judges by a status report instead of asking the controller, so it also works while the meta group has
-/// no leader, or is led by an older version.</remarks>
+/// no leader.</remarks>
 internal sealed class OperationWaits
 {
     /// <summary>A text names at most this many causes, and counts the others.</summary>

@@ -1,6 +1,5 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Recoveries;
@@ -125,9 +124,8 @@ internal sealed class ReadinessGate(
             .Select(node => node.Name).Except(meta.Draining()).ToList();
         absences.Look(now, others.Except(view.Reachable));
 
-        // An older version can only drain a node permanently, which is too harsh if it is just slow to restart.
-        var suspects = shortfall is not null ? others
-            : meta.FeatureLevel < FeatureLevels.Deployments ? []
+        var suspects = shortfall is not null
+            ? others
             : others.FindAll(node => absences.GoneFor.GetValueOrDefault(node) >= host.RestartMax);
         if ((shortfall is null && suspects.Count == 0) || now.Milliseconds - askedAt?.Milliseconds < AskMilliseconds)
         {
@@ -201,8 +199,8 @@ internal sealed class ReadinessGate(
     /// Returns whether the node is the meta group's only voter. Such a node is not retired: it may only be restarting,
     /// and must then be able to run without this one.
     /// </summary>
-    private static bool IsOnlyVoter(NodeName node, MetaState meta) => meta.FeatureLevel >= FeatureLevels.SmallClusters
-        && meta.Placements[MetaState.MetaGroup].Replicas.All(replica => replica.Node == node);
+    private static bool IsOnlyVoter(NodeName node, MetaState meta) =>
+        meta.Placements[MetaState.MetaGroup].Replicas.All(replica => replica.Node == node);
 
     /// <summary>
     /// Returns whether the node is stopping, or no reporting node hears it. This node's own links are not enough to

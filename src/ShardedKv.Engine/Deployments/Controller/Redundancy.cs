@@ -1,5 +1,4 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Recoveries;
@@ -101,7 +100,7 @@ internal static class Redundancy
     {
         var sound = own.Replicas.Where(replica => !replica.IsBehind).Select(replica => replica.Group).ToHashSet();
         var nodes = meta.VotingNodes.Values.Count(node => node.Incarnation != RecoveryRecord.NoDirectory);
-        return meta.FeatureLevel < FeatureLevels.SmallClusters || nodes >= SizeMin ? [] :
+        return nodes >= SizeMin ? [] :
         [
             .. meta.Placements.Values
                 .Where(placement => GroupSizes.Of(meta, placement, wanted, nodes) > 1)

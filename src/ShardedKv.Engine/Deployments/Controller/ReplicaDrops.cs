@@ -9,7 +9,7 @@ namespace ShardedKv.Engine.Deployments;
 /// </summary>
 internal sealed class ReplicaDrops(MetaState state, DirectorSettings settings, ControllerFacts facts, NodeLoads loads)
 {
-    public DropReplica? Next(PlacedGroup[] groups) => state.FeatureLevel < FeatureLevels.Deployments ? null : groups
+    public DropReplica? Next(PlacedGroup[] groups) => groups
         .Where(group => group.Fact is not null)
         .Select(group => group.IsShrinking ? GiveUpVote(group.Placement)
             : group.IsChanging ? CancelReplacement(group) ?? StopGrowing(group)

@@ -1,6 +1,5 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
@@ -8,8 +7,6 @@ using ShardedKv.Raft;
 namespace ShardedKv.Engine.Deployments;
 
 /// <summary>Asks the meta group to drain nodes that are leaving, until its state shows the drain.</summary>
-/// <remarks>The nodes decide this, and not the controller, because the controller may still run an older version during
-/// a rollout. Such a controller knows only an operator's drain, which is then used instead.</remarks>
 internal sealed class Retirements(MetaProposals proposals, Func<RequestId> newRequest)
 {
     private const int RepeatMilliseconds = 250;
@@ -21,7 +18,7 @@ internal sealed class Retirements(MetaProposals proposals, Func<RequestId> newRe
     /// <returns>Null if the meta group would refuse the drain.</returns>
     public static Drain? DrainOf(NodeName node, Retirement cause, MetaState meta)
     {
-        var drain = new Drain([node]) { Retirement = meta.FeatureLevel < FeatureLevels.Deployments ? null : cause };
+        var drain = new Drain([node]) { Retirement = cause };
         return OperationRules.FaultOnSubmission(meta, drain) is null ? drain : null;
     }
 

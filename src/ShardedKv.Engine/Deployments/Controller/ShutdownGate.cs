@@ -99,7 +99,7 @@ internal sealed class ShutdownGate(NodeRecord self, HostTraits host, Retirements
                 + "In that case, start it again."));
         }
 
-        // Waiting is pointless if the meta group refuses the drain, as older versions do if too few nodes remain.
+        // Waiting is pointless if the meta group refuses the drain.
         var isDrained = meta.Draining().Contains(self.Name);
         var isPossible = isDrained || Retirements.DrainOf(self.Name, Retirement.HandsOver, meta) is not null;
         if (held.Count == 0)

@@ -19,12 +19,9 @@ internal static class LockRequestRules
         _ => null,
     };
 
-    /// <summary>A lock must not be refused for its label during an upgrade, so the label is left out until all nodes
-    /// know labels. From then on every request has one, which makes the shard record the lock's age.</summary>
-    public static KvRequest AtLevel(KvRequest request, int level) =>
-        request is AcquireLock acquire
-            ? acquire with { Label = level < FeatureLevels.Operators ? null : acquire.Label ?? "" }
-            : request;
+    /// <summary>Gives every request for a lock a label, which makes the shard record the lock's age.</summary>
+    public static KvRequest WithLabel(KvRequest request) =>
+        request is AcquireLock { Label: null } acquire ? acquire with { Label = "" } : request;
 
     private static Rejected NoHolder => Malformed(
         "the lock's holder is all zeros, so it is not unique; create one with LockHolder.New or LockHolder.FromText");

@@ -58,7 +58,7 @@ internal static class RecoveredMeta
             {
                 Promoted = [.. promoted],
                 IncompleteShards = [.. fates.Where(fate => fate.IsIncomplete).Select(fate => fate.Shard)],
-                Earlier = old.FeatureLevel < FeatureLevels.Histories ? [] : old.Recovery?.Lineage ?? [],
+                Earlier = old.Recovery?.Lineage ?? [],
             },
         });
     }
@@ -66,7 +66,7 @@ internal static class RecoveredMeta
     /// <returns>The feature level to which a recovery must raise the cluster, which its plan must state. Null if the
     /// cluster already has that level.</returns>
     public static int? RaisedLevel(MetaState state) =>
-        state.FeatureLevel < FeatureLevels.Recoveries ? FeatureLevels.Recoveries : null;
+        state.IsBelowOldestLevel ? FeatureLevels.Oldest : null;
 
     private static NodeRecord RecordOf(NodeRecord node, Survivors survivors) =>
         survivors.Promoted.Contains(node.Name) ? node with { IsReadOnly = false, IsTemporary = false } : node;

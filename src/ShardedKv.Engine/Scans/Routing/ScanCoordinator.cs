@@ -21,8 +21,7 @@ namespace ShardedKv.Engine.Scans;
 /// <see cref="FeatureLevels.FewerSteps"/>, and in the listings of sizes and locks, which examine many rows per shard.
 /// </para>
 /// </remarks>
-/// <param name="level">The cluster's feature level.</param>
-internal sealed class ScanCoordinator(Scan scan, int level) : Coordinator
+internal sealed class ScanCoordinator(Scan scan) : Coordinator
 {
     /// <summary>A part may return at least this many bytes, however many shards there are.</summary>
     private const int ShardBytesMin = 64 * 1024;
@@ -56,7 +55,7 @@ internal sealed class ScanCoordinator(Scan scan, int level) : Coordinator
     {
         var shards = RangeShards.Of(lookup?.Keys.Values ?? scan.Range, configuration, hashing);
         shardCount = shards.Length;
-        var together = level >= FeatureLevels.FewerSteps && scan.View == ScanView.Keys && shards.Length > 1
+        var together = scan.View == ScanView.Keys && shards.Length > 1
             ? ShardsOfGroups.GetValue(configuration, static all =>
                 [.. all.Shards.GroupBy(shard => shard.Group).SelectMany(group => group.Chunk(ScanShard.ShardsMax))])
             : shards.Chunk(1);

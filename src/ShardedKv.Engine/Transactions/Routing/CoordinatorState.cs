@@ -61,12 +61,8 @@ internal abstract record CoordinatorState
     internal sealed record AwaitingClaim(int Prepared, bool IsLockLost) : CoordinatorState;
 
     /// <summary>The commit has been sent to the deciding shard. If the attempt was aborted meanwhile at a participant's
-    /// request, a new attempt follows. If the request ID is in use, <see cref="RetryingAsLegacy"/> follows.</summary>
+    /// request, a new attempt follows.</summary>
     /// <param name="Prepared">How many parts hold locks.</param>
     /// <param name="IsLockLost">A shard has refused the fencing token, so the commit step asks for an abort.</param>
     internal sealed record Deciding(int Prepared, bool IsLockLost) : CoordinatorState;
-
-    /// <summary>The transaction may be a retry from before the cluster's feature level rose, so the legacy coordinator
-    /// handles all further replies.</summary>
-    internal sealed record RetryingAsLegacy(LegacyTransactionCoordinator Legacy) : CoordinatorState;
 }

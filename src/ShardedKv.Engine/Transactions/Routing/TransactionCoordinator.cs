@@ -1,15 +1,12 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Sessions;
 using static ShardedKv.Engine.Transactions.CoordinatorState;
 
 namespace ShardedKv.Engine.Transactions;
 
-/// <summary>Coordinates one transaction with two-phase commit, in clusters at
-/// <see cref="FeatureLevels.TransactionAttempts"/> or above. It chooses how to lock the keys, and makes attempts until
-/// the transaction is decided or fails.</summary>
+/// <summary>Coordinates one transaction with two-phase commit. It chooses how to lock the keys, and makes attempts
+/// until the transaction is decided or fails.</summary>
 /// <remarks>
 /// <para>The transaction has one part for each shard. The last part belongs to the deciding shard, and the others are
 /// the participants. A transaction with a single part is one ordinary write. Otherwise an attempt prepares the
@@ -31,8 +28,8 @@ namespace ShardedKv.Engine.Transactions;
 /// names the attempt that was decided. So a retry is applied completely or not at all, and does not replay aborted
 /// attempts. Asking the deciding shard first whether the transaction is a retry would cost every transaction with an ID
 /// an extra round.</para>
-/// <para>This class does no I/O and is not thread-safe. The region's <c>CoordinatorRunner</c> calls <see cref="Begin"/>
-/// once, sends the steps, and passes each reply to <see cref="TwoPhaseCommit.HandleReply"/> until <see cref="Answer"/>
+/// <para>This class does no I/O and is not thread-safe. The region's <c>CoordinatorRunner</c> calls <c>Begin</c>
+/// once, sends the steps, and passes each reply to <see cref="TwoPhaseCommit.HandleReply"/> until <c>Answer</c>
 /// is set. Further steps are returned from that method or queued in <c>PendingParts</c>, and steps that nobody waits
 /// for are queued in <c>CleanUps</c>.</para>
 /// </remarks>
@@ -47,7 +44,6 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
     /// <summary>The ID from which the commit's request ID is derived. It is the same for all retries of a transaction
     /// that has a request ID.</summary>
     private readonly Guid baseId = FirstId(transaction, newId);
-    private (Configuration Configuration, KeyHashing Hashing) cluster = (Configuration.Empty, default);
     private CoordinatorState state = new NotBegun();
 
     /// <summary>The digest by which a shard recognizes a retry. It is null if the transaction has no request ID, or
@@ -56,8 +52,6 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
 
     /// <summary>Whether an attempt with gates still has to send the step that claims the request ID.</summary>
     private bool owesClaim;
-
-    public override KvReply? Answer => state is RetryingAsLegacy(var legacy) ? legacy.Answer : Result;
 
     /// <summary>Whether the first attempt may be <see cref="PreparingInParallel"/>. Such an attempt is wasted if the
     /// keys are known to be contended.</summary>
@@ -68,30 +62,20 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
 
     public override int? LockedAttemptsMax => state is PreparingInParallel or Releasing ? 1 : null;
 
-    public override bool HasLostReplies =>
-        state is RetryingAsLegacy(var legacy) ? legacy.HasLostReplies : base.HasLostReplies;
-
     private int ParticipantCount => Parts.Count - 1;
 
-    /// <summary>The request ID of the commit. <see cref="LegacyTransactionCoordinator"/> commits its first attempt
-    /// under the same ID, so the two coordinators never both apply one transaction. It is null if <see cref="digest"/>
-    /// is null.</summary>
+    /// <summary>The request ID of the commit. Commits below <see cref="FeatureLevels.TransactionAttempts"/> had the
+    /// same ID, so a retry of such a transaction is refused. It is null if <see cref="digest"/> is null.</summary>
     private ReservedId? CommitRequestId =>
         field ??= digest is { } own ? new(SessionStamp.StepId(baseId, (int)StepKind.Commit), own.Value) : null;
 
     private LockingPlan Plan => field ??= new(ParticipantCount, Links, TimeAllowed);
 
-    public override IReadOnlyList<KvRequest> Begin(Configuration configuration, KeyHashing hashing)
-    {
-        cluster = (configuration, hashing);
-        return base.Begin(configuration, hashing);
-    }
-
     protected override IReadOnlyList<KvRequest> FirstSteps()
     {
         if (Parts.Count == 1)
         {
-            // A transaction in one shard is one ordinary write, whose bytes are the same at every feature level.
+            // A transaction in one shard is one ordinary write.
             (Attempt, state) = (baseId, new Deciding(Prepared: 0, IsLockLost: false));
             return [WithStepId(Commit(CombineResults()), baseId)];
         }
@@ -137,7 +121,6 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
         Deciding when FailsFastOnLock && reply is KeyLocked =>
             BeginReleases([.. Enumerable.Range(0, ParticipantCount)], isLockLost: false),
         Deciding deciding => CommitFailed(deciding, reply),
-        RetryingAsLegacy(var legacy) => Delegate(legacy, part, reply),
         _ => throw new InvalidOperationException($"A transaction got a reply in the state {state}."),
     };
 
@@ -457,15 +440,6 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
     private KvRequest? CommitFailed(Deciding deciding, KvReply reply)
     {
         Settle(Parts.Take(deciding.Prepared));
-        if (reply is Rejected { Reason: RejectReason.RequestIdReused } && Parts.Count > 1)
-        {
-            // This may be a retry from before the cluster's feature level rose. If it is not, the legacy coordinator is
-            // refused too.
-            var legacy = new LegacyTransactionCoordinator(Transaction, baseId) { IsFallback = true };
-            state = new RetryingAsLegacy(legacy);
-            return legacy.Begin(cluster.Configuration, cluster.Hashing)[0];
-        }
-
         Result = Failure(reply, mayCommit: true);
         return null;
     }

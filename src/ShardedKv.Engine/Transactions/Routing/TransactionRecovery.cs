@@ -15,8 +15,7 @@ namespace ShardedKv.Engine.Transactions;
 /// <para>A client that retries the transaction needs the results of its operations. So a part is resolved under the
 /// request ID that its own coordinator would use, and the shard stores the reply.</para>
 /// </remarks>
-/// <param name="level">The cluster's feature level.</param>
-internal sealed class TransactionRecovery(UnfinishedTransaction left, int level) : Coordinator
+internal sealed class TransactionRecovery(UnfinishedTransaction left) : Coordinator
 {
     private int missing;
     private int aborts;
@@ -92,8 +91,7 @@ internal sealed class TransactionRecovery(UnfinishedTransaction left, int level)
         return Step(left.Deciders[part], StepKind.Confirm) with { Keys = [left.Key] };
     }
 
-    private TransactionStep Settle(Key decider) =>
-        Step(decider, StepKind.Settle) with { Keys = level < FeatureLevels.TransactionParts ? [] : left.Keys };
+    private TransactionStep Settle(Key decider) => Step(decider, StepKind.Settle) with { Keys = left.Keys };
 
     private TransactionStep Resolve(StepResult settled)
     {

@@ -6,7 +6,7 @@ using ShardedKv.Engine.Sessions;
 
 namespace ShardedKv.Engine.Transactions;
 
-/// <summary>The base class of the transaction coordinators. Each shard but the last one prepares its part, the last one
+/// <summary>The frame of a two-phase commit. Each shard but the last one prepares its part, the last one
 /// decides, and then the others apply their parts. <see cref="TransactionWrites"/> has the shards' side of this
 /// protocol.</summary>
 /// <remarks>This class splits the transaction into parts and handles everything after the decision. A subclass supplies
@@ -25,7 +25,7 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
 
     /// <summary>Whether the transaction was applied and all shards have answered, but one of them no longer knows the
     /// results of its operations.</summary>
-    public virtual bool HasLostReplies => unresolved == 0 && Parts.Exists(part => part.HasLostResults);
+    public bool HasLostReplies => unresolved == 0 && Parts.Exists(part => part.HasLostResults);
 
     protected Transaction Transaction => transaction;
 
@@ -42,20 +42,6 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
     protected Guid Attempt { get; set; }
 
     protected KvReply? Result { get; set; }
-
-    /// <param name="newId">Gives identifiers that are unique in the cluster.</param>
-    /// <param name="level">The cluster's feature level.</param>
-    /// <param name="inParallel">See <see cref="TransactionCoordinator.MayPrepareInParallel"/>.</param>
-    /// <param name="inTwoRounds">See <see cref="TransactionCoordinator.MayCommitInParallel"/>.</param>
-    public static TwoPhaseCommit For(
-        Transaction transaction, Func<SessionId> newId, int level, bool inParallel = false, bool inTwoRounds = false) =>
-        level >= FeatureLevels.TransactionAttempts
-            ? new TransactionCoordinator(transaction, newId)
-            {
-                MayPrepareInParallel = inParallel,
-                MayCommitInParallel = inTwoRounds && level >= FeatureLevels.ParallelCommits,
-            }
-            : new LegacyTransactionCoordinator(transaction, FirstId(transaction, newId));
 
     public override IReadOnlyList<KvRequest> Begin(Configuration configuration, KeyHashing hashing)
     {

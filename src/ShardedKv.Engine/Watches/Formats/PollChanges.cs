@@ -8,8 +8,7 @@ namespace ShardedKv.Engine.Watches;
 /// <see cref="Watched"/>, or <see cref="Compacted"/> if they are no longer kept.</summary>
 internal sealed record PollChanges(KeyRange Range, RoutingRange Shard, SessionToken From) : ShardQuery(default(Key))
 {
-    /// <summary>Asks also for the <see cref="PersistenceKeys"/> that can be watched. Older nodes and client nodes do
-    /// not set it, and would pass those keys on to their watchers.</summary>
+    /// <summary>Asks also for the <see cref="PersistenceKeys"/> that can be watched.</summary>
     public bool WantsPersistence { get; init; }
 
     internal override RequestType Type => RequestTypes.Watch;

@@ -1,4 +1,3 @@
-using ShardedKv.Core.Requests;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Watches;
@@ -14,10 +13,9 @@ internal sealed class ChangeTrimming
     /// <summary>Returns whether to propose a trim now. Call it on each tick.</summary>
     /// <param name="refusesWrites">Whether this replica leads a data group and refuses writes for lack of disk
     /// space.</param>
-    /// <param name="level">The cluster's feature level.</param>
-    public bool IsDue(bool refusesWrites, int level, MonotonicTime now)
+    public bool IsDue(bool refusesWrites, MonotonicTime now)
     {
-        since = refusesWrites && level >= FeatureLevels.TrimmedChanges ? since ?? now : null;
+        since = refusesWrites ? since ?? now : null;
         var isDue = now.Milliseconds - since?.Milliseconds >= Interval.TotalMilliseconds;
         since = isDue ? now : since;
         return isDue;

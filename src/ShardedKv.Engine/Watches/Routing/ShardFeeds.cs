@@ -54,7 +54,6 @@ internal sealed class ShardFeeds<TClient>(
 
     // The shards with a renewal in flight. A renewal can outlive its feed, and the next feed must not log another.
     private readonly HashSet<ShardId> _renewing = [];
-    private bool _omitsParts;
     private int _shards = 1;
 
     public ClusterId Cluster { get; private set; }
@@ -83,15 +82,6 @@ internal sealed class ShardFeeds<TClient>(
     {
         Cluster = meta.Cluster;
         _shards = meta.Configurations.IsEmpty ? 1 : Math.Max(1, meta.Configurations[^1].Shards.Length);
-        if (!_omitsParts && meta.FeatureLevel >= FeatureLevels.LeanChanges)
-        {
-            _omitsParts = true;
-            _renewals.Clear();
-            foreach (var feed in _feeds.Values)
-            {
-                feed.RenewAt = long.MinValue;
-            }
-        }
     }
 
     /// <summary>
@@ -332,20 +322,13 @@ internal sealed class ShardFeeds<TClient>(
             return;
         }
 
-        var (shard, renewal) = (feed.Shard, new KeepChanges(feed.Assignment.Range) { OmitsParts = _omitsParts });
+        var (shard, renewal) = (feed.Shard, new KeepChanges(feed.Assignment.Range) { OmitsParts = true });
         feed.RenewAt = null;
         caller.Call(renewal, now.Milliseconds + RequestMillisecondsMax, Take, now);
 
         void Take(KvReply reply, MonotonicTime at)
         {
             _renewing.Remove(shard);
-
-            // After a rise of the feature level the renewal has to be made again, in its new form.
-            if (renewal.OmitsParts != _omitsParts)
-            {
-                return;
-            }
-
             if (_feeds.TryGetValue(shard, out var current))
             {
                 HandleRenewalReply(current, reply, at);

@@ -17,9 +17,6 @@ internal sealed class ClusterIdentities(ReplicatedAccess access, SecuritySetting
     private static readonly Problem NoLeader = ReplyProblems.NotServing(
         "The meta group did not take the change in time, so nothing was changed. Existing logins keep working.");
 
-    private static readonly Problem NotUpgraded = new(
-        ProblemTypes.FeatureLevel, "Users and roles can be changed once all nodes of the cluster are upgraded.");
-
     private static readonly Problem Undecided = new(
         ProblemTypes.OutcomeUnknown,
         "The meta group did not confirm the change in time. It may still take effect; check before you repeat it.");
@@ -86,7 +83,7 @@ internal sealed class ClusterIdentities(ReplicatedAccess access, SecuritySetting
 
     private static AccessState Changeable(StoredAccess newest)
     {
-        var state = newest.MayChange ? AccessState.Decode(newest.Content) : throw new RefusalException(NotUpgraded);
+        var state = AccessState.Decode(newest.Content);
         return state.SigningKey.Length == 0
             ? state with { SigningKey = RandomNumberGenerator.GetBytes(AccessState.SigningKeyBytes) }
             : state;
