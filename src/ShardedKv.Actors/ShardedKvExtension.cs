@@ -136,7 +136,8 @@ public sealed class ShardedKvExtension : IExtension
                 Level = () => condition.Access.State?.FeatureLevel,
             };
             _ = new ObjectCleaning(Store, condition, clock, Logging.GetLogger(system, typeof(ObjectCleaning))).RunAsync(Ended);
-            Collections = new CollectionCare(Store, condition, Logging.GetLogger(system, typeof(CollectionCare)));
+            Collections = new CollectionCare(
+                Store, new NodeCluster(this, calls), condition, Logging.GetLogger(system, typeof(CollectionCare)));
             _ = Collections.RunAsync(Ended);
             condition.TakeLastPoint = new LastPoint(this, Logging.GetLogger(system, typeof(LastPoint))).TakeAsync;
             _backups = Task.WhenAll(

@@ -1,4 +1,5 @@
 using ShardedKv.Client;
+using ShardedKv.Core.Collections;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.TestKit;
@@ -76,10 +77,9 @@ public sealed class CollectionClusterTests
             await RunningCluster.StartAsync(folder.Sub("data"), FreePorts.Blocks(1), "--nodes", "1");
         using var client = new KvClient(new KvClientOptions(cluster.Addresses));
         string[] ids = [.. Enumerable.Range(100, 100).Select(number => $"{number}{new string('x', 1_000)}")];
-        var older = new LevelStore(client, hasLocalIndexes: false);
-        await older.TransactAsync(
+        await client.TransactAsync(
             attempt => Task.WhenAll(ids.Select((id, number) => Unique.PutAsync(attempt, id, new(0, number)))));
-        await SkvAsync(cluster, 0, "backup", "--out", folder.Sub("global"));
+        await BackUpWithGlobalIndexesAsync(cluster, client, folder.Sub("global"));
         await SkvAsync(cluster, 0, "collection", "migrate", "items", "--yes");
         await SkvAsync(cluster, 0, "backup", "--out", folder.Sub("local"));
         Assert.Contains("\"format\": 1", await ManifestAsync("global"), StringComparison.Ordinal);
@@ -116,6 +116,33 @@ public sealed class CollectionClusterTests
         var numbers = Unique.FindAsync(client, ByNumber.All()).Select(entry => entry.Value.Number);
         Assert.Equal(Enumerable.Range(0, 101), await numbers.ToListAsync());
         await Assert.ThrowsAsync<KvIndexException>(() => Unique.PutAsync(client, "twin", new(0, 3)));
+    }
+
+    [Fact]
+    public async Task A_restored_collection_with_global_indexes_is_migrated_without_a_command()
+    {
+        using var folder = new TestFolder();
+        await using (var source = await RunningCluster.StartAsync(folder.Sub("a"), FreePorts.Blocks(1), "--nodes", "1"))
+        {
+            using var writer = new KvClient(new KvClientOptions(source.Addresses));
+            await Task.WhenAll(Ids().Select(id => Unique.PutAsync(writer, $"{id}", new(0, id))));
+            await BackUpWithGlobalIndexesAsync(source, writer, folder.Sub("backup"));
+        }
+
+        await using var cluster =
+            await RunningCluster.StartAsync(folder.Sub("b"), FreePorts.Blocks(1), "--nodes", "1", "--shards", "5");
+        using var client = new KvClient(new KvClientOptions(cluster.Addresses));
+        await SkvAsync(cluster, 0, "restore", "--from", folder.Sub("backup"));
+        Assert.Equal(Ids(), await NumbersAsync());
+
+        await GlobalIndexes.UntilMigratedAsync(client, "items");
+
+        Assert.Equal(Ids(), await NumbersAsync());
+        Assert.Equal(20, await Unique.CountAsync(client, ByRound.Is(0)));
+        await Assert.ThrowsAsync<KvIndexException>(() => Unique.PutAsync(client, "twin", new(0, 3)));
+
+        ValueTask<List<int>> NumbersAsync() =>
+            Unique.FindAsync(client, ByNumber.All()).Select(entry => entry.Value.Number).ToListAsync();
     }
 
     [Fact]
@@ -158,6 +185,14 @@ public sealed class CollectionClusterTests
             async () => (await SkvAsync(cluster, null, "health")).Contains(text, StringComparison.Ordinal));
     }
 
+    private static async Task BackUpWithGlobalIndexesAsync(RunningCluster cluster, KvClient client, string folder)
+    {
+        // The lock keeps the node from migrating the collection before the backup has it.
+        await using var held = await client.LockAsync(CollectionMending.Wanted);
+        await GlobalIndexes.GiveAsync(client, "items");
+        await SkvAsync(cluster, 0, "backup", "--out", folder);
+    }
+
     private static async Task<string> SkvAsync(RunningCluster cluster, int? expected, params string[] arguments)
     {
         var (code, output, errors) = await SkvProcess.RunAsync([.. arguments, "-a", cluster.Addresses[0].Authority]);
@@ -170,7 +205,7 @@ public sealed class CollectionClusterTests
     private static Task PutAllAsync(IKvStore store, int round) =>
         Task.WhenAll(Ids().Select(id => Items.PutAsync(store, $"{id}", new(round, id))));
 
-    private sealed class HttpQueries(KvClient client) : CollectionQueryTests(isLocal: true, client);
+    private sealed class HttpQueries(KvClient client) : CollectionQueryTests(client);
 
     private sealed record Item(int Round, int Number);
 }

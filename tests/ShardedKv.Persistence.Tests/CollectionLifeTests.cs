@@ -119,14 +119,14 @@ public sealed class CollectionLifeTests
     [Fact]
     public async Task A_migration_keeps_every_result_and_every_cursor_at_each_of_its_steps()
     {
-        var (writer, steps, model) = (new LevelStore(_store, hasLocalIndexes: false), 0, new SortedSet<int>());
+        var (writer, steps, model) = (new LevelStore(_store), 0, new SortedSet<int>());
         for (var number = 0; number < 20; number++)
         {
             await PutAsync(number);
         }
 
+        await GlobalIndexes.GiveAsync(writer, "users");
         var cursor = (await Unique.FindPageAsync(writer, ByNumber.All(), 5)).Next;
-        await Assert.ThrowsAsync<KvRejectedException>(() => Unique.MigrateAsync(writer));
         using var turn = new SemaphoreSlim(1);
         var migrating = new LevelStore(_store) { After = _ => StepAsync() };
 
@@ -156,11 +156,70 @@ public sealed class CollectionLifeTests
         Task PutAsync(int number) => Unique.PutAsync(writer, $"{number}", new("x", model.Add(number) ? number : 0));
     }
 
+    [Fact]
+    public async Task Lookups_leave_global_indexes_as_they_are_and_the_first_put_begins_their_migration()
+    {
+        await Unique.PutAsync(_store, "a", new("x", 1));
+        await GlobalIndexes.GiveAsync(_store, "users");
+
+        Assert.Equal(["a"], await IdsAsync(Unique, ByCity.Is("x")));
+        Assert.Equal(CollectionLayout.Global, await GlobalIndexes.LayoutAsync(_store, "users"));
+        await Unique.PutAsync(_store, "b", new("x", 2));
+
+        Assert.Equal(CollectionLayout.Migrating, await GlobalIndexes.LayoutAsync(_store, "users"));
+        Assert.Equal(["a", "b"], await IdsAsync(Unique, ByCity.Is("x")));
+    }
+
+    [Fact]
+    public async Task A_collection_that_a_restore_has_brought_only_in_part_is_not_due_for_a_migration()
+    {
+        await First.PutAsync(_store, "a", new("x", 1));
+        await GlobalIndexes.GiveAsync(_store, "users");
+        Assert.Equal([Keys.Name], (await CollectionChanges.FindUnmigratedAsync(_store)).Names);
+
+        await _store.AskAsync(new Transaction([], [new Delete(Keys.Definition(9))], []));
+
+        Assert.Empty((await CollectionChanges.FindUnmigratedAsync(_store)).Names);
+    }
+
+    [Fact]
+    public async Task A_migration_after_a_loss_lets_lookups_find_the_values_that_a_global_index_lacked()
+    {
+        await Second.PutAsync(_store, "new", new("x", 1));
+        await First.PutAsync(_store, "older than the index", new("x", 1));
+        await GlobalIndexes.GiveAsync(_store, "users");
+        await new CollectionMending(new(_store, Keys)).RunAsync(isRepeated: false, CancellationToken.None);
+
+        await First.MigrateAsync(_store);
+
+        Assert.Equal(["new", "older than the index"], await IdsAsync(Second, ByAge.Is(1)));
+        Assert.Empty(await CollectionNotes.FirstAsync(_store, 10));
+    }
+
+    [Fact]
+    public async Task A_value_without_room_for_local_entries_is_noted_and_the_collection_serves_until_it_goes()
+    {
+        await First.PutAsync(_store, "a", new("x", 1));
+        await GlobalIndexes.GiveAsync(_store, "users");
+        var full = new StoredValue(new byte[StoreLimits.ValueBytesCeiling - 8], [], [], 0).Encode();
+        await _store.AskAsync(new Transaction([], [new Put(Keys.Value("full"u8), full)], []));
+
+        await Assert.ThrowsAsync<KvValueException>(() => First.MigrateAsync(_store));
+
+        Assert.Contains("'full'", Assert.Single(await CollectionNotes.FirstAsync(_store, 10)).Note.Text);
+        await First.PutAsync(_store, "b", new("x", 2));
+        Assert.Equal(["a", "b"], await IdsAsync(First, ByCity.Is("x")));
+        await First.DeleteAsync(_store, "full");
+        Assert.True(await First.MigrateAsync(_store));
+        Assert.Empty(await CollectionNotes.FirstAsync(_store, 10));
+    }
+
     [Theory, InlineData(true), InlineData(false)]
     public async Task A_dropped_collection_is_empty_until_a_put_creates_it_anew(bool isLocal)
     {
-        var other = new LevelStore(_store, isLocal);
+        var other = new LevelStore(_store);
         await Unique.PutAsync(other, "a", new("x", 1));
+        await (isLocal ? Task.CompletedTask : GlobalIndexes.GiveAsync(other, "users"));
 
         Assert.True(await First.DropAsync(_store));
 
@@ -192,15 +251,16 @@ public sealed class CollectionLifeTests
     [Theory]
     [InlineData(0, true), InlineData(1, true), InlineData(2, true), InlineData(3, true)]
     [InlineData(0, false), InlineData(1, false), InlineData(2, false), InlineData(3, false)]
-    public async Task Indexes_are_mended_after_a_shard_has_lost_its_writes(int shard, bool migrates)
+    public async Task Indexes_are_mended_after_a_shard_has_lost_its_writes(int shard, bool isLocal)
     {
-        var old = new LevelStore(_store, hasLocalIndexes: false);
+        var old = new LevelStore(_store);
         await PutAllAsync(First, old, id => id);
+        await GlobalIndexes.GiveAsync(old, "users");
         var before = await RowsAsync(shard);
-        await (migrates ? First.MigrateAsync(_store) : Task.CompletedTask);
         await Unique.BuildIndexesAsync(old);
         await PutAllAsync(Unique, old, id => id + 100);
         await Unique.DeleteAsync(old, "7");
+        await (isLocal ? Task.CompletedTask : GlobalIndexes.GiveAsync(old, "users"));
         await ReplaceAsync(await RowsAsync(shard), before);
 
         await new CollectionMending(new(_store, Keys)).RunAsync(isRepeated: false, CancellationToken.None);
@@ -269,7 +329,8 @@ public sealed class CollectionLifeTests
     [Theory, InlineData(true), InlineData(false)]
     public async Task Values_that_have_lost_their_definition_are_not_taken_for_an_empty_collection(bool isLocal)
     {
-        await PutAllAsync(Unique, new LevelStore(_store, isLocal), id => id);
+        await PutAllAsync(Unique, new LevelStore(_store), id => id);
+        await (isLocal ? Task.CompletedTask : GlobalIndexes.GiveAsync(_store, "users"));
         await ReplaceAsync(await _store.ScanAsync(new Scan(CollectionKeys.AllDefinitions)).ToListAsync(), []);
 
         await Assert.ThrowsAsync<KvIndexException>(() => IdsAsync(Unique, ByCity.All()));
@@ -286,7 +347,8 @@ public sealed class CollectionLifeTests
         var store = new KvTestRegion { Reorders = true };
         var optional = new KvIndex<User, int>("age", user => user.Number % 7) { IsOptional = true };
         KvCollection<User>[] releases = [First, new("users", ByCity, optional), new("users", ByCity, optional)];
-        await First.PutAsync(new LevelStore(store, hasLocalIndexes: false), "first", new(null, 0));
+        await First.PutAsync(store, "first", new(null, 0));
+        await GlobalIndexes.GiveAsync(store, "users");
         var operating = OperateAsync(new LevelStore(store).WithTimeout(TimeSpan.FromMinutes(1)));
 
         await Task.WhenAll(releases.Select(WriteAsync).Append(operating));

@@ -5,11 +5,9 @@ using ShardedKv.TestKit;
 
 namespace ShardedKv.Persistence.Tests;
 
-public sealed class LocalCollectionQueryTests() : CollectionQueryTests(isLocal: true);
+public sealed class DoubleCollectionQueryTests : CollectionQueryTests;
 
-public sealed class GlobalCollectionQueryTests() : CollectionQueryTests(isLocal: false);
-
-public abstract class CollectionQueryTests(bool isLocal, IKvStore? real = null)
+public abstract class CollectionQueryTests(IKvStore? real = null)
 {
     private static readonly string[] Words = ["", "\0", "a", "a\0", "ab", "abc", "b", "{b}", "ä", "\uD7FF"];
     private static readonly KvIndex<Post, string> ByTitle = new("title", post => post.Title);
@@ -17,7 +15,19 @@ public abstract class CollectionQueryTests(bool isLocal, IKvStore? real = null)
     private static readonly KvMultiIndex<Post, string> ByTag = new("tags", post => post.Tags);
     private static readonly KvCollection<Post> Posts = new("posts", ByTitle, ByScore, ByTag);
 
-    private readonly LevelStore _store = new(real ?? new KvTestRegion(), isLocal);
+    private readonly LevelStore _store = new(real ?? new KvTestRegion());
+
+    [Theory, InlineData(1, false), InlineData(2, true)]
+    public async Task Lookups_pages_and_counts_equal_a_model_during_a_migration(int seed, bool isInTransaction)
+    {
+        await Posts.PutAsync(_store, "gone", new("", 0, []));
+        await Posts.DeleteAsync(_store, "gone");
+        await GlobalIndexes.GiveAsync(_store, Posts.Name);
+
+        await Lookups_pages_and_counts_equal_a_model(seed, isInTransaction);
+
+        Assert.Equal(CollectionLayout.Migrating, await GlobalIndexes.LayoutAsync(_store, Posts.Name));
+    }
 
     [Theory, InlineData(1, false), InlineData(2, true)]
     public async Task Lookups_pages_and_counts_equal_a_model(int seed, bool isInTransaction)
@@ -182,15 +192,14 @@ public abstract class CollectionQueryTests(bool isLocal, IKvStore? real = null)
     }
 
     [Fact]
-    public async Task A_lookup_that_stops_early_notices_a_drop_of_its_index()
+    public async Task A_drop_of_an_index_fails_only_the_lookups_that_begin_after_it()
     {
         await FillAsync(3);
         var store = Watched(
             request => request is Scan ? Posts.DropIndexAsync(_store, "score") : Task.CompletedTask);
 
-        // A local index is read at one instant, so a drop after that cannot make the result wrong.
-        var failure = await Record.ExceptionAsync(() => Posts.FindAsync(store, ByScore.All()).FirstAsync().AsTask());
-        Assert.Equal(isLocal ? null : typeof(KvIndexException), failure?.GetType());
+        // An index is read at one instant, so a drop after that cannot make the result wrong.
+        await Posts.FindAsync(store, ByScore.All()).FirstAsync();
         await Assert.ThrowsAsync<KvIndexException>(() => Posts.FindAsync(store, ByScore.All()).FirstAsync().AsTask());
     }
 
@@ -228,7 +237,7 @@ public abstract class CollectionQueryTests(bool isLocal, IKvStore? real = null)
             "The index 'title' of 'posts' computes another field for 'newest'",
             Assert.Single(await lower.CheckIndexesAsync(_store)),
             StringComparison.Ordinal);
-        Assert.Equal(isLocal ? 0 : 3, (await new KvCollection<Post>("posts").CheckIndexesAsync(_store)).Count);
+        Assert.Empty(await new KvCollection<Post>("posts").CheckIndexesAsync(_store));
         byDay.Is((1, DateTime.Today));
         Assert.StartsWith(
             "The index 'day' of 'days' has got a DateTime in local time",
@@ -291,7 +300,7 @@ public abstract class CollectionQueryTests(bool isLocal, IKvStore? real = null)
     private Task FillAsync(int count) => _store.TransactAsync(transaction => Task.WhenAll(
         Enumerable.Range(0, count).Select(id => Posts.PutAsync(transaction, $"{id}", new(null, id, null)))));
 
-    private LevelStore Watched(Func<KvRequest, Task> action) => new(_store, isLocal) { After = action };
+    private LevelStore Watched(Func<KvRequest, Task> action) => new(_store) { After = action };
 
     private sealed record Post(string? Title, long Score, string?[]? Tags);
 }

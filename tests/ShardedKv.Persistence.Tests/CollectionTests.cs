@@ -4,27 +4,18 @@ using ShardedKv.Testing.Journals;
 
 namespace ShardedKv.Persistence.Tests;
 
-public sealed class LocalCollectionTests() : CollectionTests(isLocal: true);
-
-public sealed class GlobalCollectionTests() : CollectionTests(isLocal: false);
-
-public abstract class CollectionTests(bool isLocal) : DoubleSpec
+public sealed class CollectionTests : DoubleSpec
 {
     private static readonly KvIndex<User, string> ByCity = new("city", user => user.City);
     private static readonly KvIndex<User, int> ByNumber = new("number", user => user.Number) { IsUnique = true };
     private static readonly KvCollection<User> Old = new("users", ByCity);
     private static readonly KvCollection<User> Users = new("users", ByCity, ByNumber);
 
-    private new LevelStore Store => field ??= new(base.Store, isLocal);
-
-    /// <summary>A value has a row, and one for each of its global entries.</summary>
-    private int RowsBesideUniqueEntries => isLocal ? 1 : 2;
-
     [Fact]
     public async Task Indexes_equal_a_model_after_random_changes_and_leave_nothing_behind()
     {
         var (random, model, view) =
-            (new Random(isLocal ? 1 : 2), new Dictionary<string, User>(), Store.WithPrefix("tenant/"));
+            (new Random(1), new Dictionary<string, User>(), Store.WithPrefix("tenant/"));
         string?[] cities = [null, "", "a", "a\0", "ab", "{b}"];
         for (var step = 0; step < 500; step++)
         {
@@ -75,7 +66,7 @@ public abstract class CollectionTests(bool isLocal) : DoubleSpec
         async Task InOrderAsync<T>(params T[] fields)
         {
             var index = new KvIndex<int, T>("field", place => fields[place]);
-            var (store, places) = (new LevelStore(new KvTestRegion(), isLocal), new KvCollection<int>("places", index));
+            var (store, places) = (new KvTestRegion(), new KvCollection<int>("places", index));
             string[] ids = [.. fields.Select((_, place) => $"{9 - place}")];
             await Task.WhenAll(ids.Select((id, place) => places.PutAsync(store, id, place)));
             Assert.Equal(ids[1..], await IdsAsync(places, store, index.AtLeast(fields[1])));
@@ -87,7 +78,7 @@ public abstract class CollectionTests(bool isLocal) : DoubleSpec
     [Fact]
     public async Task Of_racing_puts_only_one_gets_a_unique_field()
     {
-        var store = new LevelStore(new KvTestRegion { Reorders = true }, isLocal).WithTimeout(Patience);
+        var store = new KvTestRegion { Reorders = true }.WithTimeout(Patience);
         var failures = await Task.WhenAll(Enumerable.Range(0, 8)
             .Select(id => Record.ExceptionAsync(() => Users.PutAsync(store, $"{id}", new User("a", 1)))));
 
@@ -119,7 +110,7 @@ public abstract class CollectionTests(bool isLocal) : DoubleSpec
         Assert.Equal(Enumerable.Range(0, 151).Select(id => $"{id}"), await IdsAsync(Users, Store, ByNumber.All()));
         Assert.True(await Old.DropIndexAsync(Store, "number"));
         await Old.PutAsync(Store, "0", new User("b", 1));
-        Assert.Equal(RowsBesideUniqueEntries * 151, await ContentRowsAsync());
+        Assert.Equal(151, await ContentRowsAsync());
     }
 
     [Fact]
@@ -201,8 +192,7 @@ public abstract class CollectionTests(bool isLocal) : DoubleSpec
         await Queries.Projections.RebuildAsync("p");
         await Queries.Projections.WaitAsync("p", Patience);
 
-        Assert.Equal(
-            (3, RowsBesideUniqueEntries + 1), ((await Users.GetAsync(Store, "a"))!.Number, await ContentRowsAsync()));
+        Assert.Equal((3, 2), ((await Users.GetAsync(Store, "a"))!.Number, await ContentRowsAsync()));
         Queries.Projections.Start(new KvProjection("outside", null, CountAsync) { ReadModelPrefix = "other/" });
         await UntilAsync(async () => (await Queries.Projections.GetStatusAsync("outside")).Error is not null);
 

@@ -4,10 +4,10 @@ using ShardedKv.Core.Typed;
 namespace ShardedKv.Persistence.Tests;
 
 /// <summary>A store as one process sees it. The process remembers definitions of its own, and can be told a lower
-/// feature level, at which it creates collections with global indexes.</summary>
-internal sealed class LevelStore(IKvStore store, bool hasLocalIndexes = true) : IKvStore, IStoreInternals
+/// feature level.</summary>
+internal sealed class LevelStore(IKvStore store) : IKvStore, IStoreInternals
 {
-    public int Level { get; set; } = FeatureLevels.LocalIndexes - (hasLocalIndexes ? 0 : 1);
+    public int Level { get; set; } = FeatureLevels.Known;
 
     /// <summary>Runs between each reply and its caller.</summary>
     public Func<KvRequest, Task> After { get; set; } = _ => Task.CompletedTask;

@@ -1,7 +1,8 @@
 using Akka.Persistence;
 using ShardedKv.Actors;
-using ShardedKv.Core.Collections;
+using ShardedKv.Actors.Nodes;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
 using ShardedKv.Testing.Journals;
 
 namespace ShardedKv.Persistence.Tests;
@@ -14,9 +15,6 @@ public sealed class StoredJobsTests : NodeSpec
     /// <summary>The only fixture that has no <see cref="StoredShop"/>.</summary>
     private const string FirstFile = "49cdef76.tar.gz";
 
-    /// <summary>The fixtures from before feature level 52, whose collections have global indexes.</summary>
-    private static readonly string[] WithGlobalIndexes = [FirstFile, "779c931.tar.gz", "95803138.tar.gz"];
-
     private static readonly string Fixtures = Path.Combine(AppContext.BaseDirectory, "Fixtures", "Jobs");
     private static readonly DateTimeOffset Noon = new(2020, 1, 1, 12, 0, 0, TimeSpan.Zero);
     private static readonly KvIndex<int, int> Unique = new("unique", number => number) { IsUnique = true };
@@ -28,18 +26,19 @@ public sealed class StoredJobsTests : NodeSpec
 
     public static TheoryData<string> Files => new(Directory.GetFiles(Fixtures).Select(file => Path.GetFileName(file)));
 
+    /// <summary>The fixtures whose collections have global indexes.</summary>
+    public static TheoryData<string> WithGlobalIndexes => [FirstFile, "779c931.tar.gz", "95803138.tar.gz"];
+
     private KvStore Store => ShardedKvExtension.Get(System).Store.WithTimeout(Patience);
 
     [Theory, MemberData(nameof(Files))]
     public async Task Those_of_an_earlier_version_go_on(string file)
     {
         await StoredFolder.UnpackAsync(Path.Combine(Fixtures, file), Folder);
-        var layout = WithGlobalIndexes.Contains(file) ? CollectionLayout.Global : CollectionLayout.Local;
-        Assert.Equal(layout, await LayoutOfAsync("numbers"));
+        await RaiseLevelAsync();
         await CheckAsync();
         if (file != FirstFile)
         {
-            Assert.Equal(layout, await LayoutOfAsync("invoices"));
             await new StoredShop(System).CheckAsync();
         }
 
@@ -49,21 +48,35 @@ public sealed class StoredJobsTests : NodeSpec
         }
     }
 
-    [Fact]
-    public async Task A_collection_with_global_indexes_is_migrated_once_the_level_has_risen()
+    [Theory, MemberData(nameof(WithGlobalIndexes))]
+    public async Task Collections_with_global_indexes_are_migrated_without_a_call(string file)
     {
-        await StoredFolder.UnpackAsync(Path.Combine(Fixtures, "779c931.tar.gz"), Folder);
-        await Assert.ThrowsAsync<KvRejectedException>(() => Numbers.MigrateAsync(Store));
-        await Numbers.PutAsync(Store, "c", 3);
+        await StoredFolder.UnpackAsync(Path.Combine(Fixtures, file), Folder);
+        await RaiseLevelAsync();
 
-        await ShardedKvExtension.Get(System).Operator.RaiseFeatureLevelAsync(Patience);
-        await Numbers.MigrateAsync(Store);
+        await GlobalIndexes.UntilMigratedAsync(Store, "numbers");
+
+        await CheckAsync();
+        if (file != FirstFile)
+        {
+            await GlobalIndexes.UntilMigratedAsync(Store, "invoices");
+            await new StoredShop(System).CheckAsync();
+        }
+    }
+
+    [Fact]
+    public async Task A_migration_that_has_stopped_before_it_deleted_the_global_entries_is_finished_after_a_restart()
+    {
+        await Numbers.PutAsync(Store, "a", 1);
+        var left = new CollectionKeys(Key.FromText("numbers")).Entry([0, 0, 0, 2, 7]);
+        await Store.AskAsync(new Transaction(
+            [], [new Put(left, "a"u8.ToArray()), new Put(CollectionMigration.Unfinished, "numbers"u8.ToArray())], []));
+
         await Reopen();
 
-        Assert.Equal(CollectionLayout.Local, await LayoutOfAsync("numbers"));
-        Assert.Equal(["a", "c"], await Numbers.FindAsync(Store, Unique.All()).Select(one => one.Key).ToListAsync());
-        await Numbers.DeleteAsync(Store, "c");
-        await CheckAsync();
+        await DoubleSpec.UntilAsync(
+            async () => await Store.AskAsync(new Get(CollectionMigration.Unfinished)) is NotFound);
+        Assert.IsType<NotFound>(await Store.AskAsync(new Get(left)));
     }
 
     [Fact]
@@ -106,8 +119,12 @@ public sealed class StoredJobsTests : NodeSpec
         Assert.Equal("1,2,", await Store.GetAsync<string>("log/a"));
     }
 
-    private async Task<CollectionLayout?> LayoutOfAsync(string collection) =>
-        (await new CollectionStore(Store, new(Key.FromText(collection))).ReadDefinitionAsync(default))?.Layout;
+    private async Task RaiseLevelAsync()
+    {
+        // The read waits until the node has joined its cluster.
+        Assert.NotNull(await GlobalIndexes.LayoutAsync(Store, "numbers"));
+        await ShardedKvExtension.Get(System).Operator.RaiseFeatureLevelAsync(Patience);
+    }
 
     private async Task ProjectAsync(int number)
     {

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Akka.Event;
 using ShardedKv.Actors.Status;
+using ShardedKv.Backups;
 using ShardedKv.Core.Collections;
 using ShardedKv.Core.Health;
 using ShardedKv.Core.Keys;
@@ -9,11 +10,12 @@ using ShardedKv.Core.Requests;
 namespace ShardedKv.Actors.Nodes;
 
 /// <summary>
-/// Reports problems with collection indexes in the node's health, and repairs the indexes after a recovery or a
-/// restore. A lock lets only one node repair at a time.
+/// Reports problems with collection indexes in the node's health, repairs the indexes after a recovery or a restore,
+/// and has global indexes migrated. A lock lets only one node repair or migrate at a time.
 /// </summary>
 /// <remarks>Its periodic reads are eventual, so they wake no idle group.</remarks>
-internal sealed class CollectionCare(IKvStore store, NodeCondition condition, ILoggingAdapter log)
+internal sealed class CollectionCare(
+    IKvStore store, IBackupCluster cluster, NodeCondition condition, ILoggingAdapter log)
 {
     private const int NamesMax = 5;
     private const int NotesMax = 1_000;
@@ -26,6 +28,7 @@ internal sealed class CollectionCare(IKvStore store, NodeCondition condition, IL
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(10);
 
+    private readonly CollectionMigration _migration = new(store, cluster, log);
     private readonly Stopwatch _sinceRepair = Stopwatch.StartNew();
     private TimeSpan _pause;
 
@@ -49,7 +52,7 @@ internal sealed class CollectionCare(IKvStore store, NodeCondition condition, IL
                _ => HealthWords.Finding(
                    "index-unchecked", HealthWords.Warning,
                    $"lookups in these collections may miss values: {listed}",
-                   "Run a program with WithCollection, or call BuildIndexesAsync."),
+                   "Wait until the store has migrated them. 'skv collections' shows whether a value prevents that."),
            },
     ];
 
@@ -66,6 +69,15 @@ internal sealed class CollectionCare(IKvStore store, NodeCondition condition, IL
             {
                 condition.CollectionFindings = [];
                 log.Debug("Cannot look after the collections now: {0}", failure.Message);
+            }
+
+            try
+            {
+                await MigrateAsync().ConfigureAwait(false);
+            }
+            catch (Exception failure)
+            {
+                log.Debug("Cannot migrate the collections now: {0}", failure.Message);
             }
         }
     }
@@ -84,6 +96,22 @@ internal sealed class CollectionCare(IKvStore store, NodeCondition condition, IL
                 _sinceRepair.Restart();
                 await RepairAsync(duplicates, held.Lost).ConfigureAwait(false);
                 _pause = PauseFactor * _sinceRepair.Elapsed;
+            }
+        }
+    }
+
+    /// <summary>Only the meta group's leader searches for work, because that reads all definitions.</summary>
+    private async Task MigrateAsync()
+    {
+        if (condition is { LeadsMetaGroup: true, Access.State.Origin.IsRestoring: false }
+            && await _migration.FindDueAsync().ConfigureAwait(false) is { Count: > 0 } due
+            && await store.TryLockAsync(CollectionMending.Wanted).ConfigureAwait(false) is { } held)
+        {
+            await using (held.ConfigureAwait(false))
+            {
+                // A pending repair comes first, because it notes which indexes may lack values.
+                await RepairAsync([], held.Lost).ConfigureAwait(false);
+                await _migration.RunAsync(due, held.Lost).ConfigureAwait(false);
             }
         }
     }

@@ -42,7 +42,7 @@ internal sealed class CollectionPut<T>
         for (var (attempts, round) = (store.Attempts(), 0); ; round++)
         {
             var stored = await store.ReadDefinitionAsync(cancellation).ConfigureAwait(false);
-            if (stored is { Layout: not CollectionLayout.Dropped }
+            if (stored is { Layout: not (CollectionLayout.Dropped or CollectionLayout.Global) }
                 && ReferenceEquals(collection.Extend(stored), stored))
             {
                 return stored;
@@ -55,8 +55,10 @@ internal sealed class CollectionPut<T>
 
         async Task ChangeAsync(StoredCollection? read)
         {
-            var (layout, isEmpty) =
-                read is null ? await StartOfAsync(store, cancellation).ConfigureAwait(false) : default;
+            // Values without a definition are what a recovery or a partial restore has left. Their indexes have to be
+            // built anew, and only a migration reaches the values that have no local entries.
+            var isEmpty = read is null && !await store.HasValuesAsync(cancellation).ConfigureAwait(false);
+            var layout = isEmpty ? CollectionLayout.Local : CollectionLayout.Migrating;
             await store.ChangeAsync(
                 stored => stored switch
                 {
@@ -93,7 +95,7 @@ internal sealed class CollectionPut<T>
     {
         var readAs = transaction.TypeToUpdate(_store.Keys.Value(_id.Span), _read);
         var writer = new CollectionWriter(_store, transaction);
-        var (defining, reading) = (DefinitionAsync(writer, transaction), writer.ReadAsync(_id));
+        var (defining, reading) = (DefinitionAsync(transaction.Cancellation), writer.ReadAsync(_id));
         await Task.WhenAll(defining, reading).ConfigureAwait(false);
         var (definition, stored) = (await defining.ConfigureAwait(false), await reading.ConfigureAwait(false));
         var payload = readAs is null
@@ -102,38 +104,10 @@ internal sealed class CollectionPut<T>
         await writer.PutAsync(definition, _id, payload, FieldsBy(definition, payload)).ConfigureAwait(false);
     }
 
-    /// <summary>Values without a definition are what a recovery or a partial restore has left. Their indexes have to be
-    /// built anew, and only a migration reaches values of both layouts.</summary>
-    private static async Task<(CollectionLayout Layout, bool IsEmpty)> StartOfAsync(
-        CollectionStore store, CancellationToken cancellation)
-    {
-        if (!await store.HasValuesAsync(cancellation).ConfigureAwait(false))
-        {
-            var isLocal = await IStoreInternals.HasLevelAsync(store.Whole, FeatureLevels.LocalIndexes, cancellation)
-                .ConfigureAwait(false);
-            return (isLocal ? CollectionLayout.Local : CollectionLayout.Global, true);
-        }
-
-        var wasLocal = await store.Whole.RowsAsync(new Scan(VersionFence.AllOf(store.Keys.Name)), cancellation)
-            .AnyAsync(cancellation).ConfigureAwait(false);
-        return (wasLocal ? CollectionLayout.Migrating : CollectionLayout.Global, false);
-    }
-
-    private async Task<StoredCollection> DefinitionAsync(CollectionWriter writer, KvTransaction transaction)
-    {
-        var known = _store.Remembered is { } remembered && _collection.Fits(remembered)
-            ? remembered
-            : await DefineAsync(_collection, _store, transaction.Cancellation).ConfigureAwait(false);
-        if (await writer.ConfirmAsync(known).ConfigureAwait(false) is { } read && read.Layout == known.Layout
-            && _collection.Fits(read))
-        {
-            return read;
-        }
-
-        _store.Forget();
-        transaction.MustBeRepeated = true;
-        return known;
-    }
+    private Task<StoredCollection> DefinitionAsync(CancellationToken cancellation) =>
+        _store.Remembered is { } remembered && _collection.Fits(remembered)
+            ? Task.FromResult(remembered)
+            : DefineAsync(_collection, _store, cancellation);
 
     /// <summary>An index that this program lacks is left out, so the value does not cover it.</summary>
     private List<IndexFields> FieldsBy(StoredCollection definition, ReadOnlyMemory<byte> payload)

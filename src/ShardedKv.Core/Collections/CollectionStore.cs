@@ -61,6 +61,17 @@ internal sealed class CollectionStore(IKvStore store, CollectionKeys keys)
         return _known[keys.Name] = StoredCollection.Decode(found.Value)! with { Revision = found.Revision };
     }
 
+    /// <summary>The definition by which values may be written. No shard checks a value against global indexes, so their
+    /// migration begins here.</summary>
+    /// <inheritdoc cref="DefinitionAsync" path="/returns"/>
+    public async ValueTask<StoredCollection?> DefinitionToWriteAsync(CancellationToken cancellation)
+    {
+        var definition = await DefinitionAsync(cancellation).ConfigureAwait(false);
+        return definition is { Layout: CollectionLayout.Global }
+            ? await RaiseFencesAsync(cancellation).ConfigureAwait(false)
+            : definition;
+    }
+
     public void Forget() => _known.TryRemove(keys.Name, out _);
 
     /// <summary>Changes the definition. When it returns, no shard takes a value by an older one.</summary>
@@ -86,15 +97,16 @@ internal sealed class CollectionStore(IKvStore store, CollectionKeys keys)
         }
     }
 
+    /// <summary>Makes the stored definition binding. One with global indexes begins its migration first.</summary>
     /// <returns>The definition whose version all shards then have, or a later one; null if there is none.</returns>
     public async Task<StoredCollection?> RaiseFencesAsync(CancellationToken cancellation)
     {
         for (var attempts = Attempts(); ; await PauseAsync(attempts, cancellation).ConfigureAwait(false))
         {
             var definition = await Current.ReadDefinitionAsync(cancellation).ConfigureAwait(false);
-            if (definition is null or { Layout: CollectionLayout.Global } || await TrySendAsync(
+            if (definition is null || (definition.Layout != CollectionLayout.Global && await TrySendAsync(
                 Unfenced, VersionFence.RaiseAll(keys.Name, definition.Version), cancellation).ConfigureAwait(false)
-                is not null)
+                is not null))
             {
                 return definition;
             }
@@ -207,7 +219,7 @@ internal sealed class CollectionStore(IKvStore store, CollectionKeys keys)
 
     public void WriteDefinition(KvTransaction transaction, StoredCollection definition)
     {
-        var bytes = definition.WithVersionAbove(0).Encode();
+        var bytes = definition.BeginMigration().WithVersionAbove(0).Encode();
         for (var copy = 0; copy < CollectionKeys.DefinitionCopies; copy++)
         {
             transaction.Write(keys.Definition(copy), bytes);
@@ -232,7 +244,7 @@ internal sealed class CollectionStore(IKvStore store, CollectionKeys keys)
         async transaction =>
         {
             var stored = StoredCollection.Decode(await transaction.GetAsync(keys.Definition(0)).ConfigureAwait(false));
-            if (change(stored) is { } changed && !ReferenceEquals(changed, stored))
+            if (change(stored)?.BeginMigration() is { } changed && !ReferenceEquals(changed, stored))
             {
                 WriteDefinition(transaction, changed);
             }

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Typed;
 
@@ -41,21 +40,6 @@ internal sealed class CollectionWriter(CollectionStore store, KvTransaction tran
             : throw new KvValueException(
                 $"The value '{TextKeys.Excerpt(id)}' of '{store.Name}' has {bytes.Length} bytes with its index "
                 + $"entries, but a collection allows {StoreLimits.ValueBytesCeiling}.");
-    }
-
-    /// <summary>The definition by which this transaction may write.</summary>
-    /// <remarks>With global indexes no shard checks it, so the transaction compares a copy. Any copy will do, because
-    /// they all change together.</remarks>
-    /// <param name="known">What this process has read last.</param>
-    public async ValueTask<StoredCollection?> ConfirmAsync(StoredCollection? known)
-    {
-        if (known is not { Layout: CollectionLayout.Global })
-        {
-            return known;
-        }
-
-        var copy = (int)((uint)RuntimeHelpers.GetHashCode(transaction) % CollectionKeys.DefinitionCopies);
-        return StoredCollection.Decode(await transaction.GetAsync(_keys.Definition(copy)).ConfigureAwait(false));
     }
 
     public async Task<StoredValue?> ReadAsync(Key id) =>

@@ -15,7 +15,8 @@ internal readonly record struct PlacedValue(Key Place, Key Id, Found Found)
 /// <param name="Next">The place at which the page ends; null if it is the last.</param>
 internal sealed record IndexPage(List<PlacedValue> Entries, List<PlacedValue> Uncovered, Key? Next);
 
-/// <summary>Reads a part of one index from the store, in whichever layout the collection has.</summary>
+/// <summary>Reads a part of one index from the store. Until a migration has ended, it reads global entries.
+/// </summary>
 /// <remarks>Every method returns null if the definition is outdated, or the index has to be brought up to date.
 /// </remarks>
 /// <param name="from">The places begin here.</param>

@@ -199,16 +199,14 @@ public sealed class KvCollection<T>
     /// Call it again after a failure.
     /// </summary>
     /// <returns>False if the store had no such collection.</returns>
-    /// <exception cref="KvRejectedException">The cluster's feature level is below 52.</exception>
     public Task<bool> DropAsync(IKvStore store, CancellationToken cancellation = default) =>
         new CollectionChanges(In(store)).DropAsync(cancellation);
 
     /// <summary>
-    /// Gives a collection that was created below feature level 52 the faster layout of new ones. It serves meanwhile.
-    /// From its start, the puts and lookups of programs with older packages fail. Call it again after a failure.
+    /// Completes when the collection has local indexes. The store migrates a collection with global indexes by itself,
+    /// so this only makes it happen now. The collection serves meanwhile. Call it again after a failure.
     /// </summary>
     /// <returns>False if there was nothing to migrate.</returns>
-    /// <exception cref="KvRejectedException">The cluster's feature level is below 52.</exception>
     public Task<bool> MigrateAsync(IKvStore store, CancellationToken cancellation = default) =>
         new CollectionChanges(In(store)).MigrateAsync(cancellation);
 
@@ -236,7 +234,7 @@ public sealed class KvCollection<T>
                 $"The collection '{Name}' has the {(stored.IsUnique ? "unique " : "")}index '{stored.Name}', which "
                 + "this program does not define, so its puts are refused. Use a version that defines it, or drop the "
                 + "index with DropIndexAsync or 'skv collection drop-index'."
-                + (stored.IsUnique ? "" : " After 'skv collection migrate', such puts are taken."));
+                + (stored.IsUnique ? "" : " Such puts are taken once the store has migrated the collection."));
         }
     }
 
@@ -251,7 +249,8 @@ public sealed class KvCollection<T>
             }
         }
 
-        return !definition.IsDropped && Indexes.All(own => own.IsOptional || definition.Find(own.Name) is not null);
+        return definition.Layout is CollectionLayout.Local or CollectionLayout.Migrating
+            && Indexes.All(own => own.IsOptional || definition.Find(own.Name) is not null);
     }
 
     /// <summary>The stored definition with this program's new indexes. It is the same object if there are none.

@@ -10,7 +10,8 @@ namespace ShardedKv.Core.Collections;
 /// <summary>Where a collection keeps the entries of its indexes. The names are stored.</summary>
 internal enum CollectionLayout
 {
-    /// <summary>Every entry is a key of its own, in any shard. Programs of 779c931f know only this layout.</summary>
+    /// <summary>Every entry is a key of its own, in any shard. Definitions of format 1 have this layout. It is
+    /// only read: the first write makes the collection <see cref="Migrating"/>.</summary>
     Global,
 
     /// <summary>Puts write both kinds of entries, and lookups read the global ones.</summary>
@@ -40,17 +41,17 @@ internal sealed record StoredIndex(int Number, string Name, string Kind, bool Is
         Key.Of((byte[])[.. IndexPlace.StartOfIndex(Number), .. field, .. IsUnique ? default : id]);
 }
 
-/// <summary>The definition of a collection. It is stored as text: a line with the format and the next number, and a
-/// line for each index. Format 2 adds the layout and the version, and so keeps older programs out.</summary>
+/// <summary>The definition of a collection. It is stored as text: a line with the format, the next number, the layout
+/// and the version, and a line for each index. Format 1 has neither a layout nor a version.</summary>
 internal sealed record StoredCollection(int NextNumber, ImmutableArray<StoredIndex> Indexes)
 {
-    /// <summary>Twice what a program can define, so that two releases can have quite different indexes.</summary>
+    /// <summary>Twice what a program can define, so that two programs can have quite different indexes.</summary>
     public const int IndexesMax = 32;
 
     /// <summary>Below this are the numbers that <see cref="CollectionLayout.Global"/> has counted out.</summary>
     private const int HashedNumberMin = 1 << 24;
 
-    public CollectionLayout Layout { get; init; }
+    public CollectionLayout Layout { get; init; } = CollectionLayout.Local;
 
     /// <summary>As in <see cref="VersionFence"/>; 0 with <see cref="CollectionLayout.Global"/>.</summary>
     public long Version { get; private init; }
@@ -71,7 +72,7 @@ internal sealed record StoredCollection(int NextNumber, ImmutableArray<StoredInd
         string[][] lines = [.. Encoding.UTF8.GetString(bytes.Span).Split('\n').Select(line => line.Split('\t'))];
         return lines[0] switch
         {
-            ["1", var next] => Read(next),
+            ["1", var next] => Read(next) with { Layout = CollectionLayout.Global },
             ["2", var next, var name, var version] when Enum.TryParse<CollectionLayout>(name, out var layout) =>
                 Read(next) with { Layout = layout, Version = long.Parse(version, CultureInfo.InvariantCulture) },
             _ => throw new KvValueException(
@@ -89,11 +90,11 @@ internal sealed record StoredCollection(int NextNumber, ImmutableArray<StoredInd
     public bool IsGlobal(StoredIndex index) => index.IsUnique || Layout != CollectionLayout.Local;
 
     /// <remarks>A recovery can take the definition back to an earlier state while values keep their entries. A counted
-    /// number would then be given to another index, so the number is a hash wherever the layout allows.</remarks>
+    /// number would then be given to another index, so the number is a hash.</remarks>
     public StoredCollection With(string name, string kind, bool isComplete)
     {
-        var number = NextNumber;
-        for (var salt = 0; Layout != CollectionLayout.Global && (salt == 0 || Indexes.Any(IsTaken)); salt++)
+        var number = 0;
+        for (var salt = 0; salt == 0 || Indexes.Any(IsTaken); salt++)
         {
             var hash = Crc32C.Of(Encoding.UTF8.GetBytes($"{name}\t{kind}\t{Layout}\t{Version}\t{salt}"));
             number = HashedNumberMin + (int)(hash % (int.MaxValue - HashedNumberMin));
@@ -111,17 +112,21 @@ internal sealed record StoredCollection(int NextNumber, ImmutableArray<StoredInd
             this,
             (next, index) => next with { Indexes = next.Indexes.Replace(index, index with { IsComplete = true }) });
 
+    /// <returns>The same object unless its layout is <see cref="CollectionLayout.Global"/>.</returns>
+    public StoredCollection BeginMigration() =>
+        Layout == CollectionLayout.Global ? this with { Layout = CollectionLayout.Migrating } : this;
+
     /// <summary>The upper half of a version counts the changes. The lower half is a checksum, because a recovery can
     /// make two definitions get the same count.</summary>
     public StoredCollection WithVersionAbove(long version)
     {
         var count = (Math.Max(version, Version) >> 32) + 1;
-        return Layout == CollectionLayout.Global ? this : this with { Version = (count << 32) | Crc32C.Of(Encode()) };
+        return this with { Version = (count << 32) | Crc32C.Of(Encode()) };
     }
 
     public byte[] Encode()
     {
-        var head = Layout == CollectionLayout.Global ? $"1\t{NextNumber}" : $"2\t{NextNumber}\t{Layout}\t{Version}";
+        var head = $"2\t{NextNumber}\t{Layout}\t{Version}";
         var lines = Indexes.Select(index => $"\n{index.Number}\t{index.Name}\t{index.Kind}\t{index.IsComplete}");
         return Encoding.UTF8.GetBytes(head + string.Concat(lines));
     }

@@ -27,11 +27,6 @@ internal static class ValueEntries
             }
         }
 
-        if (definition.Layout == CollectionLayout.Global)
-        {
-            return new(payload, global.DrainToImmutable(), [], Version: 0);
-        }
-
         local.Add(LocalEntryOf(Coverage.Index, Coverage.Of(known.Select(one => one.Index.Number))));
         return new(payload, global.DrainToImmutable(), local.DrainToImmutable(), definition.Version);
     }

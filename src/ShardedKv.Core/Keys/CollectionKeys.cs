@@ -7,8 +7,8 @@ namespace ShardedKv.Core.Keys;
 /// <param name="name">With the prefix of the view in front.</param>
 internal sealed class CollectionKeys(Key name)
 {
-    /// <summary>With global indexes, every write compares the definition, and so locks its key. With only one copy, all
-    /// writes to a collection would take turns.</summary>
+    /// <summary>The copies are in many shards, so that a definition outlasts the loss of some. All change together.
+    /// </summary>
     public const int DefinitionCopies = 32;
 
     /// <summary>UTF-8 has no such byte.</summary>

@@ -102,8 +102,8 @@ internal static class RepairRoutes
         Collection, Required(QueryNames.Index, "The index's name.", "customer"), Confirm);
 
     public static readonly HttpRoute MigrateCollection = Repair(
-        "/v1/collections/migrate", "migrateCollection", "Give an older collection local indexes",
-        "They are faster. The collection serves meanwhile." + Repeatable, Collection, Confirm);
+        "/v1/collections/migrate", "migrateCollection", "Migrate a collection to local indexes now",
+        "The store also does this by itself. The collection serves meanwhile." + Repeatable, Collection, Confirm);
 
     public static readonly HttpRoute PutValue = Repair(
         "/v1/values/put", "putValue", "Add or change a value of a collection",

@@ -43,8 +43,6 @@ export function showCollection(target, query) {
           mayWrite && editButton('Add a value…', collection),
           exportLink('collection', { collection }, collection),
           restoring,
-          ['global', 'migrating'].includes(item.layout)
-            && repair('Migrate…', 'migrate', 'Migrate this collection?', 'Migrate'),
           repair('Drop the collection…', 'drop', 'Drop this collection?', 'Drop')),
         section('values', 'Values', valuesOf(collection, item.indexes, query)),
         item.indexes.length > 0 && section('indexes', 'Indexes', indexesOf(item.indexes, repair)),

@@ -141,10 +141,8 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
             throw new ArgumentException("The indexes in the first line of the file are not valid.");
         }
 
-        var isLocal = await IStoreInternals.HasLevelAsync(store.Whole, FeatureLevels.LocalIndexes, call.Cancellation)
-            .ConfigureAwait(false);
         var definition = header.Indexes.Aggregate(
-            (dropped ?? new(1, [])) with { Layout = isLocal ? CollectionLayout.Local : CollectionLayout.Global },
+            (dropped ?? new(1, [])) with { Layout = CollectionLayout.Local },
             (next, index) => next.With(TextKeys.CheckedName(index.Name, "an index"), index.Kind, index.IsComplete));
         if (!call.IsConfirmed)
         {

@@ -112,8 +112,7 @@ internal static class CollectionRepairs
         if (definition.Layout == CollectionLayout.Global)
         {
             call.Confirm(
-                $"This gives {Quoted(store.Name)} local indexes, which cannot be undone. From its start, programs with "
-                + "older packages can no longer put or look up.");
+                $"This gives {Quoted(store.Name)} local indexes now, and each of its values a new revision.");
         }
 
         call.BeginStep("migrating");
@@ -129,8 +128,8 @@ internal static class CollectionRepairs
         var refusal = definition.IsDropped ? "is being dropped. If that was interrupted, drop it again to finish"
             : known == definition.Indexes.Length ? null
             : definition.Layout != CollectionLayout.Local
-                ? "has global indexes, whose entries only the application can write. Migrate it first, which needs "
-                    + "feature level 52"
+                ? "has global indexes, whose entries only the application can write. Try again when the store has "
+                    + "migrated it, or wait for that with 'skv collection migrate'"
             : bytes > StoredValue.UncoveredBytesMax
                 ? $"takes at most {StoredValue.UncoveredBytesMax} bytes of a value that the application has yet to "
                     + "index"
@@ -182,8 +181,7 @@ internal static class CollectionRepairs
             async transaction =>
             {
                 var writer = new CollectionWriter(store, transaction);
-                var known = await store.DefinitionAsync(cancellation).ConfigureAwait(false);
-                var current = await writer.ConfirmAsync(known).ConfigureAwait(false)
+                var current = await store.DefinitionToWriteAsync(cancellation).ConfigureAwait(false)
                     ?? throw Missing($"The collection {Quoted(store.Name)} no longer exists.");
                 await write(writer, current, transaction).ConfigureAwait(false);
             },

@@ -117,7 +117,6 @@ internal sealed class DataOverview(DataCall call, DataSizes sizes)
 
         string[] unfinished = definition.Layout switch
         {
-            CollectionLayout.Migrating => ["Unless it is still running, repeat 'skv collection migrate'."],
             CollectionLayout.Dropping => ["Unless it is still running, repeat 'skv collection drop'."],
             CollectionLayout.Local when await HasWaitingValuesAsync(store, definition).ConfigureAwait(false) =>
                 ["Some values wait to be indexed by a program with WithCollection or BuildIndexesAsync."],

@@ -1,3 +1,5 @@
+using ShardedKv.Core.Collections;
+
 namespace ShardedKv.Persistence.Tests.Repairs;
 
 [Trait("Category", "Long"), Collection(nameof(RepairedNode))]
@@ -10,7 +12,11 @@ public sealed class CollectionRepairTests(RepairedNode node)
     [Theory, InlineData(true), InlineData(false)]
     public async Task Values_are_found_by_their_IDs_and_fields_in_either_layout(bool isLocal)
     {
-        var users = await FillAsync($"found-{isLocal}", new LevelStore(node.Client, isLocal));
+        var users = await FillAsync($"found-{isLocal}", node.Client);
+
+        // The lock keeps the node from migrating the collection.
+        await using var held = await node.Client.LockAsync(CollectionMending.Wanted);
+        await (isLocal ? Task.CompletedTask : GlobalIndexes.GiveAsync(node.Client, users.Name));
 
         Assert.Equal("0 1 2 3 4 5 6 7 8 9", await IdsAsync(users, ""));
         Assert.Equal("5 4 3", await IdsAsync(users, "from=3&to=5&order=descending"));

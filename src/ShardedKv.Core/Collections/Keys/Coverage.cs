@@ -5,7 +5,8 @@ namespace ShardedKv.Core.Collections;
 /// <summary>Writes and reads the list of the indexes whose fields were computed for a value. This is part of the stored
 /// format.</summary>
 /// <remarks>The list is the value's field in a hidden index. So a replica finds the values that an index lacks as fast
-/// as any others, whether the cause is an older program, an unfinished build or a recovery.</remarks>
+/// as any others, whether the cause is a program that lacks the index, an unfinished build or a recovery.
+/// </remarks>
 internal static class Coverage
 {
     /// <summary>The number of the hidden index.</summary>

@@ -24,6 +24,22 @@ internal sealed class CollectionChanges(CollectionStore view)
                 StoredCollection.Decode(row.Value)!))
             .Where(one => one.Item2.Layout != CollectionLayout.Dropped);
 
+    /// <summary>Finds the collections that have global indexes, and counts all. It wakes no idle group.</summary>
+    /// <remarks>A definition counts only with all of its copies. An interrupted restore has not brought them all, and
+    /// can be resumed only if nobody else writes.</remarks>
+    public static async Task<(List<Key> Names, int Collections)> FindUnmigratedAsync(IKvStore store)
+    {
+        var scan = new Scan(CollectionKeys.AllDefinitions) { Tier = ReadTier.Eventual };
+        var all = await KvStore.Of(store).RowsAsync(scan, CancellationToken.None)
+            .AggregateBy(row => CollectionKeys.NameInDefinition(row.Key)!, 0, (copies, row) => copies + CountOf(row))
+            .ToListAsync().ConfigureAwait(false);
+        var whole = all.Where(one => one.Value == CollectionKeys.DefinitionCopies);
+        return ([.. whole.Select(one => TextKeys.Of(one.Key))], all.Count);
+
+        static int CountOf(ScannedRow row) =>
+            StoredCollection.Decode(row.Value)!.Layout is CollectionLayout.Global or CollectionLayout.Migrating ? 1 : 0;
+    }
+
     /// <returns>False if the store had no such index.</returns>
     public async Task<bool> DropIndexAsync(string name, CancellationToken cancellation)
     {
@@ -36,17 +52,28 @@ internal sealed class CollectionChanges(CollectionStore view)
         return before?.Find(name) is not null;
     }
 
+    /// <summary>Gives the collection local indexes, and removes the global entries that it then no longer needs.
+    /// </summary>
     /// <returns>False if the collection has local indexes already, or does not exist.</returns>
+    /// <exception cref="KvValueException">A value is too large for its local entries. A note says so.</exception>
     public async Task<bool> MigrateAsync(CancellationToken cancellation)
     {
-        var before = await ChangeLayoutAsync(
-            stored =>
-                stored.Layout == CollectionLayout.Global ? stored with { Layout = CollectionLayout.Migrating } : stored,
-            cancellation).ConfigureAwait(false);
-        var isOld = before?.Layout is CollectionLayout.Global or CollectionLayout.Migrating;
+        var isOld = await _store.RaiseFencesAsync(cancellation).ConfigureAwait(false)
+            is { Layout: CollectionLayout.Migrating };
         if (isOld)
         {
-            await AddLocalEntriesAsync(cancellation).ConfigureAwait(false);
+            try
+            {
+                var note = await _notes.ReadAsync(NoteKind.Unchecked, cancellation).ConfigureAwait(false);
+                await AddLocalEntriesAsync(mayLackFields: note is not null, cancellation).ConfigureAwait(false);
+            }
+            catch (KvValueException failure)
+            {
+                var text = $"The migration cannot end until a value is changed or deleted. {failure.Message}";
+                await _notes.WriteAsync(new(NoteKind.FailedBuild, "", text), cancellation).ConfigureAwait(false);
+                throw;
+            }
+
             await _store.ChangeAsync(
                 stored => stored?.Layout == CollectionLayout.Migrating
                     ? stored with { Layout = CollectionLayout.Local }
@@ -54,6 +81,8 @@ internal sealed class CollectionChanges(CollectionStore view)
                 cancellation).ConfigureAwait(false);
         }
 
+        await _notes.RemoveAsync(NoteKind.Unchecked, null, cancellation).ConfigureAwait(false);
+        await _notes.RemoveAsync(NoteKind.FailedBuild, note => note.Index == "", cancellation).ConfigureAwait(false);
         await RemoveUnusedEntriesAsync(cancellation).ConfigureAwait(false);
         return isOld;
     }
@@ -61,8 +90,10 @@ internal sealed class CollectionChanges(CollectionStore view)
     /// <returns>False if the store had no such collection.</returns>
     public async Task<bool> DropAsync(CancellationToken cancellation)
     {
-        var before = await ChangeLayoutAsync(
-            stored => stored.IsDropped ? stored : stored with { Layout = CollectionLayout.Dropping, Indexes = [] },
+        var before = await _store.ChangeAsync(
+            stored => stored is { IsDropped: false }
+                ? stored with { Layout = CollectionLayout.Dropping, Indexes = [] }
+                : stored,
             cancellation).ConfigureAwait(false);
         while (await _store.ReadDefinitionAsync(cancellation).ConfigureAwait(false)
             is { Layout: CollectionLayout.Dropping } dropping)
@@ -86,10 +117,19 @@ internal sealed class CollectionChanges(CollectionStore view)
     }
 
     /// <summary>Rewrites the values that only name global entries.</summary>
-    public Task AddLocalEntriesAsync(CancellationToken cancellation) => ValueRewrites.KeepingFields(_store).RunAsync(
-        _store.ValuesAsync(new Scan(_store.Keys.Values), cancellation)
-            .Where(row => row.Stored.Version == 0).Select(row => row.Id),
-        cancellation);
+    /// <param name="mayLackFields">A value may be older than a complete index. If it has no entry there, it then stays
+    /// uncovered, so that a program computes its field. Otherwise that field is taken to be null.</param>
+    public Task AddLocalEntriesAsync(bool mayLackFields, CancellationToken cancellation)
+    {
+        var ids = _store.ValuesAsync(new Scan(_store.Keys.Values), cancellation)
+            .Where(row => row.Stored.Version == 0).Select(row => row.Id);
+        return new ValueRewrites(_store, FieldsOf).RunAsync(ids, cancellation);
+
+        List<Key>? FieldsOf(StoredCollection definition, StoredIndex index, Key id, StoredValue value) =>
+            value.FieldsIn(definition, index, id) is var fields && mayLackFields && value.Version == 0 && fields is []
+                ? null
+                : fields;
+    }
 
     /// <summary>Removes the entries of all indexes that were dropped or migrated, also by interrupted calls.</summary>
     public async Task RemoveUnusedEntriesAsync(CancellationToken cancellation)
@@ -114,23 +154,6 @@ internal sealed class CollectionChanges(CollectionStore view)
 
         static bool HasOthers(byte[] coverage, StoredCollection definition) =>
             definition.Indexes.Count(index => Coverage.Has(coverage, index.Number)) < Coverage.CountOf(coverage);
-    }
-
-    /// <summary>Older programs cannot read the new layouts, so a cluster that may still be rolled back refuses them.
-    /// </summary>
-    private async Task<StoredCollection?> ChangeLayoutAsync(
-        Func<StoredCollection, StoredCollection> change, CancellationToken cancellation)
-    {
-        if (await _store.ReadDefinitionAsync(cancellation).ConfigureAwait(false) is { Layout: CollectionLayout.Global }
-            && !await IStoreInternals.HasLevelAsync(_store.Whole, FeatureLevels.LocalIndexes, cancellation)
-                .ConfigureAwait(false))
-        {
-            throw KvFailures.Of(
-                $"The change of the collection '{_store.Name}'", Rejections.Of(RejectReason.FeatureLevel));
-        }
-
-        return await _store.ChangeAsync(stored => stored is null ? null : change(stored), cancellation)
-            .ConfigureAwait(false);
     }
 
     /// <returns>False if the definition has changed, so that the keys may be in use again.</returns>

@@ -14,6 +14,7 @@ internal sealed class CollectionMending(CollectionStore store)
 {
     private const int RowsAtOnce = 200;
     private const int DuplicatesNamedMax = 10;
+    private const string UncheckedText = "Lookups may miss values until the store has migrated the collection.";
 
     private static readonly byte[] Space = CollectionKeys.Space(".m"u8);
 
@@ -46,12 +47,11 @@ internal sealed class CollectionMending(CollectionStore store)
         var (changes, notes) = (new CollectionChanges(store), new CollectionNotes(store));
         if (definition.Layout == CollectionLayout.Local)
         {
-            await changes.AddLocalEntriesAsync(cancellation).ConfigureAwait(false);
+            await changes.AddLocalEntriesAsync(mayLackFields: true, cancellation).ConfigureAwait(false);
         }
         else if (!isRepeated && !definition.Indexes.IsEmpty)
         {
-            await notes.WriteAsync(new(NoteKind.Unchecked, "", "A program has yet to check the indexes."), cancellation)
-                .ConfigureAwait(false);
+            await notes.WriteAsync(new(NoteKind.Unchecked, "", UncheckedText), cancellation).ConfigureAwait(false);
         }
 
         await changes.RemoveUnusedEntriesAsync(cancellation).ConfigureAwait(false);

@@ -8,21 +8,20 @@ namespace ShardedKv.Core.Collections;
 /// <summary>What is wrong with a collection. The letters are stored.</summary>
 internal enum NoteKind
 {
-    /// <summary>A program could not add a value to an index.</summary>
+    /// <summary>A build or a migration could not add a value to an index.</summary>
     FailedBuild = 'b',
 
     /// <summary>A recovery or a restore has left two values with the same unique field.</summary>
     Duplicate = 'd',
 
-    /// <summary>After a recovery or a restore, a program has to look for values that a global index lacks.</summary>
+    /// <summary>After a recovery or a restore, global indexes may lack values until they are migrated.</summary>
     Unchecked = 'u',
 }
 
 /// <param name="Index">The name of the index that it concerns; empty if it concerns all.</param>
 internal sealed record CollectionNote(NoteKind Kind, string Index, string Text);
 
-/// <summary>Keeps the newest note of each kind for health and for <c>skv collections</c>. Older versions ignore them.
-/// </summary>
+/// <summary>Keeps the newest note of each kind for health and for <c>skv collections</c>.</summary>
 internal sealed class CollectionNotes(CollectionStore store)
 {
     private const int LettersMax = 2_000;

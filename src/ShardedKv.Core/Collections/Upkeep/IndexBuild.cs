@@ -99,29 +99,24 @@ internal sealed class IndexBuild<T>(KvCollection<T> collection, CollectionStore 
         var held = await _store.Whole.LockAsync(_store.Keys.Definition(0), null, cancellation).ConfigureAwait(false);
         await using var releasing = held.ConfigureAwait(false);
         await CollectionPut<T>.DefineAsync(collection, _store, cancellation).ConfigureAwait(false);
-        var definition = await _store.RaiseFencesAsync(cancellation).ConfigureAwait(false);
-        var checksAll = await _notes.ReadAsync(NoteKind.Unchecked, cancellation).ConfigureAwait(false) is not null;
-        var building = OwnIn(definition).FindAll(index => checksAll || !index.IsComplete);
-        if (definition is { Layout: CollectionLayout.Local })
+        if (_store.Remembered is not { Layout: CollectionLayout.Local }
+            || await _notes.ReadAsync(NoteKind.Unchecked, cancellation).ConfigureAwait(false) is not null)
         {
-            await CoverAsync(UncoveredAsync(building, cancellation), cancellation).ConfigureAwait(false);
-        }
-        else if (definition is not null && building.Count > 0)
-        {
-            var lacking = _store.ValuesAsync(new Scan(_store.Keys.Values), cancellation)
-                .Where(row => building.Exists(index => Lacks(definition, index, row))).Select(row => row.Id);
-            await CoverAsync(lacking, cancellation).ConfigureAwait(false);
+            // Only local indexes tell which values they lack.
+            await new CollectionChanges(_store).MigrateAsync(cancellation).ConfigureAwait(false);
         }
 
+        if (await _store.RaiseFencesAsync(cancellation).ConfigureAwait(false)
+            is not { Layout: CollectionLayout.Local } definition)
+        {
+            return;
+        }
+
+        var building = OwnIn(definition).FindAll(index => !index.IsComplete);
+        await CoverAsync(UncoveredAsync(building, cancellation), cancellation).ConfigureAwait(false);
         var done =
             await building.ToAsyncEnumerable().Where(IsDoneAsync).ToListAsync(cancellation).ConfigureAwait(false);
         await _store.ChangeAsync(stored => stored?.WithComplete(done), cancellation).ConfigureAwait(false);
-        await (checksAll ? _notes.RemoveAsync(NoteKind.Unchecked, null, cancellation) : Task.CompletedTask)
-            .ConfigureAwait(false);
-        if (definition is { Layout: CollectionLayout.Migrating })
-        {
-            await new CollectionChanges(_store).MigrateAsync(cancellation).ConfigureAwait(false);
-        }
     }
 
     /// <summary>A pass can miss a value whose coverage others change meanwhile. Lookups find such a value anyway, but
@@ -136,11 +131,6 @@ internal sealed class IndexBuild<T>(KvCollection<T> collection, CollectionStore 
         indexes.Count == 0 ? AsyncEnumerable.Empty<Key>() : _store.IdsByCoverageAsync(
             coverage => coverage.ToArray() is var bytes && indexes.Exists(index => !Coverage.Has(bytes, index.Number)),
             cancellation);
-
-    private bool Lacks(StoredCollection definition, StoredIndex index, ValueOfId row) =>
-        !row.Stored.Covers(index.Number)
-        && FieldsOf(definition, index, row.Id, row.Stored)!.Except(row.Stored.FieldsIn(definition, index, row.Id) ?? [])
-            .Any();
 
     private List<Key>? FieldsOf(StoredCollection definition, StoredIndex index, Key id, StoredValue value)
     {

@@ -1,5 +1,4 @@
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Core.Collections;
 
@@ -19,45 +18,19 @@ internal sealed class ValueRewrites(CollectionStore store, FieldSource source)
     {
         await foreach (var some in ids.Chunk(ValuesAtOnce).WithCancellation(cancellation).ConfigureAwait(false))
         {
-            // Transactions that each compare a copy of the definition would hold each other up.
-            var areTogether = store.Remembered?.Layout == CollectionLayout.Global;
-            await Task.WhenAll(
-                some.Chunk(areTogether ? ValuesAtOnce : 1).Select(part => RewriteAsync(part, cancellation)))
-                .ConfigureAwait(false);
+            await Task.WhenAll(some.Select(id => RewriteAsync(id, cancellation))).ConfigureAwait(false);
         }
     }
 
-    /// <summary>The values are halved if they are too large or too busy for one transaction.</summary>
-    private async Task RewriteAsync(Key[] ids, CancellationToken cancellation)
-    {
-        var attempts = 0;
-        try
+    private Task RewriteAsync(Key id, CancellationToken cancellation) => store.Whole.TransactAsync(
+        async transaction =>
         {
-            await store.Whole.TransactAsync(AttemptAsync, cancellation).ConfigureAwait(false);
-        }
-        catch (KvException failure) when (
-            ids.Length > 1
-                && failure is KvConflictException or KvRejectedException { Reason: RejectReason.BatchBounds })
-        {
-            await RewriteAsync(ids[..(ids.Length / 2)], cancellation).ConfigureAwait(false);
-            await RewriteAsync(ids[(ids.Length / 2)..], cancellation).ConfigureAwait(false);
-        }
-
-        async Task AttemptAsync(KvTransaction transaction)
-        {
-            if (++attempts > 1 && ids.Length > 1)
+            if (await store.DefinitionToWriteAsync(cancellation).ConfigureAwait(false) is { IsDropped: false } known)
             {
-                throw new KvConflictException("Other writers have changed one of the values.");
+                await RewriteAsync(new CollectionWriter(store, transaction), known, id).ConfigureAwait(false);
             }
-
-            var writer = new CollectionWriter(store, transaction);
-            var known = await store.DefinitionAsync(cancellation).ConfigureAwait(false);
-            if (await writer.ConfirmAsync(known).ConfigureAwait(false) is { IsDropped: false } definition)
-            {
-                await Task.WhenAll(ids.Select(id => RewriteAsync(writer, definition, id))).ConfigureAwait(false);
-            }
-        }
-    }
+        },
+        cancellation);
 
     private async Task RewriteAsync(CollectionWriter writer, StoredCollection definition, Key id)
     {
