@@ -7,9 +7,10 @@ namespace ShardedKv.Persistence;
 
 /// <summary>Keeps actors from recovering without their events because those are under a separate journal's name.
 /// </summary>
-/// <remarks>In earlier releases a later call of <c>WithShardedKvPersistence</c> renamed the first journal. Whether the
-/// first name has events too proves nothing, because the later call may have been added at any time. So a journal that
-/// is created as a separate one gets <see cref="IndexKeys.Separate"/>, and one without that key is refused.</remarks>
+/// <remarks>Stored data can have the first journal's events under the name of the last call of
+/// <c>WithShardedKvPersistence</c>. Whether the first name has events too proves nothing, because the later call may
+/// have been added at any time. So a journal that is created as a separate one gets <see cref="IndexKeys.Separate"/>,
+/// and one without that key is refused.</remarks>
 internal static class SeparateJournalCheck
 {
     /// <returns>The problem and its remedy, or null if the journals can be used.</returns>
@@ -19,7 +20,7 @@ internal static class SeparateJournalCheck
         var (first, separate) = (ShardedKvPersistence.Get(system).Default.Settings, HostedJournals.SeparateIn(system));
         var names = separate.Where(journal => !journal.OpensExisting).Select(journal => journal.Name);
 
-        // Those releases used the last store that any call had set.
+        // Such a journal is in the last store that any call has set.
         var stores = separate.Select(journal => journal.Store).Append(StoreSearch.Find(system, StoreStart.None));
         foreach (var store in stores.OfType<IKvStore>().Distinct())
         {
@@ -29,11 +30,10 @@ internal static class SeparateJournalCheck
                 if (await WasFirstJournalAsync(calls, name).ConfigureAwait(false))
                 {
                     return $"A later call of WithShardedKvPersistence adds '{name}' as a separate journal, but the "
-                        + $"store already has a journal '{name}' that was not created in that way. In earlier releases "
-                        + "such a call renamed the first journal, so the events of all persistent actors may be there, "
-                        + $"and not in '{first.Name}'. To keep using them, set Name = \"{name}\" in the first call "
-                        + $"too. If '{name}' has only the events that the later call is meant for, set "
-                        + "OpensExistingJournal = true in that call.";
+                        + $"store already has a journal '{name}' that was not created in that way. The events of all "
+                        + $"persistent actors may be there, and not in '{first.Name}'. To keep using them, set "
+                        + $"Name = \"{name}\" in the first call too. If '{name}' has only the events that the later "
+                        + "call is meant for, set OpensExistingJournal = true in that call.";
                 }
             }
         }

@@ -3,7 +3,6 @@ using Akka.Persistence.Query;
 using Akka.Streams.Dsl;
 using Google.Protobuf;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Typed;
 using ShardedKv.Persistence.Formats;
 using ShardedKv.Persistence.Projections;
 using ShardedKv.Testing.Journals;
@@ -151,21 +150,8 @@ public sealed class KeptEventTests : ProjectionSpec
         Assert.Equal((null, null), ((await CaughtUpAsync()).Warning, await LogOfAsync("secret")));
     }
 
-    [Fact]
-    public async Task Below_the_feature_level_nothing_is_kept_and_the_gap_is_reported()
-    {
-        Start(ForRebuilds, new OlderCluster(Store));
-        await StartPausedAsync();
-        await WriteAsync("p", 1, 3);
-
-        await DeleteAsync("p", 2);
-
-        await Projections.ResumeAsync("log");
-        Assert.Equal((true, 0), ((await CaughtUpAsync()).Warning is not null, await KeptRowsAsync()));
-    }
-
     [Theory, InlineData(true), InlineData(false)]
-    public async Task Progress_that_the_last_release_has_made_is_a_gap_if_events_were_kept(bool wereKept)
+    public async Task Stored_progress_that_has_read_no_kept_events_is_a_gap_if_events_were_kept(bool wereKept)
     {
         var first = Start(ForRebuilds);
         await StartPausedAsync();
@@ -212,15 +198,4 @@ public sealed class KeptEventTests : ProjectionSpec
 
     private ValueTask<int> PointersAsync() => Store.ScanAsync(new Scan(Keys.Index.Tagged("t").All))
         .SelectMany(page => IndexPage.Parser.ParseFrom(page.Value.Span).Pointers).CountAsync();
-
-    /// <summary>A cluster that the last release can still take over.</summary>
-    private sealed class OlderCluster(IKvStore store) : IKvStore, IStoreInternals
-    {
-        public Task<KvReply> AskAsync(
-            KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default) =>
-            store.AskAsync(request, deadline, cancellation);
-
-        public Task<int?> GetLevelAsync(CancellationToken cancellation) =>
-            Task.FromResult<int?>(FeatureLevels.Jobs - 1);
-    }
 }

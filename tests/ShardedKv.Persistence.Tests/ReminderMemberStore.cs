@@ -1,10 +1,9 @@
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Typed;
 
 namespace ShardedKv.Persistence.Tests;
 
-/// <summary>One member's way to a store. The test chooses its feature level, and can let the member crash.</summary>
-internal sealed class ReminderMemberStore(IKvStore store, int level = FeatureLevels.Jobs) : IKvStore, IStoreInternals
+/// <summary>One member's way to a store. The test can let the member crash.</summary>
+internal sealed class ReminderMemberStore(IKvStore store) : IKvStore
 {
     private readonly Lock _lock = new();
     private bool _hasCrashed;
@@ -28,6 +27,4 @@ internal sealed class ReminderMemberStore(IKvStore store, int level = FeatureLev
                 : store.AskAsync(request, deadline, cancellation);
         }
     }
-
-    public Task<int?> GetLevelAsync(CancellationToken cancellation) => Task.FromResult<int?>(level);
 }

@@ -8,10 +8,10 @@ namespace ShardedKv.Persistence.Tests;
 /// <summary>Every occurrence is acknowledged, waiting or listed as failed.</summary>
 public sealed class ReminderOccurrenceTests : ReminderSpec
 {
-    [Theory, InlineData(false), InlineData(true)]
-    public async Task Retrying_an_old_occurrence_keeps_the_newer_one_that_is_between_attempts(bool hasLevel)
+    [Fact]
+    public async Task Retrying_an_old_occurrence_keeps_the_newer_one_that_is_between_attempts()
     {
-        var queue = Inbox.Start(System, OptionsAt(hasLevel) with { AttemptsMax = 2 });
+        var queue = Inbox.Start(System, Options with { AttemptsMax = 2 });
         await queue.SetAsync("a", "m", Hourly);
         await FailAsync(queue, next => next.Failures == 1);
         Time.Advance(TimeSpan.FromSeconds(1));
@@ -42,11 +42,11 @@ public sealed class ReminderOccurrenceTests : ReminderSpec
         Assert.Empty(await queue.ListFailedAsync().ToListAsync());
     }
 
-    [Theory, InlineData(false, 1), InlineData(true, OutcomeWriter.ExtrasMax + 1)]
-    public async Task Failed_occurrences_beyond_the_limit_are_counted_and_a_cancellation_leaves_none(
-        bool hasLevel, int listed)
+    [Fact]
+    public async Task Failed_occurrences_beyond_the_limit_are_counted_and_a_cancellation_leaves_none()
     {
-        var queue = Inbox.Start(System, OptionsAt(hasLevel) with { AttemptsMax = 1 });
+        const int listed = OutcomeWriter.ExtrasMax + 1;
+        var queue = Inbox.Start(System, Options with { AttemptsMax = 1 });
         await FailHoursAsync(queue, listed + 2);
 
         var failed = await queue.ListFailedAsync().ToListAsync();

@@ -74,17 +74,6 @@ public sealed class ReminderQueueTests : ReminderSpec
     }
 
     [Fact]
-    public async Task A_queue_cannot_be_paused_while_the_last_release_may_take_over()
-    {
-        var queue = new KvReminders(System, "q", OptionsAt(hasLevel: false));
-
-        var refusal = await Assert.ThrowsAsync<KvPersistenceException>(() => queue.PauseAsync());
-
-        Assert.Contains("feature level", refusal.Message, StringComparison.Ordinal);
-        Assert.Empty(await ReservedRowsAsync(Store));
-    }
-
-    [Fact]
     public async Task Cancelling_by_prefix_deletes_waiting_and_failed_reminders_and_counts_each_once()
     {
         var queue = Inbox.Start(System, Options with { AttemptsMax = 1 });

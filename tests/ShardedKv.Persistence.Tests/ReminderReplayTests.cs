@@ -5,10 +5,10 @@ namespace ShardedKv.Persistence.Tests;
 /// <summary>Reminders that a projection's handler sets and cancels, for new events and for replayed ones.</summary>
 public sealed class ReminderReplayTests : ReminderSpec
 {
-    [Theory, InlineData(false), InlineData(true)]
-    public async Task A_replay_fires_no_reminder_that_was_cancelled_or_acknowledged(bool hasLevel)
+    [Fact]
+    public async Task A_replay_fires_no_reminder_that_was_cancelled_or_acknowledged()
     {
-        var queue = Inbox.Start(System, OptionsAt(hasLevel));
+        var queue = Inbox.Start(System, Options);
         await SetAsync(queue, Event(1), "acknowledged", "m", AtOnce);
         await SetAsync(queue, Event(2), "cancelled", "m", KvSchedule.At(Noon + Hour));
         await HandleAsync(Event(3), transaction => queue.CancelInAsync(transaction, "cancelled"));
@@ -23,10 +23,10 @@ public sealed class ReminderReplayTests : ReminderSpec
         Assert.Empty(await queue.ListAsync().ToListAsync());
     }
 
-    [Theory, InlineData(false), InlineData(true)]
-    public async Task A_replay_neither_cancels_nor_replaces_what_a_later_event_has_set(bool hasLevel)
+    [Fact]
+    public async Task A_replay_neither_cancels_nor_replaces_what_a_later_event_has_set()
     {
-        var queue = new KvReminders(System, "q", OptionsAt(hasLevel));
+        var queue = new KvReminders(System, "q", Options);
         await SetAsync(queue, Event(3), "a", "later", KvSchedule.After(Hour));
         var before = await queue.FindAsync("a");
 
@@ -36,16 +36,16 @@ public sealed class ReminderReplayTests : ReminderSpec
         Assert.Equal(before, await queue.FindAsync("a"));
     }
 
-    [Theory, InlineData(false, 1), InlineData(true, 3)]
-    public async Task A_replay_corrects_the_reminder_of_its_event_and_keeps_the_ID(bool hasLevel, int hours)
+    [Fact]
+    public async Task A_replay_corrects_the_reminder_of_its_event_and_keeps_the_ID()
     {
-        var queue = new KvReminders(System, "q", OptionsAt(hasLevel));
+        var queue = new KvReminders(System, "q", Options);
         await SetAsync(queue, Event(1), "a", "wrong", KvSchedule.At(Noon + Hour));
         var before = (await queue.FindAsync("a"))!;
 
         await SetAsync(queue, Replay(1), "a", "right", KvSchedule.At(Noon + (3 * Hour)));
 
-        Assert.Equal(before with { Message = "right", DueAt = Noon + (hours * Hour) }, await queue.FindAsync("a"));
+        Assert.Equal(before with { Message = "right", DueAt = Noon + (3 * Hour) }, await queue.FindAsync("a"));
     }
 
     [Fact]

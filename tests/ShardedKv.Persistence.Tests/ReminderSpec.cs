@@ -1,5 +1,3 @@
-using ShardedKv.Core.Requests;
-
 namespace ShardedKv.Persistence.Tests;
 
 /// <summary>A queue of reminders on the test double, with a clock and a receiver that the test controls.</summary>
@@ -15,10 +13,6 @@ public abstract class ReminderSpec : DoubleSpec
     private protected ReminderInbox Inbox { get; } = new();
 
     protected KvReminderOptions Options => new() { Time = Time, AckTimeout = Hour };
-
-    /// <param name="hasLevel">If false, the last release must still be able to take over.</param>
-    protected KvReminderOptions OptionsAt(bool hasLevel) =>
-        Options with { Store = new ReminderMemberStore(Store, FeatureLevels.Jobs - (hasLevel ? 0 : 1)) };
 
     /// <summary>Sends a probe through the queue. Any first attempt that was due before it would come first.</summary>
     protected async Task ExpectNothingAsync(KvReminders queue)

@@ -13,7 +13,7 @@ internal sealed class PageVerb
 
     public RouteVerb Verb { get; }
 
-    public ReportVerb Report { get; } = new() { IfUnknown = RepairClient.EarlierRelease };
+    public ReportVerb Report { get; } = new();
 
     /// <param name="next">The name of the parameter that leads to the next page, and its value in a page.</param>
     public IAsyncEnumerable<T> PagesAsync<T>(

@@ -1,16 +1,10 @@
 using System.CommandLine;
 using ShardedKv.Cli.Credentials;
-using ShardedKv.Cli.Keys;
 using ShardedKv.Cli.Options;
 using ShardedKv.Cli.Terminal;
-using ShardedKv.Client;
-using ShardedKv.Core.Requests;
 using ShardedKv.Core.Typed;
 using ShardedKv.Http.Problems;
 using ShardedKv.Http.Routes;
-using ShardedKv.Node.Data;
-using ShardedKv.Persistence.Formats;
-using ShardedKv.Persistence.Reminders;
 
 namespace ShardedKv.Cli.Persistence;
 
@@ -21,21 +15,14 @@ internal static class ReminderChangeVerbs
     public static Command Retry() => Create(
         new("retry-reminders", "Have failed reminders delivered again. Prints their number. Exit code 1 if it is 0."),
         new("--name") { Description = "Only this reminder, and not all failed ones." },
-        RepairRoutes.RetryReminders,
-        ReminderCalls.RetryAsync);
+        RepairRoutes.RetryReminders);
 
     public static Command Cancel() => Create(
         new("cancel-reminder", "Delete a waiting or failed reminder. Exit code 1 if there is none."),
         new("--name") { Description = "The reminder's name.", Required = true },
-        RepairRoutes.CancelReminder,
-        async (store, keys, name, cancellation) => await store.TransactAsync(
-            attempt => new ReminderChange(attempt, keys, name!).CancelAsync(searches: true), cancellation)
-                .ConfigureAwait(false) ? 1 : 0);
+        RepairRoutes.CancelReminder);
 
-    /// <param name="change">Does the same with plain requests, for a node of a release that lacks the route.</param>
-    private static Command Create(
-        Command command, Option<string?> name, HttpRoute route,
-        Func<IKvStore, ReminderKeys, string?, CancellationToken, Task<long>> change)
+    private static Command Create(Command command, Option<string?> name, HttpRoute route)
     {
         var queue = new Argument<string>("queue") { Description = "The queue's name, as 'skv reminders' shows it." };
         var (connection, timeout) = (new ConnectionOptions(), SharedOptions.Timeout("How long to try each change."));
@@ -46,13 +33,11 @@ internal static class ReminderChangeVerbs
         command.SetAction(async (arguments, cancellation) =>
         {
             var patience = DurationOption.Read("--timeout", arguments.GetValue(timeout)!);
-            using var client = new KvClient(connection.Read(arguments) with { Timeout = patience });
             try
             {
-                var keys = new ReminderKeys(TextKeys.CheckedName(arguments.GetValue(queue)!, "a queue"));
                 var given = arguments.GetValue(name);
                 var target = route.TargetWith(
-                    (QueryNames.Queue, arguments.GetValue(queue)),
+                    (QueryNames.Queue, TextKeys.CheckedName(arguments.GetValue(queue)!, "a queue")),
                     (QueryNames.Name, given is null ? null : Uri.EscapeDataString(given)),
                     (QueryNames.Confirm, route.TakesInQuery(QueryNames.Confirm) ? "true" : null),
                     (QueryNames.Progress, "true"));
@@ -61,17 +46,15 @@ internal static class ReminderChangeVerbs
                 {
                     { Problem: null, Count: var changed } => changed,
                     { Problem.Type: var type } when type == ProblemTypes.NoSuchData.Uri => 0,
-                    { Problem.Status: 404 } => await change(client, keys, given, cancellation).ConfigureAwait(false),
                     { Problem: { } problem } => throw RepairClient.FailureOf(problem),
                 };
                 await Output.LineAsync($"{count}").ConfigureAwait(false);
                 return count > 0 ? (int)ExitCode.Ok : throw new UsageException(
                     "No reminder matches. 'skv reminders' lists the queues and their reminders.", ExitCode.Failed);
             }
-            catch (Exception failure) when (failure is KvException or ArgumentException)
+            catch (ArgumentException invalid)
             {
-                var code = failure is KvException { Reply: { } reply } ? StoreVerb.Code(reply) : ExitCode.Refused;
-                throw new UsageException(failure.Message, code);
+                throw new UsageException(invalid.Message, ExitCode.Refused);
             }
         });
         return command;

@@ -14,10 +14,6 @@ namespace ShardedKv.Cli.Persistence;
 /// itself.</summary>
 internal sealed class RepairClient(KvClientOptions connection, TimeSpan patience) : IDisposable
 {
-    public const string EarlierRelease = "The node runs an earlier release, which does not have this command. Upgrade "
-        + "it first. Until then, use 'skv events', 'skv projections', 'skv reminders', 'skv retry-reminders' and "
-        + "'skv cancel-reminder'.";
-
     /// <summary>A node sends no progress until it has read a whole import, which can wait for a long erasure.</summary>
     private static readonly TimeSpan UploadSilenceMax = TimeSpan.FromMinutes(30);
 
@@ -27,7 +23,7 @@ internal sealed class RepairClient(KvClientOptions connection, TimeSpan patience
 
     public static UsageException FailureOf(ErrorDocument problem) => new(
         problem.Type == ProblemTypes.NoSuchResource.Uri
-            ? EarlierRelease
+            ? "The node does not have this command. Upgrade it first."
             : problem.Detail,
         problem.Status switch
         {

@@ -6,7 +6,6 @@ using ShardedKv.Cli.Options;
 using ShardedKv.Cli.Terminal;
 using ShardedKv.Client.Http;
 using ShardedKv.Http.Json;
-using ShardedKv.Http.Problems;
 
 namespace ShardedKv.Cli.Verbs;
 
@@ -17,9 +16,6 @@ internal sealed class ReportVerb
     private readonly Option<string> _timeout = SharedOptions.Timeout(
         "How long to wait for a response, trying each node in turn.");
     private readonly Option<bool> _json = new("--json") { Description = "Print the node's response as JSON." };
-
-    /// <summary>The message if the node does not have the route.</summary>
-    public string? IfUnknown { get; init; }
 
     public void AddTo(Command command)
     {
@@ -91,20 +87,18 @@ internal sealed class ReportVerb
     /// <exception cref="UsageException">No node has answered with a success.</exception>
     public Task<ReadOnlyMemory<byte>> GetAsync(
         ParseResult arguments, ClusterHttp cluster, string target, CancellationToken cancellation) =>
-        GetAsync(cluster, target, Timeout(arguments), cancellation, IfUnknown);
+        GetAsync(cluster, target, Timeout(arguments), cancellation);
 
     public TimeSpan Timeout(ParseResult arguments) => DurationOption.Read("--timeout", arguments.GetValue(_timeout)!);
 
     /// <exception cref="UsageException">No node has answered with a success.</exception>
     public static async Task<ReadOnlyMemory<byte>> GetAsync(
-        ClusterHttp cluster, string target, TimeSpan patience, CancellationToken cancellation, string? ifUnknown = null)
+        ClusterHttp cluster, string target, TimeSpan patience, CancellationToken cancellation)
     {
         var request = new NodeRequest(HttpMethod.Get, target);
         return await cluster.SendAsync(request, patience, cancellation).ConfigureAwait(false) switch
         {
             NodeAnswer.Answered { IsSuccess: true } answer => answer.Body,
-            NodeAnswer.Answered unknown when unknown.Is(ProblemTypes.NoSuchResource) && ifUnknown is not null =>
-                throw new UsageException(ifUnknown, ExitCode.Refused),
             NodeAnswer.Answered refused => throw new UsageException(refused.Words, refused.Status switch
             {
                 400 or 401 or 403 or 409 => ExitCode.Refused,

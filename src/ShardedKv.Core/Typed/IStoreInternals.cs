@@ -32,10 +32,6 @@ internal interface IStoreInternals
     /// <summary>The internals of a store, or of the store under a view.</summary>
     static IStoreInternals Of(IKvStore? store) => ((store as KvStore)?.Whole ?? store) as IStoreInternals ?? Defaults;
 
-    /// <returns>False if the store's feature level is lower, or is not known yet.</returns>
-    static async Task<bool> HasLevelAsync(IKvStore store, int level, CancellationToken cancellation) =>
-        await Of(store).GetLevelAsync(cancellation).ConfigureAwait(false) >= level;
-
     /// <summary>Answers a get on the caller's thread, and keeps no reference to the request or its key.</summary>
     /// <returns><see cref="Found"/> or <see cref="NotFound"/>; null if the get has to be sent.</returns>
     KvReply? TryReadAtOnce(Get request) => null;

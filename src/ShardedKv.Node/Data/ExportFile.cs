@@ -67,7 +67,7 @@ internal static class ExportFile
             if (number == 1 && (line.Entity?.Format ?? line.Collection?.Format) is var format and not ExportLine.Format)
             {
                 throw new ArgumentException(
-                    format is null ? NoExport : $"A later release has written this export, in format {format}.");
+                    format is null ? NoExport : $"This program cannot read exports of format {format}.");
             }
 
             if (line.End == true)

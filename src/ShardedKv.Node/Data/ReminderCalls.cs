@@ -19,7 +19,7 @@ internal static class ReminderCalls
 
     public static async Task<ReminderQueuesDocument> ListAsync(DataCall call)
     {
-        // A caller without a grant on any queue is refused, as by earlier releases.
+        // A caller without a grant on any queue is refused, and does not get an empty list.
         var hasQueues = call.Caller.Rights.Grants.Any(
             grant => grant.Rights.HasFlag(KeyRights.Read) && DataPart.Of(grant) is { Kind: DataPart.QueueKind });
         var queues = ReminderRows.QueuesAsync(
@@ -71,7 +71,7 @@ internal static class ReminderCalls
 
     /// <param name="name">Null for all failed reminders.</param>
     /// <returns>The number of those that had failed.</returns>
-    public static async Task<long> RetryAsync(
+    private static async Task<long> RetryAsync(
         IKvStore store, ReminderKeys keys, string? name, CancellationToken cancellation)
     {
         var failed = new Scan(KeyRange.Prefix(keys.Failed(""))) { Content = ScanContent.Keys };

@@ -48,15 +48,6 @@ internal static class JournalLayout
 
     private static async Task CheckClusterAsync(StoreCalls store, JournalKeys keys)
     {
-        var watch = new Watch(KeyRange.Only(keys.Index.State));
-        if (await store.AskAsync(watch).ConfigureAwait(false) is var reply and not Watched)
-        {
-            throw reply is Rejected { Reason: RejectReason.FeatureLevel }
-                ? new KvPersistenceException(
-                    "The store's nodes do not all support Akka.Persistence yet. Upgrade every node first.", reply)
-                : KvPersistenceException.Of("Cannot create the journal", reply);
-        }
-
         // These keys have the same hash tag, so they are in several shards only if the cluster ignores tags.
         var probe = new Batch([.. Enumerable.Range(0, 64).Select(number => new Get(keys.Index.Ids[number]))]);
         switch (await store.AskAsync(probe).ConfigureAwait(false))

@@ -9,8 +9,8 @@ namespace ShardedKv.Persistence.Deletions;
 
 /// <summary>Deletes the oldest events of a persistence ID. It works from the first event on, so an interruption leaves
 /// no hole.</summary>
-/// <remarks>A deletion that keeps events leaves <see cref="EntityKeys.DeletedTo"/> alone. So no release removes their
-/// pointers from the index until <see cref="KeptEvents"/> has dropped them.</remarks>
+/// <remarks>A deletion that keeps events leaves <see cref="EntityKeys.DeletedTo"/> alone. So their pointers stay in
+/// the index until <see cref="KeptEvents"/> has dropped them.</remarks>
 /// <param name="keeps">Whether the rows move to <see cref="PartitionKeys.KeptRows"/>, in the same transaction.</param>
 internal sealed class EventDeletion(StoreCalls store, EntityKeys entity, int inlineBytesMax, bool keeps = false)
 {

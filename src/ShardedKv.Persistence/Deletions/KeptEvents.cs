@@ -1,7 +1,6 @@
 using System.Globalization;
 using Google.Protobuf;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Typed;
 using ShardedKv.Persistence.Access;
 using ShardedKv.Persistence.Formats;
 
@@ -52,10 +51,7 @@ internal sealed record KeptEvents(StoreCalls Store, JournalKeys Keys)
         var policy = await PolicyAsync().ConfigureAwait(false);
         var isWanted = hasProjection || policy.KeepsAlways
             || await Store.FirstAsync(new Scan(ProjectionKeys.ListOf(Keys.Name))).ConfigureAwait(false) is not null;
-        return isWanted
-            && await IStoreInternals.HasLevelAsync(Store.Store, FeatureLevels.Jobs, Store.Cancellation).ConfigureAwait(false)
-            ? BytesMaxOf(policy)
-            : null;
+        return isWanted ? BytesMaxOf(policy) : null;
     }
 
     public static long BytesMaxOf(KeepPolicy policy) => policy.BytesMax > 0 ? policy.BytesMax : DefaultBytesMax;

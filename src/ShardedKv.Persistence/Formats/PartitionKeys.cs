@@ -33,7 +33,7 @@ internal sealed class PartitionKeys(int number, KeySpace space)
     public KeyRange Blobs => KeyRange.Prefix(Blob([]));
 
     /// <summary>The deleted rows that are kept for projections, the oldest first. Their keys are not among those of
-    /// <see cref="EventRows"/>, so no recovery finds them, whichever release runs it.</summary>
+    /// <see cref="EventRows"/>, so no recovery finds them.</summary>
     public KeyRange KeptRows => KeyRange.Prefix(space.Stored(KeptKind));
 
     /// <summary>Counts the bytes of <see cref="KeptRows"/>.</summary>

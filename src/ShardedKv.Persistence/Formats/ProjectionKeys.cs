@@ -28,7 +28,7 @@ internal sealed class ProjectionKeys(string journal, string name)
     /// <summary>Holds a <see cref="SliceRow"/>.</summary>
     public Key Slice(int slice) => _space.Stored('S', [(byte)slice]);
 
-    /// <summary>The lock of the process that runs a slice. Release 779c931f takes that of version 0.</summary>
+    /// <summary>The lock of the process that runs a slice.</summary>
     public Key Lock(int slice, int version) =>
         _space.Stored('K', [(byte)slice, .. version == 0 ? [] : JournalKeys.BytesOf(version)]);
 

@@ -33,8 +33,8 @@ internal sealed class ReminderKeys(string queue)
     /// <summary>Changes together with <see cref="Paused"/>. It follows the places, so one watch covers both.</summary>
     public Key PauseSignal => _space.Watchable('e');
 
-    /// <summary>The name under which an occurrence has rows of its own, beside those of its reminder. Earlier releases
-    /// take it for a reminder that fires once, and so deliver it with the right ID.</summary>
+    /// <summary>The name under which an occurrence has rows of its own, beside those of its reminder. They are stored
+    /// as those of a reminder that fires once.</summary>
     public static string ExtraOf(string name, string occurrenceId) => name + ExtraMark + occurrenceId;
 
     /// <summary>The reminder to which a row belongs.</summary>

@@ -47,8 +47,8 @@ internal static class IndexCleaner
         }
     }
 
-    /// <summary>Whether an earlier release has removed pointers, which left no trace of the lists that had them.
-    /// </summary>
+    /// <summary>Whether pointers were removed without a mark in the lists that had them. The stored value then has only
+    /// its number, and no byte in front of it.</summary>
     /// <param name="cleaned">The value of <see cref="IndexKeys.Cleaned"/>.</param>
     public static bool HasUnmarkedRemovals(Found? cleaned) => cleaned?.Value.Length == sizeof(long);
 

@@ -67,9 +67,8 @@ internal sealed class ProjectionControl(
     /// <exception cref="InvalidOperationException">A deletion is refused.</exception>
     public async Task CheckDeletionAsync(StoredProjection stored, bool withReadModel)
     {
-        if (!stored.Row.IsPaused && (Own is not null
-            || await rows.IsPresentAsync(stored.Row.Version).ConfigureAwait(false)
-            || await rows.IsTakenAsync(rows.Keys.Lock(slice: 0, version: 0)).ConfigureAwait(false)))
+        if (!stored.Row.IsPaused
+            && (Own is not null || await rows.IsPresentAsync(stored.Row.Version).ConfigureAwait(false)))
         {
             throw new InvalidOperationException(
                 $"A member still has the projection '{_name}', and would handle all events again at its next start. "

@@ -8,8 +8,7 @@ using ShardedKv.Persistence.Index;
 namespace ShardedKv.Persistence.Projections;
 
 /// <summary>Stores what a member has noticed about a projection, so that all members see it.</summary>
-/// <remarks>Notes have keys of their own. In a slice's row they would conflict with its running transaction, and the
-/// last release would drop them.</remarks>
+/// <remarks>Notes have keys of their own. In a slice's row they would conflict with its running transaction.</remarks>
 internal sealed record ProjectionNotes(ProjectionRows Rows, StoredProjection Stored)
 {
     /// <summary>A refusal must be repeated within this time, so that it goes with its member.</summary>
@@ -20,8 +19,8 @@ internal sealed record ProjectionNotes(ProjectionRows Rows, StoredProjection Sto
         from slice in Enumerable.Range(0, kind == NoteKind.Refusal ? 1 : KvProjection.SlicesMax)
         select keys.Note(kind, slice);
 
-    /// <summary>The writes that leave a new or rebuilt projection without notes. It begins with a gap if an earlier
-    /// release has cleaned the index, because nobody knows which of those events it would have got.</summary>
+    /// <summary>The writes that leave a new or rebuilt projection without notes. It begins with a gap if the index
+    /// has unmarked removals, because nobody knows which of those events it would have got.</summary>
     public static async Task<KvRequest[]> AtBeginningAsync(ProjectionRows rows, JournalKeys journal, long startOffset)
     {
         var cleaned = await rows.Store.GetAsync(journal.Index.Cleaned).ConfigureAwait(false);
@@ -64,8 +63,8 @@ internal sealed record ProjectionNotes(ProjectionRows Rows, StoredProjection Sto
         return false;
     }
 
-    /// <summary>Takes a slice over from release 779c931f, if that has written its row last. It passes over kept events,
-    /// so the slice has a gap if the journal has kept any.</summary>
+    /// <summary>Takes over a slice whose stored row lacks <see cref="SliceRow.ReadsKeptEvents"/>. Its writer has passed
+    /// over kept events, so the slice has a gap if the journal has kept any.</summary>
     public async Task AdoptAsync(int slice, JournalKeys journal)
     {
         var key = Rows.Keys.Slice(slice);
@@ -75,7 +74,7 @@ internal sealed record ProjectionNotes(ProjectionRows Rows, StoredProjection Sto
             return;
         }
 
-        if (await Rows.GapOfLastReleaseAsync(Stored, [row], journal).ConfigureAwait(false) is var (first, last))
+        if (await Rows.GapOfKeptEventsAsync(Stored, [row], journal).ConfigureAwait(false) is var (first, last))
         {
             await WarnAsync(NoteKind.Gap, slice, first, last).ConfigureAwait(false);
         }
@@ -131,8 +130,7 @@ internal sealed record NoteList(List<(Key Key, ProjectionNote Note)> All)
 
     public static string TextOf(NoteKind kind, long first, long last) => kind == NoteKind.Gap
         ? $"Events from offset {first} to {last} may be missing in the read model, because they were deleted or erased "
-            + "before the projection got to them. The settings keep-deleted-events and kept-size-max keep more, from "
-            + $"feature level {FeatureLevels.Jobs} on, but members of release 779c931f read no kept events."
+            + "before the projection got to them. The settings keep-deleted-events and kept-size-max keep more."
         : $"An older version has handled events up to offset {last} after this version had taken over. Rebuild the "
             + "projection if their results differ.";
 

@@ -68,19 +68,20 @@ internal sealed record ProjectionRows(StoreCalls Store, ProjectionKeys Keys)
     }
 
     /// <summary>The offsets of a gap that no slice may have noted yet: events have left the index before the projection
-    /// got there, or only the last release runs it.</summary>
+    /// got there, or a slice has passed over kept events.</summary>
     public async Task<(long First, long Last)?> UnnotedGapAsync(StoredProjection stored, JournalKeys journal)
     {
         var removed = await Store.GetNumberAsync(journal.Index.Removed(IndexList.Of(journal, stored.Tag).Pages))
             .ConfigureAwait(false);
         var slices = await SlicesAsync(stored).ConfigureAwait(false);
-        var behind = await GapOfLastReleaseAsync(stored, slices, journal).ConfigureAwait(false);
+        var behind = await GapOfKeptEventsAsync(stored, slices, journal).ConfigureAwait(false);
         var slowest = slices.Min(slice => slice.Offset);
         return removed > slowest ? (behind?.First ?? slowest + 1, Math.Max(removed.Value, behind?.Last ?? 0)) : behind;
     }
 
-    /// <summary>The offsets at which release 779c931f may have passed over kept events in these slices.</summary>
-    public async Task<(long First, long Last)?> GapOfLastReleaseAsync(
+    /// <summary>The offsets at which slices without <see cref="SliceRow.ReadsKeptEvents"/> may have passed over kept
+    /// events.</summary>
+    public async Task<(long First, long Last)?> GapOfKeptEventsAsync(
         StoredProjection stored, SliceRow[] slices, JournalKeys journal)
     {
         var last = slices.Max(slice => slice.ReadsKeptEvents ? 0 : slice.Offset);
@@ -203,14 +204,13 @@ internal sealed record ProjectionRows(StoreCalls Store, ProjectionKeys Keys)
     }
 
     /// <summary>Whether a member with this version has started the projection, and still runs.</summary>
-    public Task<bool> IsPresentAsync(int version) => IsTakenAsync(Keys.Presence(version));
-
-    public async Task<bool> IsTakenAsync(Key name) => await Store.AskAsync(new GetLock(name)).ConfigureAwait(false) switch
-    {
-        NotFound => false,
-        LockTaken => true,
-        var failure => throw KvPersistenceException.Of("Cannot read from the store", failure),
-    };
+    public async Task<bool> IsPresentAsync(int version) =>
+        await Store.AskAsync(new GetLock(Keys.Presence(version))).ConfigureAwait(false) switch
+        {
+            NotFound => false,
+            LockTaken => true,
+            var failure => throw KvPersistenceException.Of("Cannot read from the store", failure),
+        };
 
     public async Task WaitForChangeAsync(StoredProjection read)
     {

@@ -1,7 +1,5 @@
 using Akka.Event;
 using Akka.Persistence.Query;
-using ShardedKv.Core.Requests;
-using ShardedKv.Core.Typed;
 using ShardedKv.Persistence.Access;
 using ShardedKv.Persistence.Formats;
 using ShardedKv.Persistence.Queries;
@@ -47,7 +45,7 @@ internal sealed class ProjectionRunner(
         await JobLoop.HoldAsync(
             open.Store.Store,
             _keys.Presence(_own.Version),
-            held => new VersionKeeper(started, RowsOf(open, held), _loop, log).RunAsync(),
+            held => new VersionKeeper(started, RowsOf(open, held), log).RunAsync(),
             stop).ConfigureAwait(false);
         throw new JobTakenOverException();
     }
@@ -59,7 +57,7 @@ internal sealed class ProjectionRunner(
         var rows = RowsOf(open, end.Token);
         var stored = await started.ReadAsync(rows).ConfigureAwait(false) ?? throw new JobTakenOverException();
 
-        // This happens even during a pause, so that a row from before an upgrade is not later taken for a gap.
+        // This happens even during a pause, so that a row without ReadsKeptEvents is not later taken for a gap.
         await Task.WhenAll(Enumerable.Range(0, stored.Row.Slices)
             .Select(slice => new ProjectionNotes(rows, stored).AdoptAsync(slice, journal.Keys))).ConfigureAwait(false);
         var refusal = _own.ObstacleIn(stored.Row);
@@ -103,24 +101,12 @@ internal sealed class ProjectionRunner(
         await Task.Delay(ProjectionNotes.RefusalLifetime / 3, notes.Rows.Store.Cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>Below the feature level the stored number stays, because the last release could not go on from a
-    /// change.</summary>
     /// <returns>Whether the projection's row has changed.</returns>
     private async Task<bool> TrySetSlicesAsync(ProjectionRows rows, StoredProjection stored)
     {
         _hasSetSlices |= stored.Row.Slices == _own.Slices;
         if (_hasSetSlices)
         {
-            return false;
-        }
-
-        if (!await IStoreInternals.HasLevelAsync(rows.Store.Store, FeatureLevels.Jobs, rows.Store.Cancellation)
-            .ConfigureAwait(false))
-        {
-            log.Warning(
-                "The projection '{0}' keeps its {1} slices, because a change needs feature level {2}: {3}. Then start "
-                + "this member again.",
-                _own.Name, stored.Row.Slices, FeatureLevels.Jobs, FeatureLevels.Remedy);
             return false;
         }
 

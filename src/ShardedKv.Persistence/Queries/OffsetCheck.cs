@@ -39,7 +39,7 @@ internal static class OffsetCheck
         }
     }
 
-    /// <summary>Looks for a jump that an earlier release has made, and has not recorded.</summary>
+    /// <summary>Looks for a jump of the offsets of which the stored index has no record.</summary>
     /// <remarks>Deleted events also leave gaps in the index, and their offsets stay valid. So a gap proves nothing in a
     /// journal that has deleted events. The offset just before an event is valid, because its first parts have it if an
     /// adapter splits it.</remarks>

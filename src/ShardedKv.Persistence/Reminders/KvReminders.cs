@@ -143,19 +143,7 @@ public sealed class KvReminders
     /// Stops the queue's deliveries on all members until <see cref="ResumeAsync"/>. Reminders can still be set, and a
     /// message that is on its way still arrives.
     /// </summary>
-    /// <exception cref="KvPersistenceException">The cluster's feature level does not allow it yet.</exception>
-    public async Task PauseAsync(CancellationToken cancellation = default)
-    {
-        // A node that knows the time also knows its cluster's level.
-        await NowAsync(cancellation).ConfigureAwait(false);
-        if (!await HasLevelAsync(cancellation).ConfigureAwait(false))
-        {
-            throw new KvPersistenceException(
-                $"The queue '{Queue}' cannot be paused at the cluster's feature level: {FeatureLevels.Remedy}");
-        }
-
-        await SetPauseAsync(true, cancellation).ConfigureAwait(false);
-    }
+    public Task PauseAsync(CancellationToken cancellation = default) => SetPauseAsync(true, cancellation);
 
     /// <summary>Ends a pause. The reminders that have fallen due meanwhile are delivered now.</summary>
     public Task ResumeAsync(CancellationToken cancellation = default) => SetPauseAsync(false, cancellation);
@@ -193,8 +181,7 @@ public sealed class KvReminders
 
     internal async Task<TimeBounds> NowAsync(CancellationToken cancellation)
     {
-        const string reason = "fewer than two nodes have told their time of day. They may be starting or unreachable, "
-            + "or have an earlier release";
+        const string reason = "fewer than two nodes have told their time of day. They may be starting or unreachable";
         var store = await StoreAsync(cancellation).ConfigureAwait(false);
         var retries = new RetryLoop(RetryPolicy.Default, store.Timeout);
         TimeBounds? now = Options.Time is { } time ? TimeBounds.Of(time) : null;
@@ -240,8 +227,7 @@ public sealed class KvReminders
             }
 
             // The times of a cron expression do not depend on when it is set, so they stay in its IDs.
-            var hasAlias = schedule.Repeats is not { Interval: 0 }
-                && await HasLevelAsync(cancellation).ConfigureAwait(false);
+            var hasAlias = schedule.Repeats is not { Interval: 0 };
             row.Id = row.SetBy = HashOf(name, cause);
             row.Alias = hasAlias ? new() { Due = row.Due, Time = cause.Timestamp } : null;
             var changing = cause.IsReplay ? change.CorrectAsync(row, hasAlias && schedule.IsAt) : change.SetAsync(row);
@@ -255,9 +241,6 @@ public sealed class KvReminders
         var text = Invariant($"{Queue}/{cause.SequenceNr}/{cause.Timestamp}/{name.Length}/{name}{cause.PersistenceId}");
         return BinaryPrimitives.ReadInt64BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(text))) | 1;
     }
-
-    private async Task<bool> HasLevelAsync(CancellationToken cancellation) => await JobsLevel
-        .IsReachedAsync(await StoreAsync(cancellation).ConfigureAwait(false), cancellation).ConfigureAwait(false);
 
     private Task<bool> SetPauseAsync(bool isPaused, CancellationToken cancellation) =>
         TransactAsync(transaction => ReminderChange.SetPauseAsync(transaction, Keys, isPaused), cancellation);

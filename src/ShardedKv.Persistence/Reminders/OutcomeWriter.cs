@@ -77,7 +77,7 @@ internal sealed class OutcomeWriter(ReminderRows rows, KvReminderOptions options
     {
         if (!due.Row!.HasExtras)
         {
-            return await JobsLevel.IsReachedAsync(rows.Store.Store, rows.Store.Cancellation).ConfigureAwait(false);
+            return true;
         }
 
         var extras = await ReminderRows

@@ -32,8 +32,8 @@ internal sealed class ReminderChange(KvTransaction transaction, ReminderKeys key
         return Change(name, state => state.Correct(row, movesTime));
     }
 
-    /// <param name="searches">Whether it also looks for the extra rows that an earlier release has left when it
-    /// cancelled or replaced the reminder.</param>
+    /// <param name="searches">Whether it looks for extra rows although the waiting row shows none. Stored data can have
+    /// such rows of a reminder that was cancelled or replaced.</param>
     public async Task<bool> CancelAsync(bool searches = false)
     {
         var state = await ReadAsync(name).ConfigureAwait(false);
@@ -47,8 +47,7 @@ internal sealed class ReminderChange(KvTransaction transaction, ReminderKeys key
     {
         var state = await ReadAsync(name).ConfigureAwait(false);
         var extras = await ExtrasAsync(mayExist: true).ConfigureAwait(false);
-        if (state is { Waiting: { } series, Failed: { } failed } && extras.Length < OutcomeWriter.ExtrasMax
-            && await JobsLevel.IsReachedAsync(Store, CancellationToken.None).ConfigureAwait(false))
+        if (state is { Waiting: { } series, Failed: { } failed } && extras.Length < OutcomeWriter.ExtrasMax)
         {
             var extra = ReminderKeys.ExtraOf(name, KvReminder.IdOf(failed));
             await ReadAsync(extra).ConfigureAwait(false);
