@@ -35,7 +35,6 @@ public sealed class StoredJobsTests : NodeSpec
     public async Task Those_of_an_earlier_version_go_on(string file)
     {
         await StoredFolder.UnpackAsync(Path.Combine(Fixtures, file), Folder);
-        await RaiseLevelAsync();
         await CheckAsync();
         if (file != FirstFile)
         {
@@ -52,7 +51,6 @@ public sealed class StoredJobsTests : NodeSpec
     public async Task Collections_with_global_indexes_are_migrated_without_a_call(string file)
     {
         await StoredFolder.UnpackAsync(Path.Combine(Fixtures, file), Folder);
-        await RaiseLevelAsync();
 
         await GlobalIndexes.UntilMigratedAsync(Store, "numbers");
 
@@ -117,13 +115,6 @@ public sealed class StoredJobsTests : NodeSpec
         Assert.Contains(await erased.Send(new AtomicWrite(erased.Event(2))), reply => reply is WriteMessageFailure);
         await ProjectAsync(2);
         Assert.Equal("1,2,", await Store.GetAsync<string>("log/a"));
-    }
-
-    private async Task RaiseLevelAsync()
-    {
-        // The read waits until the node has joined its cluster.
-        Assert.NotNull(await GlobalIndexes.LayoutAsync(Store, "numbers"));
-        await ShardedKvExtension.Get(System).Operator.RaiseFeatureLevelAsync(Patience);
     }
 
     private async Task ProjectAsync(int number)

@@ -23,6 +23,9 @@ internal sealed class BackedUpJournals(BackedUpJobs jobs)
 
     public bool HasCollections { get; private set; }
 
+    /// <summary>Whether a collection has yet to be migrated, which the nodes may begin during the restore.</summary>
+    public bool HasGlobalIndexes { get; private set; }
+
     /// <returns>Null if the backup has no such journal.</returns>
     public byte[]? LayoutOf(string journal) => _layouts.GetValueOrDefault(journal);
 
@@ -43,6 +46,10 @@ internal sealed class BackedUpJournals(BackedUpJobs jobs)
             {
                 _collections[collection] = Key.Of(row.Key.Span.ToArray());
                 HasCollections = true;
+                if (StoredCollection.Decode(row.Value) is { Layout: CollectionLayout.Global })
+                {
+                    HasGlobalIndexes = true;
+                }
             }
             else if (VersionFence.IsKey(row.Key.Span) || row.HasLocalEntries)
             {

@@ -100,7 +100,10 @@ internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
             await ReleaseAsync(backup.Stored, result, cancellation).ConfigureAwait(false);
         }
 
-        if (backup.Survey.Journals.HasCollections && (Shards is not null || !backup.Stored.IsConsistent))
+        // A migration that has begun during a stalled restore has missed the values that came later.
+        var mayBeMigrated = backup.Survey.Journals.HasGlobalIndexes && !way.Holds && !IsOfStart;
+        if (mayBeMigrated
+            || (backup.Survey.Journals.HasCollections && (Shards is not null || !backup.Stored.IsConsistent)))
         {
             await cluster.MendCollectionsAsync(cancellation).ConfigureAwait(false);
         }

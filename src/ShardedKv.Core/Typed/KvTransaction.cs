@@ -79,9 +79,6 @@ public sealed class KvTransaction
         }
     }
 
-    /// <summary>Whether this attempt is known to rest on outdated reads. It then ends as after a conflict.</summary>
-    internal bool MustBeRepeated { get; set; }
-
     /// <summary>Hold it to recall and write several keys in one step.</summary>
     internal Lock Gate => _lock;
 

@@ -134,7 +134,7 @@ public static class KvUpdates
             catch (Exception failure) when (failure is not (KvUnavailableException or OperationCanceledException))
             {
                 // The body may have failed only because it saw its keys at different instants.
-                if (await transaction.AbortAsync().ConfigureAwait(false) && !transaction.MustBeRepeated)
+                if (await transaction.AbortAsync().ConfigureAwait(false))
                 {
                     throw;
                 }
@@ -143,7 +143,7 @@ public static class KvUpdates
             }
 
             readTogether = transaction.KeysToReadAhead();
-            if (!transaction.HasTurn(call) || transaction.MustBeRepeated)
+            if (!transaction.HasTurn(call))
             {
                 return (false, result);
             }
