@@ -5,7 +5,7 @@ using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Actors.Certificates;
 using ShardedKv.Actors.Clients;
 using ShardedKv.Actors.Discovery;
-using ShardedKv.Actors.Gatherings;
+using ShardedKv.Actors.Formation;
 using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Metrics;
@@ -87,7 +87,7 @@ public sealed class ShardedKvClientNode : IExtension
         if (search is not null)
         {
             var client = _client;
-            system.SystemActorOf(Props.Create(() => new ClientSearch(search, settings.Node, client)), GatheringActor.ActorName);
+            system.SystemActorOf(Props.Create(() => new ClientSearch(search, settings.Node, client)), FormationActor.ActorName);
         }
 
         _readiness = new ReadinessWatch(_client, EndAsync(_client), gate);

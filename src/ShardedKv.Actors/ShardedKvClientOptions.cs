@@ -16,5 +16,5 @@ public sealed record ShardedKvClientOptions
     public IReadOnlyList<string> Nodes { get; init; } = [];
 
     /// <summary>How nodes are found in place of those. Null: they are named.</summary>
-    internal GatheringOptions? Search { get; init; }
+    internal FormationOptions? Search { get; init; }
 }

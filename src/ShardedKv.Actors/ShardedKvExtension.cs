@@ -10,7 +10,7 @@ using ShardedKv.Actors.Certificates;
 using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Discovery;
 using ShardedKv.Actors.Exports;
-using ShardedKv.Actors.Gatherings;
+using ShardedKv.Actors.Formation;
 using ShardedKv.Actors.Journals;
 using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Messages;
@@ -68,7 +68,7 @@ public sealed class ShardedKvExtension : IExtension
                 + "Start the node before any code requests a client, or start it in a separate actor system.");
         }
 
-        var search = DecidedSettings.GatheringOf(system);
+        var search = DecidedSettings.FormationOf(system);
         Settings = ShardedKvSettings.From(
             DecidedSettings.Of(system), system.Provider.DefaultAddress, discovers: search is not null);
         foreach (var warning in PathSettings.Warnings(DecidedSettings.Of(system)))
@@ -83,7 +83,7 @@ public sealed class ShardedKvExtension : IExtension
         var directory = DataDirectory.Open(
             DataPlaces.Of(system).Find(PathSettings.DataDirectory, given, DataDirectory.IsUsed), Settings.Node);
         NodeMeter? made = null;
-        LinkDoor? door = null;
+        LinkAcceptor? acceptor = null;
         try
         {
             NodeJournal.Prepare(system, directory, Settings.Journal);
@@ -95,9 +95,9 @@ public sealed class ShardedKvExtension : IExtension
             var clock = new NodeClock(WakingTime.Best);
             var settings = Settings;
             RemotingGuard.Install(system);
-            var opened = door = LinkDoor.Open(system, settings, () => clock.Now.Milliseconds);
-            ReportExpiryOf(door?.Links.Certificates);
-            if (door?.Links is TcpLinks)
+            var opened = acceptor = LinkAcceptor.Open(system, settings, () => clock.Now.Milliseconds);
+            ReportExpiryOf(acceptor?.Links.Certificates);
+            if (acceptor?.Links is TcpLinks)
             {
                 Ports.NoteNodePorts(system, settings.Links);
             }
@@ -121,13 +121,13 @@ public sealed class ShardedKvExtension : IExtension
             NodesFound = search is null ? Task.CompletedTask : found.Task;
             _node = search is { } gathering
                 ? system.SystemActorOf(
-                    GatheringActor.Of(gathering, settings, directory, clock, region, end, Probe(), StartWith),
-                    GatheringActor.ActorName)
+                    FormationActor.Of(gathering, settings, directory, clock, region, end, Probe(), StartWith),
+                    FormationActor.ActorName)
                 : Start(settings);
             Access = new ReplicatedAccess(this, _node, condition.Access, calls);
             Inspector = new NodeInspector(this, DecidedSettings.Of(system), calls, clients);
             (Backups, Origin) = (new BackupReport(this, calls), new ClusterOrigin(this));
-            Ended = EndAsync(_node, end, door);
+            Ended = EndAsync(_node, end, acceptor);
             _readiness = new ReadinessWatch(_node, Ended, gate);
             _ = _readiness.RunAsync(Logging.GetLogger(system, typeof(ReadinessWatch)));
             var timeOfDay = new ClusterClock(calls, () => condition.Access.State);
@@ -161,7 +161,7 @@ public sealed class ShardedKvExtension : IExtension
         catch
         {
             made?.Dispose();
-            _ = door?.CloseAsync();
+            _ = acceptor?.CloseAsync();
             directory.Dispose();
             throw;
         }
@@ -289,8 +289,8 @@ public sealed class ShardedKvExtension : IExtension
     /// <summary>As <see cref="Region"/>, without an actor's costs.</summary>
     /// <returns>What goes on with it must not wait (<see cref="RegionAsk"/>).</returns>
     internal Task<Core.Requests.KvReply> AskAsync(
-        Core.Requests.KvRequest request, TimeSpan deadline, RequestDoor door, CancellationToken cancellation) =>
-        Partitions.AskAsync(request, deadline, door, TaskCreationOptions.None, cancellation);
+        Core.Requests.KvRequest request, TimeSpan deadline, RequestDoor acceptor, CancellationToken cancellation) =>
+        Partitions.AskAsync(request, deadline, acceptor, TaskCreationOptions.None, cancellation);
 
     /// <summary>Has the group led from where entities of the application are. Where that cannot be, or an operator keeps leaders in their places, nothing happens; <see cref="Placement"/>
     /// tells what came of it.</summary>
@@ -387,12 +387,12 @@ public sealed class ShardedKvExtension : IExtension
     /// </remarks>
     public Task StopAsync() => _stopped.Value;
 
-    private static async Task<string> EndAsync(IActorRef node, NodeEnd end, LinkDoor? door)
+    private static async Task<string> EndAsync(IActorRef node, NodeEnd end, LinkAcceptor? acceptor)
     {
         await node.WatchAsync().ConfigureAwait(false);
-        if (door is not null)
+        if (acceptor is not null)
         {
-            await door.CloseAsync().ConfigureAwait(false);
+            await acceptor.CloseAsync().ConfigureAwait(false);
         }
 
         return end.Reason;

@@ -66,7 +66,7 @@ internal sealed record StoredBackup(
 
     /// <returns>Null if the configuration's shards cover all keys and are the listed ones.</returns>
     public static string? FaultOfShards(ConfigurationDocument configuration, IEnumerable<int> listed) =>
-        ConfigurationRules.Fault(
+        ConfigurationRules.Refusal(
         [
             .. configuration.Shards.Select(
                 shard => new ShardAssignment(shard.Range, new ShardId(shard.Shard), new GroupId(shard.Group))),

@@ -91,12 +91,12 @@ public abstract class KvBootstrap
         public ImmutableArray<string> Named => nodes;
     }
 
-    internal sealed class OfSearch(string? role, Func<ActorSystem, bool, GatheringOptions> begin) : KvBootstrap
+    internal sealed class OfSearch(string? role, Func<ActorSystem, bool, FormationOptions> begin) : KvBootstrap
     {
         /// <summary>The role of those members of Akka.Cluster that have data; null: all have, or nodes are found in another way.</summary>
         public string? Role => role;
 
         /// <exception cref="SettingsException">Nobody could be found this way.</exception>
-        public GatheringOptions Begin(ActorSystem system, bool isClient) => begin(system, isClient);
+        public FormationOptions Begin(ActorSystem system, bool isClient) => begin(system, isClient);
     }
 }

@@ -20,7 +20,7 @@ internal static class StartedStore
             try
             {
                 var region = registry.GetAsync<ShardedKvRegion>(patience.Token);
-                var started = BlockingCall.Current?.Follow(() => region) ?? region;
+                var started = BlockingCall.Current?.Update(() => region) ?? region;
                 await started.WaitAsync(patience.Token).ConfigureAwait(false);
             }
             catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)

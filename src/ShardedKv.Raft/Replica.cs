@@ -16,7 +16,7 @@ namespace ShardedKv.Raft;
 /// </summary>
 /// <remarks>
 /// <para>Threading: the class is not thread-safe, and has no thread, clock, disk or network of its own. In a node, the
-/// Engine's <c>ReplicaLife</c> owns it and runs inside the replica's actor, so calls never overlap.</para>
+/// Engine's <c>RaftDriver</c> owns it and runs inside the replica's actor, so calls never overlap.</para>
 /// <para>Calling order: first give one or more inputs, such as <see cref="Tick"/>, <see cref="Step"/>,
 /// <see cref="Propose"/> or <see cref="ReadIndex"/>. Then call <see cref="TakeReady"/> while <see cref="HasReady"/> is
 /// true, and carry out each batch. Report finished work with <see cref="Persisted"/> and <see cref="Applied"/>, which

@@ -16,7 +16,7 @@ public sealed class FolderLayerTests
         ["ShardedKv.Engine"] =
         [
             ["Network"], ["Store"], ["Integrity"], ["Formats"], ["Sessions"], ["Backups"], ["Groups", "HandOff"],
-            ["Meta"], ["Bootstrap", "Histories"], ["Snapshots"], ["Life"], ["Controller"], ["Members"], ["Replicas"],
+            ["Meta"], ["Bootstrap", "Histories"], ["Snapshots"], ["Drivers"], ["Controller"], ["Members"], ["Replicas"],
             ["Admission", "Routing"], ["Nodes"],
         ],
         ["ShardedKv.Storage"] = [["Files"], ["Memory", "Sqlite", "RocksDb"], ["Stores"], ["Scrubs"], ["Directories"], ["Logs"], ["Snapshots"]],
@@ -27,7 +27,7 @@ public sealed class FolderLayerTests
             ["Time"], ["Metrics"], ["AkkaAdapter", "Settings", "Memory"], ["Certificates"], ["Links", "Threads"],
             ["Remoting"], ["Messages"], ["Traces"], ["Peers"], ["Serialization"], ["Placements"], ["Stores"],
             ["Security"], ["Journals"], ["Integrity"], ["Replicas", "HandOff", "Snapshots", "Exports", "Scrubs"],
-            ["Regions"], ["Controller", "Status"], ["Nodes"], ["Gatherings"], ["Discovery"], ["Clients"],
+            ["Regions"], ["Controller", "Status"], ["Nodes"], ["Formation"], ["Discovery"], ["Clients"],
             ["", "Backups", "Administration"], ["Typed"],
         ],
         // A request carries its caller, and a login is read from a request, so Http and Security are one row.

@@ -46,7 +46,7 @@ public sealed class IsolatedNodeTests
     {
         var answer = new NodeAnswer.Answered(200, Encoding.UTF8.GetBytes(body));
 
-        var judged = ForeignAnswers.Judge(new Uri("http://first"), NodeRoutes.Ready.Path, answer);
+        var judged = ForeignAnswers.Evaluate(new Uri("http://first"), NodeRoutes.Ready.Path, answer);
 
         Assert.Equal(isFromStore, judged is NodeAnswer.Answered);
     }

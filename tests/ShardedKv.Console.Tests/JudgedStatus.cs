@@ -11,6 +11,6 @@ internal static class JudgedStatus
     public static string Of(JsonNode changed)
     {
         var status = StatusJson.Read(Encoding.UTF8.GetBytes(changed.ToJsonString()));
-        return Encoding.UTF8.GetString(StatusJson.Write(status with { Health = HealthJudge.Of(status) }));
+        return Encoding.UTF8.GetString(StatusJson.Write(status with { Health = HealthEvaluator.Of(status) }));
     }
 }

@@ -49,12 +49,12 @@ internal static class ExpiryMeasurement
         var filled = Stopwatch.GetTimestamp();
         await Filling.RunAsync(cluster.Addresses, gone.Take(count / 10), value);
         var began = Stopwatch.GetTimestamp();
-        var life = (Stopwatch.GetElapsedTime(filled, began) * 12) + Warmup + Quiet;
+        var driver = (Stopwatch.GetElapsedTime(filled, began) * 12) + Warmup + Quiet;
         await Filling.RunAsync(
             cluster.Addresses,
-            gone.Select(key => string.Create(CultureInfo.InvariantCulture, $"{key}?expires-after={(long)(life - Stopwatch.GetElapsedTime(began)).TotalMilliseconds}ms")),
+            gone.Select(key => string.Create(CultureInfo.InvariantCulture, $"{key}?expires-after={(long)(driver - Stopwatch.GetElapsedTime(began)).TotalMilliseconds}ms")),
             value);
-        var over = began + (long)(life.TotalSeconds * Stopwatch.Frequency);
+        var over = began + (long)(driver.TotalSeconds * Stopwatch.Frequency);
         var quiet = over - (long)(Quiet.TotalSeconds * Stopwatch.Frequency);
         if (Stopwatch.GetTimestamp() > quiet)
         {

@@ -23,7 +23,7 @@ internal static class SteadyExpiryMeasurement
 
     private const string Watched = "watched/";
 
-    private static readonly TimeSpan Life = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Driver = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Warmup = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Measured = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan LateMax = TimeSpan.FromMinutes(2);
@@ -47,7 +47,7 @@ internal static class SteadyExpiryMeasurement
             {
                 if (change.Kind == ChangeKind.Expired && sent.TryRemove(change.Key, out var at) && IsMeasured(at))
                 {
-                    late.Add(clock.Elapsed - at - Life);
+                    late.Add(clock.Elapsed - at - Driver);
                 }
             }
         }
@@ -70,7 +70,7 @@ internal static class SteadyExpiryMeasurement
         using var connection = await HttpConnection.ConnectAsync(address, CancellationToken.None);
         var value = new byte[256];
         var count = 0;
-        for (var number = 0; clock.Elapsed is var at && at < Warmup + Measured + (2 * Life); number++)
+        for (var number = 0; clock.Elapsed is var at && at < Warmup + Measured + (2 * Driver); number++)
         {
             var isWatched = number % WatchedEvery == 0;
             var key = $"{(isWatched ? Watched : "other/")}{client}/{number}";
@@ -79,7 +79,7 @@ internal static class SteadyExpiryMeasurement
                 sent[Key.FromText(key)] = at;
             }
 
-            var answer = await connection.SendAsync(HttpRequestText.Of("PUT", address, $"/v1/kv/{key}?expires-after={Life.TotalSeconds}s", value), CancellationToken.None);
+            var answer = await connection.SendAsync(HttpRequestText.Of("PUT", address, $"/v1/kv/{key}?expires-after={Driver.TotalSeconds}s", value), CancellationToken.None);
             count += answer.IsSuccess && IsMeasured(at) ? 1 : 0;
             if (!answer.IsSuccess)
             {

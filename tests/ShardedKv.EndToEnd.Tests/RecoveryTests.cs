@@ -88,10 +88,10 @@ public sealed class RecoveryTests(ITestOutputHelper output) : IDisposable
     /// <summary>One of the nodes first returns with its old data.</summary>
     private static async Task ReplaceAsync(List<TestNode> lost, List<TestNode> survivors)
     {
-        foreach (var life in new[] { 1, 2 })
+        foreach (var driver in new[] { 1, 2 })
         {
             // In its second life it reaches no survivor.
-            if (life == 2)
+            if (driver == 2)
             {
                 await lost[0].KillAsync();
                 survivors.ForEach(node => Signals.Send(node.ProcessId, Signals.Stop));

@@ -1,4 +1,4 @@
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Scenarios;
 
@@ -66,7 +66,7 @@ public sealed class ListedScenarioTests
                 Network = unreliable ? Unreliable : NetworkProfile.Calm,
                 Faults = [.. Kinds(restarts, partitions)],
                 Load = scenario.Load with { Keys = name == "UnreliableOneKey" ? 1 : clients },
-                Life = scenario.Life with
+                Driver = scenario.Driver with
                 {
                     Compaction = ListedWorld.Compaction(logBytesMax),
                 },

@@ -114,7 +114,7 @@ public sealed class ListedStoryTests
         return new ScriptedWorld(scenario with
         {
             Load = scenario.Load with { Regions = 2 },
-            Life = scenario.Life with { Compaction = ListedWorld.Compaction(logBytes) },
+            Driver = scenario.Driver with { Compaction = ListedWorld.Compaction(logBytes) },
         });
     }
 }

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Simulation.Scenarios;
 
 namespace ShardedKv.Simulation.Tests;
@@ -30,7 +30,7 @@ internal static class ListedWorld
         SnapshotFailPercent = 0,
         AttemptTimeout = TimeSpan.FromSeconds(1),
         Raft = new() { Self = default },
-        Life = new LifeOptions(),
+        Driver = new DriverOptions(),
         Limits = new(),
     };
 

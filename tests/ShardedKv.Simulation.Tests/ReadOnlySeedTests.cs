@@ -43,7 +43,7 @@ public sealed class ReadOnlySeedTests
         var world = drawn with
         {
             Faults = [],
-            Life = drawn.Life with { Compaction = new() { EntriesMin = 1, TailEntriesMax = 2, HeldBytesMax = 0 } },
+            Driver = drawn.Driver with { Compaction = new() { EntriesMin = 1, TailEntriesMax = 2, HeldBytesMax = 0 } },
             ReadOnly = drawn.ReadOnly! with { Late = 0, DrainPercent = 0, StayAway = true },
         };
         using var first = new StringWriter(CultureInfo.InvariantCulture);

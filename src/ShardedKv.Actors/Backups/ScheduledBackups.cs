@@ -82,7 +82,7 @@ internal sealed class ScheduledBackups(
         {
             ExchangeAsync = cancellation => ExchangeAsync(scheduler, cancellation),
         };
-        scheduler.Follow(SavedSchedule.Read(directory.Path) ?? scheduler.Schedule);
+        scheduler.Update(SavedSchedule.Read(directory.Path) ?? scheduler.Schedule);
         _address = repository.Address;
         var uploads = new ShardUploads(node, repository, settings.Policy.BytesPerSecond, ended.Token);
         Serve(scheduler, uploads);
@@ -128,7 +128,7 @@ internal sealed class ScheduledBackups(
             await _requests.AnswerAsync(BackupJson.Decode<PointCall>(body), IsInCharge()).ConfigureAwait(false)));
         calls.Handle(NodeCallKind.BackupSchedule, async body =>
         {
-            Action<BackupSchedule> take = condition.LeadsMetaGroup ? scheduler.Learn : scheduler.Follow;
+            Action<BackupSchedule> take = condition.LeadsMetaGroup ? scheduler.Learn : scheduler.Update;
             take(BackupJson.Decode<BackupSchedule>(body));
 
             // An answer with the own points says that they are on this node's disk.

@@ -135,7 +135,7 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
             case LookAround:
                 Greet();
                 Ask();
-                Follow();
+                Update();
                 ReportLoad();
                 break;
             case RegionRestarted:
@@ -218,13 +218,13 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
         }
 
         _meta = meta;
-        Follow();
+        Update();
         _region.Tell(meta);
         _placements.Take(meta);
-        _known.Follow(meta);
+        _known.Update(meta);
     }
 
-    private void Follow()
+    private void Update()
     {
         if (_meta is not null)
         {

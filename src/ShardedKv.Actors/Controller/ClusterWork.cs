@@ -65,7 +65,7 @@ internal sealed class ClusterWork
         };
         _moves = new LeaderMoves(settings.Node, peers, find);
         Node = new ClusterNode<IActorRef>(
-            self, DirectorSettingsOf(settings), () => new RequestId(Guid.NewGuid()),
+            self, PlannerSettingsOf(settings), () => new RequestId(Guid.NewGuid()),
             Random.Shared.NextInt64(long.MaxValue / 2), host);
     }
 
@@ -197,7 +197,7 @@ internal sealed class ClusterWork
         }
     }
 
-    public static DirectorSettings DirectorSettingsOf(ShardedKvSettings settings) => new(
+    public static PlannerSettings PlannerSettingsOf(ShardedKvSettings settings) => new(
         new BootstrapRecord(default, []), "", settings.Shards, settings.Groups, settings.ReplicationFactor, settings.Limits)
     {
         PlanTimeLimit = settings.PlanTimeLimit,
@@ -221,7 +221,7 @@ internal sealed class ClusterWork
         if (term is { } led)
         {
             // Like the node, it has a thread of its own, so that it works while the thread pool is starved.
-            var core = new ControllerCore(_settings.Node, led, DirectorSettingsOf(_settings), _settings.SpreadLeaders);
+            var core = new ControllerCore(_settings.Node, led, PlannerSettingsOf(_settings), _settings.SpreadLeaders);
             Controller = _context.ActorOf(
                 Props.Create(() => new ControllerActor(core)).WithDispatcher(_context.Props.Dispatcher),
                 $"controller-{++_controllers}");

@@ -31,7 +31,7 @@ internal sealed class DnsContacts
 
     /// <returns>Null if no DNS name is set.</returns>
     /// <exception cref="SettingsException">The other nodes could not reach this one by its IP address.</exception>
-    public static GatheringOptions? ForNode(ExtendedActorSystem system, DnsBootstrap? dns)
+    public static FormationOptions? ForNode(ExtendedActorSystem system, DnsBootstrap? dns)
     {
         if (dns is null)
         {
@@ -53,12 +53,12 @@ internal sealed class DnsContacts
         }
 
         var contacts = new DnsContacts(system, dns, address.AddressFamily, new IPEndPoint(address, port));
-        return new GatheringOptions(dns.RequireNodeCount(), contacts.LookUpAsync);
+        return new FormationOptions(dns.RequireNodeCount(), contacts.LookUpAsync);
     }
 
     /// <returns>Null if no DNS name is set.</returns>
     /// <exception cref="SettingsException">The nodes' port is not known.</exception>
-    public static GatheringOptions? ForClient(ExtendedActorSystem system, DnsBootstrap? dns)
+    public static FormationOptions? ForClient(ExtendedActorSystem system, DnsBootstrap? dns)
     {
         if (dns is { IsService: false, Port: null })
         {
@@ -71,7 +71,7 @@ internal sealed class DnsContacts
             : AddressFamily.InterNetwork;
         return dns is null
             ? null
-            : new GatheringOptions(dns.NodeCount ?? 1, new DnsContacts(system, dns, family, null).LookUpAsync);
+            : new FormationOptions(dns.NodeCount ?? 1, new DnsContacts(system, dns, family, null).LookUpAsync);
     }
 
     public static bool IsWildcard(IPAddress address) =>

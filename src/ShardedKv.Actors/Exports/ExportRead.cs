@@ -1,6 +1,6 @@
 using Akka.Actor;
 using ShardedKv.Actors.Replicas;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Replicas;
 

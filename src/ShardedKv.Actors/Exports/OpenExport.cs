@@ -55,17 +55,17 @@ internal sealed class OpenExport : IDisposable
     /// <param name="isSummary">Gives the <see cref="ShardExport.Summary"/> in place of the whole export.</param>
     /// <exception cref="StoreException">There is no room, or the store or the disk refused.</exception>
     internal static OpenExport Within(
-        DiskRoom room, ShardExport export, HeldStore held, string path, bool isSummary = false)
+        DiskBudget room, ShardExport export, HeldStore held, string path, bool isSummary = false)
     {
         var (pieces, bytes) =
             isSummary ? (export.Summary(), 0) : (export.Pieces(), CopySize.OfPrefix(held, export.ValuePrefix));
-        DiskRoom.Claimed? claim = null;
+        DiskBudget.Claimed? claim = null;
         try
         {
             claim = room.Claim(held.Generation.Store.Path, bytes + MarginBytes, $"export shard {export.Header.Shard.Value}");
             return new OpenExport(export.Header, Spool.Begin(path, Guarded(pieces, claim), held), null);
         }
-        catch (StoreException failure) when (failure.InnerException is NoRoomException && bytes <= MemoryBytesMax)
+        catch (StoreException failure) when (failure.InnerException is DiskFullException && bytes <= MemoryBytesMax)
         {
             if (InMemory(pieces) is not { } memory)
             {
@@ -82,7 +82,7 @@ internal sealed class OpenExport : IDisposable
         }
     }
 
-    private static IEnumerable<byte[]> Guarded(IEnumerable<byte[]> pieces, DiskRoom.Claimed claim)
+    private static IEnumerable<byte[]> Guarded(IEnumerable<byte[]> pieces, DiskBudget.Claimed claim)
     {
         using (claim)
         {

@@ -1,7 +1,7 @@
 using ShardedKv.Actors.Messages;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Engine.HandOff;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 
 namespace ShardedKv.Actors.HandOff;
 

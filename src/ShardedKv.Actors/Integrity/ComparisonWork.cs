@@ -10,13 +10,13 @@ namespace ShardedKv.Actors.Integrity;
 
 /// <summary>Does what a <see cref="StateComparisons"/> decides: tells nodes what the replicas here noted, and the operator what differs.</summary>
 /// <param name="withdraw">A replica here must serve no more.</param>
-internal sealed class ComparisonWork(PeerTable peers, ILoggingAdapter log, Action<GroupId, StateVerdict.SelfDiffers> withdraw)
+internal sealed class ComparisonWork(PeerTable peers, ILoggingAdapter log, Action<GroupId, HashComparison.SelfDiffers> withdraw)
 {
     private readonly StateComparisons _comparisons = new();
 
     /// <summary>As in <see cref="StateComparisons"/>.</summary>
     public void Noted(CheckpointReport noted, Membership members, IEnumerable<NodeName> nodes, MonotonicTime now) =>
-        Judge(noted.Group, _comparisons.HandleLocalCheckpoint(noted, members, nodes, now));
+        Evaluate(noted.Group, _comparisons.HandleLocalCheckpoint(noted, members, nodes, now));
 
     /// <param name="membersOf">Null for a group without a running replica here.</param>
     public void Read(PeerMessage peerMessage, Func<GroupId, Membership?> membersOf)
@@ -34,7 +34,7 @@ internal sealed class ComparisonWork(PeerTable peers, ILoggingAdapter log, Actio
 
         foreach (var noted in reports)
         {
-            Judge(noted.Group, _comparisons.HandlePeerCheckpoint(noted, membersOf(noted.Group)));
+            Evaluate(noted.Group, _comparisons.HandlePeerCheckpoint(noted, membersOf(noted.Group)));
         }
     }
 
@@ -50,19 +50,19 @@ internal sealed class ComparisonWork(PeerTable peers, ILoggingAdapter log, Actio
         }
     }
 
-    private void Judge(GroupId group, StateVerdict? verdict)
+    private void Evaluate(GroupId group, HashComparison? verdict)
     {
         switch (verdict)
         {
-            case StateVerdict.SelfDiffers differs:
+            case HashComparison.SelfDiffers differs:
                 withdraw(group, differs);
                 break;
-            case StateVerdict.OthersDiffer others:
+            case HashComparison.OthersDiffer others:
                 log.Error(
                     "Group {0}: the state of {1} at {2} differs from that of the majority",
                     group, string.Join(", ", others.Replicas), others.At);
                 break;
-            case StateVerdict.Undecided undecided:
+            case HashComparison.Undecided undecided:
                 log.Error(
                     "Group {0}: the states of {1} at {2} differ and no majority agrees; compare their data before trusting any",
                     group, string.Join(", ", undecided.Replicas), undecided.At);

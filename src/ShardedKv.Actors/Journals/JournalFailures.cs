@@ -3,7 +3,7 @@ using Akka.Pattern;
 using Microsoft.Data.Sqlite;
 using ShardedKv.Core.Failures;
 using ShardedKv.Core.Wire;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Raft;
 using ShardedKv.Raft.Messages;
 using ShardedKv.Storage;
@@ -31,8 +31,8 @@ internal static class JournalFailures
     /// <remarks>
     /// If the exception has several causes, a failed sync or damage takes precedence over a resource shortage.
     /// </remarks>
-    public static LifeEnd StopReasonOf(Exception cause) =>
-        KnownStopReasonOf(cause) ?? (IsShortage(cause) ? LifeEnd.ResourceShortage : LifeEnd.JournalRefused);
+    public static StopCause StopReasonOf(Exception cause) =>
+        KnownStopReasonOf(cause) ?? (IsShortage(cause) ? StopCause.ResourceShortage : StopCause.JournalRefused);
 
     /// <summary>
     /// Whether this is an expected failure of the disk or database, which its message explains. A stack trace from each
@@ -46,16 +46,16 @@ internal static class JournalFailures
 
     // The first recognized cause wins, because a failed sync may be reported together with the failed rollback that
     // followed it.
-    private static LifeEnd? KnownStopReasonOf(Exception? cause) => cause switch
+    private static StopCause? KnownStopReasonOf(Exception? cause) => cause switch
     {
         null => null,
-        SqliteException { SqliteExtendedErrorCode: FileNotSynced or DirectoryNotSynced } => LifeEnd.JournalNotSynced,
-        LogException { Failure: LogFailure.SyncFailed } => LifeEnd.JournalNotSynced,
-        LogException { Failure: LogFailure.Damaged or LogFailure.UnknownFormat } => LifeEnd.JournalDamaged,
-        RecoveryException { StoreIsBehind: true } => LifeEnd.StoreBehind,
-        SqliteException { SqliteErrorCode: Corrupt or NotADatabase } => LifeEnd.JournalDamaged,
-        RecoveryException or CoreFormatException or MessageFormatException => LifeEnd.JournalDamaged,
-        InvariantException => LifeEnd.Broken,
+        SqliteException { SqliteExtendedErrorCode: FileNotSynced or DirectoryNotSynced } => StopCause.JournalNotSynced,
+        LogException { Failure: LogFailure.SyncFailed } => StopCause.JournalNotSynced,
+        LogException { Failure: LogFailure.Damaged or LogFailure.UnknownFormat } => StopCause.JournalDamaged,
+        ReplayException { StoreIsBehind: true } => StopCause.StoreBehind,
+        SqliteException { SqliteErrorCode: Corrupt or NotADatabase } => StopCause.JournalDamaged,
+        ReplayException or CoreFormatException or MessageFormatException => StopCause.JournalDamaged,
+        InvariantException => StopCause.Broken,
         AggregateException all =>
             all.InnerExceptions.Select(KnownStopReasonOf).FirstOrDefault(static end => end is not null),
         _ => KnownStopReasonOf(cause.InnerException),

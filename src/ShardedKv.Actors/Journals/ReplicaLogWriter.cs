@@ -3,7 +3,7 @@ using Akka.Event;
 using Akka.Persistence;
 using ShardedKv.Actors.Serialization;
 using ShardedKv.Actors.Settings;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Storage;
 using ShardedKv.Storage.Logs;
 

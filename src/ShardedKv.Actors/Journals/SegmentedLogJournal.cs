@@ -6,7 +6,7 @@ using Akka.Persistence;
 using Akka.Persistence.Journal;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Core.Failures;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Storage;
 using ShardedKv.Storage.Logs;
 
@@ -181,7 +181,7 @@ internal sealed class SegmentedLogJournal : AsyncWriteJournal
         lock (_opening)
         {
             var failure = _events is { } events ? events.Status.Failure : _failure;
-            if (failure is not null && JournalFailures.StopReasonOf(failure) == LifeEnd.ResourceShortage)
+            if (failure is not null && JournalFailures.StopReasonOf(failure) == StopCause.ResourceShortage)
             {
                 _log.Warning("Reopening the journal after this failure: {0}", ResourceShortage.Describe(failure));
                 _failure = failure;

@@ -4,7 +4,7 @@ using Akka.Persistence;
 using Akka.Persistence.Sql.Journal;
 using Microsoft.Data.Sqlite;
 using ShardedKv.Actors.Settings;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 
 namespace ShardedKv.Actors.Journals;
 
@@ -51,7 +51,7 @@ internal sealed class SqlJournal(Config config) : SqlWriteJournal(WithTimeouts(c
         }
         catch (Exception failure)
         {
-            if (JournalFailures.StopReasonOf(failure) == LifeEnd.JournalNotSynced)
+            if (JournalFailures.StopReasonOf(failure) == StopCause.JournalNotSynced)
             {
                 _unsynced ??= failure;
             }

@@ -14,7 +14,7 @@ internal sealed record NodeReport(string Node, string HttpAddress, string Remoti
     /// <summary>Its disk is full: it takes no writes.</summary>
     public bool RefusesWrites { get; init; }
 
-    /// <inheritdoc cref="Storage.Snapshots.DiskRoom.RefusesCopies"/>
+    /// <inheritdoc cref="Storage.Snapshots.DiskBudget.RefusesCopies"/>
     public bool RefusesCopies { get; init; }
 
     /// <summary>The node is about to stop, and is to lead nothing any more.</summary>

@@ -72,7 +72,7 @@ internal sealed class GroupCounters
 
     /// <summary>Whom the replica takes for its group's leader. One caller at a time.</summary>
     /// <param name="status">Null: it is down.</param>
-    public void Follow(ReplicaStatus? status)
+    public void Update(ReplicaStatus? status)
     {
         var seen = status is null ? Down : (int)(status.Leader is not { } leader ? LeaderSeen.None : leader == status.Self ? LeaderSeen.Here : LeaderSeen.Other);
         Volatile.Write(ref _leader, seen);

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Raft;
 using ShardedKv.Storage.Logs;
 using ShardedKv.Storage.Memory;
@@ -15,7 +15,7 @@ internal sealed class NodeMeter : IDisposable
     private readonly ConcurrentDictionary<GroupId, GroupCounters> _groups = new();
     private int _refused;
     private long _freeBytes = -1;
-    private volatile IReadOnlyDictionary<LifeEnd, int> _down = new Dictionary<LifeEnd, int>();
+    private volatile IReadOnlyDictionary<StopCause, int> _down = new Dictionary<StopCause, int>();
 
     /// <param name="node">The tag of the meter itself and of every measurement.</param>
     /// <param name="memory">Of all stores of the node.</param>
@@ -51,7 +51,7 @@ internal sealed class NodeMeter : IDisposable
 
     public RequestInstruments Requests { get; }
 
-    public JournalPace Journal { get; } = new();
+    public LogLatency Journal { get; } = new();
 
     /// <summary>The newest <see cref="GroupCounters.WrittenAt"/>.</summary>
     public long WrittenAt => _groups.Aggregate(0L, (newest, group) => Math.Max(newest, group.Value.WrittenAt));
@@ -67,7 +67,7 @@ internal sealed class NodeMeter : IDisposable
     /// <param name="bytes">Null: not known now.</param>
     public void Free(long? bytes) => Volatile.Write(ref _freeBytes, bytes ?? -1);
 
-    public void Down(IReadOnlyDictionary<LifeEnd, int> byEnd) => _down = byEnd;
+    public void Down(IReadOnlyDictionary<StopCause, int> byEnd) => _down = byEnd;
 
     public void Dispose() => Meter.Dispose();
 

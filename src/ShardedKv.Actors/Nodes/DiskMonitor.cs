@@ -8,7 +8,7 @@ using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Time;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
 
@@ -106,7 +106,7 @@ internal sealed class DiskMonitor(
         SetReport(
             settings.Node, own with { IsStopping = _isStopping, Reserve = _watch.Reserve, LastPoint = _lastPoint });
         peers.TellAll(new DiskIs(Own));
-        condition.RefusesWrites = Known.Reports.Values.Any(disk => !disk.HasRoom)
+        condition.RefusesWrites = Known.Reports.Values.Any(disk => !disk.HasSpace)
             && replicas.All.Any(replica => replica.LacksDiskSpace(Known.Reports));
     }
 

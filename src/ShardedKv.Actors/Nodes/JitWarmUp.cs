@@ -47,7 +47,7 @@ internal sealed class JitWarmUp(ShardedKvSettings settings, ILoggingAdapter log)
             LeaderWarmUp.Run(new Caller(null, default), cluster, settings.Raft, ReplicaSpec.OptionsOf(settings));
             ControllerWarmUp.Run(
                 settings.Node, cluster, new BootstrapRecord(cluster.Cluster, []),
-                ClusterWork.DirectorSettingsOf(settings));
+                ClusterWork.PlannerSettingsOf(settings));
 
             // A socket captures a stack trace when its peer disconnects. The first capture is slow, because it reads
             // the debugging symbols of every assembly on the stack.

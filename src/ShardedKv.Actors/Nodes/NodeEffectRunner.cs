@@ -75,7 +75,7 @@ internal sealed class NodeEffectRunner(
             case NodeEffect.Publish { State: var state }:
                 placements.Take(state);
                 _warmUp.StartOnce(state);
-                spec.Condition.Access.Follow(state);
+                spec.Condition.Access.Update(state);
                 spec.ControllerProxy.Tell(new MetaIs(state));
                 break;
             case NodeEffect.Elected:
@@ -104,7 +104,7 @@ internal sealed class NodeEffectRunner(
     private void Connect(MetaState meta)
     {
         node.Histories.Publish();
-        node.Self = node.Standby.Follow(meta, node.Self, node.Peers);
+        node.Self = node.Standby.Update(meta, node.Self, node.Peers);
         node.Connections.Reconcile(meta, node.Self, node.Replicas.Hosted(), node.Core.Entry.DrainedReason is not null);
         pace.Changed(spec.Clock.Now);
         CompareSettingsOnce(meta);

@@ -12,7 +12,7 @@ internal static class NodeIdentity
 {
     /// <summary>Builds the identity of a client node, which accepts no connections.</summary>
     public static PeerIdentity OfClient(ShardedKvSettings settings, ActorSystem system, ILinkTransport links) =>
-        new(settings.Node, new IncarnationId(Guid.NewGuid()), null, AddressOf(system, links), "") { IsClient = true };
+        new(settings.Node, new DirectoryId(Guid.NewGuid()), null, AddressOf(system, links), "") { IsClient = true };
 
     /// <param name="links">The transport of the node's links, or null if it has none.</param>
     public static PeerIdentity Of(

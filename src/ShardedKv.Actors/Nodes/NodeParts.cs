@@ -53,20 +53,20 @@ internal sealed class NodeParts : IDisposable
     {
         (_spec, _log) = (spec, context.GetLogger());
         var (settings, directory, clock, region) = (spec.Settings, spec.Directory, spec.Clock, spec.Region);
-        Self = NodeIdentity.Of(settings, directory, context.System, spec.Door?.Links);
+        Self = NodeIdentity.Of(settings, directory, context.System, spec.Acceptor?.Links);
         var record = Self.Record();
         Peers = new PeerTable(clock, settings.Node);
         spec.Calls.SendThrough(Peers);
         var entry = new ClusterEntry(
             record, [.. settings.BootstrapNodes.Select(n => n.Name)], directory.Bootstrap,
             ClusterAges.NewId(Guid.NewGuid(), clock.Wall), directory.Path,
-            listens: spec.Door?.Links is TcpLinks,
+            listens: spec.Acceptor?.Links is TcpLinks,
             new HistoryStart(HistoryFile.Read(directory.Path), directory.ReplicaRecords.Count > 0),
             Self.RestoresOnStart);
         Histories = new HistoryTracker(spec, this, context.System, _log);
-        var isListed = DecidedSettings.GatheringOf(context.System) is null && settings.Dns is null;
+        var isListed = DecidedSettings.FormationOf(context.System) is null && settings.Dns is null;
         Founding = new SecondClusterGuard(spec, this, timers, isListed);
-        Connections = new PeerConnections(context, settings, clock, region, Peers, spec.Door?.Links, _log)
+        Connections = new PeerConnections(context, settings, clock, region, Peers, spec.Acceptor?.Links, _log)
         {
             Reads = spec.Regions.Shared,
             Failover = spec.Regions.Failover,
@@ -140,7 +140,7 @@ internal sealed class NodeParts : IDisposable
             Connections.Connect(Self, first.Name, first.Address, Replicas.Hosted());
         }
 
-        _spec.Door?.AcceptFor(node);
+        _spec.Acceptor?.AcceptFor(node);
         Run(Core.Begin(saved));
         Founding.Check();
     }

@@ -49,7 +49,7 @@ internal sealed class NodeReporter(NodeSpec spec, RunningFetches fetches)
         var (running, fetchRate) = fetches.Report();
         return new(spec.Settings.Node.Value, self.HttpAddress, self.Address, ReplicaRows.Of(node.Replicas.Replicas))
         {
-            RefusesWrites = !disks.Own.HasRoom,
+            RefusesWrites = !disks.Own.HasSpace,
             RefusesCopies = node.Replicas.DiskCapacity.RefusesCopies,
             IsStopping = disks.Own.IsStopping,
             JournalWriteMilliseconds = (long)disks.Own.WriteTime.TotalMilliseconds,

@@ -56,7 +56,7 @@ internal sealed class ReplicaHost : IDisposable
         _node = new NodeReplicas<IActorRef>(
             settings.Node, directory.Incarnation, _records, UnsyncedJournal.IsMarked(directory.Path),
             hasServer: settings.Journal == JournalKind.PostgreSql);
-        var room = DiskCapacity = new DiskRoom(
+        var room = DiskCapacity = new DiskBudget(
             settings.Node.Value, settings.DiskFreeBytesMin, settings.DiskFreePercentMin);
         var engines = new StoreEngines(settings.Engine, directory, room, log);
         _starter = new ReplicaStarter(context, settings, _records, clock, region, peers, meter, room, engines, saved);
@@ -73,7 +73,7 @@ internal sealed class ReplicaHost : IDisposable
 
     public DiskMonitor Disks { get; }
 
-    public DiskRoom DiskCapacity { get; }
+    public DiskBudget DiskCapacity { get; }
 
     public Liveness Liveness => _liveness.Rules;
 
@@ -268,7 +268,7 @@ internal sealed class ReplicaHost : IDisposable
         }
     }
 
-    private void Withdraw(GroupId group, StateVerdict.SelfDiffers differs)
+    private void Withdraw(GroupId group, HashComparison.SelfDiffers differs)
     {
         _node.Withdraw(group, differs);
         CarryOut();

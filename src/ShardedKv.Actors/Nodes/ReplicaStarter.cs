@@ -22,7 +22,7 @@ namespace ShardedKv.Actors.Nodes;
 /// </summary>
 internal sealed class ReplicaStarter(
     IActorContext context, ShardedKvSettings settings, ReplicaRecords records, NodeClock clock, IActorRef region,
-    PeerTable peers, NodeMeter meter, DiskRoom room, StoreEngines engines, StandbyRecord? saved)
+    PeerTable peers, NodeMeter meter, DiskBudget room, StoreEngines engines, StandbyRecord? saved)
 {
     /// <summary>
     /// Limits concurrent scans, so that the rest of the node's few disk threads stay free for requests on single keys.

@@ -55,22 +55,22 @@ internal sealed class SecondClusterGuard(NodeSpec spec, NodeParts node, ITimerSc
     /// <summary>Call at the start, on each tick of the node, and on <see cref="NodeTimer.Founding"/>.</summary>
     public void Check()
     {
-        if (!node.IsOpen || spec.Door is not { } door)
+        if (!node.IsOpen || spec.Acceptor is not { } acceptor)
         {
             return;
         }
 
         if (node.Core.Entry.IsListening)
         {
-            Listen(door);
+            Listen(acceptor);
         }
         else if (isListed && node.Meta is not null && spec.Settings.BootstrapNodes is [var first, ..]
             && first.Name != spec.Settings.Node && !node.Peers.Contains(first.Name)
-            && door.Links.AddressOf(first.Address) is { } address)
+            && acceptor.Links.AddressOf(first.Address) is { } address)
         {
             if (MayCall)
             {
-                _call = CallAsync(door.Links, address, HelloTo(first));
+                _call = CallAsync(acceptor.Links, address, HelloTo(first));
             }
 
             timers.StartSingleTimer(NodeTimer.Founding, NodeTimer.Founding, CallInterval);
@@ -103,7 +103,7 @@ internal sealed class SecondClusterGuard(NodeSpec spec, NodeParts node, ITimerSc
 
     private void ObjectTo(ClusterCall call, string address)
     {
-        if (MayCall && IsClusterWorking && address.Length > 0 && spec.Door is { } door)
+        if (MayCall && IsClusterWorking && address.Length > 0 && spec.Acceptor is { } acceptor)
         {
             var objection = new PeerWire.Hello(node.Self, 0, 0)
             {
@@ -111,16 +111,16 @@ internal sealed class SecondClusterGuard(NodeSpec spec, NodeParts node, ITimerSc
                 ObjectedAt = TimeOfDay,
                 History = node.Histories.View.ReportTo(call.From),
             };
-            _call = CallAsync(door.Links, address, objection);
+            _call = CallAsync(acceptor.Links, address, objection);
         }
     }
 
     // The time counts from the opening of the port, so that it overlaps the rest of the start.
-    private void Listen(LinkDoor door)
+    private void Listen(LinkAcceptor acceptor)
     {
         _begunAt ??= Now;
         var time = (long)spec.Settings.ListenFor.TotalMilliseconds;
-        if (Now >= (door.HadCallers ? _begunAt + (CallerFactor * time) : door.OpenedAt + time))
+        if (Now >= (acceptor.HadCallers ? _begunAt + (CallerFactor * time) : acceptor.OpenedAt + time))
         {
             node.Run(node.Core.TellEntry(entry => entry.StopListening()));
         }

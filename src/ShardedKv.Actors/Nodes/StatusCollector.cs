@@ -104,7 +104,7 @@ internal sealed class StatusCollector(NodeName self, PeerTable peers, ITimerSche
             LinkWarnings = Network.Warnings is [_, ..] warnings ? warnings : null,
             RedundancyWarning = Network.WithFragility(status.RedundancyWarning),
         };
-        status = status with { Health = HealthJudge.Of(status, now: DateTimeOffset.UtcNow) };
+        status = status with { Health = HealthEvaluator.Of(status, now: DateTimeOffset.UtcNow) };
         foreach (var asker in round.Askers)
         {
             asker(status);

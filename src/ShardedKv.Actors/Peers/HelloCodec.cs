@@ -3,7 +3,7 @@ using ShardedKv.Actors.Links;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Histories;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
 
@@ -32,7 +32,7 @@ internal static class HelloCodec
         FirstIncarnation = hello.First is { } first
             ? ByteString.CopyFrom(first.Incarnation.Value.ToByteArray())
             : ByteString.Empty,
-        DiskIsFull = !hello.Disk.HasRoom,
+        DiskIsFull = !hello.Disk.HasSpace,
         DiskReserve = (uint)hello.Disk.Reserve,
         JournalWriteMs = (uint)hello.Disk.WriteTime.TotalMilliseconds,
         IsStopping = hello.Disk.IsStopping,
@@ -63,7 +63,7 @@ internal static class HelloCodec
         return new PeerWire.Hello(
             new PeerIdentity(
                 new NodeName(hello.Node),
-                new IncarnationId(new Guid(hello.Incarnation.Span)),
+                new DirectoryId(new Guid(hello.Incarnation.Span)),
                 hello.Cluster.IsEmpty ? null : new ClusterId(new Guid(hello.Cluster.Span)),
                 hello.Address,
                 hello.HttpAddress)
@@ -84,7 +84,7 @@ internal static class HelloCodec
             CalleeAddress = hello.CalleeAddress,
             First = hello.FirstIncarnation.IsEmpty
                 ? null
-                : new NameClaim(new IncarnationId(new Guid(hello.FirstIncarnation.Span)), hello.FirstAddress),
+                : new NameClaim(new DirectoryId(new Guid(hello.FirstIncarnation.Span)), hello.FirstAddress),
             Disk = new DiskReport(!hello.DiskIsFull, TimeSpan.FromMilliseconds(hello.JournalWriteMs))
             {
                 IsStopping = hello.IsStopping,

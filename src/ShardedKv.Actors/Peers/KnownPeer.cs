@@ -6,7 +6,7 @@ namespace ShardedKv.Actors.Peers;
 /// <summary>Describes the process that the cluster recognizes as a peer.</summary>
 /// <param name="Addresses">The addresses from which the peer is fully trusted. If it is empty, any address is
 /// accepted.</param>
-internal sealed record KnownPeer(IncarnationId Incarnation, ImmutableArray<string> Addresses)
+internal sealed record KnownPeer(DirectoryId Incarnation, ImmutableArray<string> Addresses)
 {
     /// <summary>Decides from which addresses a registered node is trusted.</summary>
     /// <remarks>

@@ -55,12 +55,12 @@ internal sealed class PeerAdmission(
     public void HandleHello(PeerWire.Hello hello)
     {
         var verdict = CheckHello(hello);
-        if (verdict == ClaimVerdict.IsSecond)
+        if (verdict == NameClaimResult.IsSecond)
         {
             context.Sender.Tell(hellos.Self.NameTakenHello(_claim.Holder), context.Self);
         }
 
-        if (verdict != ClaimVerdict.IsNode)
+        if (verdict != NameClaimResult.IsNode)
         {
             return;
         }
@@ -105,9 +105,9 @@ internal sealed class PeerAdmission(
 
         switch (CheckHello(hello))
         {
-            case ClaimVerdict.IsNode:
+            case NameClaimResult.IsNode:
                 break;
-            case ClaimVerdict.IsSecond:
+            case NameClaimResult.IsSecond:
                 // The connection times out by itself, because no link admits it. Closing it now could lose this hello.
                 connection.SendHello(hellos.Self.NameTakenHello(_claim.Holder));
                 return;
@@ -152,7 +152,7 @@ internal sealed class PeerAdmission(
         // Hellos from before the peer's restart may still arrive through a slow relay after it has reconnected.
         var isOther = hello.Link != hellos.KnownLink && end.IsUp;
         if ((isOther && options.Clock() - end.DirectHeardAt < RouteSelector.Grace.TotalMilliseconds)
-            || CheckHello(hello) != ClaimVerdict.IsNode)
+            || CheckHello(hello) != NameClaimResult.IsNode)
         {
             return false;
         }
@@ -177,7 +177,7 @@ internal sealed class PeerAdmission(
 
     /// <summary>Decides whether the sender of a hello is this link's peer, and updates the trust in it.</summary>
     /// <returns>Null if the hello is rejected before its claim to the name is considered.</returns>
-    private ClaimVerdict? CheckHello(PeerWire.Hello hello)
+    private NameClaimResult? CheckHello(PeerWire.Hello hello)
     {
         if (hello.Identity.Node != options.Peer)
         {
@@ -204,9 +204,9 @@ internal sealed class PeerAdmission(
 
         var verdict = _claim.CheckClaim(
             hello.Identity, new MonotonicTime(end.HeardAt), new MonotonicTime(options.Clock()));
-        _contact = verdict == ClaimVerdict.IsNode ? contact : _contact;
+        _contact = verdict == NameClaimResult.IsNode ? contact : _contact;
         delivery.Trust = Trust;
-        if (verdict == ClaimVerdict.IsNode)
+        if (verdict == NameClaimResult.IsNode)
         {
             hellos.Quarantine.HandlePeerQuarantine(hello.QuarantinedUid);
         }

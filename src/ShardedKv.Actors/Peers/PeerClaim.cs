@@ -37,15 +37,15 @@ internal sealed class PeerClaim(TimeSpan proof, ILoggingAdapter log)
     /// would take it for the node's return, and count the first process's data as lost.
     /// </summary>
     /// <param name="heardAt">When data last arrived on the link.</param>
-    public ClaimVerdict CheckClaim(PeerIdentity peer, MonotonicTime heardAt, MonotonicTime now)
+    public NameClaimResult CheckClaim(PeerIdentity peer, MonotonicTime heardAt, MonotonicTime now)
     {
         var claim = new NameClaim(peer.Incarnation, peer.Address);
-        var verdict = _claims.Judge(claim, isKnown: _known is not null && Trust == PeerTrust.All, heardAt, now);
-        if (verdict == ClaimVerdict.IsNode)
+        var verdict = _claims.Evaluate(claim, isKnown: _known is not null && Trust == PeerTrust.All, heardAt, now);
+        if (verdict == NameClaimResult.IsNode)
         {
             UpdateTrust(peer);
         }
-        else if (verdict == ClaimVerdict.IsSecond && _second != claim)
+        else if (verdict == NameClaimResult.IsSecond && _second != claim)
         {
             _second = claim;
             log.Error(
@@ -71,7 +71,7 @@ internal sealed class PeerClaim(TimeSpan proof, ILoggingAdapter log)
     {
         var before = _identity == peer ? Trust : PeerTrust.All;
         _identity = peer;
-        Trust = PeerTrusts.Judge(peer, _known);
+        Trust = PeerTrusts.Evaluate(peer, _known);
         if (Trust == PeerTrust.NodeMessages && before != Trust)
         {
             log.Info(

@@ -5,7 +5,7 @@ namespace ShardedKv.Actors.Peers;
 /// <summary>Describes a node to its peers. It is part of every hello.</summary>
 /// <param name="Cluster">Null while the node belongs to no cluster.</param>
 internal sealed record PeerIdentity(
-    NodeName Node, IncarnationId Incarnation, ClusterId? Cluster, string Address, string HttpAddress)
+    NodeName Node, DirectoryId Incarnation, ClusterId? Cluster, string Address, string HttpAddress)
 {
     /// <summary>The value of <see cref="NodeRecord.Zone"/>.</summary>
     public string Zone { get; init; } = "";

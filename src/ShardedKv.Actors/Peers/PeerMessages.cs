@@ -5,7 +5,7 @@ using ShardedKv.Actors.Traces;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Bootstrap;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;

@@ -19,7 +19,7 @@ internal enum PeerTrust
 internal static class PeerTrusts
 {
     /// <param name="known">The cluster's record of the peer, or null if it has none yet.</param>
-    public static PeerTrust Judge(PeerIdentity peer, KnownPeer? known) =>
+    public static PeerTrust Evaluate(PeerIdentity peer, KnownPeer? known) =>
         known is not null && (known.Incarnation != peer.Incarnation || !known.IsAt(peer.Address))
             ? PeerTrust.NodeMessages
             : PeerTrust.All;

@@ -3,7 +3,7 @@ using Akka.Event;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Histories;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Routing;
 
 namespace ShardedKv.Actors.Peers;

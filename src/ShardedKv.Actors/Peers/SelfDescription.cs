@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using ShardedKv.Engine.Bootstrap;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Routing;
 
 namespace ShardedKv.Actors.Peers;

@@ -7,7 +7,7 @@ using ShardedKv.Actors.Threads;
 using ShardedKv.Actors.Traces;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Collections;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Engine.Routing;

@@ -59,7 +59,7 @@ internal sealed class RegionStore(
     private async Task<KvReply> AnsweredInAsync(
         BlockingCall call, KvRequest request, TimeSpan within, CancellationToken cancellation)
     {
-        var answer = call.Follow(() =>
+        var answer = call.Update(() =>
         {
             // The caller has nothing else to do, so it runs the region even if the pool is busy.
             using var stretch = RequestThreads.BeginBeforeBlocking();

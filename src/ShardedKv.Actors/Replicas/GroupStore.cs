@@ -8,7 +8,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Cuts;
 using ShardedKv.Engine.Groups;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Engine.Store;
@@ -19,7 +19,7 @@ using ShardedKv.Storage.Directories;
 using ShardedKv.Storage.Files;
 using ShardedKv.Storage.Snapshots;
 using ShardedKv.Storage.Stores;
-using StoreState = ShardedKv.Engine.Life.StoreState;
+using StoreState = ShardedKv.Engine.Drivers.StoreState;
 
 namespace ShardedKv.Actors.Replicas;
 
@@ -147,13 +147,13 @@ internal sealed class GroupStore : IDisposable
     /// called from any thread. The caller must have made sure that the store is current enough.</summary>
     /// <returns>Null if this group does not serve the shard.</returns>
     /// <exception cref="StoreException">The store cannot be read, or the disk refused the export's file.</exception>
-    public OpenExport? OpenExport(ShardId shard, ClusterId cluster, DiskRoom room, bool isSummary = false) =>
+    public OpenExport? OpenExport(ShardId shard, ClusterId cluster, DiskBudget room, bool isSummary = false) =>
         OpenExport(HoldLong(), shard, cluster, [], room, isSummary);
 
     /// <summary>Opens an export of the shard from the snapshot of a backup's cut. It takes ownership of
     /// <paramref name="held"/>.</summary>
     public OpenExport? OpenExport(
-        HeldStore held, ShardId shard, ClusterId cluster, ImmutableArray<CutDecision> decisions, DiskRoom room,
+        HeldStore held, ShardId shard, ClusterId cluster, ImmutableArray<CutDecision> decisions, DiskBudget room,
         bool isSummary = false)
     {
         try
@@ -191,7 +191,7 @@ internal sealed class GroupStore : IDisposable
             if (Files.IsUncertain)
             {
                 return new StoreEvent.Failed(
-                    LifeEnd.StoreRefused,
+                    StopCause.StoreRefused,
                     $"a disk error prevented installing {snapshot} as the replica's store: {failure.Message}");
             }
 

@@ -11,12 +11,11 @@ using ShardedKv.Actors.Scrubs;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Failures;
 using ShardedKv.Core.Life;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
-using ReplicaRecovery = ShardedKv.Engine.Life.Recovery;
 
 namespace ShardedKv.Actors.Replicas;
 
@@ -36,7 +35,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
 {
     private readonly ReplicaSpec _spec;
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly ReplicaRecovery _recovery;
+    private readonly RaftReplay _recovery;
 
     // These fields are set once the store is open.
     private StoreOpened _opened = null!;
@@ -53,7 +52,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
         PersistenceId = spec.PersistenceId;
         JournalPluginId = spec.Settings.JournalPluginId;
         SnapshotPluginId = "akka.persistence.no-snapshot-store";
-        _recovery = new ReplicaRecovery(spec.Replica, spec.Initial);
+        _recovery = new RaftReplay(spec.Replica, spec.Initial);
         var (self, node) = (Self, Context.Parent);
         Context.ActorOf(Props.Create(() => new StoreActor(spec, self, node)).OnDiskThreads(), "store");
     }
@@ -76,7 +75,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
         _ticks?.Stop();
         _effects?.Cuts.Dispose();
         _effects?.AsIs.Dispose();
-        _spec.Counters.Follow(null);
+        _spec.Counters.Update(null);
         _spec.Counters.IsSleeping = false;
         _spec.Settings.Memory.Logs.Forget(_spec.Group);
     }
@@ -143,7 +142,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
             case MetaIs meta:
                 _effects.Meta = meta.State;
                 _replica.SetLocations(_spec.ReplicaLocations.Nodes);
-                _replica.Follow(meta.State);
+                _replica.Update(meta.State);
                 break;
             case NodeDisks disks:
                 _replica.SetDiskReports(disks.Reports);
@@ -193,7 +192,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 // If the runtime caches this failure, no deletion will ever succeed, so the liveness check must learn
                 // of it.
                 _replica.Failed(
-                    LifeEnd.ResourceShortage, $"old events cannot be deleted: {ResourceShortage.Describe(cause)}");
+                    StopCause.ResourceShortage, $"old events cannot be deleted: {ResourceShortage.Describe(cause)}");
                 break;
             case DeleteMessagesFailure failed:
                 // The next deletion covers these events too.
@@ -225,7 +224,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
     }
 
     protected override void OnPersistRejected(Exception cause, object @event, long sequenceNr) => FailReplica(
-        ResourceShortage.IsCauseOf(cause) ? LifeEnd.ResourceShortage : LifeEnd.Broken,
+        ResourceShortage.IsCauseOf(cause) ? StopCause.ResourceShortage : StopCause.Broken,
         $"the journal rejected event {sequenceNr}: {ResourceShortage.Describe(cause)}");
 
     protected override void OnRecoveryFailure(Exception reason, object? message = null)
@@ -259,13 +258,13 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
     private void Start(GroupStore store, StoreState state)
     {
         var options = _spec.Settings.Raft with { Self = _spec.Replica };
-        ReplicaLife life;
+        RaftDriver driver;
         try
         {
-            var limits = new LifeOptions { Compaction = _spec.Settings.Compaction, GathersCommands = true };
-            life = _recovery.Finish(state, options, (ulong)Random.Shared.NextInt64(), limits);
+            var limits = new DriverOptions { Compaction = _spec.Settings.Compaction, GathersCommands = true };
+            driver = _recovery.Finish(state, options, (ulong)Random.Shared.NextInt64(), limits);
         }
-        catch (RecoveryException failure)
+        catch (ReplayException failure)
         {
             // All events were read, so Akka.Persistence does not see this as a failed recovery. If the exception
             // escaped, it would count as a bug.
@@ -273,7 +272,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
             return;
         }
 
-        _replica = new GroupReplica<Caller>(_spec.Group, life, store.Shards?.HandOffs, _spec.Options);
+        _replica = new GroupReplica<Caller>(_spec.Group, driver, store.Shards?.HandOffs, _spec.Options);
         _events = ReplicaLogWriter.Of((ExtendedActorSystem)Context.System, _spec.Settings.Journal, PersistenceId, Self);
         _replica.StoreDurable(store.Durable);
         _effects = new ReplicaEffectRunner(_spec, _opened, Context, Timers, _log);
@@ -380,13 +379,13 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
     }
 
     /// <summary>Stops the replica after a failure. Pending requests are refused first.</summary>
-    private void FailReplica(LifeEnd end, string reason)
+    private void FailReplica(StopCause end, string reason)
     {
         _replica!.Failed(end, reason);
         CarryOut();
     }
 
-    private void Stop(LifeEnd end, string reason)
+    private void Stop(StopCause end, string reason)
     {
         _stopping = true;
         _port?.Close();

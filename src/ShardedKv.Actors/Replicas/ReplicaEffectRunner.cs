@@ -7,7 +7,7 @@ using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Snapshots;
 using ShardedKv.Engine.Cuts;
 using ShardedKv.Engine.Expiry;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
@@ -103,7 +103,7 @@ internal sealed class ReplicaEffectRunner(
         }
     }
 
-    public void Perform(LifeEffect effect, GroupReplica<Caller> replica)
+    public void Perform(DriverEffect effect, GroupReplica<Caller> replica)
     {
         switch (effect)
         {

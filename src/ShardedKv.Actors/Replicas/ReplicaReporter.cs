@@ -28,7 +28,7 @@ internal sealed class ReplicaReporter(ReplicaSpec spec, GroupStore store, IActor
         var changed = _reported is null || _reported.MissesUrgentChange(status, isLevel);
         if (changed)
         {
-            spec.Counters.Follow(status);
+            spec.Counters.Update(status);
         }
 
         if (changed && spec.ReplicaLocations.NodeOf(status.Leader) is { } leaderNode)

@@ -36,7 +36,7 @@ internal sealed record ReplicaSpec(
     public Action<Action> OnScan { get; init; } = work => _ = Task.Run(work);
 
     /// <summary>The disk space for snapshots and exports, which all replicas of a node share.</summary>
-    public DiskRoom DiskSpace { get; init; } = DiskRoom.Unlimited;
+    public DiskBudget DiskSpace { get; init; } = DiskBudget.Unlimited;
 
     /// <summary>Schedules the conversion of SQLite stores to RocksDB. If null, no store is converted.</summary>
     public StoreEngines? Engines { get; init; }
@@ -45,7 +45,7 @@ internal sealed record ReplicaSpec(
     public AwakeReplicas Awake { get; init; } = new();
 
     /// <summary>Collects the write latency of the Raft log. All replicas of a node share it.</summary>
-    public JournalPace JournalLatency { get; init; } = new();
+    public LogLatency JournalLatency { get; init; } = new();
 
     /// <summary>The node's links; null if nothing is measured.</summary>
     public SharedLinkMap? Network { get; init; }

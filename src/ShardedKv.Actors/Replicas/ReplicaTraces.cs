@@ -3,7 +3,7 @@ using System.Diagnostics;
 using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Traces;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 using ShardedKv.Raft.Messages;

@@ -4,7 +4,7 @@ using Akka.Event;
 using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Snapshots;
 using ShardedKv.Actors.Threads;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Engine.Snapshots;
 using ShardedKv.Raft.Snapshots;
@@ -16,7 +16,7 @@ namespace ShardedKv.Actors.Replicas;
 /// blocks.</summary>
 internal sealed class SnapshotTransfers
 {
-    private static readonly TimeSpan NoRoomLogInterval = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan NoSpaceLogInterval = TimeSpan.FromMinutes(5);
 
     private readonly ReplicaSpec _spec;
     private readonly GroupStore _store;
@@ -27,7 +27,7 @@ internal sealed class SnapshotTransfers
     private IActorRef _fetcher = ActorRefs.Nobody;
     private string? _staged;
     private int _fetches;
-    private long? _noRoomLoggedAt;
+    private long? _noSpaceLoggedAt;
 
     public SnapshotTransfers(
         ReplicaSpec spec, GroupStore store, IActorRef applier, IActorContext context, ILoggingAdapter log)
@@ -46,7 +46,7 @@ internal sealed class SnapshotTransfers
     }
 
     /// <param name="effect">One of the four snapshot effects. Any other throws.</param>
-    public void CarryOut(LifeEffect effect)
+    public void CarryOut(DriverEffect effect)
     {
         switch (effect)
         {
@@ -96,7 +96,7 @@ internal sealed class SnapshotTransfers
                 _spec.Counters.SnapshotsMade.Add();
                 replica.SnapshotMade(made.Id, made.Position);
                 break;
-            case StoreEvent.SnapshotNotMade { LacksRoom: true } notMade:
+            case StoreEvent.SnapshotNotMade { LacksSpace: true } notMade:
                 LogNoDiskSpace(notMade.Reason);
                 replica.SnapshotNotMade(notMade.Id);
                 break;
@@ -110,7 +110,7 @@ internal sealed class SnapshotTransfers
                 EndFetch(staged.Path);
                 replica.SnapshotStaged(staged.Id);
                 break;
-            case StoreEvent.NotInstalled { LacksRoom: true } failed:
+            case StoreEvent.NotInstalled { LacksSpace: true } failed:
                 LogNoDiskSpace(failed.Reason);
                 EndFetch(null);
                 replica.SnapshotFailed(failed.Id);
@@ -160,10 +160,10 @@ internal sealed class SnapshotTransfers
 
     private void LogNoDiskSpace(string reason)
     {
-        if (_noRoomLoggedAt is not { } last || Stopwatch.GetElapsedTime(last) >= NoRoomLogInterval)
+        if (_noSpaceLoggedAt is not { } last || Stopwatch.GetElapsedTime(last) >= NoSpaceLogInterval)
         {
-            _noRoomLoggedAt = Stopwatch.GetTimestamp();
-            var pause = _spec.Settings.Snapshot.NoRoomPause.TotalSeconds;
+            _noSpaceLoggedAt = Stopwatch.GetTimestamp();
+            var pause = _spec.Settings.Snapshot.NoSpacePause.TotalSeconds;
             _log.Warning("{0} Free up space on that disk; the node tries again every {1} s.", reason, pause);
         }
     }

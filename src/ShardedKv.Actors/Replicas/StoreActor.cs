@@ -3,7 +3,7 @@ using Akka.Event;
 using ShardedKv.Actors.Scrubs;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Failures;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 
 namespace ShardedKv.Actors.Replicas;
 
@@ -62,4 +62,4 @@ internal sealed record StoreOpened(GroupStore Store, StoreState State, IActorRef
     : IDeadLetterSuppression;
 
 /// <summary>Tells the replica that its store could not be opened.</summary>
-internal sealed record StoreNotOpened(LifeEnd End, string Reason) : IDeadLetterSuppression;
+internal sealed record StoreNotOpened(StopCause End, string Reason) : IDeadLetterSuppression;

@@ -18,7 +18,7 @@ internal sealed class StoreConversionSlot : IConversionTurn
     private readonly GroupId _group;
     private readonly ReplicaFiles _files;
     private readonly string _from;
-    private readonly DiskRoom.Claimed _claim;
+    private readonly DiskBudget.Claimed _claim;
     private readonly ILoggingAdapter _log;
     private readonly Action<Exception?> _ended;
     private long _bytes;
@@ -27,7 +27,7 @@ internal sealed class StoreConversionSlot : IConversionTurn
 
     /// <param name="ended">Called once, with the failure if there was one.</param>
     public StoreConversionSlot(
-        GroupId group, ReplicaFiles files, string from, string to, long bytesPerSecond, DiskRoom.Claimed claim,
+        GroupId group, ReplicaFiles files, string from, string to, long bytesPerSecond, DiskBudget.Claimed claim,
         ILoggingAdapter log, Action<Exception?> ended)
     {
         (_group, _files, _from, _claim, _log, _ended) = (group, files, from, claim, log, ended);

@@ -22,12 +22,12 @@ internal sealed class StoreEngines
     private readonly Dictionary<GroupId, long> _failedAt = [];
     private readonly EngineSettings _settings;
     private readonly DataDirectory _directory;
-    private readonly DiskRoom _diskSpace;
+    private readonly DiskBudget _diskSpace;
     private readonly ILoggingAdapter _log;
     private readonly bool _wantsRocksDb;
     private bool _isConverting;
 
-    public StoreEngines(EngineSettings settings, DataDirectory directory, DiskRoom room, ILoggingAdapter log)
+    public StoreEngines(EngineSettings settings, DataDirectory directory, DiskBudget room, ILoggingAdapter log)
     {
         (_settings, _directory, _diskSpace, _log) = (settings, directory, room, log);
         _wantsRocksDb = settings.PrefersRocksDb && RocksLibrary.Problem is null;
@@ -112,7 +112,7 @@ internal sealed class StoreEngines
                 _log.Warning(
                     "Group {0}: the store stays in SQLite for now, and its conversion will be tried again in {1} "
                     + "minutes: {2}",
-                    group, RetryPause.TotalMinutes, (failure.InnerException as NoRoomException ?? failure).Message);
+                    group, RetryPause.TotalMinutes, (failure.InnerException as DiskFullException ?? failure).Message);
             }
         }
     }

@@ -1,6 +1,6 @@
 using ShardedKv.Core.Failures;
 using ShardedKv.Core.Wire;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
 using ShardedKv.Storage.Files;
@@ -10,17 +10,17 @@ namespace ShardedKv.Actors.Replicas;
 /// <summary>Classifies a store's exceptions as reasons for its replica to stop.</summary>
 internal static class StoreFailures
 {
-    public static LifeEnd EndOf(Exception cause) => cause switch
+    public static StopCause EndOf(Exception cause) => cause switch
     {
-        StoreException { Failure: StoreFailure.Corrupt } => LifeEnd.StoreDamaged,
-        StoreException { Failure: StoreFailure.UnknownFormat } or CoreFormatException => LifeEnd.StoreUnknown,
-        _ when ResourceShortage.IsCauseOf(cause) => LifeEnd.ResourceShortage,
+        StoreException { Failure: StoreFailure.Corrupt } => StopCause.StoreDamaged,
+        StoreException { Failure: StoreFailure.UnknownFormat } or CoreFormatException => StopCause.StoreUnknown,
+        _ when ResourceShortage.IsCauseOf(cause) => StopCause.ResourceShortage,
         StoreException
         {
             Failure: StoreFailure.DiskFull or StoreFailure.InputOutput or StoreFailure.Inaccessible
             or StoreFailure.InUse
-        } => LifeEnd.StoreRefused,
-        _ => LifeEnd.Broken,
+        } => StopCause.StoreRefused,
+        _ => StopCause.Broken,
     };
 
     /// <summary>Describes the stop of a replica whose actor, or one of its children, has thrown an exception.</summary>
@@ -30,7 +30,7 @@ internal static class StoreFailures
         var end = EndOf(cause);
         return new ReplicaStopped(group, replica, end, ResourceShortage.Describe(cause))
         {
-            IsUnexpected = end == LifeEnd.Broken && cause.GetBaseException() is not InvariantException,
+            IsUnexpected = end == StopCause.Broken && cause.GetBaseException() is not InvariantException,
         };
     }
 }

@@ -50,7 +50,7 @@ internal sealed class ReplicaScrub(ReplicaSpec spec, GroupStore store, IActorRef
                     Count();
                     break;
                 case RecountAnswer.Over over:
-                    Judge(over.Differing);
+                    Evaluate(over.Differing);
                     break;
                 case RecountAnswer.Void:
                     End(isComplete: false);
@@ -129,7 +129,7 @@ internal sealed class ReplicaScrub(ReplicaSpec spec, GroupStore store, IActorRef
 
     // A store is given up on two counts that have nothing in common but the rows: a mistake in one of them, found by all of a group's
     // replicas, would leave nobody to fetch from.
-    private void Judge(ImmutableArray<StateSection> differing)
+    private void Evaluate(ImmutableArray<StateSection> differing)
     {
         if (differing.IsEmpty)
         {

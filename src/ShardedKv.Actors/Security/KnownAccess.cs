@@ -12,7 +12,7 @@ internal sealed class KnownAccess
     public MetaState? State => _state;
 
     /// <summary>Only the actor of the node or client calls this.</summary>
-    public void Follow(MetaState state)
+    public void Update(MetaState state)
     {
         var waiting = _next;
         _state = state;

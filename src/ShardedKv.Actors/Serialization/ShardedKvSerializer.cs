@@ -9,7 +9,7 @@ using ShardedKv.Actors.Regions;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 
 namespace ShardedKv.Actors.Serialization;
 

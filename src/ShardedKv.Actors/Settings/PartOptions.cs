@@ -2,7 +2,7 @@ using ShardedKv.Actors.Memory;
 using ShardedKv.Core.Keys;
 using ShardedKv.Engine.Balancing;
 using ShardedKv.Engine.HandOff;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Raft;
 using ShardedKv.Raft.Leases;
 using ShardedKv.Storage.Memory;

@@ -11,7 +11,7 @@ using ShardedKv.Engine.Balancing;
 using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.HandOff;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 using ShardedKv.Storage.Stores;
@@ -61,7 +61,7 @@ internal sealed record ShardedKvSettings
 
     public required int ReplicationFactor { get; init; }
 
-    /// <inheritdoc cref="Engine.Controller.DirectorSettings.SecondNodeVotes"/>
+    /// <inheritdoc cref="Engine.Controller.PlannerSettings.SecondNodeVotes"/>
     internal bool SecondNodeVotes { get; init; }
 
     /// <summary>Null: replicas of nodes that are away are not replaced.</summary>

@@ -28,7 +28,7 @@ internal sealed record SnapshotSettings
     public int DamagedMax { get; init; } = 8;
 
     /// <summary>The pause after a snapshot for which the disk had no room. It has no setting.</summary>
-    public TimeSpan NoRoomPause { get; init; } = TimeSpan.FromSeconds(10);
+    public TimeSpan NoSpacePause { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>The fetches of a read-only node may share a slow link, so one does not ask again while others get
     /// chunks. It has no setting.</summary>

@@ -19,7 +19,7 @@ namespace ShardedKv.Actors.Snapshots;
 #pragma warning disable CA1001 // An actor disposes in PostStop.
 internal sealed class SnapshotFetcher(
     GroupId group, ReplicaId self, WantedSnapshot snapshot, IActorRef link, string stagedPath, SnapshotSettings settings,
-    OrderedStoreOptions store, DiskRoom room)
+    OrderedStoreOptions store, DiskBudget room)
     : UntypedActor, IWithTimers
 #pragma warning restore CA1001
 {
@@ -28,7 +28,7 @@ internal sealed class SnapshotFetcher(
     private readonly bool _takesCheckpoint = store.Engine() == StoreEngine.RocksDb;
     private readonly RunningFetches _running = RunningFetches.Of(Context.System);
     private ISnapshotStaging? _staging;
-    private DiskRoom.Claimed? _claim;
+    private DiskBudget.Claimed? _claim;
     private SnapshotManifest? _manifest;
     private RunningFetches.Measured? _measured;
     private long _chunksWhenDue;
@@ -72,10 +72,10 @@ internal sealed class SnapshotFetcher(
                     break;
             }
         }
-        catch (StoreException failure) when (failure.InnerException is NoRoomException noRoom)
+        catch (StoreException failure) when (failure.InnerException is DiskFullException noSpace)
         {
             room.NoteRefusedCopy();
-            FailAfterPause(noRoom.Message);
+            FailAfterPause(noSpace.Message);
         }
         catch (Exception failure) when (failure is StoreException or IOException or UnauthorizedAccessException)
         {
@@ -182,8 +182,8 @@ internal sealed class SnapshotFetcher(
     {
         Release();
         Timers.CancelAll();
-        var failed = new StoreEvent.NotInstalled(snapshot.Id, reason, LacksRoom: true);
-        Timers.StartSingleTimer(nameof(FailAfterPause), failed, settings.NoRoomPause);
+        var failed = new StoreEvent.NotInstalled(snapshot.Id, reason, LacksSpace: true);
+        Timers.StartSingleTimer(nameof(FailAfterPause), failed, settings.NoSpacePause);
         Become(message =>
         {
             if (message is StoreEvent.NotInstalled)

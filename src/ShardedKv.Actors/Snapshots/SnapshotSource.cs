@@ -20,7 +20,7 @@ namespace ShardedKv.Actors.Snapshots;
 #pragma warning disable CA1001 // An actor disposes in PostStop.
 internal sealed class SnapshotSource(
     GroupId group, ReplicaId self, Func<HeldStore> hold, Func<SnapshotId, string> pathOf, SnapshotSettings settings,
-    DiskRoom room)
+    DiskBudget room)
     : UntypedActor, IWithTimers
 #pragma warning restore CA1001
 {
@@ -116,9 +116,9 @@ internal sealed class SnapshotSource(
             var file = SnapshotWriter.Write(held.Snapshot, id, group, pathOf(id), settings.ChunkBytes, claim, stop);
             return new Written(id, file, null);
         }
-        catch (StoreException failure) when (failure.InnerException is NoRoomException noRoom)
+        catch (StoreException failure) when (failure.InnerException is DiskFullException noSpace)
         {
-            return new Written(id, null, noRoom.Message, LacksRoom: true);
+            return new Written(id, null, noSpace.Message, LacksSpace: true);
         }
         catch (Exception failure)
         {
@@ -148,10 +148,10 @@ internal sealed class SnapshotSource(
     private void Take(Written written)
     {
         _making = null;
-        if (written.LacksRoom)
+        if (written.LacksSpace)
         {
             _waitsForRoom = true;
-            Timers.StartSingleTimer(nameof(PauseIsOver), PauseIsOver.Instance, settings.NoRoomPause);
+            Timers.StartSingleTimer(nameof(PauseIsOver), PauseIsOver.Instance, settings.NoSpacePause);
         }
 
         var isAsked = OnDemandSnapshot.IsOnDemandId(written.Id);
@@ -175,7 +175,7 @@ internal sealed class SnapshotSource(
         {
             Context.Parent.Tell(written.File is { } made
                 ? new StoreEvent.SnapshotMade(written.Id, made.Manifest.Position)
-                : new StoreEvent.SnapshotNotMade(written.Id, written.Reason!, written.LacksRoom));
+                : new StoreEvent.SnapshotNotMade(written.Id, written.Reason!, written.LacksSpace));
         }
 
         MakeNext();
@@ -263,7 +263,7 @@ internal sealed class SnapshotSource(
     /// <summary>A question from a read-only node, which gives way to those of other replicas.</summary>
     internal sealed record AskedByReadOnly(SnapshotArrived Question);
 
-    private sealed record Written(SnapshotId Id, ISnapshotChunks? File, string? Reason, bool LacksRoom = false);
+    private sealed record Written(SnapshotId Id, ISnapshotChunks? File, string? Reason, bool LacksSpace = false);
 
     private sealed class PauseIsOver
     {

@@ -3,7 +3,7 @@ using ShardedKv.Actors.Metrics;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Engine.Controller;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Nodes;
 
 namespace ShardedKv.Actors.Status;

@@ -214,7 +214,7 @@ internal static class StatusMerge
             Standbys = Learners(placement.Standbys, "standby"),
             Configuration = newest?.Configuration,
             Frozen = newest is null ? [] : [.. newest.Frozen.Distinct().Order()],
-            RefusesWrites = placement.Group != MetaState.MetaGroup && LacksRoom(placement, members, reports),
+            RefusesWrites = placement.Group != MetaState.MetaGroup && LacksSpace(placement, members, reports),
         };
 
         TransferRow? FetchOf(ReplicaPlacement placed) =>
@@ -228,7 +228,7 @@ internal static class StatusMerge
     }
 
     // As the leader judges it: a node that does not answer has no room to offer.
-    private static bool LacksRoom(
+    private static bool LacksSpace(
         Placement placement, MembersRow? members, IReadOnlyDictionary<NodeName, NodeReport> reports)
     {
         var areFull = placement.Replicas

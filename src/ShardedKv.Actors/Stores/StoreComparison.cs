@@ -122,7 +122,7 @@ internal sealed class StoreComparison : IExtension
         lock (_lock)
         {
             _own = _own.Uses.Contains(use) ? _own : _own with { Uses = _own.Uses.Add(use) };
-            Judge();
+            Evaluate();
         }
     }
 
@@ -138,7 +138,7 @@ internal sealed class StoreComparison : IExtension
                 lock (_lock)
                 {
                     _older = [.. answers.OfType<MemberStore>()];
-                    Judge();
+                    Evaluate();
                     _isSettled |= _older.All(member => member.IsRefused)
                         || _older.Any(member => member is { Store: not null, IsRefused: false })
                         || Stopwatch.GetElapsedTime(began.Value) >= SilenceMax;
@@ -170,14 +170,14 @@ internal sealed class StoreComparison : IExtension
         }
     }
 
-    private void Judge()
+    private void Evaluate()
     {
         if (_own is not { Store: not null, IsRefused: false })
         {
             return;
         }
 
-        var (refusal, warning) = StoreRules.Judge(_own, _older);
+        var (refusal, warning) = StoreRules.Evaluate(_own, _older);
         var own = _own.Report();
         foreach (var other in _older.Where(member => member.Store is not null).Select(member => member.Report())
             .Where(other => HistoryRules.RelationOf(own, other) != HistoryRelation.Same))

@@ -46,7 +46,7 @@ internal sealed class BackedUpJournals(BackedUpJobs jobs)
             {
                 _collections[collection] = Key.Of(row.Key.Span.ToArray());
                 HasCollections = true;
-                if (StoredCollection.Decode(row.Value) is { Layout: CollectionLayout.Global })
+                if (StoredCollection.IsGlobal(row.Value.Span))
                 {
                     HasGlobalIndexes = true;
                 }

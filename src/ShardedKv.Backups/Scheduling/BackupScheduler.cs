@@ -58,7 +58,7 @@ internal sealed class BackupScheduler(
 
         /// <summary>At once, and with those of the points that have just expired, because the target may be full.
         /// </summary>
-        ForRoom,
+        ForSpace,
     }
 
     public BackupSchedule Schedule => _schedule;
@@ -94,7 +94,7 @@ internal sealed class BackupScheduler(
     });
 
     /// <summary>Takes over the schedule of the leader.</summary>
-    public void Follow(BackupSchedule leaders)
+    public void Update(BackupSchedule leaders)
     {
         Change(leaders.Learn);
         _newest = null;
@@ -139,7 +139,7 @@ internal sealed class BackupScheduler(
             observer.Failed(reason, _schedule.Pause(policy));
             if (facts is not null)
             {
-                var sweep = layout is { HasBegun: true } ? Sweep.ForRoom : Sweep.IfOverdue;
+                var sweep = layout is { HasBegun: true } ? Sweep.ForSpace : Sweep.IfOverdue;
                 await Blocking.RunAsync(() => Prune(facts, sweep, cancellation)).ConfigureAwait(false);
             }
 
@@ -228,7 +228,7 @@ internal sealed class BackupScheduler(
         // A cluster that remembers no point, as after an upgrade, takes those in the target on trust.
         var isInformed = await ExchangeAsync(cancellation).ConfigureAwait(false) && _schedule.Own is [_, ..];
         if (_schedule.Strangers(points) is [.., var newest] strangers
-            && await Blocking.RunAsync(() => Guard.Judge(facts, strangers, isInformed, cancellation))
+            && await Blocking.RunAsync(() => Guard.Evaluate(facts, strangers, isInformed, cancellation))
                 .ConfigureAwait(false))
         {
             Change(schedule => schedule.Owning(newest));
@@ -335,8 +335,8 @@ internal sealed class BackupScheduler(
     /// </summary>
     private void Prune(ClusterFacts facts, Sweep sweep, CancellationToken cancellation)
     {
-        var needsRoom = sweep == Sweep.ForRoom;
-        if (!needsRoom && !_schedule.IsPruningDue(policy))
+        var needsSpace = sweep == Sweep.ForSpace;
+        if (!needsSpace && !_schedule.IsPruningDue(policy))
         {
             return;
         }
@@ -360,7 +360,7 @@ internal sealed class BackupScheduler(
             var held = ReleaseLeftovers(pruning).Select(hold => hold.Read).ToHashSet();
             var points = repository.Points(facts.Cluster, cancellation);
             pruning.Delete(Expired(facts, points, cancellation).Where(one => !held.Contains(one.Id)));
-            if (needsRoom)
+            if (needsSpace)
             {
                 pruning.Sweep();
             }

@@ -60,7 +60,7 @@ internal sealed class CopyGuard(
     /// <param name="strangers">The points that this node does not know, the oldest first.</param>
     /// <param name="isInformed">The node knows what a majority of the cluster remembers.</param>
     /// <returns>False if a recovery has replaced this cluster, which must then leave the points alone.</returns>
-    public bool Judge(ClusterFacts facts, List<PointName> strangers, bool isInformed, CancellationToken cancellation)
+    public bool Evaluate(ClusterFacts facts, List<PointName> strangers, bool isInformed, CancellationToken cancellation)
     {
         var read = strangers.TakeLast(ManifestsReadMax)
             .Select(point => (Point: point, repository.TryRead(point, cancellation).Manifest))

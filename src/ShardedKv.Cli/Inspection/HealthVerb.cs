@@ -51,7 +51,7 @@ internal static class HealthVerb
                 throw new UsageException(reader.Failure, ExitCode.Refused);
             }
 
-            await Output.LineAsync(asJson ? JsonOf(HealthJudge.Silence) : "unavailable: no node answers")
+            await Output.LineAsync(asJson ? JsonOf(HealthEvaluator.Silence) : "unavailable: no node answers")
                 .ConfigureAwait(false);
             await ErrorOutput.LineAsync(reader.Failure).ConfigureAwait(false);
             return (int)ExitCode.Unavailable;
@@ -85,7 +85,7 @@ internal static class HealthVerb
         var (code, text) = Report(views.Best, probes, now);
         if (asJson)
         {
-            await Output.LineAsync(JsonOf(HealthJudge.Of(views.Best, probes, now))).ConfigureAwait(false);
+            await Output.LineAsync(JsonOf(HealthEvaluator.Of(views.Best, probes, now))).ConfigureAwait(false);
             return (int)code;
         }
 
@@ -102,7 +102,7 @@ internal static class HealthVerb
     internal static (ExitCode Code, string Text) Report(
         ClusterStatus status, HealthProbes? probes = null, DateTimeOffset? now = null)
     {
-        var health = HealthJudge.Of(status, probes, now);
+        var health = HealthEvaluator.Of(status, probes, now);
         var code = health.Verdict switch
         {
             HealthWords.Healthy => ExitCode.Ok,

@@ -28,7 +28,7 @@ internal sealed class BlockingHandler(KvClientOptions options) : HttpMessageHand
         var exchange = new Exchange(HttpFraming.HeadOf(request), request.Content, connectLimit, abort.Token);
         try
         {
-            return await call.Follow(() => node.SendAsync(exchange)).WaitAsync(abort.Token).ConfigureAwait(false);
+            return await call.Update(() => node.SendAsync(exchange)).WaitAsync(abort.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {

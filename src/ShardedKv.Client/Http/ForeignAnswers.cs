@@ -13,7 +13,7 @@ internal static class ForeignAnswers
     public static bool IsRefusal(int status) => status is 400 or 401 or 403 or 407 or 413 or 414 or 431;
 
     /// <returns>The answer itself if it is the store's or a refusal, otherwise what it means for the request.</returns>
-    public static NodeAnswer Judge(Uri node, string target, NodeAnswer.Answered answer)
+    public static NodeAnswer Evaluate(Uri node, string target, NodeAnswer.Answered answer)
     {
         if (answer.IsSuccess)
         {

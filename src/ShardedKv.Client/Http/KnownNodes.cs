@@ -25,7 +25,7 @@ internal sealed class KnownNodes(NodeHttp http, IReadOnlyList<Uri> given, bool a
     private volatile bool _asksForStatus = asksForStatus;
     private long _refreshedAt;
 
-    /// <summary>The given addresses that <see cref="Follow"/> has ever seen in the cluster's list.</summary>
+    /// <summary>The given addresses that <see cref="Update"/> has ever seen in the cluster's list.</summary>
     private volatile Uri[] _givenNodes = [];
 
     /// <summary>Those of them that are no longer in the list.</summary>
@@ -94,7 +94,7 @@ internal sealed class KnownNodes(NodeHttp http, IReadOnlyList<Uri> given, bool a
     /// <summary>Takes the cluster's list before any node has failed, unless that could bypass a load balancer. An
     /// address that the cluster has never announced counts as one.</summary>
     /// <returns><see cref="IsFollowing"/>.</returns>
-    public bool Follow(NodeAddressesDocument list)
+    public bool Update(NodeAddressesDocument list)
     {
         var announced = Askable(list.Addresses);
         lock (_following)

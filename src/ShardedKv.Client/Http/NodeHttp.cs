@@ -122,7 +122,7 @@ internal sealed class NodeHttp : IDisposable
 
             var answer = await ReadAsync(response, time.Token).ConfigureAwait(false);
             answer = LongTokens.Restore(request, response, answer);
-            return ForeignAnswers.Judge(node, request.Target, WithAdvice(answer));
+            return ForeignAnswers.Evaluate(node, request.Target, WithAdvice(answer));
         }
         catch (HttpRequestException failure) when (failure.HttpRequestError == HttpRequestError.SecureConnectionError)
         {
@@ -193,7 +193,7 @@ internal sealed class NodeHttp : IDisposable
             if (!response.IsSuccessStatusCode)
             {
                 var refusal = await ReadAsync(response, silence.Token).ConfigureAwait(false);
-                return refused(ForeignAnswers.Judge(node, target, WithAdvice(refusal)));
+                return refused(ForeignAnswers.Evaluate(node, target, WithAdvice(refusal)));
             }
 
             if (response.Content.Headers.ContentType?.MediaType is { } type && !request.MediaTypes.Contains(type))
@@ -231,7 +231,7 @@ internal sealed class NodeHttp : IDisposable
 
     private Task<HttpResponseMessage> FollowAsync(
         BlockingCall call, HttpRequestMessage message, CancellationToken cancellation) =>
-        call.Follow(() => _http.SendAsync(message, cancellation));
+        call.Update(() => _http.SendAsync(message, cancellation));
 
     private static void Authorize(HttpRequestMessage message, string? token)
     {

@@ -59,7 +59,7 @@ internal sealed class NodeUpdates(NodeHttp http, KnownNodes nodes, TimeProvider 
             var request = NodeRequest.To(ClusterRoutes.Addresses);
             var answer = await http.SendAsync(node, request, request.AnswerTimeMax, default).ConfigureAwait(false);
             isUseless = answer.Read(ContractJson.Types.NodeAddressesDocument) is { } list
-                ? !nodes.Follow(list)
+                ? !nodes.Update(list)
                 : answer is NodeAnswer.Answered { Status: < 500 } or { IsLasting: true };
         }
 #pragma warning disable CA1031 // The client may be disposed, and a handler or a token provider may throw anything.

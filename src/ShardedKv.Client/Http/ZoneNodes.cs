@@ -145,7 +145,7 @@ internal sealed class ZoneNodes(NodeHttp http, KnownNodes known, Shortcuts short
 
     private void Take(NodeAddressesDocument list)
     {
-        known.Follow(list);
+        known.Update(list);
         var before = _nodes;
         _nodes =
         [

@@ -55,7 +55,7 @@ internal sealed class PasswordLogin(string user, string password, SendAnonymousl
         }
     }
 
-    private static Task<T> FollowAsync<T>(Task<T> login) => BlockingCall.Current?.Follow(() => login) ?? login;
+    private static Task<T> FollowAsync<T>(Task<T> login) => BlockingCall.Current?.Update(() => login) ?? login;
 
     private Task<(string?, NodeAnswer?)> SharedLoginAsync(Uri node)
     {

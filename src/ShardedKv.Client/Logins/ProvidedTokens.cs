@@ -29,5 +29,5 @@ internal sealed class ProvidedTokens(Func<CancellationToken, ValueTask<string>> 
     private Task<string> AskAsync(CancellationToken cancellation) => getToken(cancellation).AsTask();
 
     private Task<string> FollowAsync(BlockingCall call, CancellationToken cancellation) =>
-        call.Follow(() => AskAsync(cancellation));
+        call.Update(() => AskAsync(cancellation));
 }

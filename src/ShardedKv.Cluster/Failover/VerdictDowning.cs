@@ -88,7 +88,7 @@ internal sealed class VerdictDowning : IDowningProvider
             if (message is ClusterEvent.IMemberEvent { Member: var changed }
                 && changed.UniqueAddress != cluster.SelfUniqueAddress)
             {
-                Follow(changed, (message as ClusterEvent.MemberRemoved)?.PreviousStatus);
+                Update(changed, (message as ClusterEvent.MemberRemoved)?.PreviousStatus);
             }
 
             // Akka.Cluster removes a member that is exiting without being told to.
@@ -109,7 +109,7 @@ internal sealed class VerdictDowning : IDowningProvider
 
         private static long UidOf(UniqueAddress member) => ClusterMembers.UidOf(member);
 
-        private void Follow(Member member, MemberStatus? removedFrom)
+        private void Update(Member member, MemberStatus? removedFrom)
         {
             if (member.Status is not (MemberStatus.Down or MemberStatus.Removed))
             {

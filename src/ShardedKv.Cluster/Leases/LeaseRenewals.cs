@@ -17,7 +17,7 @@ internal sealed class LeaseRenewals : IExtension
 
     private readonly ExtendedActorSystem _system;
     private readonly ILoggingAdapter _log;
-    private readonly ConcurrentQueue<Tenure> _new = new();
+    private readonly ConcurrentQueue<HeldLease> _new = new();
 
     private LeaseRenewals(ExtendedActorSystem system)
     {
@@ -32,11 +32,11 @@ internal sealed class LeaseRenewals : IExtension
 
     public static LeaseRenewals Get(ActorSystem system) => system.WithExtension<LeaseRenewals, Provider>();
 
-    public void Add(Tenure? tenure)
+    public void Add(HeldLease? lease)
     {
-        if (tenure is not null)
+        if (lease is not null)
         {
-            _new.Enqueue(tenure);
+            _new.Enqueue(lease);
         }
     }
 
@@ -58,20 +58,20 @@ internal sealed class LeaseRenewals : IExtension
 
     private void Run()
     {
-        List<Tenure> tenures = [];
-        List<(Tenure Tenure, long AskedAt, Task<KvReply> Reply)> requests = [];
+        List<HeldLease> heldLeases = [];
+        List<(HeldLease HeldLease, long AskedAt, Task<KvReply> Reply)> requests = [];
         while (!_system.WhenTerminated.IsCompleted)
         {
-            while (_new.TryDequeue(out var tenure))
+            while (_new.TryDequeue(out var lease))
             {
-                tenures.Add(tenure);
+                heldLeases.Add(lease);
             }
 
             // Replies are collected here, because a continuation would need the thread pool.
             requests.RemoveAll(
-                request => request.Reply.IsCompleted && Collect(request.Tenure, request.AskedAt, request.Reply));
-            tenures.RemoveAll(tenure => !tenure.IsHeld && Lose(tenure));
-            foreach (var due in tenures.Where(tenure => tenure.IsDue).Take(RequestsMax - requests.Count))
+                request => request.Reply.IsCompleted && Collect(request.HeldLease, request.AskedAt, request.Reply));
+            heldLeases.RemoveAll(lease => !lease.IsHeld && Lose(lease));
+            foreach (var due in heldLeases.Where(lease => lease.IsDue).Take(RequestsMax - requests.Count))
             {
                 due.Renewing();
                 requests.Add((due, WakingTime.Best.GetTimestamp(), Renew(due)));
@@ -80,25 +80,25 @@ internal sealed class LeaseRenewals : IExtension
             Thread.Sleep(LookMilliseconds);
         }
 
-        tenures.Concat(_new).ToList().ForEach(tenure => Lose(tenure));
+        heldLeases.Concat(_new).ToList().ForEach(lease => Lose(lease));
     }
 
-    private Task<KvReply> Renew(Tenure tenure) =>
-        AskAsync(tenure.Renewal, TimeSpan.FromTicks(Math.Max(tenure.Left.Ticks, TimeSpan.TicksPerMillisecond)));
+    private Task<KvReply> Renew(HeldLease lease) =>
+        AskAsync(lease.Renewal, TimeSpan.FromTicks(Math.Max(lease.Left.Ticks, TimeSpan.TicksPerMillisecond)));
 
-    private static bool Collect(Tenure tenure, long askedAt, Task<KvReply> reply)
+    private static bool Collect(HeldLease lease, long askedAt, Task<KvReply> reply)
     {
-        tenure.Renewed(
+        lease.Renewed(
             askedAt, reply.IsCompletedSuccessfully ? reply.Result : new Unavailable("the renewal has failed"));
         return true;
     }
 
-    private bool Lose(Tenure tenure)
+    private bool Lose(HeldLease lease)
     {
-        if (tenure.End())
+        if (lease.End())
         {
             LossReport.Send(
-                tenure.Lost, $"The lease {tenure.Name} is lost, because the store did not renew it in time.", _log);
+                lease.Lost, $"The lease {lease.Name} is lost, because the store did not renew it in time.", _log);
         }
 
         return true;

@@ -16,7 +16,7 @@ internal sealed class LockLease : Lease
     private readonly LeaseRenewals _renewals;
     private readonly SemaphoreSlim _turn = new(1);
     private LockHolder _holder = LockHolder.New();
-    private volatile Tenure? _tenure;
+    private volatile HeldLease? _heldLease;
 
     public LockLease(LeaseSettings settings, ExtendedActorSystem system)
         : base(settings)
@@ -38,11 +38,11 @@ internal sealed class LockLease : Lease
 
     public override async Task<bool> Release()
     {
-        _tenure?.End();
+        _heldLease?.End();
         await _turn.WaitAsync().ConfigureAwait(false);
         try
         {
-            _tenure?.End();
+            _heldLease?.End();
 
             // A release that arrives late must not free the lock after it was acquired again.
             var release = new ReleaseLock(_name, _holder);
@@ -56,7 +56,7 @@ internal sealed class LockLease : Lease
         }
     }
 
-    public override bool CheckLease() => _tenure?.IsHeld == true;
+    public override bool CheckLease() => _heldLease?.IsHeld == true;
 
     private async Task AcquireAsync(TaskCompletionSource<bool> acquired, Action<Exception>? lost)
     {
@@ -76,15 +76,15 @@ internal sealed class LockLease : Lease
             }
 
             var renewal = new RenewLock(_name, _holder, Times.HeartbeatTimeout);
-            var tenure = reply is LockHeld ? new Tenure(Settings, renewal, asked, lost) : null;
-            if (tenure is not null)
+            var lease = reply is LockHeld ? new HeldLease(Settings, renewal, asked, lost) : null;
+            if (lease is not null)
             {
-                _tenure?.End();
-                _tenure = tenure;
+                _heldLease?.End();
+                _heldLease = lease;
             }
 
-            acquired.SetResult(tenure is not null);
-            _renewals.Add(tenure);
+            acquired.SetResult(lease is not null);
+            _renewals.Add(lease);
         }
 #pragma warning disable CA1031 // The caller of Acquire gets the exception, and would wait forever otherwise.
         catch (Exception failure)

@@ -61,6 +61,9 @@ internal sealed record StoredCollection(int NextNumber, ImmutableArray<StoredInd
 
     public bool IsDropped => Layout is CollectionLayout.Dropping or CollectionLayout.Dropped;
 
+    /// <summary>Whether a stored definition has <see cref="CollectionLayout.Global"/>. It accepts any bytes.</summary>
+    public static bool IsGlobal(ReadOnlySpan<byte> stored) => stored.StartsWith("1\t"u8);
+
     /// <returns>Null if nothing is stored.</returns>
     public static StoredCollection? Decode(ReadOnlyMemory<byte>? stored)
     {

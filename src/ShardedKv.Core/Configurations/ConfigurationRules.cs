@@ -11,7 +11,7 @@ internal static class ConfigurationRules
 
     /// <returns>Null when the assignments are sorted, cover [0, 2^32) without gap or overlap and name each shard once;
     /// otherwise what is wrong, in words.</returns>
-    public static string? Fault(ImmutableArray<ShardAssignment> shards)
+    public static string? Refusal(ImmutableArray<ShardAssignment> shards)
     {
         if (shards.IsDefaultOrEmpty || shards.Length > ShardsMax)
         {

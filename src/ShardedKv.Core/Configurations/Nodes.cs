@@ -17,7 +17,7 @@ public readonly record struct NodeName(string Value) : IComparable<NodeName>
 }
 
 /// <summary>Made with a data directory: a node whose directory was lost comes back as another incarnation.</summary>
-internal readonly record struct IncarnationId(Guid Value)
+internal readonly record struct DirectoryId(Guid Value)
 {
     public override string ToString() => Value.ToString("n");
 }
@@ -30,7 +30,7 @@ public readonly record struct ClusterId(Guid Value)
 
 /// <param name="Address">host:port of the actor system's remoting.</param>
 /// <param name="HttpAddress">As announced to clients; empty when the node serves no HTTP.</param>
-internal sealed record NodeRecord(NodeName Name, IncarnationId Incarnation, string Address, string HttpAddress)
+internal sealed record NodeRecord(NodeName Name, DirectoryId Incarnation, string Address, string HttpAddress)
 {
     /// <summary>What fails together, as the node's settings name it: a rack, a site. Replicas of a group are spread over zones. Empty: none is named.</summary>
     public string Zone { get; init; } = "";

@@ -5,7 +5,7 @@ using static ShardedKv.Core.Health.HealthWords;
 
 namespace ShardedKv.Core.Health;
 
-/// <summary>The part of <see cref="HealthJudge"/> whose findings leave a cluster healthy.</summary>
+/// <summary>The part of <see cref="HealthEvaluator"/> whose findings leave a cluster healthy.</summary>
 internal static class HealthWarnings
 {
     private const int DeadMembersMax = 3;

@@ -3,7 +3,7 @@ using static ShardedKv.Core.Health.HealthWords;
 
 namespace ShardedKv.Core.Health;
 
-/// <summary>The part of <see cref="HealthJudge"/> that says which nodes are missing, and which to start.</summary>
+/// <summary>The part of <see cref="HealthEvaluator"/> that says which nodes are missing, and which to start.</summary>
 /// <remarks>Silence does not prove that a node has stopped, and neither does a connection that a firewall may have
 /// refused. So no node is called down, and a recovery, which could split a living cluster, is never suggested.
 /// </remarks>

@@ -5,7 +5,7 @@ namespace ShardedKv.Core.Requests;
 /// pool. The pool may have none, because all of them may be blocked in such methods.</summary>
 /// <remarks>
 /// An await continues on the thread that completes its task. So the code stays on the calling thread if it awaits only
-/// tasks that this thread completes: those from <see cref="Follow"/>, and those that a timer of <see cref="Time"/>
+/// tasks that this thread completes: those from <see cref="Update"/>, and those that a timer of <see cref="Time"/>
 /// ends. A synchronization context would not do, because libraries leave it with <c>ConfigureAwait(false)</c>.
 /// Whatever is still under way when the call returns goes on in the pool.
 /// </remarks>
@@ -27,7 +27,7 @@ internal sealed class BlockingCall : TimeProvider
     /// <summary>The source of timers for pauses and timeouts. Read it again after each await.</summary>
     public static TimeProvider Time => _current ?? System;
 
-    /// <param name="start">Must call code that the application supplies only through <see cref="Follow"/>.</param>
+    /// <param name="start">Must call code that the application supplies only through <see cref="Update"/>.</param>
     public static T Run<T>(Func<Task<T>> start) => Finished(start).GetAwaiter().GetResult();
 
     /// <inheritdoc cref="Run{T}"/>
@@ -57,7 +57,7 @@ internal sealed class BlockingCall : TimeProvider
 
     /// <summary>Starts work that another thread finishes, and continues on this thread when it is finished.</summary>
     /// <param name="start">Runs outside the blocking call, so it may itself block on a store's task.</param>
-    public Task<T> Follow<T>(Func<Task<T>> start)
+    public Task<T> Update<T>(Func<Task<T>> start)
     {
         Task<T> task;
         try
@@ -112,7 +112,7 @@ internal sealed class BlockingCall : TimeProvider
 
     private Task<KvReply> FollowAsk(
         IKvStore store, KvRequest request, TimeSpan? deadline, CancellationToken cancellation) =>
-        Follow(() => store.AskAsync(request, deadline, cancellation));
+        Update(() => store.AskAsync(request, deadline, cancellation));
 
     private TTask Finish<TTask>(Func<TTask> start)
         where TTask : Task

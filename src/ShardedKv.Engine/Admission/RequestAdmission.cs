@@ -21,7 +21,7 @@ internal static class RequestAdmission
 
     /// <summary>Step 1. A request is refused if the server has no capacity for its connection or stream. Health checks
     /// and metrics are answered even then, and urgent requests have places of their own.</summary>
-    public static bool MayBegin(bool hasRoom, bool isProbe) => hasRoom || isProbe;
+    public static bool MayBegin(bool hasSpace, bool isProbe) => hasSpace || isProbe;
 
     /// <summary>Step 2. A request waits until <see cref="MemoryShares"/> has memory for its body and its reply. It is
     /// refused after the returned timeout, which is zero on a connection beyond the node's limit.</summary>
@@ -145,7 +145,7 @@ internal sealed class RequestAdmission<TClient>(
         }
 
         // Step 5. It is refused if there is no memory for it.
-        var isOrdered = facts.Sender is not null && SenderOrder<TClient>.AppliesTo(request) && FaultOf(request) is null;
+        var isOrdered = facts.Sender is not null && SenderOrder<TClient>.AppliesTo(request) && RefusalOf(request) is null;
         var charge = (facts.IsCharged ? 0 : RequestBytes + bytes)
             + (isOrdered ? SenderOrder<TClient>.BytesOf(request) : 0);
         if (!TryCharge(charge, isUrgent))
@@ -199,7 +199,7 @@ internal sealed class RequestAdmission<TClient>(
             // request to finish an abandoned transaction is also refused while the same one is running.
             outbox.Answer(pending, _busy);
         }
-        else if (FaultOf(request) is { } fault)
+        else if (RefusalOf(request) is { } fault)
         {
             // Step 9. It is rejected if it is invalid.
             outbox.Answer(pending, fault);
@@ -405,12 +405,12 @@ internal sealed class RequestAdmission<TClient>(
     private bool IsNeededByOthers(in AdmissionTicket place) =>
         place.Lane is { } lane && !caller.Silent.Contains(lane.Awaited);
 
-    private Rejected? FaultOf(KvRequest request) => RequestRules.Refusal(request, routes.Limits);
+    private Rejected? RefusalOf(KvRequest request) => RequestRules.Refusal(request, routes.Limits);
 
     /// <summary>Returns the reply for a request that is shed. An invalid request gets its rejection instead of
     /// <see cref="Busy"/>, which its client would retry in vain.</summary>
     private KvReply Overloaded(KvRequest request) =>
-        FaultOf(request) ?? _closed ?? _outages.RefusalOf(request) ?? (KvReply)_busy;
+        RefusalOf(request) ?? _closed ?? _outages.RefusalOf(request) ?? (KvReply)_busy;
 
     private void BackOff(PendingRequest<TClient> request, MonotonicTime now) =>
         request.BackOff(now, options.RetryPause, options.RetryPauseMax);

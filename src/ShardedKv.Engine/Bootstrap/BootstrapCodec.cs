@@ -35,7 +35,7 @@ internal static class BootstrapCodec
         Messages.CheckFormat(message.Format, "a bootstrap record");
         var members = message.Members.Select(member => new BootstrapMember(
             new NodeName(member.Name),
-            new IncarnationId(Ids.Read(member.Incarnation)),
+            new DirectoryId(Ids.Read(member.Incarnation)),
             new ReplicaId(member.Replica),
             member.Address,
             member.HttpAddress)

@@ -8,7 +8,7 @@ namespace ShardedKv.Engine.Bootstrap;
 /// <param name="Address">host:port of the actor system's remoting.</param>
 /// <param name="HttpAddress">Empty when the node serves no HTTP.</param>
 internal sealed record BootstrapMember(
-    NodeName Name, IncarnationId Incarnation, ReplicaId Replica, string Address, string HttpAddress)
+    NodeName Name, DirectoryId Incarnation, ReplicaId Replica, string Address, string HttpAddress)
 {
     /// <summary>
     /// The node's <see cref="NodeRecord.Zone"/>. The record includes it so that the first groups are spread over zones

@@ -11,7 +11,7 @@ namespace ShardedKv.Engine.Bootstrap;
 internal sealed record ClusterCall(NodeName From, ClusterId Cluster, NodeName? Callee)
 {
     /// <summary>The ID of the caller's data directory.</summary>
-    public IncarnationId Incarnation { get; init; }
+    public DirectoryId Incarnation { get; init; }
 
     /// <summary>The caller's report of its history. Null if the hello has none.</summary>
     public HistoryReport? History { get; init; }

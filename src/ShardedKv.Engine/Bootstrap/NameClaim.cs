@@ -6,4 +6,4 @@ namespace ShardedKv.Engine.Bootstrap;
 /// Identifies a process that claims a node's name, by its data directory and its address. A copy of a data directory
 /// has the same incarnation as the original.
 /// </summary>
-internal sealed record NameClaim(IncarnationId Incarnation, string Address);
+internal sealed record NameClaim(DirectoryId Incarnation, string Address);

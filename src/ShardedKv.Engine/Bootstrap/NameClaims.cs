@@ -23,23 +23,23 @@ internal sealed class NameClaims(TimeSpan proof)
     /// <param name="isKnown">True if the holder is the node that the cluster knows, so any other process must wait
     /// until the holder is lost. If false, the new process takes the name at once.</param>
     /// <param name="heardAt">The time of the holder's last message.</param>
-    public ClaimVerdict Judge(NameClaim claim, bool isKnown, MonotonicTime heardAt, MonotonicTime now)
+    public NameClaimResult Evaluate(NameClaim claim, bool isKnown, MonotonicTime heardAt, MonotonicTime now)
     {
         if (Holder is null || claim == Holder || !isKnown)
         {
             Holder = claim;
-            return ClaimVerdict.IsNode;
+            return NameClaimResult.IsNode;
         }
 
         if (second is not { } known || known.Claim != claim)
         {
             second = (claim, now);
-            return ClaimVerdict.Waits;
+            return NameClaimResult.Waits;
         }
 
         return heardAt.Milliseconds - known.Since.Milliseconds >= proof.TotalMilliseconds
-            ? ClaimVerdict.IsSecond
-            : ClaimVerdict.Waits;
+            ? NameClaimResult.IsSecond
+            : NameClaimResult.Waits;
     }
 
     /// <summary>

@@ -10,7 +10,7 @@ using ShardedKv.Raft;
 namespace ShardedKv.Engine.Controller;
 
 /// <summary>Holds the controller's knowledge beside the meta group (g0). It keeps the nodes' reports, measures how
-/// long each node has been unreachable, and passes those facts to <see cref="ControllerDirector"/>,
+/// long each node has been unreachable, and passes those facts to <see cref="ControllerPlanner"/>,
 /// <see cref="LeaderSpread"/> and the balancer, which choose the next step.</summary>
 /// <remarks>
 /// <para><see cref="ControllerCore"/> owns it, and calls it from one thread at a time. While the node leads g0,
@@ -26,7 +26,7 @@ namespace ShardedKv.Engine.Controller;
 /// <param name="settings">The controller replaces the bootstrap record and the holder in these settings with its
 /// own.</param>
 /// <param name="spreadsLeaders">Whether to transfer leaderships until all nodes lead about equally many groups.</param>
-internal sealed class ClusterController(NodeName self, DirectorSettings settings, bool spreadsLeaders)
+internal sealed class ClusterController(NodeName self, PlannerSettings settings, bool spreadsLeaders)
 {
     // An idle controller still collects reports at this interval, to notice lost nodes and unevenly spread leaders.
     private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(3);
@@ -50,7 +50,7 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
     private MonotonicTime? lastStopAt;
     private Term? term;
     private long? recovery;
-    private BalanceDirector? balance;
+    private BalancePlanner? balance;
     private long? version;
     private bool hadEpoch;
     private bool hasNewReports;
@@ -100,7 +100,7 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
     {
         var facts =
             new ControllerFacts { GoneFor = absences.GoneFor, FeatureLevels = reports.FeatureLevels(reachable) };
-        return ControllerDirector.CommonLevel(meta, settings, facts) >= level;
+        return ControllerPlanner.CommonLevel(meta, settings, facts) >= level;
     }
 
     /// <summary>Updates the time and the set of reachable nodes. Call it when time has passed or g0's state has
@@ -133,7 +133,7 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
             absences = new NodeAbsences();
             drains = new DrainAdmission(meta);
             reports.Clear();
-            balance = settings.Balance is { } rules ? new BalanceDirector(rules, spreadsLeaders) : null;
+            balance = settings.Balance is { } rules ? new BalancePlanner(rules, spreadsLeaders) : null;
             throttle.Changed(now);
         }
 
@@ -235,7 +235,7 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
     {
         hadEpoch |= meta?.EpochHolder == Holder;
         var (director, facts) = (settings with { Bootstrap = bootstrap, Holder = Holder }, Facts(meta));
-        if (ControllerDirector.Next(meta, director, facts) is { } command)
+        if (ControllerPlanner.Next(meta, director, facts) is { } command)
         {
             return new ControllerStep.Propose(command);
         }
@@ -254,7 +254,7 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
 
     // No leader is moved while a configuration is planned. A transfer pauses the group's writes, and the new leader
     // would have to restart the group's shard copies.
-    private ControllerStep.HandOver? SpreadLeaders(MetaState meta, DirectorSettings director, ControllerFacts facts) =>
+    private ControllerStep.HandOver? SpreadLeaders(MetaState meta, PlannerSettings director, ControllerFacts facts) =>
         spreadsLeaders && meta.Planned is null
         && LeaderSpread.Next(meta, director, facts) is { } move
         && meta.Placements[move.Group].Find(facts.Members[move.Group].Leader) is { } leads

@@ -1,6 +1,6 @@
 using ShardedKv.Actors.Controller;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Engine.Controller;

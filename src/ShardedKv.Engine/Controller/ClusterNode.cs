@@ -50,7 +50,7 @@ internal sealed class ClusterNode<TAsker>
     /// questions.</param>
     public ClusterNode(
         NodeRecord self,
-        DirectorSettings settings,
+        PlannerSettings settings,
         Func<RequestId> newRequest,
         long firstQuestion,
         HostTraits? host = null)

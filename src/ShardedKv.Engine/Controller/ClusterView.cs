@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Engine.Bootstrap;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Controller;

@@ -9,7 +9,7 @@ namespace ShardedKv.Engine.Controller;
 /// <remarks>The class does no I/O and is not thread-safe. The actor and the simulator both run it. Its answers can be
 /// late, and a deposed controller can run beside its successor for a moment. That is safe, because each command names
 /// the epoch and the versions that it rests on.</remarks>
-internal sealed class ControllerCore(NodeName self, Term term, DirectorSettings settings, bool spreadsLeaders)
+internal sealed class ControllerCore(NodeName self, Term term, PlannerSettings settings, bool spreadsLeaders)
 {
     private readonly ClusterController _controller = new(self, settings, spreadsLeaders);
     private ControllerInput.Round? _round;

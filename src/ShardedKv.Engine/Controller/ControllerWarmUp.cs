@@ -15,7 +15,7 @@ internal static class ControllerWarmUp
     /// <returns>The step that the controller would take, or null if there is none. It must not be carried
     /// out.</returns>
     public static ControllerStep? Run(
-        NodeName self, MetaState cluster, BootstrapRecord bootstrap, DirectorSettings settings)
+        NodeName self, MetaState cluster, BootstrapRecord bootstrap, PlannerSettings settings)
     {
         var controller = new ClusterController(self, settings, spreadsLeaders: true);
         NodeName[] others = [.. cluster.Nodes.Keys.Where(node => node != self)];

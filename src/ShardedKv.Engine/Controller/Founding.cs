@@ -11,7 +11,7 @@ namespace ShardedKv.Engine.Controller;
 internal static class Founding
 {
     /// <summary>Builds the first command of a cluster from its bootstrap record.</summary>
-    public static MetaCommand Initialize(DirectorSettings settings)
+    public static MetaCommand Initialize(PlannerSettings settings)
     {
         var members = settings.Bootstrap.Members;
         var nodes = members.Select(member =>
@@ -34,7 +34,7 @@ internal static class Founding
     }
 
     /// <summary>Forms the next data group, or publishes the first configuration once all groups exist.</summary>
-    public static MetaCommand Next(MetaState state, DirectorSettings settings)
+    public static MetaCommand Next(MetaState state, PlannerSettings settings)
     {
         var groups = state.DataGroups();
         if (groups.Length < (settings.GroupsAuto ? state.VotingNodes.Count : settings.Groups))

@@ -65,14 +65,14 @@ internal static class GroupPlanner
     /// them. A node that has only standbys gets no group before they vote, because it would vote in that
     /// group.</para>
     /// </remarks>
-    internal static SubmitOperation? Next(MetaState state, DirectorSettings settings, ControllerFacts facts)
+    internal static SubmitOperation? Next(MetaState state, PlannerSettings settings, ControllerFacts facts)
     {
         if (!settings.GroupsAuto || facts.SteadyFor < settings.GrowsAfter
             || facts.CopiesFor > state.LastConfiguration().Number
             || Missing(state, settings.ReplicationFactor, facts) is not { } join
             || (new NodeLoads(state, settings, facts) is var loads && loads.Usable.Length < join.Replicas)
             || loads.AwaitsPromotions
-            || OperationRules.FaultOnSubmission(state, join) is not null)
+            || OperationRules.RefusalOnSubmission(state, join) is not null)
         {
             return null;
         }

@@ -15,7 +15,7 @@ internal static class LeaderSpread
     /// passed along a chain of nodes, starting with the last hop. Each move shortens the chain, so the moves
     /// terminate.</remarks>
     /// <returns>Null if no move is needed or possible, and while the leader of any data group is unknown.</returns>
-    public static LeaderMove? Next(MetaState state, DirectorSettings settings, ControllerFacts facts)
+    public static LeaderMove? Next(MetaState state, PlannerSettings settings, ControllerFacts facts)
     {
         var loads = new NodeLoads(state, settings, facts);
         var led = new Dictionary<NodeName, int>();
@@ -41,7 +41,7 @@ internal static class LeaderSpread
     /// have just come back, so this waits until none has. By then all nodes have also reported their preferred
     /// zone.</summary>
     private static LeaderMove? OfMetaGroup(
-        MetaState state, DirectorSettings settings, ControllerFacts facts, NodeLoads loads) =>
+        MetaState state, PlannerSettings settings, ControllerFacts facts, NodeLoads loads) =>
         facts.SteadyFor >= settings.SettledAfter
         && state.Placements.TryGetValue(MetaState.MetaGroup, out var placement)
         && facts.Members.TryGetValue(MetaState.MetaGroup, out var fact) && placement.Find(fact.Leader) is { } leader

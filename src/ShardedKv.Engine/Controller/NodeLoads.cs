@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
@@ -13,15 +13,15 @@ namespace ShardedKv.Engine.Controller;
 internal sealed class NodeLoads
 {
     private readonly MetaState state;
-    private readonly DirectorSettings settings;
+    private readonly PlannerSettings settings;
     private readonly ControllerFacts facts;
     private readonly ImmutableSortedSet<NodeName> draining;
     private readonly Dictionary<NodeName, int> held;
-    private readonly HashSet<(NodeName, IncarnationId)> usable;
+    private readonly HashSet<(NodeName, DirectoryId)> usable;
     private readonly bool areDisksFine;
     private readonly int running;
 
-    public NodeLoads(MetaState state, DirectorSettings settings, ControllerFacts facts)
+    public NodeLoads(MetaState state, PlannerSettings settings, ControllerFacts facts)
     {
         (this.state, this.settings, this.facts) = (state, settings, facts);
         draining = state.Draining();
@@ -140,5 +140,5 @@ internal sealed class NodeLoads
         && (gone >= settings.AwayAfter || gone >= settings.ReplaceAfter);
 
     private bool IsUnavailable(NodeName node) =>
-        IsSilent(node) || facts.Disks.GetValueOrDefault(node, DiskReport.Fine) is { HasRoom: false };
+        IsSilent(node) || facts.Disks.GetValueOrDefault(node, DiskReport.Fine) is { HasSpace: false };
 }

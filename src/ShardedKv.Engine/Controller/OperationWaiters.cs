@@ -78,7 +78,7 @@ internal sealed class OperationWaiters<TAsker>(
 
         // The check runs here too, because a refused submission leaves no trace in g0's state. This node's copy may be
         // stale, so a refusal needs a confirmed state.
-        var fault = OperationRules.FaultOnSubmission(state, waiting.Operation);
+        var fault = OperationRules.RefusalOnSubmission(state, waiting.Operation);
         if (fault is not null && waiting.Confirmed is not null && waiting.IsPastProposal(waiting.AskedAt))
         {
             // A proposal can be delayed for any time, and g0 accepts it if the reason for refusing has passed by then.

@@ -5,10 +5,10 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Controller;
 
-/// <summary>Chooses where the next new replica goes, for <see cref="MemberDirector"/>. Each public method covers one
+/// <summary>Chooses where the next new replica goes, for <see cref="MemberPlanner"/>. Each public method covers one
 /// reason for adding a replica, and returns null if it finds nothing to do.</summary>
 internal sealed class PlacementChanges(
-    MetaState state, DirectorSettings settings, NodeLoads loads, PlacedGroup[] groups)
+    MetaState state, PlannerSettings settings, NodeLoads loads, PlacedGroup[] groups)
 {
     private readonly int led = groups.Count(group => group.IsChanging && group.Fact is not null);
     private readonly int leaderless = groups.Count(group => group.IsChanging && group.Fact is null);
@@ -141,7 +141,7 @@ internal sealed class PlacementChanges(
         !group.IsChanging && group.Fact is not null && IsBelowChangeLimit(group);
 
     private bool IsBelowChangeLimit(PlacedGroup group) =>
-        (group.Fact is null ? leaderless : led) < MemberDirector.ChangesMax;
+        (group.Fact is null ? leaderless : led) < MemberPlanner.ChangesMax;
 
     private bool MakesZonesWorse(Placement placement, NodeRecord from, NodeRecord to)
     {

@@ -32,7 +32,7 @@ internal static class RefusalWording
     public static string Of(string stored, MetaState state, OperationBody refused)
     {
         var obstacle = DrainRules.Pending(state).FirstOrDefault(pending => pending.Drain.Retirement is null
-            && OperationRules.FaultOnSubmission(Without(state, pending.Operation), refused) is null).Drain;
+            && OperationRules.RefusalOnSubmission(Without(state, pending.Operation), refused) is null).Drain;
         return obstacle is null
             ? Of(stored)
             : $"{Of(stored)}; the drain of {string.Join(", ", obstacle.Nodes)} is still pending, and "

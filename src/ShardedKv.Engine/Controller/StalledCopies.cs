@@ -8,7 +8,7 @@ internal static class StalledCopies
     /// <summary>Returns the reason for giving up, or null if the operation continues.</summary>
     /// <param name="behind">The copies that have not nearly caught up. There must be at least one.</param>
     public static string? Reason(
-        List<(PreCopy Copy, GroupId From)> behind, DirectorSettings settings, ControllerFacts facts)
+        List<(PreCopy Copy, GroupId From)> behind, PlannerSettings settings, ControllerFacts facts)
     {
         var limit = settings.PlanTimeLimit > settings.PlanTimeLimitMin
             ? settings.PlanTimeLimit

@@ -86,7 +86,7 @@ internal static class Messages
     };
 
     public static NodeRecord Read(NodeMessage message) => new(
-        new NodeName(message.Name), new IncarnationId(Ids.Read(message.Incarnation)), message.Address,
+        new NodeName(message.Name), new DirectoryId(Ids.Read(message.Incarnation)), message.Address,
         message.HttpAddress)
     {
         Zone = message.Zone,

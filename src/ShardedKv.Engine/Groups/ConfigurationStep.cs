@@ -84,7 +84,7 @@ internal static class ConfigurationStep
             return $"after {current.Number} comes {current.Number.Next()}, not {next.Number}";
         }
 
-        if (ConfigurationRules.Fault(next.Shards) is { } fault)
+        if (ConfigurationRules.Refusal(next.Shards) is { } fault)
         {
             return fault;
         }

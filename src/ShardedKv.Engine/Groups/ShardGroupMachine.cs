@@ -234,7 +234,7 @@ internal sealed class ShardGroupMachine : IGroupMachine
     /// <summary>Answers a <see cref="PullRows"/> or a <see cref="PullChanges"/> as the source of a hand-off. It may be
     /// called from any thread. The reply's rows are valid only while the snapshot is held, so encode the reply before
     /// releasing it.</summary>
-    /// <param name="log">The entries that <c>ReplicaLife.LogFor</c> returns. For a <see cref="PullChanges"/> they
+    /// <param name="log">The entries that <c>RaftDriver.LogFor</c> returns. For a <see cref="PullChanges"/> they
     /// follow its <c>Since</c> without a gap, and may end before the newest applied entry. Pass null if the log no
     /// longer reaches back that far. The snapshot must be taken after the entries are read.</param>
     /// <param name="bytesMax">The limit on the encoded size of the rows, at most

@@ -34,7 +34,7 @@ internal sealed class CopyHolds(TimeSpan patience)
     }
 
     /// <summary>Drops the expired holds and lists the others.</summary>
-    /// <returns>The indexes to pass to <c>ReplicaLife.HoldLog</c>, in ascending order.</returns>
+    /// <returns>The indexes to pass to <c>RaftDriver.HoldLog</c>, in ascending order.</returns>
     public ImmutableArray<LogIndex> From(MonotonicTime now)
     {
         foreach (var (key, (_, until)) in holds)

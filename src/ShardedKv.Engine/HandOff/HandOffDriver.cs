@@ -13,7 +13,7 @@ namespace ShardedKv.Engine.HandOff;
 /// stopped. The driver only mirrors that state: it has one <see cref="ShardCopy"/> for each shard to fetch, and one
 /// retry loop for each <see cref="CollectDuty"/>.</para>
 /// <para>The class does no I/O and is not thread-safe. The replica's <c>HandOffCoordinator</c> calls
-/// <see cref="Follow"/> first, then passes in ticks, the sources' answers and the results of proposals, and drains
+/// <see cref="Update"/> first, then passes in ticks, the sources' answers and the results of proposals, and drains
 /// <see cref="TryNextEffect"/>. It calls <see cref="Lost"/> when the replica stops leading.</para>
 /// </remarks>
 internal sealed class HandOffDriver
@@ -79,7 +79,7 @@ internal sealed class HandOffDriver
     /// changes.</summary>
     /// <param name="announced">The configuration that the meta group has announced but not published, or null if there
     /// is none.</param>
-    public void Follow(HandOffView view, Configuration? announced, MonotonicTime now)
+    public void Update(HandOffView view, Configuration? announced, MonotonicTime now)
     {
         if (copies.Count == 0)
         {

@@ -4,7 +4,7 @@ namespace ShardedKv.Engine.HandOff;
 /// replica times out or says that it is not the leader, and then tries the next, round-robin.</summary>
 internal sealed class RemoteGroup
 {
-    /// <summary>The round-robin counter that selects the replica. See <c>AskGroup.Turn</c>.</summary>
+    /// <summary>The round-robin counter that selects the replica. See <c>AskGroup.ReplicaCounter</c>.</summary>
     public int ReplicaCounter { get; private set; }
 
     /// <summary>False from a timeout or a not-the-leader refusal until the group next gives another answer.</summary>

@@ -103,7 +103,7 @@ internal sealed record HistoryReport(History History)
             : null,
         Member = message.Member.IsEmpty
             ? null
-            : new NameClaim(new IncarnationId(new Guid(message.Member.Span)), message.MemberAddress),
+            : new NameClaim(new DirectoryId(new Guid(message.Member.Span)), message.MemberAddress),
         IsAnswer = message.IsAnswer,
     };
 

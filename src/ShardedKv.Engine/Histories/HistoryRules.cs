@@ -22,7 +22,7 @@ internal sealed record Meeting(HistoryReport Other)
     public bool MayBeIntended { get; init; }
 
     /// <summary>The incarnation of the reporting node's data directory, or null if it is unknown.</summary>
-    public IncarnationId? Peer { get; init; }
+    public DirectoryId? Peer { get; init; }
 }
 
 /// <summary>How much two nodes may communicate, in ascending order.</summary>
@@ -64,7 +64,7 @@ internal static class HistoryRules
     /// <param name="theirs">The peer's report, or null if the peer is a client or an empty node.</param>
     /// <param name="cluster">The peer's cluster, or null if it has none.</param>
     public static Contact ContactWith(
-        HistoryReport own, NodeRecord self, HistoryReport? theirs, IncarnationId peer, ClusterId? cluster)
+        HistoryReport own, NodeRecord self, HistoryReport? theirs, DirectoryId peer, ClusterId? cluster)
     {
         if (theirs is null)
         {

@@ -14,7 +14,7 @@ internal sealed record HistoryView(NodeRecord Self, HistoryReport? Own, MetaStat
         Own is null ? null : Own with { Member = HistoryReport.MemberOf(State, peer) };
 
     /// <inheritdoc cref="HistoryRules.ContactWith"/>
-    public Contact ContactWith(NodeName peer, IncarnationId incarnation, ClusterId? cluster, HistoryReport? theirs) =>
+    public Contact ContactWith(NodeName peer, DirectoryId incarnation, ClusterId? cluster, HistoryReport? theirs) =>
         ReportTo(peer) is { } own
             ? HistoryRules.ContactWith(own, Self, theirs, incarnation, cluster)
             : theirs is { IsStopped: true } ? Contact.None : Contact.Full;

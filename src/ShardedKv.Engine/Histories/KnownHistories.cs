@@ -238,7 +238,7 @@ internal sealed class KnownHistories(NodeRecord self, string directory, HistoryS
         && other.Choice is { IsStopped: true, IsAutomatic: true, Other.History: var favored }
         && _history?.To(favored) == HistoryRelation.Same;
 
-    private bool HasNode(IncarnationId incarnation, string address) => _state?.Nodes.Values.Any(
+    private bool HasNode(DirectoryId incarnation, string address) => _state?.Nodes.Values.Any(
         node => node.Incarnation == incarnation && (address.Length == 0 || node.Address == address)) == true;
 
     private static HistoryReport WithoutChoiceAndMember(HistoryReport report) =>

@@ -19,7 +19,7 @@ internal sealed class StateComparison(ReplicaId self)
     /// <summary>Records a checkpoint, and compares all checkpoints at its index.</summary>
     /// <param name="replica">This replica or another member. Reports from non-members are ignored.</param>
     /// <returns>Null if all known checkpoints at that index are equal, or if there are too few to decide.</returns>
-    public StateVerdict? Add(ReplicaId replica, StateCheckpoint checkpoint, Membership members)
+    public HashComparison? Add(ReplicaId replica, StateCheckpoint checkpoint, Membership members)
     {
         if (!members.Members.Contains(replica) && replica != self)
         {
@@ -37,7 +37,7 @@ internal sealed class StateComparison(ReplicaId self)
         return Compare(checkpoint.At, there, members);
     }
 
-    private StateVerdict? Compare(LogIndex at, Dictionary<ReplicaId, StateCheckpoint> there, Membership members)
+    private HashComparison? Compare(LogIndex at, Dictionary<ReplicaId, StateCheckpoint> there, Membership members)
     {
         if (!there.TryGetValue(self, out var own))
         {
@@ -55,14 +55,14 @@ internal sealed class StateComparison(ReplicaId self)
         if (agreed is null)
         {
             return there.Keys.Count(members.Voters.Contains) == members.Voters.Length
-                ? new StateVerdict.Undecided(at, [.. there.Keys.Order()])
+                ? new HashComparison.Undecided(at, [.. there.Keys.Order()])
                 : null;
         }
 
         return agreed.Key == own
-            ? new StateVerdict.OthersDiffer(
+            ? new HashComparison.OthersDiffer(
                 at, [.. there.Where(report => report.Value != own).Select(report => report.Key).Order()])
-            : new StateVerdict.SelfDiffers(
+            : new HashComparison.SelfDiffers(
                 at, [.. agreed.Select(report => report.Key).Order()], own.DiffersIn(agreed.Key));
     }
 

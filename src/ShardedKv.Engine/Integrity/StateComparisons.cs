@@ -20,7 +20,7 @@ internal sealed class StateComparisons
     /// <summary>Handles a new checkpoint of a replica on this node, and schedules it for sending.</summary>
     /// <param name="nodes">The other nodes that have a replica of the group.</param>
     /// <returns>See <see cref="StateComparison.Add"/>.</returns>
-    public StateVerdict? HandleLocalCheckpoint(
+    public HashComparison? HandleLocalCheckpoint(
         CheckpointReport noted, Membership members, IEnumerable<NodeName> nodes, MonotonicTime now)
     {
         if (!localReplicas.TryGetValue(noted.Group, out var own) || own.Replica != noted.Replica)
@@ -38,7 +38,7 @@ internal sealed class StateComparisons
     /// <summary>Handles a checkpoint that another node has reported.</summary>
     /// <param name="members">The group's members, or null if no replica of the group runs on this node.</param>
     /// <returns>See <see cref="StateComparison.Add"/>.</returns>
-    public StateVerdict? HandlePeerCheckpoint(CheckpointReport noted, Membership? members)
+    public HashComparison? HandlePeerCheckpoint(CheckpointReport noted, Membership? members)
     {
         if (members is null || !localReplicas.TryGetValue(noted.Group, out var own) || own.Replica == noted.Replica)
         {
@@ -46,7 +46,7 @@ internal sealed class StateComparisons
         }
 
         var verdict = own.Comparison.Add(noted.Replica, noted.Checkpoint, members);
-        if (verdict is StateVerdict.OthersDiffer && own.Newest?.Checkpoint.At == verdict.At)
+        if (verdict is HashComparison.OthersDiffer && own.Newest?.Checkpoint.At == verdict.At)
         {
             // Send the checkpoint again. A node that has just started may have missed it, if the group has long been
             // idle.

@@ -1,4 +1,4 @@
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 using ShardedKv.Raft.Memberships;
@@ -30,7 +30,7 @@ internal sealed class MembershipReconciler(int lagMax)
 
     /// <summary>Sets the placement to apply.</summary>
     /// <param name="newest">Null if the cluster's state does not have the group, or if no state is known.</param>
-    public void Follow(Placement? newest) => placement = newest;
+    public void Update(Placement? newest) => placement = newest;
 
     /// <summary>Returns the next membership to propose. Call it periodically, and when the placement or the membership
     /// has changed.</summary>

@@ -15,7 +15,7 @@ internal static class DrainRules
     /// <summary>Checks a drain when it is submitted. No later check is needed, because only drains remove nodes, and
     /// each check takes the pending drains into account.</summary>
     /// <returns>The reason for refusing the drain, or null if it is accepted.</returns>
-    public static string? Fault(MetaState state, Drain drain)
+    public static string? Refusal(MetaState state, Drain drain)
     {
         if (state.FeatureLevel < FeatureLevels.Members)
         {
@@ -35,7 +35,7 @@ internal static class DrainRules
             return state.FeatureLevel < FeatureLevels.Deployments
                 ? $"nodes are retired from feature level {FeatureLevels.Deployments} on"
                 : drain.Nodes.Any(state.IsRetired) ? "the node is retired already"
-                : drain.Nodes.Select(node => Fault(state, draining, node)).FirstOrDefault(fault => fault is not null);
+                : drain.Nodes.Select(node => Refusal(state, draining, node)).FirstOrDefault(fault => fault is not null);
         }
 
         // An operator may drain a node that the cluster is retiring, or has retired.
@@ -47,8 +47,8 @@ internal static class DrainRules
         ImmutableArray<NodeName> left = [.. state.VotingNodes.Keys.Except(draining).Except(drain.Nodes)];
         var mayShrink = state.FeatureLevel >= FeatureLevels.SmallClusters
             && left.Any(node => state.Nodes[node].Incarnation != RecoveryRecord.NoDirectory);
-        return OperationRules.DuplicateFault(drain.Nodes)
-            ?? judged.Select(node => Fault(state, asked, node)).FirstOrDefault(fault => fault is not null)
+        return OperationRules.DuplicateRefusal(drain.Nodes)
+            ?? judged.Select(node => Refusal(state, asked, node)).FirstOrDefault(fault => fault is not null)
             ?? (mayShrink || !drain.Nodes.Any(state.VotingNodes.ContainsKey) ? null : TooFew(state, left));
     }
 
@@ -113,7 +113,7 @@ internal static class DrainRules
             [.. nodes.TakeLast(MetaState.DrainedMax)];
     }
 
-    private static string? Fault(MetaState state, ImmutableSortedSet<NodeName> draining, NodeName node)
+    private static string? Refusal(MetaState state, ImmutableSortedSet<NodeName> draining, NodeName node)
     {
         if (draining.Contains(node))
         {

@@ -235,7 +235,7 @@ internal static class MetaRules
             return (state, ConflictAt(state));
         }
 
-        if (PlanRules.Fault(state, command.Shards) is { } fault)
+        if (PlanRules.Refusal(state, command.Shards) is { } fault)
         {
             return (state, new MetaRefused(fault));
         }
@@ -246,7 +246,7 @@ internal static class MetaRules
             return (state, NotPending(named));
         }
 
-        if (operation is not null && PlanRules.FaultOf(operation, command.Shards) is { } unfinished)
+        if (operation is not null && PlanRules.RefusalOf(operation, command.Shards) is { } unfinished)
         {
             return (state, new MetaRefused(unfinished));
         }

@@ -84,7 +84,7 @@ internal static class MetaStateCodec
         new() { Name = node.Name.Value, Incarnation = Ids.Write(node.Incarnation.Value) };
 
     internal static DrainedNode Read(DrainedNodeMessage node) =>
-        new(new NodeName(node.Name), new IncarnationId(Ids.Read(node.Incarnation)));
+        new(new NodeName(node.Name), new DirectoryId(Ids.Read(node.Incarnation)));
 
     internal static MetaState Read(MetaStateMessage message, ImmutableArray<Configuration> configurations)
     {

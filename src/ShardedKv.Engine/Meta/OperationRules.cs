@@ -27,7 +27,7 @@ internal static class OperationRules
     /// <summary>Checks an operation when it is submitted. If other operations are queued, it skips the checks whose
     /// result they could change.</summary>
     /// <returns>The reason for refusing the operation, or null if it is accepted.</returns>
-    public static string? FaultOnSubmission(MetaState state, OperationBody body)
+    public static string? RefusalOnSubmission(MetaState state, OperationBody body)
     {
         if (state.FeatureLevel < FeatureLevels.HandOff)
         {
@@ -43,7 +43,7 @@ internal static class OperationRules
         if (body is Cancel cancel)
         {
             // A cancellation is never queued, so it is possible even when the queue is full.
-            return CancelFault(state, cancel);
+            return CancelRefusal(state, cancel);
         }
 
         var pending = state.Operations.Count(operation => operation.IsPending);
@@ -57,19 +57,19 @@ internal static class OperationRules
 
     /// <summary>Checks an operation once all earlier ones have finished.</summary>
     /// <returns>The reason for refusing the operation, or null if it can be carried out.</returns>
-    public static string? Fault(MetaState state, OperationBody body) =>
+    public static string? Refusal(MetaState state, OperationBody body) =>
         Malformed(state, body) ?? FaultAtHeadOfQueue(state, body);
 
     private static string? Malformed(MetaState state, OperationBody body) => body switch
     {
-        Join join => NumberFault("Join", join.Groups.Length)
-            ?? join.Groups.Select(nodes => NodesFault(state, nodes)).FirstOrDefault(fault => fault is not null),
-        JoinAuto join => NumberFault("Join", join.Groups) ?? ReplicasFault(state, join.Replicas),
-        Leave leave => NumberFault("Leave", leave.Groups.Length)
-            ?? DuplicateFault(leave.Groups)
+        Join join => NumberRefusal("Join", join.Groups.Length)
+            ?? join.Groups.Select(nodes => NodesRefusal(state, nodes)).FirstOrDefault(fault => fault is not null),
+        JoinAuto join => NumberRefusal("Join", join.Groups) ?? ReplicasRefusal(state, join.Replicas),
+        Leave leave => NumberRefusal("Leave", leave.Groups.Length)
+            ?? DuplicateRefusal(leave.Groups)
             ?? leave.Groups.Select(group => Unknown(state, group)).FirstOrDefault(fault => fault is not null),
-        Drain drain => DrainRules.Fault(state, drain),
-        Cancel cancel => CancelFault(state, cancel),
+        Drain drain => DrainRules.Refusal(state, drain),
+        Cancel cancel => CancelRefusal(state, cancel),
         Move move => Unknown(state, move.To)
             ?? (state.LastConfiguration().Shards.Any(shard => shard.Shard == move.Shard)
                 ? null
@@ -88,7 +88,7 @@ internal static class OperationRules
         _ => throw new InvariantException("every type of operation is handled"),
     };
 
-    private static string? CancelFault(MetaState state, Cancel cancel) => state.OperationOf(cancel.Operation) switch
+    private static string? CancelRefusal(MetaState state, Cancel cancel) => state.OperationOf(cancel.Operation) switch
     {
         _ when state.FeatureLevel < FeatureLevels.Deployments =>
             $"the cluster is at feature level {state.FeatureLevel}, and operations can be cancelled from level "
@@ -101,14 +101,14 @@ internal static class OperationRules
         _ => null,
     };
 
-    private static string? NumberFault(string operation, int groups) => groups switch
+    private static string? NumberRefusal(string operation, int groups) => groups switch
     {
         < 1 => $"a {operation} of no group changes nothing",
         > GroupsMax => $"a {operation} is of {GroupsMax} groups at most; this one is of {groups}",
         _ => null,
     };
 
-    private static string? NodesFault(MetaState state, ImmutableArray<NodeName> nodes)
+    private static string? NodesRefusal(MetaState state, ImmutableArray<NodeName> nodes)
     {
         if (nodes.Length is < 1 or > MetaRules.ReplicasMax)
         {
@@ -116,7 +116,7 @@ internal static class OperationRules
         }
 
         var draining = state.Draining();
-        return DuplicateFault(nodes)
+        return DuplicateRefusal(nodes)
             ?? nodes.Where(node => !state.Nodes.ContainsKey(node))
                 .Select(node => $"{node} is not a node of this cluster").FirstOrDefault()
             ?? nodes.Where(node => state.Nodes[node].Incarnation == RecoveryRecord.NoDirectory)
@@ -127,7 +127,7 @@ internal static class OperationRules
             ?? nodes.Where(draining.Contains).Select(node => $"{node} is being drained").FirstOrDefault();
     }
 
-    private static string? ReplicasFault(MetaState state, int replicas)
+    private static string? ReplicasRefusal(MetaState state, int replicas)
     {
         if (replicas is < 1 or > MetaRules.ReplicasMax)
         {
@@ -140,7 +140,7 @@ internal static class OperationRules
         return replicas > nodes ? $"{replicas} replicas need as many nodes; the cluster has {nodes}{besides}" : null;
     }
 
-    internal static string? DuplicateFault<T>(ImmutableArray<T> items)
+    internal static string? DuplicateRefusal<T>(ImmutableArray<T> items)
         where T : struct, IEquatable<T>
     {
         var seen = new HashSet<T>();

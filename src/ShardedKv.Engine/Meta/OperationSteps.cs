@@ -16,7 +16,7 @@ internal static class OperationSteps
             return (state, new OperationAccepted(command.Request));
         }
 
-        return OperationRules.FaultOnSubmission(state, command.Body) is { } fault
+        return OperationRules.RefusalOnSubmission(state, command.Body) is { } fault
             ? (state, new MetaRefused(fault))
             : (OperationLedger.Submit(state, command), new OperationAccepted(command.Request));
     }
@@ -54,7 +54,7 @@ internal static class OperationSteps
             return (state, MetaRules.NotPending(command.Operation));
         }
 
-        if ((PlanRules.Fault(state, command.Shards) ?? PlanRules.FaultOf(operation, command.Shards)) is { } fault)
+        if ((PlanRules.Refusal(state, command.Shards) ?? PlanRules.RefusalOf(operation, command.Shards)) is { } fault)
         {
             return (state, new MetaRefused(fault));
         }
@@ -76,14 +76,14 @@ internal static class OperationSteps
             return (state, MetaRules.NotPending(command.Operation));
         }
 
-        return command.Outcome is OperationDone && FaultWhenDone(state, operation.Body) is { } fault
+        return command.Outcome is OperationDone && RefusalWhenDone(state, operation.Body) is { } fault
             ? (state, new MetaRefused(fault))
             : (OperationLedger.Finish(state, operation, command.Outcome), new MetaAccepted());
     }
 
     /// <summary>Returns why the operation cannot succeed without a new configuration, or null if it can. Joins and
     /// leaves always need one.</summary>
-    private static string? FaultWhenDone(MetaState state, OperationBody body) => body switch
+    private static string? RefusalWhenDone(MetaState state, OperationBody body) => body switch
     {
         Move => null,
         Drain drain => DrainRules.IsDone(state, drain) ? null : "a node that is drained still has replicas",

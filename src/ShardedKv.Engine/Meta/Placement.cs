@@ -13,7 +13,7 @@ internal sealed record Placement(GroupId Group, long Version, ImmutableArray<Rep
     private readonly ReplicaId newest;
 
     /// <summary>The replicas that the group was formed with, even if they have left since. Every replica, including one
-    /// that was added later, starts its recovery from this membership (<c>Life.Recovery</c>). If none were set, this is
+    /// that was added later, starts its recovery from this membership (<c>RaftReplay</c>). If none were set, this is
     /// the group's first placement, and its replicas are the founders.</summary>
     public ImmutableArray<ReplicaId> Founders
     {

@@ -47,7 +47,7 @@ internal static class PlacementCodec
     };
 
     private static ReplicaPlacement ReadReplica(ReplicaPlacementMessage message) => new(
-        new ReplicaId(message.Replica), new NodeName(message.Node), new IncarnationId(Ids.Read(message.Incarnation)))
+        new ReplicaId(message.Replica), new NodeName(message.Node), new DirectoryId(Ids.Read(message.Incarnation)))
     {
         IsLeaving = message.Leaving,
         IsStandby = message.Standby,

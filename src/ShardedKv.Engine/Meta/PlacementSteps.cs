@@ -19,7 +19,7 @@ internal static class PlacementSteps
         }
 
         var placement = state.Placements[command.Group];
-        if (Fault(state, placement, command) is { } fault)
+        if (Refusal(state, placement, command) is { } fault)
         {
             return (state, new MetaRefused(fault));
         }
@@ -119,7 +119,7 @@ internal static class PlacementSteps
         return epoch != state.Epoch || version != placement.Version ? MetaRules.ConflictAt(state) : null;
     }
 
-    private static string? Fault(MetaState state, Placement placement, PlaceReplica command)
+    private static string? Refusal(MetaState state, Placement placement, PlaceReplica command)
     {
         if (!state.Nodes.TryGetValue(command.Node, out var node))
         {

@@ -9,9 +9,9 @@ namespace ShardedKv.Engine.Meta;
 internal static class PlanRules
 {
     /// <summary>Returns why the shard map cannot follow the last configuration, or null if it can.</summary>
-    public static string? Fault(MetaState state, ImmutableArray<ShardAssignment> shards)
+    public static string? Refusal(MetaState state, ImmutableArray<ShardAssignment> shards)
     {
-        if (ConfigurationRules.Fault(shards) is { } fault)
+        if (ConfigurationRules.Refusal(shards) is { } fault)
         {
             return fault;
         }
@@ -69,7 +69,7 @@ internal static class PlanRules
     /// <summary>Checks that the shard map does what the operation asks for. Otherwise a leave, for example, could be
     /// completed while its group still has a shard.</summary>
     /// <returns>The reason for refusing the map, or null if it is accepted.</returns>
-    public static string? FaultOf(Operation operation, ImmutableArray<ShardAssignment> shards)
+    public static string? RefusalOf(Operation operation, ImmutableArray<ShardAssignment> shards)
     {
         if (operation.Formed.Length < operation.Body.GroupsToForm)
         {

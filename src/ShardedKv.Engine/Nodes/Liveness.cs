@@ -1,5 +1,5 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Nodes;
@@ -30,7 +30,7 @@ internal sealed class Liveness(TimeSpan shortageMax)
     /// fail at the same log entry after a restart, so it does not call for one.</param>
     public void Ended(ReplicaStopped stopped, bool hadCaughtUp, MonotonicTime now)
     {
-        if (stopped.End == LifeEnd.ResourceShortage)
+        if (stopped.End == StopCause.ResourceShortage)
         {
             MetShortage($"the replica of {stopped.Group}", stopped.Reason, now);
         }

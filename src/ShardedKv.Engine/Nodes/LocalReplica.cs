@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Engine.Controller;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
@@ -112,7 +112,7 @@ internal sealed class LocalReplica<TActor>(HostedReplica hosted, ImmutableSorted
     /// Returns whether the group refuses writes, because a voter's disk is full and no majority has free space.
     /// </summary>
     public bool LacksDiskSpace(ImmutableDictionary<NodeName, DiskReport> disks) =>
-        Members is { } members && GroupDisks.Of(Nodes, disks) is var group && !group.HaveRoom(members)
+        Members is { } members && GroupDisks.Of(Nodes, disks) is var group && !group.HaveSpace(members)
         && members.Voters.Any(group.IsFull);
 
     /// <summary>

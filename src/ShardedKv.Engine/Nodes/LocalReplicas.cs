@@ -1,4 +1,4 @@
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
@@ -42,7 +42,7 @@ internal sealed class LocalReplicas<TActor>
         [.. replicas.Values.Select(replica => replica.GroupLeader).OfType<GroupLeader>()];
 
     /// <summary>Counts the replicas that are down, by the cause of their stop.</summary>
-    public IReadOnlyDictionary<LifeEnd, int> Down() =>
+    public IReadOnlyDictionary<StopCause, int> Down() =>
         replicas.Values.Where(replica => replica is { Actor: null, Stopped: not null })
             .GroupBy(replica => replica.Stopped!.End)
             .ToDictionary(end => end.Key, end => end.Count());

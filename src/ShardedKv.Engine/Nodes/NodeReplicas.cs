@@ -3,7 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Integrity;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 using ShardedKv.Raft.Memberships;
@@ -34,7 +34,7 @@ namespace ShardedKv.Engine.Nodes;
 /// <param name="hasServer">True if a database server holds the journal, which shortens the restart backoff.</param>
 /// <typeparam name="TActor">The handle of the actor that runs a replica.</typeparam>
 internal sealed class NodeReplicas<TActor>(
-    NodeName self, IncarnationId incarnation, IReplicaRecords disk, bool isUnsynced, bool hasServer)
+    NodeName self, DirectoryId incarnation, IReplicaRecords disk, bool isUnsynced, bool hasServer)
     where TActor : class
 {
     /// <summary>
@@ -123,7 +123,7 @@ internal sealed class NodeReplicas<TActor>(
         if (isUnsynced)
         {
             replica.Stopped = new ReplicaStopped(
-                replica.Group, replica.Replica, LifeEnd.JournalNotSynced,
+                replica.Group, replica.Replica, StopCause.JournalNotSynced,
                 "a sync of its journal failed before this node was last restarted");
             effects.Enqueue(new HostingEffect.TellHosted());
             HandleFailure(replica, replica.Stopped);
@@ -187,7 +187,7 @@ internal sealed class NodeReplicas<TActor>(
     }
 
     /// <summary>Withdraws the replica's store because its state differs from that of a majority of its group.</summary>
-    public void Withdraw(GroupId group, StateVerdict.SelfDiffers differs) => Withdraw(
+    public void Withdraw(GroupId group, HashComparison.SelfDiffers differs) => Withdraw(
         group,
         $"its state at {differs.At} differs from that of the majority "
         + $"({string.Join(", ", differs.Agreeing)}) in {string.Join(", ", differs.Sections)}");
@@ -197,7 +197,7 @@ internal sealed class NodeReplicas<TActor>(
     {
         if (Replicas.Find(group) is { Actor: { } actor } replica)
         {
-            replica.Stopped ??= new ReplicaStopped(group, replica.Replica, LifeEnd.StateDiffers, reason);
+            replica.Stopped ??= new ReplicaStopped(group, replica.Replica, StopCause.StateDiffers, reason);
             effects.Enqueue(new HostingEffect.Stop<TActor>(actor));
         }
     }
@@ -213,7 +213,7 @@ internal sealed class NodeReplicas<TActor>(
 
         ended.Actor = null;
         ended.Stopped ??= new ReplicaStopped(
-            ended.Group, ended.Replica, LifeEnd.Broken, "it failed; see the node's log");
+            ended.Group, ended.Replica, StopCause.Broken, "it failed; see the node's log");
         if (ended.IsLeaving)
         {
             Replicas.Remove(ended.Group);
@@ -377,7 +377,7 @@ internal sealed class NodeReplicas<TActor>(
     /// </summary>
     private void HandleFailure(LocalReplica<TActor> replica, ReplicaStopped stopped)
     {
-        if (stopped.End == LifeEnd.JournalNotSynced)
+        if (stopped.End == StopCause.JournalNotSynced)
         {
             effects.Enqueue(new HostingEffect.MarkUnsynced());
         }

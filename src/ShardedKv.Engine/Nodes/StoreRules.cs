@@ -39,7 +39,7 @@ internal static class StoreRules
     /// <param name="older">The members that are older than this one, oldest first.</param>
     /// <returns>The reason why this member must not serve, or else a warning for the operator. Both may be
     /// null.</returns>
-    public static (string? Refusal, string? Warning) Judge(MemberStore own, IEnumerable<MemberStore> older)
+    public static (string? Refusal, string? Warning) Evaluate(MemberStore own, IEnumerable<MemberStore> older)
     {
         var open = own.Uses.ToList();
         string? warning = null;

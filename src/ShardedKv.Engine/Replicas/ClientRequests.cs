@@ -1,29 +1,29 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using ShardedKv.Core.Requests;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Replicas;
 
-/// <summary>Passes clients' requests and the group's own commands to <see cref="ReplicaLife"/>, and translates the tags
+/// <summary>Passes clients' requests and the group's own commands to <see cref="RaftDriver"/>, and translates the tags
 /// in its effects back into the origins that wait for them.</summary>
 internal sealed class ClientRequests<TOrigin>
 {
     private static readonly Busy Closed = new(TimeSpan.FromMilliseconds(250));
 
-    private readonly ReplicaLife life;
+    private readonly RaftDriver driver;
     private readonly GroupNodes nodes;
-    private readonly Queue<LifeEffect> ownEffects = [];
+    private readonly Queue<DriverEffect> ownEffects = [];
     private readonly WaitingProposals<TOrigin> proposals = new();
     private readonly PendingReads<TOrigin> reads;
     private bool refusesWrites;
 
-    public ClientRequests(ReplicaLife life, GroupNodes nodes)
+    public ClientRequests(RaftDriver driver, GroupNodes nodes)
     {
-        this.life = life;
+        this.driver = driver;
         this.nodes = nodes;
-        reads = new PendingReads<TOrigin>(life, ownEffects);
+        reads = new PendingReads<TOrigin>(driver, ownEffects);
     }
 
     /// <summary>The number of reads and proposals that have no outcome yet.</summary>
@@ -35,7 +35,7 @@ internal sealed class ClientRequests<TOrigin>
     {
         if (isOn && !refusesWrites)
         {
-            life.RefuseBuffered();
+            driver.RefuseBuffered();
         }
 
         refusesWrites = isOn;
@@ -53,7 +53,7 @@ internal sealed class ClientRequests<TOrigin>
         }
         else
         {
-            life.Submit(proposals.Add(origin), command);
+            driver.Submit(proposals.Add(origin), command);
         }
     }
 
@@ -61,14 +61,14 @@ internal sealed class ClientRequests<TOrigin>
         ownEffects.Enqueue(new AnswerRequests<TOrigin>([origin], reply));
 
     /// <summary>Returns the clients whose writes are in an uncommitted entry.</summary>
-    public IEnumerable<TOrigin> WaitingFor(LogPosition entry) => proposals.Clients(life.ProposedAt(entry));
+    public IEnumerable<TOrigin> WaitingFor(LogPosition entry) => proposals.Clients(driver.ProposedAt(entry));
 
     /// <summary>Proposes a command of the group itself. If it is refused or its outcome is unknown, a
     /// <see cref="ProposalLost"/> effect follows.</summary>
     public ProposalTag Propose(ReadOnlyMemory<byte> command)
     {
         var tag = proposals.Add();
-        life.Submit(tag, command, isOwn: true);
+        driver.Submit(tag, command, isOwn: true);
         return tag;
     }
 
@@ -89,9 +89,9 @@ internal sealed class ClientRequests<TOrigin>
     public void Read(TOrigin origin, KvRequest read, MonotonicTime now)
     {
         // A new replica is still replaying its group's history, and could report long-existing keys as absent.
-        if (read is { ReadAt.AnyReplica: true, MayBeHeld: false } && life.IsJoining)
+        if (read is { ReadAt.AnyReplica: true, MayBeHeld: false } && driver.IsJoining)
         {
-            Refuse(origin, Refusals.Reply(RefusalKind.NotLeader, nodes.NodeOf(life.Status.Leader)));
+            Refuse(origin, Refusals.Reply(RefusalKind.NotLeader, nodes.NodeOf(driver.Status.Leader)));
         }
         else
         {
@@ -103,7 +103,7 @@ internal sealed class ClientRequests<TOrigin>
 
     public bool CheckLeaseOrRetry(ReadKeys<TOrigin> values, MonotonicTime now)
     {
-        if (values.Lease is not { } term || life.HoldsLease(term, now))
+        if (values.Lease is not { } term || driver.HoldsLease(term, now))
         {
             return true;
         }
@@ -116,9 +116,9 @@ internal sealed class ClientRequests<TOrigin>
         return false;
     }
 
-    public bool TryNextEffect([NotNullWhen(true)] out LifeEffect? effect)
+    public bool TryNextEffect([NotNullWhen(true)] out DriverEffect? effect)
     {
-        while (ownEffects.TryDequeue(out effect) || life.TryNextEffect(out effect))
+        while (ownEffects.TryDequeue(out effect) || driver.TryNextEffect(out effect))
         {
             effect = effect switch
             {
@@ -145,4 +145,4 @@ internal sealed class ClientRequests<TOrigin>
 
 /// <summary>Reports that one of the group's own commands was refused, or that its outcome is unknown.
 /// <see cref="GroupReplica{TOrigin}"/> handles this effect itself.</summary>
-internal sealed record ProposalLost(ProposalTag Tag) : LifeEffect;
+internal sealed record ProposalLost(ProposalTag Tag) : DriverEffect;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using ShardedKv.Engine.HandOff;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 
@@ -11,12 +11,12 @@ namespace ShardedKv.Engine.Replicas;
 /// incoming shards, and <see cref="ShardSource{TOrigin}"/> serves outgoing ones. All durable state of a hand-off is in
 /// the logs of the two groups.</summary>
 internal sealed class GroupHandOffs<TOrigin>(
-    ReplicaLife life, GroupReplicaOptions options, Func<MonotonicTime, Slowdown> slowdownAt)
+    RaftDriver driver, GroupReplicaOptions options, Func<MonotonicTime, Slowdown> slowdownAt)
 {
     private readonly HandOffCoordinator target = new(options.HandOffs, slowdownAt);
-    private readonly ShardSource<TOrigin> source = new(life, options.CopyIdleTimeout, slowdownAt);
+    private readonly ShardSource<TOrigin> source = new(driver, options.CopyIdleTimeout, slowdownAt);
     private readonly Dictionary<ProposalTag, ProposeCommand> proposed = [];
-    private readonly Queue<LifeEffect> effects = [];
+    private readonly Queue<DriverEffect> effects = [];
 
     /// <summary>The progress of the incoming shards.</summary>
     public ImmutableArray<CopyProgress> Progress => target.Progress;
@@ -28,7 +28,7 @@ internal sealed class GroupHandOffs<TOrigin>(
     public void Tick(MonotonicTime now)
     {
         source.Tick(now);
-        target.Tick(life, now);
+        target.Tick(driver, now);
     }
 
     /// <param name="by">The group that sent the message.</param>
@@ -81,10 +81,10 @@ internal sealed class GroupHandOffs<TOrigin>(
 
     /// <summary>Takes the next effect. The caller must propose a <see cref="ProposeCommand"/> in its own
     /// group.</summary>
-    public bool TryNextEffect(MonotonicTime now, [NotNullWhen(true)] out LifeEffect? effect) =>
+    public bool TryNextEffect(MonotonicTime now, [NotNullWhen(true)] out DriverEffect? effect) =>
         effects.TryDequeue(out effect) || target.TryNextEffect(now, out effect);
 
-    private void Emit(LifeEffect? effect)
+    private void Emit(DriverEffect? effect)
     {
         if (effect is not null)
         {

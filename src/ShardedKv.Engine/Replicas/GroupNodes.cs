@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Requests;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 using ShardedKv.Raft.Memberships;
@@ -10,7 +10,7 @@ namespace ShardedKv.Engine.Replicas;
 
 /// <summary>Tracks the nodes and disks of a group's replicas, and decides whether clients' writes must be refused for
 /// lack of disk space.</summary>
-internal sealed class GroupNodes(ReplicaLife life)
+internal sealed class GroupNodes(RaftDriver driver)
 {
     private ImmutableSortedDictionary<ReplicaId, NodeName> nodes = ImmutableSortedDictionary<ReplicaId, NodeName>.Empty;
     private ImmutableDictionary<NodeName, DiskReport> reports = ImmutableDictionary<NodeName, DiskReport>.Empty;
@@ -28,7 +28,7 @@ internal sealed class GroupNodes(ReplicaLife life)
     public ReadOnly? RefusalOf(ReadOnlyMemory<byte> command)
     {
         // The members may have changed since the last tick, and the new ones may have room.
-        if (Refusal is not null && !ReferenceEquals(life.Status.Membership, refusedFor))
+        if (Refusal is not null && !ReferenceEquals(driver.Status.Membership, refusedFor))
         {
             UpdateRefusal();
         }
@@ -38,7 +38,7 @@ internal sealed class GroupNodes(ReplicaLife life)
             return Refusal;
         }
 
-        return Disks.HaveReserve(life.Status.Membership, level)
+        return Disks.HaveReserve(driver.Status.Membership, level)
             ? null
             : new ReadOnly($"the disk reserve is too low even for this request; {Refusal.Reason}");
     }
@@ -62,7 +62,7 @@ internal sealed class GroupNodes(ReplicaLife life)
         if (placement is not null && !placement.ReadOnly.Select(placed => placed.Replica).SequenceEqual(readOnly))
         {
             readOnly = [.. placement.ReadOnly.Select(placed => placed.Replica)];
-            life.SetReadOnlyLearners(readOnly);
+            driver.SetReadOnlyLearners(readOnly);
             Update();
         }
     }
@@ -80,15 +80,15 @@ internal sealed class GroupNodes(ReplicaLife life)
     /// not run for each write, because most disk problems leave a quorum that can write.</summary>
     public void UpdateRefusal()
     {
-        Refusal = life.WithoutRoom is [_, ..] full
-            && life.Status is { Role: ReplicaRole.Leader, Membership: var members } ? RefusalOf(full, members) : null;
-        refusedFor = Refusal is null ? null : life.Status.Membership;
+        Refusal = driver.WithoutSpace is [_, ..] full
+            && driver.Status is { Role: ReplicaRole.Leader, Membership: var members } ? RefusalOf(full, members) : null;
+        refusedFor = Refusal is null ? null : driver.Status.Membership;
     }
 
     private void Update()
     {
-        Disks = GroupDisks.Of(nodes.RemoveRange(readOnly.Except(life.Status.Membership.Voters)), reports);
-        life.DisksAre(Disks);
+        Disks = GroupDisks.Of(nodes.RemoveRange(readOnly.Except(driver.Status.Membership.Voters)), reports);
+        driver.DisksAre(Disks);
         UpdateRefusal();
     }
 

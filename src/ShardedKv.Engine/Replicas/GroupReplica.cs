@@ -6,7 +6,7 @@ using ShardedKv.Engine.Cuts;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.HandOff;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Network;
 using ShardedKv.Engine.Recoveries;
@@ -19,7 +19,7 @@ using ShardedKv.Raft.Snapshots;
 
 namespace ShardedKv.Engine.Replicas;
 
-/// <summary>Makes all decisions for one replica of one group. It wraps <see cref="ReplicaLife"/>, which drives Raft,
+/// <summary>Makes all decisions for one replica of one group. It wraps <see cref="RaftDriver"/>, which drives Raft,
 /// and adds the store's own logic: admitting and answering clients' requests, following the cluster's configurations
 /// and placements, moving shards, and starting the sweeps for expired keys and unfinished transactions.</summary>
 /// <remarks>
@@ -41,7 +41,7 @@ internal sealed class GroupReplica<TOrigin>
     where TOrigin : notnull
 {
     private readonly GroupId group;
-    private readonly ReplicaLife life;
+    private readonly RaftDriver driver;
     private readonly GroupReplicaOptions options;
     private readonly GroupNodes nodes;
     private readonly ClientRequests<TOrigin> requests;
@@ -60,34 +60,34 @@ internal sealed class GroupReplica<TOrigin>
     private readonly ExpirySweep expired = new();
     private readonly TransactionSweep unfinished = new();
     private readonly ChangeTrimming trimming = new();
-    private readonly Queue<LifeEffect> effects = [];
+    private readonly Queue<DriverEffect> effects = [];
     private HandOffView? shards;
     private MetaState? cluster;
     private ReadPermit? permit;
     private MonotonicTime now;
     private MonotonicTime? tickedAt;
-    private LifeEnd end = LifeEnd.Broken;
+    private StopCause end = StopCause.Broken;
 
     /// <param name="shards">The state of the group's shards in the store, or null for the meta group.</param>
-    public GroupReplica(GroupId group, ReplicaLife life, HandOffView? shards, GroupReplicaOptions options)
+    public GroupReplica(GroupId group, RaftDriver driver, HandOffView? shards, GroupReplicaOptions options)
     {
         this.group = group;
-        this.life = life;
+        this.driver = driver;
         this.shards = shards;
         this.options = options;
-        nodes = new GroupNodes(life);
-        requests = new ClientRequests<TOrigin>(life, nodes);
+        nodes = new GroupNodes(driver);
+        requests = new ClientRequests<TOrigin>(driver, nodes);
         locked = new LockedWrites<TOrigin>(requests.Write, requests.Refuse);
-        hold = new WriteHold<TOrigin>(life, requests, options);
+        hold = new WriteHold<TOrigin>(driver, requests, options);
         timeKeeping = new TimeKeeping(options.TickInterval);
-        members = new MemberChanges(life, options.LagMax);
+        members = new MemberChanges(driver, options.LagMax);
         heartbeats = options.HeartbeatInterval is { } interval ? new((long)interval.TotalMilliseconds) : null;
-        handOffs = new GroupHandOffs<TOrigin>(life, options, latency.SlowdownAt);
-        recovery = new GroupRecovery(group, life, Propose);
+        handOffs = new GroupHandOffs<TOrigin>(driver, options, latency.SlowdownAt);
+        recovery = new GroupRecovery(group, driver, Propose);
         sleep = new SleepRules(options.SleepsFromGroups);
     }
 
-    public ReplicaStatus Status => life.Status;
+    public ReplicaStatus Status => driver.Status;
 
     /// <summary>The node's measured links. The replica scales its timeouts to their round trips.</summary>
     public LinkMap Links
@@ -97,17 +97,17 @@ internal sealed class GroupReplica<TOrigin>
     }
 
     /// <summary>The group's log time by this replica's clock. Null before the first tick.</summary>
-    internal LogTime? LogTime => life.LogTime;
+    internal LogTime? LogTime => driver.LogTime;
 
-    /// <summary>Whether the group is idle, so that ticks may be skipped; see <see cref="ReplicaLife.IsAsleep"/>. The
-    /// simulator calls <see cref="Follow(LogTime?)"/> in place of a skipped tick.</summary>
-    public bool IsAsleep => life.IsAsleep;
+    /// <summary>Whether the group is idle, so that ticks may be skipped; see <see cref="RaftDriver.IsAsleep"/>. The
+    /// simulator calls <see cref="Update(LogTime?)"/> in place of a skipped tick.</summary>
+    public bool IsAsleep => driver.IsAsleep;
 
     /// <summary>Whether the group is asleep, and no request or background work here needs a tick.</summary>
-    public bool IsResting => life.IsAsleep && !sleep.NeedsTicks && Waiting == 0;
+    public bool IsResting => driver.IsAsleep && !sleep.NeedsTicks && Waiting == 0;
 
     /// <summary>The recent latency of a write to the Raft log, and when it was last measured.</summary>
-    public (TimeSpan Time, MonotonicTime At) JournalLatency => life.JournalPace;
+    public (TimeSpan Time, MonotonicTime At) JournalLatency => driver.LogLatency;
 
     /// <summary>Whether the replica has caught up with its group since it started; see <see cref="CatchUp"/>.</summary>
     public bool HasCaughtUp => catchUp.IsDone;
@@ -118,8 +118,8 @@ internal sealed class GroupReplica<TOrigin>
     /// <summary>The version of the placement that the replica follows, or 0 if it knows none.</summary>
     public long PlacementVersion => members.PlacementVersion;
 
-    /// <inheritdoc cref="ReplicaLife.LogBytes"/>
-    public long LogBytes => life.LogBytes;
+    /// <inheritdoc cref="RaftDriver.LogBytes"/>
+    public long LogBytes => driver.LogBytes;
 
     /// <summary>The number of reads and writes that have no outcome yet.</summary>
     public int Waiting => requests.Waiting + locked.Count + hold.Waiting;
@@ -127,8 +127,8 @@ internal sealed class GroupReplica<TOrigin>
     /// <summary>Returns the permit with which other threads may read the store directly. Publish it before each effect
     /// is performed, and after the last one.</summary>
     /// <returns>Null if all reads must go through the replica.</returns>
-    public ReadPermit? RenewPermit() => permit = life is { ReadAuthority: { } standing, LogTime: { } time }
-        && (standing.LeaderMembership is not null || !life.IsJoining)
+    public ReadPermit? RenewPermit() => permit = driver is { ReadAuthority: { } standing, LogTime: { } time }
+        && (standing.LeaderMembership is not null || !driver.IsJoining)
             ? ReadPermit.Renew(permit, standing with { HasClaimedKeys = !claims.IsEmpty }, now, time) : null;
 
     /// <summary>Call when clients have read directly under a permit, so that shard copies know that the group is in
@@ -141,11 +141,11 @@ internal sealed class GroupReplica<TOrigin>
     {
         if (tickedAt is not null && timeKeeping.WasPaused(now, time))
         {
-            life.SkipPauseUntil(time);
+            driver.SkipPauseUntil(time);
         }
 
         now = time;
-        life.TimeIs(time);
+        driver.TimeIs(time);
         hold.Tick(time);
     }
 
@@ -158,7 +158,7 @@ internal sealed class GroupReplica<TOrigin>
     /// <returns>False if the tick comes too soon after the last, or <see cref="LateHeartbeats"/> skips it.</returns>
     public bool Tick(LogTime applied, LogTime? firstExpiry = null)
     {
-        if (heartbeats?.SkipsTick(now) == true && life.Status is { Role: ReplicaRole.Follower, Leader: not null })
+        if (heartbeats?.SkipsTick(now) == true && driver.Status is { Role: ReplicaRole.Follower, Leader: not null })
         {
             return false;
         }
@@ -172,17 +172,17 @@ internal sealed class GroupReplica<TOrigin>
         if (sleep.Tick(cluster, shards, nodes.Disks, isWaiting: firstExpiry is not null || !catchUp.IsDone)
             is { } maySleep)
         {
-            life.AllowSleep(maySleep);
+            driver.AllowSleep(maySleep);
         }
 
-        life.AvoidSplitVotes(Links.LongestRoundTrip > options.TickInterval);
-        life.Tick(now, applied);
-        if (firstExpiry is not null && life is { Leads: true, LogTime: { } time } && timeKeeping.IsDue(applied, time))
+        driver.AvoidSplitVotes(Links.LongestRoundTrip > options.TickInterval);
+        driver.Tick(now, applied);
+        if (firstExpiry is not null && driver is { Leads: true, LogTime: { } time } && timeKeeping.IsDue(applied, time))
         {
             Propose(TimeKeeping.Command());
         }
 
-        Follow(firstExpiry);
+        Update(firstExpiry);
         return true;
     }
 
@@ -190,10 +190,10 @@ internal sealed class GroupReplica<TOrigin>
     /// membership changes, configurations, shard moves, expiry, and trimming of change history on full disks.
     /// <see cref="Tick"/> calls it.</summary>
     /// <param name="firstExpiry">The log time at which the store's next key expires, or null if no key will.</param>
-    public void Follow(LogTime? firstExpiry = null)
+    public void Update(LogTime? firstExpiry = null)
     {
         // Read the status once. Each read allocates one, and a node may have hundreds of idle groups.
-        var status = life.Status;
+        var status = driver.Status;
         if (catchUp.Next(status.Leader is not null) is { } question)
         {
             requests.Read(question, now);
@@ -205,7 +205,7 @@ internal sealed class GroupReplica<TOrigin>
         ReconcileMembers(status);
         ReconcileShards(status);
         handOffs.Tick(now);
-        EnqueueExpirySearch(expired.Tick(status.Role == ReplicaRole.Leader, life.LogTime, firstExpiry));
+        EnqueueExpirySearch(expired.Tick(status.Role == ReplicaRole.Leader, driver.LogTime, firstExpiry));
         if (trimming.IsDue(shards is not null && cluster is not null && nodes.Refusal is not null, now))
         {
             Propose(TrimChanges.Encode());
@@ -215,7 +215,7 @@ internal sealed class GroupReplica<TOrigin>
     /// <summary>Call when the cluster's metadata changes. A leader then moves its group towards the new placement and
     /// configuration. It does not while the cluster's level is too low, because an earlier release may still take over
     /// again.</summary>
-    public void Follow(MetaState newest)
+    public void Update(MetaState newest)
     {
         if (newest.IsBelowOldestLevel)
         {
@@ -228,13 +228,13 @@ internal sealed class GroupReplica<TOrigin>
         var placement = newest.Placements.GetValueOrDefault(group);
         nodes.ApplyPlacement(placement);
         members.ApplyPlacement(placement);
-        var status = life.Status;
+        var status = driver.Status;
         ReconcileMembers(status);
         ReconcileShards(status);
     }
 
-    /// <inheritdoc cref="ReplicaLife.SetLogMemoryBudget"/>
-    public void SetLogMemoryBudget(long bytes) => life.SetLogMemoryBudget(bytes);
+    /// <inheritdoc cref="RaftDriver.SetLogMemoryBudget"/>
+    public void SetLogMemoryBudget(long bytes) => driver.SetLogMemoryBudget(bytes);
 
     /// <summary>Sets the node of each of the group's replicas.</summary>
     public void SetLocations(ImmutableSortedDictionary<ReplicaId, NodeName> known) => nodes.SetLocations(known);
@@ -249,10 +249,10 @@ internal sealed class GroupReplica<TOrigin>
     /// <inheritdoc cref="ClientRequests{TOrigin}.RefuseWrites"/>
     public void RefuseWrites(bool isOn) => requests.RefuseWrites(isOn);
 
-    /// <inheritdoc cref="ReplicaLife.BeginBatch"/>
-    public void BeginBatch() => life.BeginBatch();
+    /// <inheritdoc cref="RaftDriver.BeginBatch"/>
+    public void BeginBatch() => driver.BeginBatch();
 
-    public void EndBatch() => life.EndBatch();
+    public void EndBatch() => driver.EndBatch();
 
     /// <summary>Handles a client's write. It is answered exactly once, by the <see cref="ApplyEntry{TOrigin}"/> that
     /// contains it or by <see cref="AnswerRequests{TOrigin}"/>.</summary>
@@ -285,7 +285,7 @@ internal sealed class GroupReplica<TOrigin>
             return;
         }
 
-        if (read.Turn is { } turn && life.Leads && !claims.Admit(read.Key, turn, Links, now))
+        if (read.Turn is { } turn && driver.Leads && !claims.Admit(read.Key, turn, Links, now))
         {
             requests.Refuse(origin, KeyLocked.Instance);
             return;
@@ -305,7 +305,7 @@ internal sealed class GroupReplica<TOrigin>
     public bool CheckLeaseOrRetry(ReadKeys<TOrigin> values) => requests.CheckLeaseOrRetry(values, now);
 
     /// <inheritdoc cref="Replica.ReportSilenceInVotes"/>
-    internal void ReportSilenceInVotes() => life.ReportSilenceInVotes();
+    internal void ReportSilenceInVotes() => driver.ReportSilenceInVotes();
 
     /// <summary>Requests a read of the replica's state. It is answered by <see cref="StateConfirmed"/> or
     /// <see cref="StateNotConfirmed"/>.</summary>
@@ -324,19 +324,19 @@ internal sealed class GroupReplica<TOrigin>
 
     /// <summary>This replica's replication progress, which a read-only node needs to know.</summary>
     public ReadOnlyReplicaProgress ReadOnlyProgress =>
-        new(life.DurableCommit, life.IsJoining, KnownCommit > life.Status.LastLog.Index);
+        new(driver.DurableCommit, driver.IsJoining, KnownCommit > driver.Status.LastLog.Index);
 
     /// <summary>The entries that the store may lack, whether they are committed or not.</summary>
-    public ImmutableArray<Entry> Unapplied => life.Unapplied;
+    public ImmutableArray<Entry> Unapplied => driver.Unapplied;
 
-    /// <inheritdoc cref="ReplicaLife.RestoreCommit"/>
-    public void RestoreCommit(LogPosition committed) => life.RestoreCommit(committed);
+    /// <inheritdoc cref="RaftDriver.RestoreCommit"/>
+    public void RestoreCommit(LogPosition committed) => driver.RestoreCommit(committed);
 
     /// <summary>Starts an election now, without waiting for the timeout.</summary>
-    public void Campaign() => life.Campaign();
+    public void Campaign() => driver.Campaign();
 
-    /// <inheritdoc cref="ReplicaLife.NodeSuspected"/>
-    public void NodeSuspected(ReplicaId suspect) => life.NodeSuspected(suspect);
+    /// <inheritdoc cref="RaftDriver.NodeSuspected"/>
+    public void NodeSuspected(ReplicaId suspect) => driver.NodeSuspected(suspect);
 
     /// <summary>Handles a Raft message from another replica of the group.</summary>
     public void Receive(Message message)
@@ -351,20 +351,20 @@ internal sealed class GroupReplica<TOrigin>
         }
 
         recovery.ObserveCommit(message);
-        life.Receive(message);
+        driver.Receive(message);
     }
 
     /// <summary>Call when the oldest journal write in flight is durable.</summary>
-    public void JournalWritten(PersistToken token) => life.JournalWritten(token);
+    public void JournalWritten(PersistToken token) => driver.JournalWritten(token);
 
     /// <summary>Stops the replica because the journal or the store accepts no more writes, or its content is no longer
     /// known. All pending requests are refused, and <see cref="ReplicaStops"/> follows.</summary>
-    public void Failed(LifeEnd why, string reason)
+    public void Failed(StopCause why, string reason)
     {
         end = why;
         hold.Close();
         locked.SubmitAll(now);
-        life.JournalFailed(reason);
+        driver.JournalFailed(reason);
     }
 
     /// <summary>Call when the store has applied every entry up to <paramref name="index"/>.</summary>
@@ -372,41 +372,41 @@ internal sealed class GroupReplica<TOrigin>
     /// group.</param>
     public void Applied(LogIndex index, HandOffView? view)
     {
-        life.AppliedUpTo(index);
+        driver.AppliedUpTo(index);
         locked.Applied(index, now);
         latency.Applied(index, now);
         shards = view;
-        var status = life.Status;
+        var status = driver.Status;
         ReconcileShards(status);
         if (expired.Applied(index, now))
         {
             // A removal of expired keys has been applied, and more keys may have expired.
-            EnqueueExpirySearch(expired.Next(status.Role == ReplicaRole.Leader, life.LogTime));
+            EnqueueExpirySearch(expired.Next(status.Role == ReplicaRole.Leader, driver.LogTime));
         }
     }
 
-    /// <inheritdoc cref="ReplicaLife.StoreDurable"/>
-    public void StoreDurable(LogIndex index) => life.StoreDurable(index);
+    /// <inheritdoc cref="RaftDriver.StoreDurable"/>
+    public void StoreDurable(LogIndex index) => driver.StoreDurable(index);
 
-    /// <inheritdoc cref="ReplicaLife.SnapshotMade"/>
-    public void SnapshotMade(SnapshotId id, LogPosition position) => life.SnapshotMade(id, position);
+    /// <inheritdoc cref="RaftDriver.SnapshotMade"/>
+    public void SnapshotMade(SnapshotId id, LogPosition position) => driver.SnapshotMade(id, position);
 
-    /// <inheritdoc cref="ReplicaLife.SnapshotNotMade"/>
-    public void SnapshotNotMade(SnapshotId id) => life.SnapshotNotMade(id);
+    /// <inheritdoc cref="RaftDriver.SnapshotNotMade"/>
+    public void SnapshotNotMade(SnapshotId id) => driver.SnapshotNotMade(id);
 
-    /// <inheritdoc cref="ReplicaLife.SnapshotStaged"/>
-    public void SnapshotStaged(SnapshotId id) => life.SnapshotStaged(id);
+    /// <inheritdoc cref="RaftDriver.SnapshotStaged"/>
+    public void SnapshotStaged(SnapshotId id) => driver.SnapshotStaged(id);
 
-    /// <inheritdoc cref="ReplicaLife.SnapshotFailed"/>
-    public void SnapshotFailed(SnapshotId id) => life.SnapshotFailed(id);
+    /// <inheritdoc cref="RaftDriver.SnapshotFailed"/>
+    public void SnapshotFailed(SnapshotId id) => driver.SnapshotFailed(id);
 
     /// <summary>Call when a <c>SwapStore</c> has succeeded: the snapshot has durably replaced the store.</summary>
     /// <param name="view">The state of the group's shards in the new store, or null for the meta group.</param>
     public void StoreSwapped(SnapshotId id, HandOffView? view)
     {
         shards = view;
-        life.StoreSwapped(id);
-        ReconcileShards(life.Status);
+        driver.StoreSwapped(id);
+        ReconcileShards(driver.Status);
     }
 
     /// <summary>Call with the reply to one of the group's own hand-off commands, once it is applied.</summary>
@@ -419,8 +419,8 @@ internal sealed class GroupReplica<TOrigin>
     public void FinishTransactions(LogTime? first)
     {
         sleep.HasUnfinished = first is not null;
-        if (first is { } due && life.LogTime?.After(-TransactionSweep.DelayOn(Links)) is { } time && due <= time
-            && life.Status.Role == ReplicaRole.Leader && unfinished.IsDue(due, now))
+        if (first is { } due && driver.LogTime?.After(-TransactionSweep.DelayOn(Links)) is { } time && due <= time
+            && driver.Status.Role == ReplicaRole.Leader && unfinished.IsDue(due, now))
         {
             effects.Enqueue(new FindUnfinished(time));
         }
@@ -461,7 +461,7 @@ internal sealed class GroupReplica<TOrigin>
     /// <summary>Takes the next effect to perform. After each input, call it until it returns false. Effects that only
     /// concern this class, such as hand-off proposals and the catch-up read, are handled here and not
     /// returned.</summary>
-    public bool TryNextEffect([NotNullWhen(true)] out LifeEffect? effect)
+    public bool TryNextEffect([NotNullWhen(true)] out DriverEffect? effect)
     {
         hold.StartPinIfCommitted(now);
         while (requests.TryNextEffect(out effect) || handOffs.TryNextEffect(now, out effect)
@@ -504,7 +504,7 @@ internal sealed class GroupReplica<TOrigin>
                     return true;
                 case LeadershipChanged:
                     nodes.UpdateRefusal();
-                    ReconcileShards(life.Status);
+                    ReconcileShards(driver.Status);
                     return true;
                 default:
                     return true;
@@ -524,7 +524,7 @@ internal sealed class GroupReplica<TOrigin>
 
     private void ReconcileMembers(ReplicaStatus status)
     {
-        if (shards is null || GroupRecovery.MayFollow(shards.Recovery, cluster))
+        if (shards is null || GroupRecovery.MayApply(shards.Recovery, cluster))
         {
             members.Reconcile(status, now);
         }
@@ -539,7 +539,7 @@ internal sealed class GroupReplica<TOrigin>
             return;
         }
 
-        if (!GroupRecovery.MayFollow(shards.Recovery, cluster))
+        if (!GroupRecovery.MayApply(shards.Recovery, cluster))
         {
             recovery.ResumeWhenDue(shards.Recovery, cluster, status, now);
             handOffs.Reconcile(null, cluster, now);

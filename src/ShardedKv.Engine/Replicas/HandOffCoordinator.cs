@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Engine.HandOff;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 
@@ -44,18 +44,18 @@ internal sealed class HandOffCoordinator(HandOffOptions options, Func<MonotonicT
         {
             (view, meta) = (shards, known);
             driver.Slowdown = slowdownAt(now);
-            driver.Follow(shards, known.Planned, now);
+            driver.Update(shards, known.Planned, now);
         }
     }
 
-    /// <param name="life">The replica. Copies may use half of its limit on proposal bytes, which leaves the other half
+    /// <param name="raftDriver">The replica. Copies may use half of its limit on proposal bytes, which leaves the other half
     /// to clients.</param>
-    public void Tick(ReplicaLife life, MonotonicTime now)
+    public void Tick(RaftDriver raftDriver, MonotonicTime now)
     {
-        driver.MemoryBudgetBytes = life.ProposalBytesMax / 2;
-        driver.HasFullDisks = !life.WithoutRoom.IsEmpty;
+        driver.MemoryBudgetBytes = raftDriver.ProposalBytesMax / 2;
+        driver.HasFullDisks = !raftDriver.WithoutSpace.IsEmpty;
         driver.HasSlowFollower =
-            driver.HasCopies && followers.AreWaitedFor(life.Status.Followers, life.IsFarBehind, now);
+            driver.HasCopies && followers.AreWaitedFor(raftDriver.Status.Followers, raftDriver.IsFarBehind, now);
         if (view is not null)
         {
             driver.Slowdown = slowdownAt(now);
@@ -79,7 +79,7 @@ internal sealed class HandOffCoordinator(HandOffOptions options, Func<MonotonicT
         driver.Replied(command, reply, now);
 
     /// <summary>Takes the next effect, which is an <see cref="AskNode"/> or a <see cref="ProposeCommand"/>.</summary>
-    public bool TryNextEffect(MonotonicTime now, [NotNullWhen(true)] out LifeEffect? effect)
+    public bool TryNextEffect(MonotonicTime now, [NotNullWhen(true)] out DriverEffect? effect)
     {
         while (driver.TryNextEffect(out var next))
         {
@@ -97,7 +97,7 @@ internal sealed class HandOffCoordinator(HandOffOptions options, Func<MonotonicT
             }
             else if (meta!.Placements.GetValueOrDefault(ask.Group) is { Replicas: { IsEmpty: false } replicas })
             {
-                effect = new AskNode(replicas[ask.Turn % replicas.Length].Node, ask.Group, ask.Question);
+                effect = new AskNode(replicas[ask.ReplicaCounter % replicas.Length].Node, ask.Group, ask.Question);
                 return true;
             }
         }
@@ -108,8 +108,8 @@ internal sealed class HandOffCoordinator(HandOffOptions options, Func<MonotonicT
 }
 
 /// <summary>Send the request to the group's replica on that node. The answer may arrive late, twice or never.</summary>
-internal sealed record AskNode(NodeName Node, GroupId Group, HandOffMessage Question) : LifeEffect;
+internal sealed record AskNode(NodeName Node, GroupId Group, HandOffMessage Question) : DriverEffect;
 
 /// <summary>Propose the hand-off command in this replica's own group. <see cref="GroupReplica{TOrigin}"/> handles this
 /// effect itself.</summary>
-internal record ProposeCommand(HandOffCommand Command) : LifeEffect;
+internal record ProposeCommand(HandOffCommand Command) : DriverEffect;

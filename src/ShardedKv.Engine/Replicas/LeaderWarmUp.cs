@@ -3,7 +3,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.HandOff;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 using ShardedKv.Raft.Memberships;
@@ -32,11 +32,11 @@ internal static class LeaderWarmUp
         var group = configuration.Shards[0].Group;
         var view = new HandOffView(group, configuration, [], [], [], []);
         var members = Membership.Of(Self, Follower, new ReplicaId(3));
-        var life = new Recovery(Self, members).Finish(StoreState.Empty, raft with { Self = Self }, seed: 1);
-        var replica = new GroupReplica<TOrigin>(group, life, view, options);
+        var driver = new RaftReplay(Self, members).Finish(StoreState.Empty, raft with { Self = Self }, seed: 1);
+        var replica = new GroupReplica<TOrigin>(group, driver, view, options);
         replica.SetLocations(
             members.Voters.ToImmutableSortedDictionary(voter => voter, voter => new NodeName($"rehearsal-{voter}")));
-        replica.Follow(cluster);
+        replica.Update(cluster);
         replica.Tick(new LogTime(1));
         replica.Campaign();
         var committed = CarryOut(replica, view);

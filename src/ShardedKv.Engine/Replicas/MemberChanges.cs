@@ -1,4 +1,4 @@
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Members;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
@@ -9,7 +9,7 @@ namespace ShardedKv.Engine.Replicas;
 /// <summary>Starts membership changes and leadership transfers at a group's leader. They come from
 /// <see cref="MembershipReconciler"/>, which moves the group towards its placement, or from explicit
 /// requests.</summary>
-internal sealed class MemberChanges(ReplicaLife life, int lagMax)
+internal sealed class MemberChanges(RaftDriver driver, int lagMax)
 {
     private readonly MembershipReconciler reconciler = new(lagMax);
     private MembershipTag? reconciling;
@@ -18,7 +18,7 @@ internal sealed class MemberChanges(ReplicaLife life, int lagMax)
 
     public long PlacementVersion => reconciler.PlacementVersion;
 
-    public void ApplyPlacement(Placement? placement) => reconciler.Follow(placement);
+    public void ApplyPlacement(Placement? placement) => reconciler.Update(placement);
 
     /// <summary>Proposes the next membership change towards the placement, if one is due.</summary>
     public void Reconcile(ReplicaStatus status, MonotonicTime now)
@@ -40,13 +40,13 @@ internal sealed class MemberChanges(ReplicaLife life, int lagMax)
     public MembershipTag Change(Membership target)
     {
         var tag = new MembershipTag(++changes);
-        life.ChangeMembers(tag, target);
+        driver.ChangeMembers(tag, target);
         return tag;
     }
 
     public bool HandOver(ReplicaId to, GroupDisks disks)
     {
-        if (!reconciler.MayHandOver(life.Status, to, disks))
+        if (!reconciler.MayHandOver(driver.Status, to, disks))
         {
             return false;
         }
@@ -58,7 +58,7 @@ internal sealed class MemberChanges(ReplicaLife life, int lagMax)
     public TransferTag Transfer(ReplicaId to)
     {
         var tag = new TransferTag(++transfers);
-        life.TransferLeadership(tag, to);
+        driver.TransferLeadership(tag, to);
         return tag;
     }
 }

@@ -3,15 +3,15 @@ using System.Runtime.InteropServices;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Formats;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Replicas;
 
-/// <summary>Remembers a replica's reads, both of keys and of its state, until <see cref="ReplicaLife"/> has confirmed
+/// <summary>Remembers a replica's reads, both of keys and of its state, until <see cref="RaftDriver"/> has confirmed
 /// or refused them.</summary>
 /// <param name="told">The queue that receives the outcomes of state reads, in order.</param>
-internal sealed class PendingReads<TOrigin>(ReplicaLife life, Queue<LifeEffect> told)
+internal sealed class PendingReads<TOrigin>(RaftDriver driver, Queue<DriverEffect> told)
 {
     // Each value is a state read if State is not null, and otherwise a read of keys.
     private readonly Dictionary<ReadTag, (KeyRead<TOrigin> Key, StateRead? State)> pending = [];
@@ -65,7 +65,7 @@ internal sealed class PendingReads<TOrigin>(ReplicaLife life, Queue<LifeEffect> 
             ? null
             : new ReadKeys<TOrigin>(ImmutableCollectionsMarshal.AsImmutableArray(keys), lease)
             {
-                Now = life.LogTime ?? default
+                Now = driver.LogTime ?? default
             };
     }
 
@@ -94,7 +94,7 @@ internal sealed class PendingReads<TOrigin>(ReplicaLife life, Queue<LifeEffect> 
     {
         var tag = new ReadTag(++tags);
         pending.Add(tag, read);
-        life.Read(tag, mode, now);
+        driver.Read(tag, mode, now);
     }
 
     private (KeyRead<TOrigin> Key, StateRead? State) Remove(ReadTag tag)

@@ -1,5 +1,5 @@
 using ShardedKv.Core.Requests;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Replicas;

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.HandOff;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Replicas;
@@ -14,28 +14,28 @@ namespace ShardedKv.Engine.Replicas;
 /// <param name="Origins">The origin that gets the reply to each command, with one element for each tag. It is the
 /// default value for a command that the group proposed itself.</param>
 internal sealed record ApplyEntry<TOrigin>(
-    Entry Entry, ImmutableArray<ProposalTag> Tags, ImmutableArray<TOrigin?> Origins) : LifeEffect;
+    Entry Entry, ImmutableArray<ProposalTag> Tags, ImmutableArray<TOrigin?> Origins) : DriverEffect;
 
 /// <summary>Send this reply to each of the origins. Their requests get no other answer.</summary>
-internal sealed record AnswerRequests<TOrigin>(ImmutableArray<TOrigin> Origins, KvReply Reply) : LifeEffect;
+internal sealed record AnswerRequests<TOrigin>(ImmutableArray<TOrigin> Origins, KvReply Reply) : DriverEffect;
 
 /// <summary>Send the message to the group that has asked for a shard.</summary>
-internal sealed record AnswerGroup<TOrigin>(TOrigin Origin, GroupId Group, HandOffMessage Answer) : LifeEffect;
+internal sealed record AnswerGroup<TOrigin>(TOrigin Origin, GroupId Group, HandOffMessage Answer) : DriverEffect;
 
 /// <summary>Answer another group's request for a shard from the store as it is now or later
 /// (<c>ShardGroupMachine.Answer</c>), and then call <c>ShardRead</c>.</summary>
-/// <param name="Log">The result of <see cref="ReplicaLife.LogFor"/> for the request.</param>
+/// <param name="Log">The result of <see cref="RaftDriver.LogFor"/> for the request.</param>
 internal sealed record ReadShard<TOrigin>(
-    TOrigin Origin, GroupId Group, HandOffMessage Question, IReadOnlyList<Entry>? Log) : LifeEffect;
+    TOrigin Origin, GroupId Group, HandOffMessage Question, IReadOnlyList<Entry>? Log) : DriverEffect;
 
 /// <summary>Search the store for abandoned transactions (<c>ShardGroupMachine.FindUnfinished</c>), and pass each to a
 /// region, which finishes it.</summary>
 /// <param name="Now">The group's log time.</param>
-internal sealed record FindUnfinished(LogTime Now) : LifeEffect;
+internal sealed record FindUnfinished(LogTime Now) : DriverEffect;
 
 /// <summary>The last effect: the replica has stopped, and this instance cannot be restarted. Drop the snapshots that it
 /// has made or is fetching.</summary>
-internal sealed record ReplicaStops(LifeEnd End, string Reason) : LifeEffect;
+internal sealed record ReplicaStops(StopCause End, string Reason) : DriverEffect;
 
 /// <summary>Log that the copy of a shard does not match its source. The shard is copied again.</summary>
-internal sealed record CopyDiffers(ShardId Shard) : LifeEffect;
+internal sealed record CopyDiffers(ShardId Shard) : DriverEffect;

@@ -3,7 +3,7 @@ using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Groups;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Transactions;
 
 namespace ShardedKv.Engine.Replicas;

@@ -1,6 +1,6 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Engine.HandOff;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Replicas;
@@ -12,7 +12,7 @@ namespace ShardedKv.Engine.Replicas;
 /// anyway.</remarks>
 /// <param name="slowdownAt">Tells how much the copies slow this group's clients down.</param>
 internal sealed class ShardSource<TOrigin>(
-    ReplicaLife life, TimeSpan patience, Func<MonotonicTime, Slowdown> slowdownAt)
+    RaftDriver driver, TimeSpan patience, Func<MonotonicTime, Slowdown> slowdownAt)
 {
     /// <summary>The maximum number of answers that are being read from the store at once. Further requests are told to
     /// retry.</summary>
@@ -28,9 +28,9 @@ internal sealed class ShardSource<TOrigin>(
     /// over.</summary>
     /// <returns>The effect to perform. Null if the answer has been sent ahead, and nothing more is to be sent
     /// now.</returns>
-    public LifeEffect? HandleRequest(TOrigin origin, GroupId by, HandOffMessage question, MonotonicTime now)
+    public DriverEffect? HandleRequest(TOrigin origin, GroupId by, HandOffMessage question, MonotonicTime now)
     {
-        if (life.Status.Role != ReplicaRole.Leader)
+        if (driver.Status.Role != ReplicaRole.Leader)
         {
             return new AnswerGroup<TOrigin>(origin, by, Refusal(question, PullRefusal.NotLeader));
         }
@@ -68,7 +68,7 @@ internal sealed class ShardSource<TOrigin>(
     /// <param name="answer">The answer that was sent. Null if it could not be read, in which case the other group
     /// retries.</param>
     /// <returns>The next piece to send ahead, if there is one.</returns>
-    public LifeEffect? ReadCompleted(HandOffMessage? answer, MonotonicTime now)
+    public DriverEffect? ReadCompleted(HandOffMessage? answer, MonotonicTime now)
     {
         reads--;
         if (answer is null)
@@ -100,7 +100,7 @@ internal sealed class ShardSource<TOrigin>(
 
     public void Tick(MonotonicTime now)
     {
-        life.HoldLog(holds.From(now));
+        driver.HoldLog(holds.From(now));
         foreach (var (key, streamed) in streams)
         {
             if (now.Milliseconds - streamed.AskedAt.Milliseconds > patience.TotalMilliseconds)
@@ -111,14 +111,14 @@ internal sealed class ShardSource<TOrigin>(
     }
 
     private ReadShard<TOrigin>? ReadAhead(Streamed streamed, MonotonicTime now) =>
-        reads < ReadsMax && life.Status.Role == ReplicaRole.Leader && streamed.Stream.TakeNext() is { } question
+        reads < ReadsMax && driver.Status.Role == ReplicaRole.Leader && streamed.Stream.TakeNext() is { } question
             ? BeginRead(streamed.Origin, streamed.By, question, now)
             : null;
 
     private ReadShard<TOrigin> BeginRead(TOrigin origin, GroupId by, HandOffMessage question, MonotonicTime now)
     {
         reads++;
-        return new ReadShard<TOrigin>(origin, by, question with { Slowdown = slowdownAt(now) }, life.LogFor(question));
+        return new ReadShard<TOrigin>(origin, by, question with { Slowdown = slowdownAt(now) }, driver.LogFor(question));
     }
 
     private static PullRefused Refusal(HandOffMessage question, PullRefusal reason)
@@ -131,7 +131,7 @@ internal sealed class ShardSource<TOrigin>(
     private void Answered(HandOffMessage answer, MonotonicTime now)
     {
         holds.Answered(answer, now);
-        life.HoldLog(holds.From(now));
+        driver.HoldLog(holds.From(now));
     }
 
     private sealed record Streamed(PieceStream Stream, TOrigin Origin, GroupId By, MonotonicTime AskedAt);

@@ -1,5 +1,5 @@
 using ShardedKv.Engine.HandOff;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Engine.Replicas;

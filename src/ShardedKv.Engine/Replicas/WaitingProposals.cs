@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Replicas;
@@ -45,7 +45,7 @@ internal sealed class WaitingProposals<TOrigin>
     /// <summary>Removes refused proposals.</summary>
     /// <param name="told">Receives a <see cref="ProposalLost"/> for each of the group's own proposals.</param>
     /// <returns>The clients that waited for the others.</returns>
-    public ImmutableArray<TOrigin> Refused(ImmutableArray<ProposalTag> refused, Queue<LifeEffect> told)
+    public ImmutableArray<TOrigin> Refused(ImmutableArray<ProposalTag> refused, Queue<DriverEffect> told)
     {
         var clients = ImmutableArray.CreateBuilder<TOrigin>(refused.Length);
         foreach (var tag in refused)

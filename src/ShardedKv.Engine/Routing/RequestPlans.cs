@@ -58,7 +58,7 @@ internal static class RequestPlans
 
     /// <summary>Whether a clean-up can be delayed without blocking any request. A confirmation only lets a shard forget
     /// a decision.</summary>
-    public static bool MayBeDeferred(KvRequest cleanUp) => cleanUp is TransactionStep { Kind: StepKind.Confirm };
+    public static bool MayBeDeferred(KvRequest cleanUp) => cleanUp is TransactionStep { Kind: StepKind.Acknowledge };
 
     /// <summary>Identifies background work that must not run twice at once. A leader reports an unfinished transaction
     /// at each of its checks, and duplicate requests would keep a busy shard busy.</summary>

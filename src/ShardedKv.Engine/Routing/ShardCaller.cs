@@ -377,9 +377,9 @@ internal sealed class ShardCaller<TClient>(
         }
 
         read.IsTokenChecked = true;
-        Call(TokenAhead.RevisionProbe(routes.ShardOf(read.Request)), read.Deadline, Judge, now);
+        Call(TokenAhead.RevisionProbe(routes.ShardOf(read.Request)), read.Deadline, Evaluate, now);
 
-        void Judge(KvReply answer, MonotonicTime at)
+        void Evaluate(KvReply answer, MonotonicTime at)
         {
             if (table.Find(read.Correlation) == read
                 && TokenAhead.OfRead(session.Token, read.Shard, answer) is { } refusal)

@@ -11,7 +11,7 @@ internal static class ClusterContacts
     /// <param name="role">Null: all members.</param>
     /// <param name="isClient">It asks the members and is none of them.</param>
     /// <exception cref="SettingsException">Akka.Cluster does not run here, or this node does not have the role.</exception>
-    public static GatheringOptions Of(ActorSystem system, int total, string? role, bool isClient)
+    public static FormationOptions Of(ActorSystem system, int total, string? role, bool isClient)
     {
         if (!system.Settings.HasCluster)
         {
@@ -31,7 +31,7 @@ internal static class ClusterContacts
         }
 
         IEnumerable<Address> seeds = role is null && !isClient ? cluster.Settings.SeedNodes : [];
-        return new GatheringOptions(total, _ => Task.FromResult<IReadOnlyList<string>>([.. cluster.State.Members
+        return new FormationOptions(total, _ => Task.FromResult<IReadOnlyList<string>>([.. cluster.State.Members
             .Where(member => member.Status is MemberStatus.Joining or MemberStatus.WeaklyUp or MemberStatus.Up && (role is null || member.HasRole(role)))
             .Select(member => member.Address).Union(seeds)
             .Select(address => $"{address.Host}:{address.Port}")]))

@@ -12,7 +12,7 @@ internal static class ServiceContacts
 
     /// <param name="method">As <c>akka.discovery</c> has its section; null: the one that <c>akka.discovery.method</c> names.</param>
     /// <exception cref="SettingsException">There is no such method, or no Akka.Remote.</exception>
-    public static GatheringOptions Of(ActorSystem system, int total, string service, string? portName, string? method)
+    public static FormationOptions Of(ActorSystem system, int total, string service, string? portName, string? method)
     {
         if (((ExtendedActorSystem)system).Provider.DefaultAddress.Port is not { } ownPort)
         {
@@ -24,7 +24,7 @@ internal static class ServiceContacts
 
         var discovery = Open(system, method);
         var lookup = portName is null ? new Lookup(service) : new Lookup(service, portName, "tcp");
-        return new GatheringOptions(total, async _ =>
+        return new FormationOptions(total, async _ =>
         {
             var resolved = await discovery.Lookup(lookup, LookUpMax).ConfigureAwait(false);
 

@@ -120,17 +120,17 @@ internal sealed class ClientLimits : IDisposable
     public void RemoveHolder() => Interlocked.Decrement(ref _holders);
 
     /// <summary>Counts a request that this interface, and not the store, has no room for.</summary>
-    /// <returns><paramref name="hasRoom"/>.</returns>
-    public bool Counted(bool hasRoom)
+    /// <returns><paramref name="hasSpace"/>.</returns>
+    public bool Counted(bool hasSpace)
     {
-        if (!hasRoom)
+        if (!hasSpace)
         {
             Interlocked.Increment(ref _refused);
             _requests?.Refused();
             Slow.NoteRefusal();
         }
 
-        return hasRoom;
+        return hasSpace;
     }
 
     public void NoteDisconnect() => Interlocked.Increment(ref _disconnected);

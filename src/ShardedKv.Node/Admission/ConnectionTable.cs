@@ -32,7 +32,7 @@ internal sealed class ConnectionTable(int limit)
     public int Count => _regular.Count + _spare.Count;
 
     /// <summary>Whether another connection can be accepted.</summary>
-    public bool HasRoom => _regular.Count < Limit || _spare.Count < SpareMax;
+    public bool HasSpace => _regular.Count < Limit || _spare.Count < SpareMax;
 
     /// <param name="allowed">What the file descriptors allow now.</param>
     /// <returns>Idle or slow connections beyond the new limit, to be closed.</returns>

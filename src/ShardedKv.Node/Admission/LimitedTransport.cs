@@ -47,7 +47,7 @@ internal sealed class LimitedTransport(IConnectionListenerFactory sockets, Clien
 
         public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default)
         {
-            while (!_table.HasRoom && !_isUnbound)
+            while (!_table.HasSpace && !_isUnbound)
             {
                 _table.WastedSpares(Environment.TickCount64).ForEach(spare => spare.Close());
                 await Task.Delay(FullPause, cancellationToken).ConfigureAwait(false);

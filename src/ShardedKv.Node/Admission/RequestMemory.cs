@@ -56,12 +56,12 @@ internal sealed class RequestMemory(ClientLimits limits, IFeatureCollection feat
     {
         (_kind, Waited, _isBodyReserved) = (kind, TimeSpan.Zero, false);
         Pace.Reset();
-        var hasRoom = _connection is null
+        var hasSpace = _connection is null
             ? _base.TryResize(MemoryUse.Connections, ClientLimits.ConnectionBytes)
             : _connection.TryBegin(Pace, out var isAlone) && TryHoldStream(_connection, isAlone);
-        hasRoom = hasRoom || (_connection?.IsClosing != true && TryTakeUrgentPlace());
+        hasSpace = hasSpace || (_connection?.IsClosing != true && TryTakeUrgentPlace());
         _patience = RequestAdmission.MemoryTimeout(deadline, IsOnSpareConnection);
-        return limits.Counted(RequestAdmission.MayBegin(hasRoom, isProbe: kind == AdmissionKind.Probe));
+        return limits.Counted(RequestAdmission.MayBegin(hasSpace, isProbe: kind == AdmissionKind.Probe));
     }
 
     public void End()

@@ -212,9 +212,9 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
         var areStored = call.IsConfirmed ? await Task.WhenAll(wanted.Select(TryPutAsync)).ConfigureAwait(false) : [];
         foreach (var (value, _) in wanted.Zip(areStored).Where(one => !one.Second))
         {
-            var hasRoom = _deferred.Count < DeferredMax && _deferred.Sum(one => one.Bytes.Length) < DeferredBytesMax;
-            _deferred.AddRange(hasRoom ? [value] : []);
-            _taken.Add(hasRoom ? null : value.Id);
+            var hasSpace = _deferred.Count < DeferredMax && _deferred.Sum(one => one.Bytes.Length) < DeferredBytesMax;
+            _deferred.AddRange(hasSpace ? [value] : []);
+            _taken.Add(hasSpace ? null : value.Id);
         }
 
         call.Advance(values.Count);

@@ -25,7 +25,7 @@ internal sealed class RequestReader(PipeReader inner, ClientConnection? client =
             return false;
         }
 
-        Follow(result);
+        Update(result);
         return true;
     }
 
@@ -39,7 +39,7 @@ internal sealed class RequestReader(PipeReader inner, ClientConnection? client =
         }
 
         var result = read.Result;
-        Follow(result);
+        Update(result);
         return new ValueTask<ReadResult>(result);
     }
 
@@ -75,11 +75,11 @@ internal sealed class RequestReader(PipeReader inner, ClientConnection? client =
         client?.IsReading = true;
         var result = await read.ConfigureAwait(false);
         client?.IsReading = false;
-        Follow(result);
+        Update(result);
         return result;
     }
 
-    private void Follow(in ReadResult result)
+    private void Update(in ReadResult result)
     {
         _buffer = result.Buffer;
         _walked = _framing.Walk(_buffer, _walked);

@@ -42,22 +42,22 @@ internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings, b
     public async Task ProcessRequestAsync(Exchange context)
     {
         var fault = RequestTarget.Parse(context.RawTarget, out var target);
-        var hasRoom = true;
+        var hasSpace = true;
         try
         {
-            hasRoom = context.Memory.TryBegin(
+            hasSpace = context.Memory.TryBegin(
                 fault is null ? KindOf(target.Resource) : AdmissionKind.Plain, target.Timeout ?? settings.Deadline);
             if (Limits.Leaving.IsCancellationRequested || context.Memory.IsOnSpareConnection)
             {
                 context.IsLast();
             }
 
-            await (hasRoom ? CheckAsync(context, target, fault) : context.ProblemAsync(BusyProblems.TooManyClients).AsTask())
+            await (hasSpace ? CheckAsync(context, target, fault) : context.ProblemAsync(BusyProblems.TooManyClients).AsTask())
                 .ConfigureAwait(false);
         }
         catch (NoMemoryException)
         {
-            hasRoom = false;
+            hasSpace = false;
             await context.ProblemAsync(BusyProblems.NoMemoryForBody).ConfigureAwait(false);
         }
         catch (BadHttpRequestException bad) when (!context.HasStarted)
@@ -76,7 +76,7 @@ internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings, b
             context.Memory.End();
         }
 
-        if (!hasRoom && context.ContentLength > RefusedBody.SmallBytesMax)
+        if (!hasSpace && context.ContentLength > RefusedBody.SmallBytesMax)
         {
             await context.Memory.DiscardBodyAsync().ConfigureAwait(false);
         }

@@ -10,7 +10,7 @@ internal static class ContactsFile
 {
     private const string Name = "CONTACTS";
 
-    public static StandbyRecord Read(string dataDirectory, IncarnationId owner)
+    public static StandbyRecord Read(string dataDirectory, DirectoryId owner)
     {
         var path = Path.Combine(dataDirectory, Name);
         try
@@ -24,6 +24,6 @@ internal static class ContactsFile
     }
 
     /// <exception cref="IOException">The disk refused.</exception>
-    public static void Write(string dataDirectory, IncarnationId owner, StandbyRecord record) =>
+    public static void Write(string dataDirectory, DirectoryId owner, StandbyRecord record) =>
         Durably.Replace(Path.Combine(dataDirectory, Name), Encoding.UTF8.GetBytes(record.Encode(owner)));
 }

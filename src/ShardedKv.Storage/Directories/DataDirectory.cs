@@ -37,7 +37,7 @@ internal sealed class DataDirectory : IDisposable
 
     public NodeName Node => manifest.Node;
 
-    public IncarnationId Incarnation => manifest.Incarnation;
+    public DirectoryId Incarnation => manifest.Incarnation;
 
     /// <summary>Null while the node is fresh.</summary>
     public ClusterId? Cluster => Bootstrap?.Cluster;
@@ -175,18 +175,18 @@ internal sealed class DataDirectory : IDisposable
     }
 
     /// <summary>Keeps what this node has promised while its cluster is founded, in the place of what was there.</summary>
-    public void SaveGathering(string text)
+    public void SaveFormation(string text)
     {
         lock (gate)
         {
             ObjectDisposedException.ThrowIf(disposed, this);
-            DirectoryDisk.Use(Path, () => GatheringFile.Write(Path, text));
+            DirectoryDisk.Use(Path, () => FormationFile.Write(Path, text));
         }
     }
 
-    /// <returns>What the last <see cref="SaveGathering"/> kept; null: nothing.</returns>
+    /// <returns>What the last <see cref="SaveFormation"/> kept; null: nothing.</returns>
     /// <exception cref="DataDirectoryException">It is damaged: without it this node could help to found a second cluster.</exception>
-    public string? LoadGathering() => DirectoryDisk.Use(Path, () => GatheringFile.Read(Path));
+    public string? LoadFormation() => DirectoryDisk.Use(Path, () => FormationFile.Read(Path));
 
     /// <summary>Remembers the kind of journal that has the replicas' events. The same again changes nothing.</summary>
     /// <exception cref="InvalidOperationException">It is another.</exception>

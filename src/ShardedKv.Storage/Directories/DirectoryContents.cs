@@ -16,7 +16,7 @@ internal static class DirectoryContents
     private static void DeleteUnfinished(string path)
     {
         string[] names =
-            [FormatFile.Name, NodeManifestFile.Name, KeptMetaFile.Name, LevelWaitFile.Name, GatheringFile.Name];
+            [FormatFile.Name, NodeManifestFile.Name, KeptMetaFile.Name, LevelWaitFile.Name, FormationFile.Name];
         foreach (var name in names)
         {
             Patiently.Delete(Path.Combine(path, name + Durably.UnfinishedSuffix));
@@ -46,7 +46,7 @@ internal static class DirectoryContents
                 "Choose a directory that is empty or does not exist yet");
         }
 
-        var manifest = NodeManifest.New(node, new IncarnationId(Guid.NewGuid()));
+        var manifest = NodeManifest.New(node, new DirectoryId(Guid.NewGuid()));
         NodeManifestFile.Write(path, manifest);
         FormatFile.Write(path, null);
         return manifest;

@@ -13,7 +13,7 @@ namespace ShardedKv.Storage.Directories;
 /// <param name="Journal">What kind of journal has the replicas' events; null before the first start, and in directories of format 1.</param>
 internal sealed record NodeManifest(
     NodeName Node,
-    IncarnationId Incarnation,
+    DirectoryId Incarnation,
     BootstrapRecord? Bootstrap,
     ImmutableSortedDictionary<GroupId, HostedReplica> Replicas,
     ImmutableSortedDictionary<GroupId, ReplicaId> Tombstones,
@@ -21,7 +21,7 @@ internal sealed record NodeManifest(
 {
     public bool IsFresh => Bootstrap is null && Replicas.IsEmpty && Tombstones.IsEmpty;
 
-    public static NodeManifest New(NodeName node, IncarnationId incarnation) => new(
+    public static NodeManifest New(NodeName node, DirectoryId incarnation) => new(
         node,
         incarnation,
         null,

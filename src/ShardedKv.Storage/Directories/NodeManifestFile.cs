@@ -67,7 +67,7 @@ internal static class NodeManifestFile
 
     private static NodeManifest ManifestOf(Body body) => new(
         new NodeName(body.Node),
-        new IncarnationId(body.Incarnation),
+        new DirectoryId(body.Incarnation),
         body.Bootstrap is { } bytes ? BootstrapCodec.Decode(bytes) : null,
         body.Replicas
             .Select(replica => new HostedReplica(

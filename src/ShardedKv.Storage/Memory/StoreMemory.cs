@@ -54,7 +54,7 @@ internal sealed class StoreMemory
 
     /// <summary>Whether a store may keep a table that it has flushed. The table counts until it is released, which
     /// happens before a writer waits for the node's limit.</summary>
-    internal bool HasRoomToSpare => MemtableBytes <= MemtableBytesMax / 2;
+    internal bool HasSpaceToSpare => MemtableBytes <= MemtableBytesMax / 2;
 
     /// <summary>The part of <see cref="MemtableBytes"/> that has yet to be flushed, and will then take at most about as
     /// much disk space.</summary>

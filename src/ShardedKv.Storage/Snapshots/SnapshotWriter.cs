@@ -17,14 +17,14 @@ internal sealed class SnapshotWriter : IDisposable
 
     private readonly SafeFileHandle file;
     private readonly int chunkBytes;
-    private readonly DiskRoom.Claimed? room;
+    private readonly DiskBudget.Claimed? room;
     private readonly byte[] buffer;
     private readonly IncrementalHash hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
     private int filled;
     private int chunks;
     private long bytes;
 
-    private SnapshotWriter(SafeFileHandle file, int chunkBytes, DiskRoom.Claimed? room)
+    private SnapshotWriter(SafeFileHandle file, int chunkBytes, DiskBudget.Claimed? room)
     {
         this.room = room;
         this.file = file;
@@ -42,7 +42,7 @@ internal sealed class SnapshotWriter : IDisposable
 
     /// <summary>The same within the room that was claimed for it; null: there is no limit.</summary>
     internal static SnapshotFile Write(
-        IStoreSnapshot snapshot, SnapshotId id, GroupId group, string path, int chunkBytes, DiskRoom.Claimed? room,
+        IStoreSnapshot snapshot, SnapshotId id, GroupId group, string path, int chunkBytes, DiskBudget.Claimed? room,
         CancellationToken stop)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(chunkBytes, SnapshotManifest.ChunkBytesMin);

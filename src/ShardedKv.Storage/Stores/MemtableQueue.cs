@@ -277,7 +277,7 @@ internal sealed class MemtableQueue
             state.Kept?.Release();
             account.Kept(state.Oldest.Bytes);
             Volatile.Write(ref state, state.WithoutOldest(view));
-            if (!isWorthKeeping || !memory.HasRoomToSpare)
+            if (!isWorthKeeping || !memory.HasSpaceToSpare)
             {
                 ReleaseKept();
             }

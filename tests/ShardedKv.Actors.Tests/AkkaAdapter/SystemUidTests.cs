@@ -17,7 +17,7 @@ public sealed class SystemUidTests
     [InlineData(int.MaxValue + 1L, false), InlineData((1L << 32) + 7, false), InlineData(long.MinValue, false)]
     public void A_hello_carries_a_quarantined_UID_whole_or_not_at_all(long uid, bool isCarried)
     {
-        var identity = new PeerIdentity(new NodeName("n1"), new IncarnationId(Guid.NewGuid()), null, "h:1", "");
+        var identity = new PeerIdentity(new NodeName("n1"), new DirectoryId(Guid.NewGuid()), null, "h:1", "");
 
         var read = HelloCodec.Read(HelloCodec.Write(new PeerWire.Hello(identity, 1, 0) { QuarantinedUid = uid }));
 

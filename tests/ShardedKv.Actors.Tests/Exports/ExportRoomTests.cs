@@ -22,12 +22,12 @@ public sealed class ExportRoomTests : IDisposable
     {
         await FillAsync(keys: 64, valueBytes: 500_000);
 
-        var refused = Assert.Throws<StoreException>(() => Open(new DiskRoom("n1", Reserve, _ => Kept + Mebibyte), 0));
+        var refused = Assert.Throws<StoreException>(() => Open(new DiskBudget("n1", Reserve, _ => Kept + Mebibyte), 0));
 
         Assert.Equal(StoreFailure.DiskFull, refused.Failure);
         Assert.Matches(@"^Node n1 needs about 1[34]\d MiB of free disk space to export shard 0 ", refused.Message);
-        Assert.Equal(64, await CountRowsAsync(new DiskRoom("n1", Reserve, _ => Kept + (16 * Mebibyte))));
-        Assert.Equal(64, await CountRowsAsync(new DiskRoom("n1", 0, _ => 0)));
+        Assert.Equal(64, await CountRowsAsync(new DiskBudget("n1", Reserve, _ => Kept + (16 * Mebibyte))));
+        Assert.Equal(64, await CountRowsAsync(new DiskBudget("n1", 0, _ => 0)));
     }
 
     [Fact]
@@ -35,7 +35,7 @@ public sealed class ExportRoomTests : IDisposable
     {
         await FillAsync(keys: 20, valueBytes: 1_000);
 
-        Assert.Equal(20, await CountRowsAsync(new DiskRoom("n1", Reserve, _ => 0)));
+        Assert.Equal(20, await CountRowsAsync(new DiskBudget("n1", Reserve, _ => 0)));
     }
 
     [Fact]
@@ -44,16 +44,16 @@ public sealed class ExportRoomTests : IDisposable
         await FillAsync(keys: 20, valueBytes: 1_000);
         var looks = 0;
 
-        using var export = Open(new DiskRoom("n1", Reserve, _ => ++looks <= 2 ? Reserve : Kept), 0);
+        using var export = Open(new DiskBudget("n1", Reserve, _ => ++looks <= 2 ? Reserve : Kept), 0);
 
         var stopped = await Assert.ThrowsAsync<StoreException>(() => ExportedRows.ReadAsync(export, 4096));
-        Assert.IsType<NoRoomException>(stopped.InnerException);
+        Assert.IsType<DiskFullException>(stopped.InnerException);
     }
 
     [Fact]
     public void Two_files_do_not_count_on_the_same_room()
     {
-        var room = new DiskRoom("n1", Reserve, _ => Kept + 100);
+        var room = new DiskBudget("n1", Reserve, _ => Kept + 100);
         using (room.Claim("store.db", 60, "export shard 0"))
         {
             Assert.Throws<StoreException>(() => room.Claim("store.db", 41, "export shard 1"));
@@ -63,10 +63,10 @@ public sealed class ExportRoomTests : IDisposable
         Assert.Throws<StoreException>(() => all.Take(101));
     }
 
-    private OpenExport Open(DiskRoom room, int shard) =>
+    private OpenExport Open(DiskBudget room, int shard) =>
         _group.Store.OpenExport(new ShardId(shard), new(Guid.NewGuid()), room)!;
 
-    private async Task<int> CountRowsAsync(DiskRoom room)
+    private async Task<int> CountRowsAsync(DiskBudget room)
     {
         var rows = 0;
         for (var shard = 0; shard < 4; shard++)

@@ -26,7 +26,7 @@ public sealed class SlowExportTests
         var shard = Fill(group, "before");
         await FlushAsync(group);
         using var control = group.Store.Hold();
-        using var export = group.Store.OpenExport(shard, Cluster, DiskRoom.Unlimited)!;
+        using var export = group.Store.OpenExport(shard, Cluster, DiskBudget.Unlimited)!;
         var begun = new byte[1000];
         var read = await export.ReadAsync(begun, CancellationToken.None);
         await export.Written.WaitAsync(TestCluster.Patience);
@@ -46,7 +46,7 @@ public sealed class SlowExportTests
     {
         var group = new GroupUnderTest();
         var shard = Fill(group, "v");
-        using var export = group.Store.OpenExport(shard, Cluster, DiskRoom.Unlimited)!;
+        using var export = group.Store.OpenExport(shard, Cluster, DiskBudget.Unlimited)!;
         await export.Written.WaitAsync(TestCluster.Patience);
 
         group.Dispose();
@@ -59,15 +59,15 @@ public sealed class SlowExportTests
     {
         using var group = new GroupUnderTest();
         var shard = Fill(group, "v");
-        using (var first = group.Store.OpenExport(shard, Cluster, DiskRoom.Unlimited)!)
-        using (var second = group.Store.OpenExport(shard, Cluster, DiskRoom.Unlimited)!)
+        using (var first = group.Store.OpenExport(shard, Cluster, DiskBudget.Unlimited)!)
+        using (var second = group.Store.OpenExport(shard, Cluster, DiskBudget.Unlimited)!)
         {
             await Task.WhenAll(first.Written, second.Written).WaitAsync(TestCluster.Patience);
             Assert.Equal(2, Directory.GetFiles(Path.Combine(group.Directory, "snapshots")).Length);
         }
 
         Assert.Empty(Directory.GetFiles(Path.Combine(group.Directory, "snapshots")));
-        Assert.Null(group.Store.OpenExport(new ShardId(9), Cluster, DiskRoom.Unlimited));
+        Assert.Null(group.Store.OpenExport(new ShardId(9), Cluster, DiskBudget.Unlimited));
     }
 
     /// <summary>Those of 800 that fall into the shard, one of four.</summary>

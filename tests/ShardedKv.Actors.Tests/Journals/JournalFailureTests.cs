@@ -1,5 +1,5 @@
 using ShardedKv.Actors.Journals;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Storage;
 
 namespace ShardedKv.Actors.Tests.Journals;
@@ -9,12 +9,12 @@ namespace ShardedKv.Actors.Tests.Journals;
 public sealed class JournalFailureTests
 {
     [Theory]
-    [InlineData(LogFailure.SyncFailed, LifeEnd.JournalNotSynced)]
-    [InlineData(LogFailure.Damaged, LifeEnd.JournalDamaged)]
-    [InlineData(LogFailure.UnknownFormat, LifeEnd.JournalDamaged)]
-    [InlineData(LogFailure.InputOutput, LifeEnd.JournalRefused)]
-    [InlineData(LogFailure.DiskFull, LifeEnd.JournalRefused)]
-    internal void A_failure_of_the_log_ends_a_life_by_what_it_was(LogFailure failure, LifeEnd expected)
+    [InlineData(LogFailure.SyncFailed, StopCause.JournalNotSynced)]
+    [InlineData(LogFailure.Damaged, StopCause.JournalDamaged)]
+    [InlineData(LogFailure.UnknownFormat, StopCause.JournalDamaged)]
+    [InlineData(LogFailure.InputOutput, StopCause.JournalRefused)]
+    [InlineData(LogFailure.DiskFull, StopCause.JournalRefused)]
+    internal void A_failure_of_the_log_ends_a_life_by_what_it_was(LogFailure failure, StopCause expected)
     {
         var cause = new LogException(failure, "log", "detail", "remedy");
 

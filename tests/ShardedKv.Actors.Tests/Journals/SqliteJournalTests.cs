@@ -4,7 +4,7 @@ using Akka.Persistence;
 using Microsoft.Data.Sqlite;
 using ShardedKv.Actors.Journals;
 using ShardedKv.Actors.Settings;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Storage.Sqlite.Vfs;
 
 namespace ShardedKv.Actors.Tests.Journals;
@@ -53,13 +53,13 @@ public sealed class SqliteJournalTests : JournalContract
         var failed = await journal.Send(new AtomicWrite(journal.Event(2)));
         var refused = await neighbour.Send(new AtomicWrite(neighbour.Event(2)));
 
-        Assert.Equal(LifeEnd.JournalNotSynced,
+        Assert.Equal(StopCause.JournalNotSynced,
             JournalFailures.StopReasonOf(Assert.IsType<WriteMessagesFailed>(failed[0]).Cause));
-        Assert.Equal(LifeEnd.JournalNotSynced,
+        Assert.Equal(StopCause.JournalNotSynced,
             JournalFailures.StopReasonOf(Assert.IsType<WriteMessagesFailed>(refused[0]).Cause));
         var probe = NewProbe();
         neighbour.Journal.Tell(new ReplayMessages(1, 9, 9, "any", probe.Ref));
-        Assert.Equal(LifeEnd.JournalNotSynced,
+        Assert.Equal(StopCause.JournalNotSynced,
             JournalFailures.StopReasonOf((await probe.Expect<ReplayMessagesFailure>()).Cause));
     }
 

@@ -43,7 +43,7 @@ public sealed class TransportTests
     {
         await using var cluster = await TestCluster.StartAsync(1, groups: 1);
         var meta = await cluster.MetaAsync(0, state => state.Placements.Count == 2);
-        var lost = new NodeRecord(new NodeName("n9"), new IncarnationId(Guid.NewGuid()), "nowhere", "");
+        var lost = new NodeRecord(new NodeName("n9"), new DirectoryId(Guid.NewGuid()), "nowhere", "");
 
         cluster.System(0).ActorSelection($"/system/{NodeActor.ActorName}").Tell(
             meta with { Version = meta.Version + 1, Nodes = meta.Nodes.Add(lost.Name, lost) });

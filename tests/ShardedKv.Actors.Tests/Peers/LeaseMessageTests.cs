@@ -68,7 +68,7 @@ public sealed class LeaseMessageTests
     }
 
     private static PeerIdentity IdentityOf(NodeName node) =>
-        new(node, new IncarnationId(new Guid(1, 0, 0, new byte[8])), null, $"{node}:1", "");
+        new(node, new DirectoryId(new Guid(1, 0, 0, new byte[8])), null, $"{node}:1", "");
 
     private sealed class Listener(ConcurrentQueue<object> heard) : UntypedActor
     {

@@ -67,5 +67,5 @@ public sealed class SlowLinkTests
     }
 
     private static PeerIdentity IdentityOf(string node) =>
-        new(new NodeName(node), new IncarnationId(new Guid(1, 0, 0, new byte[8])), null, $"{node}:1", "");
+        new(new NodeName(node), new DirectoryId(new Guid(1, 0, 0, new byte[8])), null, $"{node}:1", "");
 }

@@ -98,7 +98,7 @@ public sealed class WrongMtuTests
     }
 
     private static PeerIdentity IdentityOf(NodeName node) =>
-        new(node, new IncarnationId(new Guid(1, 0, 0, new byte[8])), null, $"{node}:1", "");
+        new(node, new DirectoryId(new Guid(1, 0, 0, new byte[8])), null, $"{node}:1", "");
 
     private sealed class Listener(ChannelWriter<object> heard) : UntypedActor
     {

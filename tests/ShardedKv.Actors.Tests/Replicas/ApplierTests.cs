@@ -6,7 +6,7 @@ using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Snapshots;
 using ShardedKv.Actors.Tests.Snapshots;
 using ShardedKv.Actors.Time;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 using ShardedKv.Raft.Memberships;
@@ -44,7 +44,7 @@ public sealed class ApplierTests : IAsyncDisposable
         applier.Tell(new ApplyEntry<Caller>(Noop(at.Index.Next()), [], []));
         applier.Tell(new ApplyEntry<Caller>(Noop(at.Index.Next().Next()), [], []));
 
-        Assert.Equal(LifeEnd.StoreRefused, Assert.IsType<StoreEvent.Failed>(await told.Reader.ReadAsync(patience.Token)).End);
+        Assert.Equal(StopCause.StoreRefused, Assert.IsType<StoreEvent.Failed>(await told.Reader.ReadAsync(patience.Token)).End);
         await _system.Terminate();
         Assert.False(told.Reader.TryRead(out _));
         Assert.Equal(at, At(store));

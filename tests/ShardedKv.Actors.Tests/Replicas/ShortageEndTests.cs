@@ -2,7 +2,7 @@ using System.Net.Sockets;
 using Microsoft.Data.Sqlite;
 using ShardedKv.Actors.Journals;
 using ShardedKv.Actors.Replicas;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Raft;
 using ShardedKv.Storage;
 using ShardedKv.Storage.Files;
@@ -30,19 +30,19 @@ public sealed class ShortageEndTests
             new LogException(LogFailure.Stopped, "log", "the writer ended", "", new InsufficientMemoryException()),
         ],
         failure => Assert.Equal(
-            (LifeEnd.ResourceShortage, LifeEnd.ResourceShortage),
+            (StopCause.ResourceShortage, StopCause.ResourceShortage),
             (JournalFailures.StopReasonOf(failure), StoreFailures.EndOf(failure))));
 
     [Fact]
     public void A_failed_sync_and_damage_are_no_shortage_even_if_one_caused_them()
     {
-        Assert.Equal(LifeEnd.JournalNotSynced, JournalFailures.StopReasonOf(Log(LogFailure.SyncFailed)));
-        Assert.Equal(LifeEnd.JournalDamaged, JournalFailures.StopReasonOf(Log(LogFailure.Damaged)));
+        Assert.Equal(StopCause.JournalNotSynced, JournalFailures.StopReasonOf(Log(LogFailure.SyncFailed)));
+        Assert.Equal(StopCause.JournalDamaged, JournalFailures.StopReasonOf(Log(LogFailure.Damaged)));
         Assert.Equal(
-            LifeEnd.StoreDamaged, StoreFailures.EndOf(new StoreException(StoreFailure.Corrupt, "", "", NoDescriptor)));
-        Assert.Equal(LifeEnd.Broken, StoreFailures.EndOf(new FileNotFoundException("gone", "/data/store.db")));
+            StopCause.StoreDamaged, StoreFailures.EndOf(new StoreException(StoreFailure.Corrupt, "", "", NoDescriptor)));
+        Assert.Equal(StopCause.Broken, StoreFailures.EndOf(new FileNotFoundException("gone", "/data/store.db")));
         Assert.Equal(
-            LifeEnd.ResourceShortage, JournalFailures.StopReasonOf(new SqliteException("out of memory", 7, 7)));
+            StopCause.ResourceShortage, JournalFailures.StopReasonOf(new SqliteException("out of memory", 7, 7)));
 
         static LogException Log(LogFailure failure) => new(failure, "log", "detail", "remedy", NoDescriptor);
     }
@@ -50,11 +50,11 @@ public sealed class ShortageEndTests
     [Fact]
     public void Only_an_exception_that_is_neither_a_shortage_nor_a_broken_invariant_is_unexpected()
     {
-        Assert.Equal((LifeEnd.ResourceShortage, false), Thrown(NoDescriptor));
-        Assert.Equal((LifeEnd.Broken, false), Thrown(new InvariantException("broken")));
-        Assert.Equal((LifeEnd.Broken, true), Thrown(new InvalidCastException()));
+        Assert.Equal((StopCause.ResourceShortage, false), Thrown(NoDescriptor));
+        Assert.Equal((StopCause.Broken, false), Thrown(new InvariantException("broken")));
+        Assert.Equal((StopCause.Broken, true), Thrown(new InvalidCastException()));
 
-        static (LifeEnd, bool) Thrown(Exception failure) =>
+        static (StopCause, bool) Thrown(Exception failure) =>
             StoreFailures.Thrown(new GroupId(1), new ReplicaId(1), failure) is var end ? (end.End, end.IsUnexpected) : default;
     }
 }

@@ -1,10 +1,9 @@
 using ShardedKv.Actors.Snapshots;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Requests;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Raft;
 using ShardedKv.Raft.Memberships;
-using ReplicaRecovery = ShardedKv.Engine.Life.Recovery;
 
 namespace ShardedKv.Actors.Tests.Replicas;
 
@@ -106,11 +105,11 @@ public sealed class StoreSwapTests : IDisposable
         _leader.StageIn(_follower, 7);
         var image = Crash();
 
-        var life = Recovered(image, Own());
+        var driver = Recovered(image, Own());
 
         Assert.Equal("old", image.Get("k"));
-        Assert.Equal((4, 3), (life.Status.LastLog.Index.Value, life.Status.Applied.Value));
-        Assert.False(life.TryNextEffect(out _));
+        Assert.Equal((4, 3), (driver.Status.LastLog.Index.Value, driver.Status.Applied.Value));
+        Assert.False(driver.TryNextEffect(out _));
         Assert.Equal(["store.db"], Names(image.Directory).Where(name => name.EndsWith(".db", StringComparison.Ordinal)));
     }
 
@@ -122,15 +121,15 @@ public sealed class StoreSwapTests : IDisposable
         _follower.Store.SwapTo(snapshot, path);
         var image = Crash();
 
-        var life = Recovered(image, Own());
+        var driver = Recovered(image, Own());
 
         Assert.Equal("new 6", image.Get("k"));
-        Assert.True(life.TryNextEffect(out var first));
+        Assert.True(driver.TryNextEffect(out var first));
         var write = Assert.IsType<WriteJournal>(first);
         Assert.Equal(new LogReset(snapshot.Position, Members), write.Event.Start);
-        Assert.False(life.TryNextEffect(out _));
-        life.JournalWritten(write.Token);
-        Assert.Equal(snapshot.Position, life.Status.LastLog);
+        Assert.False(driver.TryNextEffect(out _));
+        driver.JournalWritten(write.Token);
+        Assert.Equal(snapshot.Position, driver.Status.LastLog);
     }
 
     [Trait("Scenario", "21")]
@@ -141,10 +140,10 @@ public sealed class StoreSwapTests : IDisposable
         _follower.Store.SwapTo(snapshot, path);
         var image = Crash();
 
-        var life = Recovered(image, [.. Own(), new ReplicaEvent(new HardState(new Term(3), null), [], new LogReset(snapshot.Position, Members))]);
+        var driver = Recovered(image, [.. Own(), new ReplicaEvent(new HardState(new Term(3), null), [], new LogReset(snapshot.Position, Members))]);
 
-        Assert.Equal((snapshot.Position, snapshot.Position.Index), (life.Status.LastLog, life.Status.Applied));
-        while (life.TryNextEffect(out var effect))
+        Assert.Equal((snapshot.Position, snapshot.Position.Index), (driver.Status.LastLog, driver.Status.Applied));
+        while (driver.TryNextEffect(out var effect))
         {
             Assert.IsType<DeleteJournal>(effect);
         }
@@ -164,9 +163,9 @@ public sealed class StoreSwapTests : IDisposable
             [.. Enumerable.Range(1, 4).Select(index => new Entry(new LogIndex(index), new Term(1), EntryKind.Noop, default))]),
     ];
 
-    private static ReplicaLife Recovered(GroupUnderTest image, ReplicaEvent[] events)
+    private static RaftDriver Recovered(GroupUnderTest image, ReplicaEvent[] events)
     {
-        var recovery = new ReplicaRecovery(Self, Members);
+        var recovery = new RaftReplay(Self, Members);
         for (var i = 0; i < events.Length; i++)
         {
             recovery.Add(new JournalSequence(i + 1), events[i]);

@@ -6,7 +6,7 @@ using ShardedKv.Actors.Serialization;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
 
@@ -47,7 +47,7 @@ public sealed class ShardedKvSerializerTests : IDisposable
     public void A_hello_has_the_bytes_that_it_always_had()
     {
         var hello = new PeerWire.Hello(
-            new PeerIdentity(new NodeName("n1"), new IncarnationId(new Guid(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11)), null, "h:1", "h:2"), 7, 8);
+            new PeerIdentity(new NodeName("n1"), new DirectoryId(new Guid(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11)), null, "h:1", "h:2"), 7, 8);
 
         Assert.Equal("H1", _serializer.Manifest(hello));
         Assert.Equal(
@@ -56,9 +56,9 @@ public sealed class ShardedKvSerializerTests : IDisposable
         Assert.Equal(hello, _serializer.FromBinary(_serializer.ToBinary(hello), "H1"));
         var zoned = hello with { Identity = hello.Identity with { Zone = "z1" } };
         Assert.Equal(zoned, _serializer.FromBinary(_serializer.ToBinary(zoned), "H1"));
-        var slow = hello with { Disk = new DiskReport(HasRoom: false, TimeSpan.FromMilliseconds(300)) { IsStopping = true } };
+        var slow = hello with { Disk = new DiskReport(HasSpace: false, TimeSpan.FromMilliseconds(300)) { IsStopping = true } };
         Assert.Equal(slow, _serializer.FromBinary(_serializer.ToBinary(slow), "H1"));
-        var closed = hello with { Disk = DiskReport.Fine with { LastPoint = Engine.Life.LastPointStep.Closed } };
+        var closed = hello with { Disk = DiskReport.Fine with { LastPoint = Engine.Drivers.LastPointStep.Closed } };
         Assert.Equal(closed, _serializer.FromBinary(_serializer.ToBinary(closed), "H1"));
         var leading = hello with { Leads = [new GroupLeader(new GroupId(1), new Term(7), new NodeName("n1")), new GroupLeader(new GroupId(300), new Term(8), new NodeName("n1"))] };
         Assert.EndsWith("82010301AC028A01020708", Convert.ToHexString(_serializer.ToBinary(leading)), StringComparison.Ordinal);

@@ -2,7 +2,7 @@ using Akka.Configuration;
 using ShardedKv.Actors.Replicas;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Engine.Controller;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 
 namespace ShardedKv.Actors.Tests.Settings;
 

@@ -29,7 +29,7 @@ public sealed class SnapshotFetchTests : IAsyncLifetime
         Retry = TimeSpan.FromMilliseconds(100),
         TriesMax = 600,
         DamagedMax = 2,
-        NoRoomPause = TimeSpan.FromMilliseconds(500),
+        NoSpacePause = TimeSpan.FromMilliseconds(500),
     };
 
     private readonly ActorSystem _system = ActorSystem.Create("snapshots", "akka.loglevel = OFF");
@@ -38,7 +38,7 @@ public sealed class SnapshotFetchTests : IAsyncLifetime
     private readonly Channel<StoreEvent> _sourceNews = Channel.CreateUnbounded<StoreEvent>();
     private readonly List<SnapshotStep.AskChunks> _asked = [];
     private long _freeBytes = Reserve;
-    private DiskRoom _room = null!;
+    private DiskBudget _room = null!;
     private IActorRef _source = null!;
     private SnapshotReference _snapshot = null!;
 
@@ -50,7 +50,7 @@ public sealed class SnapshotFetchTests : IAsyncLifetime
         }
 
         await FlushAsync();
-        _room = new DiskRoom("n1", Reserve, _ => Interlocked.Read(ref _freeBytes));
+        _room = new DiskBudget("n1", Reserve, _ => Interlocked.Read(ref _freeBytes));
         Func<HeldStore> hold = _held.Store.Hold;
         Func<SnapshotId, string> pathOf = _held.Store.Files.Snapshot;
         _source = Host(_sourceNews, Props.Create(() => new SnapshotSource(GroupUnderTest.Group, new ReplicaId(1), hold, pathOf, Settings, _room)));
@@ -85,14 +85,14 @@ public sealed class SnapshotFetchTests : IAsyncLifetime
         _source.Tell(new SnapshotSource.Make(new SnapshotId(10)));
 
         var refused = Assert.IsType<StoreEvent.SnapshotNotMade>(await NextAsync(_sourceNews));
-        Assert.True(refused.LacksRoom);
+        Assert.True(refused.LacksSpace);
         Assert.Matches("n1 .*129 MiB.* g1", refused.Reason);
         Assert.False(File.Exists(_held.Store.Files.Snapshot(refused.Id)));
 
         Interlocked.Exchange(ref _freeBytes, Reserve);
         _source.Tell(new SnapshotSource.Make(new SnapshotId(11)));
         Assert.IsType<StoreEvent.SnapshotMade>(await NextAsync(_sourceNews));
-        Assert.True(TimeProvider.System.GetElapsedTime(began) > Settings.NoRoomPause / 2);
+        Assert.True(TimeProvider.System.GetElapsedTime(began) > Settings.NoSpacePause / 2);
     }
 
     [Theory, InlineData(0), InlineData(5)]
@@ -110,7 +110,7 @@ public sealed class SnapshotFetchTests : IAsyncLifetime
 
         var refused = Assert.IsType<StoreEvent.NotInstalled>(await NextAsync(news));
 
-        Assert.True(refused.LacksRoom);
+        Assert.True(refused.LacksSpace);
         Assert.True(_room.RefusesCopies);
         Assert.Contains("to receive a copy of group g1", refused.Reason);
         await AssertNothingStagedAsync(group);

@@ -48,7 +48,7 @@ public sealed class SnapshotFormatTests : IAsyncLifetime
     [Fact]
     public async Task A_node_with_RocksDB_gets_a_checkpoint_which_needs_no_free_space_at_the_source()
     {
-        StartSource(new DiskRoom("n1", 256 << 20, _ => 0));
+        StartSource(new DiskBudget("n1", 256 << 20, _ => 0));
 
         await AssertInstallsAsync(await MakeAsync(1), StoreEngine.RocksDb);
 
@@ -58,7 +58,7 @@ public sealed class SnapshotFormatTests : IAsyncLifetime
     [Fact]
     public async Task A_second_checkpoint_follows_one_that_was_fetched()
     {
-        StartSource(DiskRoom.Unlimited);
+        StartSource(DiskBudget.Unlimited);
         await AssertInstallsAsync(await MakeAsync(1), StoreEngine.RocksDb);
 
         await AssertInstallsAsync(await MakeAsync(2), StoreEngine.RocksDb);
@@ -69,7 +69,7 @@ public sealed class SnapshotFormatTests : IAsyncLifetime
     [Fact]
     public async Task A_node_with_SQLite_declines_a_checkpoint_and_gets_rows_the_next_time()
     {
-        StartSource(DiskRoom.Unlimited);
+        StartSource(DiskBudget.Unlimited);
 
         Fetch(await MakeAsync(1), StoreEngine.Sqlite);
 
@@ -82,7 +82,7 @@ public sealed class SnapshotFormatTests : IAsyncLifetime
     public async Task The_meta_group_sends_rows()
     {
         _group = MetaState.MetaGroup;
-        StartSource(DiskRoom.Unlimited);
+        StartSource(DiskBudget.Unlimited);
 
         await AssertInstallsAsync(await MakeAsync(1), StoreEngine.RocksDb);
 
@@ -92,7 +92,7 @@ public sealed class SnapshotFormatTests : IAsyncLifetime
     [Fact]
     public async Task Rows_are_sent_when_the_checkpoint_cannot_be_taken()
     {
-        StartSource(DiskRoom.Unlimited);
+        StartSource(DiskBudget.Unlimited);
         Directory.CreateDirectory(_held.Store.Files.Snapshot(new SnapshotId(1)));
 
         await AssertInstallsAsync(await MakeAsync(1), StoreEngine.RocksDb);
@@ -103,7 +103,7 @@ public sealed class SnapshotFormatTests : IAsyncLifetime
     private static OrderedStoreOptions With(StoreEngine engine) =>
         new() { Engine = () => engine, MemtableAgeMax = TimeSpan.FromHours(1) };
 
-    private void StartSource(DiskRoom room)
+    private void StartSource(DiskBudget room)
     {
         Func<HeldStore> hold = _held.Store.HoldLong;
         Func<SnapshotId, string> pathOf = _held.Store.Files.Snapshot;
@@ -138,7 +138,7 @@ public sealed class SnapshotFormatTests : IAsyncLifetime
         var wire = _system.ActorOf(Props.Create(() => new FaultyWire(pass, source, receiver)));
         var (wanted, path) = (WantedSnapshot.Of(snapshot), group.Store.Files.Stage(snapshot.Id));
         fetcher.SetResult(Host(Props.Create(
-            () => new SnapshotFetcher(_group, Follower, wanted, wire, path, Settings, options, DiskRoom.Unlimited))));
+            () => new SnapshotFetcher(_group, Follower, wanted, wire, path, Settings, options, DiskBudget.Unlimited))));
         return group;
     }
 

@@ -3,7 +3,7 @@ using ShardedKv.Actors.Status;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Engine.Controller;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
 using ShardedKv.Raft.Memberships;

@@ -136,7 +136,7 @@ public sealed class StatusMergeTests
             Placements = meta.Placements.SetItem(placed.Group, placed.Next(
             [
                 placed.Replicas[0], placed.Replicas[1], placed.Replicas[2] with { IsLeaving = true },
-                new ReplicaPlacement(new ReplicaId(9), Nodes[2], new IncarnationId(Guid.NewGuid())),
+                new ReplicaPlacement(new ReplicaId(9), Nodes[2], new DirectoryId(Guid.NewGuid())),
             ])),
         };
         var leader = Row(1, "leader", configuration: 2) with { Members = new MembersRow([3, 4, 5], [9], true, 2, [new BehindRow(9, 40)]) };
@@ -270,7 +270,7 @@ public sealed class StatusMergeTests
 
         Assert.Null(status.RedundancyWarning);
         Assert.Equal([false, false, false, true], status.Groups[0].Replicas.Select(replica => replica.IsNonVoter));
-        Assert.Matches("1 of 4 .*n1.* n4.*skv drain n4", $"{Assert.Single(HealthJudge.Of(status).Findings)}");
+        Assert.Matches("1 of 4 .*n1.* n4.*skv drain n4", $"{Assert.Single(HealthEvaluator.Of(status).Findings)}");
     }
 
     [Fact]
@@ -281,7 +281,7 @@ public sealed class StatusMergeTests
     public void A_drained_node_counts_as_drained_only_with_the_data_directory_that_it_had(bool isSame)
     {
         var directory = Guid.NewGuid();
-        var meta = Meta() with { Drained = [new DrainedNode(Nodes[2], new IncarnationId(directory))] };
+        var meta = Meta() with { Drained = [new DrainedNode(Nodes[2], new DirectoryId(directory))] };
 
         var status = Merge(meta, Report("n3") with { Incarnation = isSame ? directory : Guid.NewGuid() });
 
@@ -295,7 +295,7 @@ public sealed class StatusMergeTests
             [Row(1, "follower", configuration: 2, serving: 0), Row(2, "follower", configuration: 2, serving: 1)];
         var behind = Report("n3", rows) with { IsReady = false, NotReadyReason = "it is catching up" };
 
-        var health = HealthJudge.Of(Merge(Report("n1", rows), Report("n2", rows), behind));
+        var health = HealthEvaluator.Of(Merge(Report("n1", rows), Report("n2", rows), behind));
 
         Assert.Equal("degraded", health.Verdict);
         Assert.Equal("n3: it is catching up", Assert.Single(health.Findings).Text);
@@ -347,7 +347,7 @@ public sealed class StatusMergeTests
     private static Placement PlacementOf(int group) => new(
         new GroupId(group),
         1,
-        [.. Nodes.Select((node, at) => new ReplicaPlacement(new ReplicaId((3 * group) + at), node, new IncarnationId(Guid.NewGuid())))]);
+        [.. Nodes.Select((node, at) => new ReplicaPlacement(new ReplicaId((3 * group) + at), node, new DirectoryId(Guid.NewGuid())))]);
 
     private static NodeReport Report(string node, params ReplicaReportRow[] rows) =>
         new(node, "", "", [.. rows.Select(row => row with { Replica = row.Replica + NumberOf(row.Group, node) })]);

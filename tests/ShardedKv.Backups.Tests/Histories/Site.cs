@@ -170,7 +170,7 @@ internal sealed class Site : IWritesPoints, IBackupObserver
         {
             ExchangeAsync = _ => Task.FromResult(Exchange()),
         };
-        _schedulers[node].Follow(_disks[node] ?? new());
+        _schedulers[node].Update(_disks[node] ?? new());
     }
 
     private bool Exchange()
@@ -178,7 +178,7 @@ internal sealed class Site : IWritesPoints, IBackupObserver
         var answers = 0;
         foreach (var node in Enumerable.Range(0, Nodes).Where(node => node != _leader && Arrives()))
         {
-            _schedulers[node].Follow(Schedule);
+            _schedulers[node].Update(Schedule);
             _disks[node] = _schedulers[node].Schedule;
             if (Arrives())
             {

@@ -68,7 +68,7 @@ internal sealed class ModelNode : IWritesPoints, IBackupObserver
         {
             if (!other.Leads)
             {
-                other.Scheduler.Follow(Scheduler.Schedule);
+                other.Scheduler.Update(Scheduler.Schedule);
             }
 
             Scheduler.Learn(other.Scheduler.Schedule);

@@ -29,7 +29,7 @@ public sealed class LevelStatusTests
     [Fact]
     public void A_node_that_was_rolled_back_too_late_is_not_ready_and_has_to_be_upgraded()
     {
-        var health = HealthJudge.Of(With(Upgraded with { SupportedLevel = 50, Version = "1" }) with { FeatureLevel = 51 });
+        var health = HealthEvaluator.Of(With(Upgraded with { SupportedLevel = 50, Version = "1" }) with { FeatureLevel = 51 });
 
         Assert.EndsWith("1 of 2 nodes are ready", health.Summary, StringComparison.Ordinal);
         Assert.Contains(health.Findings, one => one.Code == "node-not-ready" && one.Text.Contains("level 51"));
@@ -39,7 +39,7 @@ public sealed class LevelStatusTests
     [Fact]
     public void A_cluster_that_restores_at_its_start_serves_nothing_and_promises_no_rollback()
     {
-        var health = HealthJudge.Of(With(Upgraded) with
+        var health = HealthEvaluator.Of(With(Upgraded) with
         {
             IsRestoring = true,
             Groups = [new GroupRow(1, "n1", 1, 1, 1, [])],

@@ -1,6 +1,6 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Routing;
 using ShardedKv.Engine.Sessions;
 
@@ -48,7 +48,7 @@ public sealed class UrgentRequestTests
     [Fact]
     public void A_leader_whose_queue_is_full_takes_a_quarter_more_of_renewals()
     {
-        var (queue, key, tags) = (new PendingProposals(new LifeOptions { ProposalsMax = 8 }), Key.FromText("k"), 0);
+        var (queue, key, tags) = (new PendingProposals(new DriverOptions { ProposalsMax = 8 }), Key.FromText("k"), 0);
 
         Assert.Equal(8, Taken(new Put(key, new byte[1])));
         Assert.Equal(2, Taken(Renewal(key)));

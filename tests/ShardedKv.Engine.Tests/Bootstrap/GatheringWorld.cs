@@ -25,7 +25,7 @@ internal sealed class GatheringWorld
         _chance = new Random(seed);
         _total = total;
         _members = [.. Enumerable.Range(1, nodes).Select(number => new Member(
-            new FirstNode(new NodeName($"n{number}"), new IncarnationId(new Guid(number, 0, 0, new byte[8])), $"host{number}:1")))];
+            new FirstNode(new NodeName($"n{number}"), new DirectoryId(new Guid(number, 0, 0, new byte[8])), $"host{number}:1")))];
         for (var node = 0; node < nodes; node++)
         {
             Start(node);

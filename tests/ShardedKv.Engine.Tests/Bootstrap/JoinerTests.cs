@@ -77,7 +77,7 @@ public sealed class JoinerTests
         var joined = new Joiner(Self, null);
         joined.Persisted(joined.MetaSeen(State(Self))!);
         var drained = State() with { Drained = [new DrainedNode(Self.Name, Self.Incarnation)] };
-        var again = new Joiner(Self with { Incarnation = new IncarnationId(Guid.NewGuid()) }, null);
+        var again = new Joiner(Self with { Incarnation = new DirectoryId(Guid.NewGuid()) }, null);
 
         Assert.Null(joined.MetaSeen(drained));
         Assert.Null(again.MetaSeen(drained));
@@ -89,7 +89,7 @@ public sealed class JoinerTests
     private static (NodeRecord Node, Joiner Joiner) Wiped()
     {
         var placed = State().Placements[MetaState.MetaGroup].Replicas[0];
-        var wiped = new NodeRecord(placed.Node, new IncarnationId(Guid.NewGuid()), "somewhere:1", "");
+        var wiped = new NodeRecord(placed.Node, new DirectoryId(Guid.NewGuid()), "somewhere:1", "");
         return (wiped, new Joiner(wiped, null));
     }
 

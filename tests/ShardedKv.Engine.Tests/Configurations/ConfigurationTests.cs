@@ -20,7 +20,7 @@ public sealed class ConfigurationTests
         }
 
         Assert.Equal(configuration.Shards[^1], configuration.Find(new RoutingKey(uint.MaxValue)));
-        Assert.Null(ConfigurationRules.Fault(configuration.Shards));
+        Assert.Null(ConfigurationRules.Refusal(configuration.Shards));
     }
 
     [Fact]
@@ -32,13 +32,13 @@ public sealed class ConfigurationTests
     {
         var good = InitialPlan.Spread(4, [new GroupId(1)]);
 
-        Assert.NotNull(ConfigurationRules.Fault([]));
-        Assert.NotNull(ConfigurationRules.Fault(good.RemoveAt(0)));
-        Assert.NotNull(ConfigurationRules.Fault(good.RemoveAt(2)));
-        Assert.NotNull(ConfigurationRules.Fault(good.RemoveAt(3)));
-        Assert.NotNull(ConfigurationRules.Fault([good[1], good[0], good[2], good[3]]));
-        Assert.NotNull(ConfigurationRules.Fault(good.SetItem(1, good[1] with { Range = new(good[1].Range.First - 1, good[1].Range.End) })));
-        Assert.NotNull(ConfigurationRules.Fault(good.SetItem(1, good[1] with { Shard = new ShardId(0) })));
-        Assert.NotNull(ConfigurationRules.Fault(good.SetItem(1, good[1] with { Group = new GroupId(0) })));
+        Assert.NotNull(ConfigurationRules.Refusal([]));
+        Assert.NotNull(ConfigurationRules.Refusal(good.RemoveAt(0)));
+        Assert.NotNull(ConfigurationRules.Refusal(good.RemoveAt(2)));
+        Assert.NotNull(ConfigurationRules.Refusal(good.RemoveAt(3)));
+        Assert.NotNull(ConfigurationRules.Refusal([good[1], good[0], good[2], good[3]]));
+        Assert.NotNull(ConfigurationRules.Refusal(good.SetItem(1, good[1] with { Range = new(good[1].Range.First - 1, good[1].Range.End) })));
+        Assert.NotNull(ConfigurationRules.Refusal(good.SetItem(1, good[1] with { Shard = new ShardId(0) })));
+        Assert.NotNull(ConfigurationRules.Refusal(good.SetItem(1, good[1] with { Group = new GroupId(0) })));
     }
 }

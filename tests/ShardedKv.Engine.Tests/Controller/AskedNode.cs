@@ -23,10 +23,10 @@ internal sealed class AskedNode
     public AskedNode(MetaState known)
     {
         _node = new ClusterNode<int>(MetaUnderTest.Node(3), MetaUnderTest.Settings(), NewRequest, firstQuestion: 1000);
-        Follow(known);
+        Update(known);
     }
 
-    public void Follow(MetaState state) => Do(() => _node.ApplyState(state));
+    public void Update(MetaState state) => Do(() => _node.ApplyState(state));
 
     public void Tick() => Do(_node.Tick);
 
@@ -34,7 +34,7 @@ internal sealed class AskedNode
     public static MetaState StateWith(int groups)
     {
         var placements = Enumerable.Range(0, groups + 1).Select(group => new Placement(
-            new GroupId(group), 1, [.. Voters.Select((node, i) => new ReplicaPlacement(new ReplicaId((group * 2) + i + 1), node, new IncarnationId(Guid.Empty)))]));
+            new GroupId(group), 1, [.. Voters.Select((node, i) => new ReplicaPlacement(new ReplicaId((group * 2) + i + 1), node, new DirectoryId(Guid.Empty)))]));
         return new MetaState(
             new ClusterId(Guid.Empty),
             new StoreLimits(),

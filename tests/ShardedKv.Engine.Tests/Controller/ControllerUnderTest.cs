@@ -39,7 +39,7 @@ internal sealed class ControllerUnderTest
         EmptyAt = State.Left.ToDictionary(left => left.Key, _ => Last.Number),
     };
 
-    public DirectorSettings Settings(string holder = "n1/t1") => MetaUnderTest.Settings(nodes, groups, holder, shards);
+    public PlannerSettings Settings(string holder = "n1/t1") => MetaUnderTest.Settings(nodes, groups, holder, shards);
 
     public RequestId Submit(OperationBody body)
     {
@@ -57,7 +57,7 @@ internal sealed class ControllerUnderTest
     }
 
     public MetaCommand? Next(string holder = "n1/t1", ControllerFacts? facts = null) =>
-        ControllerDirector.Next(Ungated(Meta.Machine.State), Settings(holder), facts ?? Ready);
+        ControllerPlanner.Next(Ungated(Meta.Machine.State), Settings(holder), facts ?? Ready);
 
     /// <summary>Lets the controller write entries of an old feature level, so that tests can check what they mean.
     /// </summary>

@@ -25,7 +25,7 @@ public sealed class FoundingTests
         Assert.All(meta.State.DataGroups(), group => Assert.Equal(replicas, meta.State.Placements[group].Replicas.Length));
         var configuration = Assert.Single(meta.State.Configurations);
         Assert.Equal(64, configuration.Shards.Length);
-        Assert.Null(ConfigurationRules.Fault(configuration.Shards));
+        Assert.Null(ConfigurationRules.Refusal(configuration.Shards));
     }
 
     [Fact]
@@ -49,9 +49,9 @@ public sealed class FoundingTests
     {
         var meta = new MetaUnderTest();
         var settings = Settings();
-        while (ControllerDirector.Next(meta.Machine.State, settings, ControllerFacts.None) is { } next)
+        while (ControllerPlanner.Next(meta.Machine.State, settings, ControllerFacts.None) is { } next)
         {
-            var again = ControllerDirector.Next(meta.Machine.State, settings, ControllerFacts.None)!;
+            var again = ControllerPlanner.Next(meta.Machine.State, settings, ControllerFacts.None)!;
             Assert.Equal(MetaCommandCodec.Encode(next), MetaCommandCodec.Encode(again));
             var replies = meta.ApplyAll(next, again);
             Assert.Equal(replies[0], replies[1]);
@@ -68,10 +68,10 @@ public sealed class FoundingTests
         var old = Settings(holder: "n1/t1");
         for (var i = 0; i < 3; i++)
         {
-            meta.Apply(ControllerDirector.Next(meta.Machine.State, old, ControllerFacts.None)!);
+            meta.Apply(ControllerPlanner.Next(meta.Machine.State, old, ControllerFacts.None)!);
         }
 
-        var late = ControllerDirector.Next(meta.State, old, ControllerFacts.None)!;
+        var late = ControllerPlanner.Next(meta.State, old, ControllerFacts.None)!;
         var steps = Run(meta, Settings(holder: "n2/t2"));
 
         Assert.Equal(["AcquireEpoch", "FormGroup", "FormGroup", "PutConfiguration"], steps);
@@ -85,17 +85,17 @@ public sealed class FoundingTests
         var meta = new MetaUnderTest();
         Run(meta, Settings());
 
-        Assert.Null(ControllerDirector.Next(meta.State, Settings(holder: "another"), ControllerFacts.None));
+        Assert.Null(ControllerPlanner.Next(meta.State, Settings(holder: "another"), ControllerFacts.None));
         Assert.Equal(["g1", "g2", "g3"], meta.State.DataGroups().Select(group => group.ToString()));
         Assert.Equal(["n1", "n2", "n3"], meta.State.DataGroups().Select(Leader));
 
         string Leader(GroupId group) => meta.State.Placements[group].Replicas[0].Node.Value;
     }
 
-    private static List<string> Run(MetaUnderTest meta, DirectorSettings settings)
+    private static List<string> Run(MetaUnderTest meta, PlannerSettings settings)
     {
         var steps = new List<string>();
-        while (ControllerDirector.Next(meta.Machine.State, settings, ControllerFacts.None) is { } next)
+        while (ControllerPlanner.Next(meta.Machine.State, settings, ControllerFacts.None) is { } next)
         {
             Assert.False(meta.Apply(next) is MetaRefused or MetaConflict);
             steps.Add(next.GetType().Name);

@@ -5,7 +5,7 @@ namespace ShardedKv.Engine.Tests.Controller;
 
 /// <summary>Runs a node's controller in the test's thread, in place of its actor.</summary>
 internal sealed class InlineController(
-    ClusterNode<object> node, NodeName name, DirectorSettings settings, bool spreadsLeaders = false)
+    ClusterNode<object> node, NodeName name, PlannerSettings settings, bool spreadsLeaders = false)
 {
     private ControllerCore? _core;
 

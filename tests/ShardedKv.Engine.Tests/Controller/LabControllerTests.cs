@@ -187,7 +187,7 @@ public sealed class LabControllerTests
     private void Check()
     {
         Assert.True(IsEven(controller.Last.Shards, controller.State.Members()));
-        Assert.Null(ConfigurationRules.Fault(controller.Last.Shards));
+        Assert.Null(ConfigurationRules.Refusal(controller.Last.Shards));
     }
 
     /// <summary>One that was there all along, one that starts again from its store after each entry, and one that has it from a message.</summary>

@@ -44,7 +44,7 @@ public sealed class OperationWaitersTests
     [Fact]
     public void A_drain_of_drained_nodes_is_done_and_one_of_unknown_nodes_is_refused()
     {
-        var state = AskedNode.StateWith(groups: 1) with { Drained = [new DrainedNode(new NodeName("n4"), new IncarnationId(Guid.Empty))] };
+        var state = AskedNode.StateWith(groups: 1) with { Drained = [new DrainedNode(new NodeName("n4"), new DirectoryId(Guid.Empty))] };
         var node = new AskedNode(state);
 
         node.Ask(new Drain([new NodeName("n4")]), Wait);
@@ -67,7 +67,7 @@ public sealed class OperationWaitersTests
         node.Pass(Wait / 2);
         var before = node.IsSilent;
 
-        node.Follow(state);
+        node.Update(state);
         node.Pass(TimeSpan.Zero);
 
         Assert.True(before);

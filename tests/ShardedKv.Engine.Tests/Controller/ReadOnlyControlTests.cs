@@ -51,10 +51,10 @@ public sealed class ReadOnlyControlTests
     public void Operations_that_would_need_it_as_a_voter_are_refused_with_the_reason()
     {
         Assert.Matches(
-            "n4 .*read-only", OperationRules.FaultOnSubmission(fleet.State, new Join([[First, Reader.Name]])));
-        Assert.Matches("4 replicas.* 3,.*read-only", OperationRules.FaultOnSubmission(fleet.State, new JoinAuto(1, 4)));
+            "n4 .*read-only", OperationRules.RefusalOnSubmission(fleet.State, new Join([[First, Reader.Name]])));
+        Assert.Matches("4 replicas.* 3,.*read-only", OperationRules.RefusalOnSubmission(fleet.State, new JoinAuto(1, 4)));
         Assert.Matches("g0 .*3 replicas.*none",
-            OperationRules.FaultOnSubmission(fleet.State, new Drain([.. fleet.State.VotingNodes.Keys])));
+            OperationRules.RefusalOnSubmission(fleet.State, new Drain([.. fleet.State.VotingNodes.Keys])));
     }
 
     [Theory, InlineData(false), InlineData(true)]
@@ -112,13 +112,13 @@ public sealed class ReadOnlyControlTests
         var older = fleet.State with { FeatureLevel = FeatureLevels.Known - 1, EpochHolder = "n1/t1" };
         var levels = older.Nodes.Keys.ToDictionary(node => node, _ => FeatureLevels.Known);
         levels[Reader.Name] = older.FeatureLevel;
-        Assert.Null(ControllerDirector.Next(older, fleet.Settings(), fleet.Facts with { FeatureLevels = levels }));
+        Assert.Null(ControllerPlanner.Next(older, fleet.Settings(), fleet.Facts with { FeatureLevels = levels }));
 
         levels.Remove(Reader.Name);
         fleet.Away("n4", TimeSpan.Zero);
 
         Assert.IsType<RaiseLevel>(
-            ControllerDirector.Next(older, fleet.Settings(), fleet.Facts with { FeatureLevels = levels }));
+            ControllerPlanner.Next(older, fleet.Settings(), fleet.Facts with { FeatureLevels = levels }));
     }
 
     [Fact]

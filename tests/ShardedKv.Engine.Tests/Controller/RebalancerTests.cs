@@ -117,7 +117,7 @@ public sealed class RebalancerTests(ITestOutputHelper output)
 
             Assert.True(IsEven(after, groups), $"seed {seed}, round {round}");
             Assert.True(FewestMoves(plan, groups) == Moves(plan, after), $"seed {seed}, round {round}");
-            Assert.Null(ConfigurationRules.Fault(after));
+            Assert.Null(ConfigurationRules.Refusal(after));
             plan = after;
         }
     }

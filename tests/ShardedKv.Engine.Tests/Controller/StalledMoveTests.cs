@@ -76,7 +76,7 @@ public sealed class StalledMoveTests
         var settings = grown.Settings() with { GroupsAuto = true };
         for (var step = 0; step < 3; step++)
         {
-            grown.Meta.Apply(ControllerDirector.Next(grown.State, settings, ControllerFacts.None)!);
+            grown.Meta.Apply(ControllerPlanner.Next(grown.State, settings, ControllerFacts.None)!);
         }
 
         grown.Meta.Apply(isCancelled
@@ -93,14 +93,14 @@ public sealed class StalledMoveTests
         var settings = grown.Settings() with { GroupsAuto = true };
         for (var step = 0; step < 3; step++)
         {
-            grown.Meta.Apply(ControllerDirector.Next(grown.State, settings, ControllerFacts.None)!);
+            grown.Meta.Apply(ControllerPlanner.Next(grown.State, settings, ControllerFacts.None)!);
         }
 
         var facts = new ControllerFacts { CopiesFor = grown.State.Planned!.Number };
         grown.Meta.Apply(grown.Next(facts: facts with { PlanAge = settings.PlanTimeLimit })!);
 
-        grown.Meta.Apply(Assert.IsType<PutConfiguration>(ControllerDirector.Next(grown.State, settings, facts)));
-        Assert.IsType<SubmitOperation>(ControllerDirector.Next(grown.State, settings, facts));
+        grown.Meta.Apply(Assert.IsType<PutConfiguration>(ControllerPlanner.Next(grown.State, settings, facts)));
+        Assert.IsType<SubmitOperation>(ControllerPlanner.Next(grown.State, settings, facts));
     }
 
     private string GivenUpAt(int minute, Func<int, (long Bytes, long Headway, long Size)> copy)

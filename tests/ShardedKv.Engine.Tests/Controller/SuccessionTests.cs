@@ -72,9 +72,9 @@ public sealed class SuccessionTests(ITestOutputHelper output)
 
         // Acquires the epoch, does one thing, and is gone.
         var commands = 0;
-        for (var life = 0; controller.Next($"n1/{life}") is not null; life++)
+        for (var driver = 0; controller.Next($"n1/{driver}") is not null; driver++)
         {
-            for (var i = 0; i < 2 && controller.Next($"n1/{life}") is { } next; i++, commands++)
+            for (var i = 0; i < 2 && controller.Next($"n1/{driver}") is { } next; i++, commands++)
             {
                 controller.Meta.Apply(next);
             }
@@ -131,7 +131,7 @@ public sealed class SuccessionTests(ITestOutputHelper output)
                 holders[who] = $"{holders[who][0]}{++lives}";
             }
 
-            if (ControllerDirector.Next(state, controller.Settings(holders[who]), facts) is { } command)
+            if (ControllerPlanner.Next(state, controller.Settings(holders[who]), facts) is { } command)
             {
                 underWay.Add(command);
             }

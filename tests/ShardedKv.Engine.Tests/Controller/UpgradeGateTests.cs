@@ -44,7 +44,7 @@ public sealed class UpgradeGateTests
             AgreedLevels = nodes.ToDictionary(node => node.First, _ => 0),
         };
 
-        var command = ControllerDirector.Next(_old, _fleet.Settings(), facts);
+        var command = ControllerPlanner.Next(_old, _fleet.Settings(), facts);
 
         Assert.Equal(rises ? Oldest : null, command is null ? (int?)null : ((RaiseLevel)command).FeatureLevel);
     }

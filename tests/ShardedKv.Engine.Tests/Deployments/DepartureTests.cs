@@ -145,7 +145,7 @@ public sealed class DepartureTests
         HashSet<NodeName> stopping = [new("n1")];
         while (fleet.Apply(fleet.Next(facts: fleet.Facts with { Stopping = stopping })) is not null)
         {
-            while (fleet.Follow())
+            while (fleet.Update())
             {
                 // Each leader takes one step at a time.
             }

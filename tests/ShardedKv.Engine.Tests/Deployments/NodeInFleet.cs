@@ -1,7 +1,7 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Deployments;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Tests.Members;
 using ShardedKv.Engine.Tests.Meta;

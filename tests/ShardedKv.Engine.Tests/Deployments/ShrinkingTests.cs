@@ -4,7 +4,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Deployments;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Tests.Members;
 using ShardedKv.Engine.Tests.Meta;
@@ -37,7 +37,7 @@ public sealed class ShrinkingTests
         Assert.All(fleet.State.Placements.Values, placement => Assert.Equal(3, placement.Replicas.Length));
         Assert.Equal(fleet.State.Placements, MetaStateCodec.Decode(MetaStateCodec.Encode(fleet.State)).Placements);
         var older = fleet.State with { FeatureLevel = FeatureLevels.SmallClusters - 1 };
-        Assert.NotNull(OperationRules.FaultOnSubmission(older, DrainOf(3)));
+        Assert.NotNull(OperationRules.RefusalOnSubmission(older, DrainOf(3)));
     }
 
     [Theory]
@@ -102,7 +102,7 @@ public sealed class ShrinkingTests
     {
         var fleet = new Fleet(nodes: 4, groups: 1, founders: 4, level: FeatureLevels.Deployments - 1);
 
-        Assert.StartsWith("g0 has 4 replicas", OperationRules.FaultOnSubmission(fleet.State, DrainOf(4)));
+        Assert.StartsWith("g0 has 4 replicas", OperationRules.RefusalOnSubmission(fleet.State, DrainOf(4)));
     }
 
     [Fact]
@@ -199,9 +199,9 @@ public sealed class ShrinkingTests
 
         Assert.Null(fleet.State.Planned);
         Assert.Equal<ShardAssignment>(shards, fleet.State.LastConfiguration().Shards);
-        Assert.EndsWith("has ended already", OperationRules.FaultOnSubmission(fleet.State, new Cancel(move)));
+        Assert.EndsWith("has ended already", OperationRules.RefusalOnSubmission(fleet.State, new Cancel(move)));
         Assert.StartsWith(
-            "there is no operation", OperationRules.FaultOnSubmission(fleet.State, new Cancel(fleet.Meta.NewRequest())));
+            "there is no operation", OperationRules.RefusalOnSubmission(fleet.State, new Cancel(fleet.Meta.NewRequest())));
     }
 
     private static Drain DrainOf(params int[] nodes) => new([.. nodes.Select(node => MetaUnderTest.Node(node).Name)]);

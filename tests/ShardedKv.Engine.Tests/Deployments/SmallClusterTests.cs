@@ -36,7 +36,7 @@ public sealed class SmallClusterTests
         fleet.Add(3);
         while (fleet.Apply(fleet.Next(facts: fleet.Facts with { CaughtUp = new HashSet<ReplicaId>() })) is not null)
         {
-            fleet.Follow();
+            fleet.Update();
         }
 
         Assert.Equal(["r1 learning r3,r5", "r2 learning r4,r6"], Members(fleet));
@@ -98,7 +98,7 @@ public sealed class SmallClusterTests
         fleet.Submit(DrainOf(1, 2, 4, 5));
         fleet.Run();
         Assert.Equal([1], Sizes(fleet));
-        Assert.NotNull(OperationRules.FaultOnSubmission(fleet.State, DrainOf(3)));
+        Assert.NotNull(OperationRules.RefusalOnSubmission(fleet.State, DrainOf(3)));
 
         int[][] sizes = [[1], [3], [3], [5, 3]];
         foreach (var (place, expected) in sizes.Index())

@@ -66,7 +66,7 @@ public sealed class StoredDeploymentTests
     {
         var fleet = new Fleet(nodes: 4, groups: 1, founders: 4, level: FeatureLevels.Deployments - 1);
         var retire = Retiring("n4", Retirement.IsReplaced);
-        Assert.NotNull(OperationRules.FaultOnSubmission(fleet.State, retire));
+        Assert.NotNull(OperationRules.RefusalOnSubmission(fleet.State, retire));
 
         fleet.Apply(new RaiseLevel(fleet.Meta.NewRequest(), fleet.State.Epoch, FeatureLevels.Oldest));
         fleet.Away("n4", TimeSpan.FromSeconds(1));

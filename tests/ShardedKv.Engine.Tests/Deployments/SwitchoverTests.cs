@@ -209,7 +209,7 @@ public sealed class SwitchoverTests
         {
             counts.UnionWith(fleet.Facts.Members.Values.Select(fact => fact.Members.Voters.Length));
         }
-        while (fleet.Follow() || fleet.Apply(fleet.Next()) is not null);
+        while (fleet.Update() || fleet.Apply(fleet.Next()) is not null);
         return counts;
     }
 }

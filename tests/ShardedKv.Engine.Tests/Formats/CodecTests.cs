@@ -11,7 +11,7 @@ using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Groups;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Sessions;
 using ShardedKv.Engine.Tests.Groups;
@@ -239,7 +239,7 @@ public sealed class CodecTests
         var request = new RequestId(new Guid(1, 2, 3, new byte[8]));
         MetaCommand[] commands =
         [
-            ControllerDirector.Next(null, MetaUnderTest.Settings(), ControllerFacts.None)!, new RegisterNode(request, MetaUnderTest.Node(3)),
+            ControllerPlanner.Next(null, MetaUnderTest.Settings(), ControllerFacts.None)!, new RegisterNode(request, MetaUnderTest.Node(3)),
             new AcquireEpoch(request, "holder"), new FormGroup(request, 2, [new NodeName("n1")]),
             new PutConfiguration(request, new ConfigNumber(4), 2, InitialPlan.Spread(3, [new GroupId(1)])), .. MetaCommandsOfLevelFive(), .. MetaCommandsOfLevelSix(),
             new RaiseLevel(request, 3, FeatureLevels.Known),
@@ -337,7 +337,7 @@ public sealed class CodecTests
                 new HardState(new Term(3), new ReplicaId(2)),
                 [new Entry(new LogIndex(8), new Term(2), EntryKind.Normal, new byte[3])],
                 new Compact(new LogPosition(new LogIndex(7), new Term(2)), Membership.Of(new ReplicaId(1), new ReplicaId(2))))),
-            MetaCommandCodec.Encode(ControllerDirector.Next(null, MetaUnderTest.Settings(), ControllerFacts.None)!),
+            MetaCommandCodec.Encode(ControllerPlanner.Next(null, MetaUnderTest.Settings(), ControllerFacts.None)!),
             BootstrapCodec.Encode(MetaUnderTest.Bootstrap(3)),
             RequestCodec.Encode(new Get(Key.FromText("k"))
             {

@@ -6,7 +6,7 @@ using ShardedKv.Engine.Backups;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.HandOff;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Watches;
 using ShardedKv.Raft;
 

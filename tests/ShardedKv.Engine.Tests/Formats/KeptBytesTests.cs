@@ -7,7 +7,7 @@ using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Groups;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Sessions;
 using ShardedKv.Engine.Tests.Groups;
@@ -94,7 +94,7 @@ public sealed class KeptBytesTests
             + "80DDDB0120802028808004");
 
     internal static InitializeMeta First() =>
-        (InitializeMeta)ControllerDirector.Next(null, MetaUnderTest.Settings(nodes: 1), ControllerFacts.None)!;
+        (InitializeMeta)ControllerPlanner.Next(null, MetaUnderTest.Settings(nodes: 1), ControllerFacts.None)!;
 
     [Fact]
     public void Requests()

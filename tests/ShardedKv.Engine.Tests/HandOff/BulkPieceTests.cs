@@ -79,7 +79,7 @@ public sealed class BulkPieceTests
     {
         var driver = new HandOffDriver(new HandOffOptions());
         var (now, log, proposals, most) = (new MonotonicTime(0), new Queue<HandOffCommand>(), 0, 0);
-        driver.Follow(target.Machine.HandOffs, null, now);
+        driver.Update(target.Machine.HandOffs, null, now);
         while (target.Shards() != "s0 c2 Serving")
         {
             Assert.True(now.Milliseconds < 500, "the move waits for a timeout");
@@ -90,7 +90,7 @@ public sealed class BulkPieceTests
                     var isDone = target.Apply(logged) == "done";
                     pieces.AddRange(isDone && logged is Stage { Rows.IsEmpty: false } piece ? [piece] : []);
                     driver.Replied(logged, isDone ? new HandOffDone() : new HandOffRefused(HandOffRefusal.CursorMoved), now);
-                    driver.Follow(target.Machine.HandOffs, null, now);
+                    driver.Update(target.Machine.HandOffs, null, now);
                 }
 
                 driver.Tick(now = new MonotonicTime(now.Milliseconds + 5));
@@ -119,7 +119,7 @@ public sealed class BulkPieceTests
     private void Move(HandOffDriver driver, bool comesEarly, bool losesBulk = false)
     {
         var now = new MonotonicTime(0);
-        driver.Follow(target.Machine.HandOffs, null, now);
+        driver.Update(target.Machine.HandOffs, null, now);
         while (target.Shards() != "s0 c2 Serving")
         {
             Assert.True(now.Milliseconds < 10_000, "the move does not end");
@@ -149,7 +149,7 @@ public sealed class BulkPieceTests
             pieces.AddRange(command is Stage { Rows.IsEmpty: false } piece ? [piece] : []);
             Assert.Equal("done", target.Apply(command));
             driver.Replied(command, new HandOffDone(), now);
-            driver.Follow(target.Machine.HandOffs, null, now);
+            driver.Update(target.Machine.HandOffs, null, now);
             return;
         }
 

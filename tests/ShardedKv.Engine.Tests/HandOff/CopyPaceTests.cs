@@ -25,7 +25,7 @@ public sealed class CopyPaceTests
     private int worked;
     private int inFlightMax;
 
-    public CopyPaceTests() => Follow();
+    public CopyPaceTests() => Update();
 
     [Fact]
     public void Without_clients_the_copies_take_all_the_time()
@@ -138,11 +138,11 @@ public sealed class CopyPaceTests
         TakeEffects();
     }
 
-    private void Follow()
+    private void Update()
     {
         var staging = stored.Select(copy => new StagingShard(copy.Key, Move, Source, copy.Value));
         var current = MovingGroup.Configuration(1, [.. Enumerable.Repeat(1, Shards)]);
-        driver.Follow(
+        driver.Update(
             new HandOffView(new GroupId(2), current, [], [.. staging], [], []),
             MovingGroup.Configuration(2, [.. Enumerable.Repeat(2, Shards)]),
             new MonotonicTime(now));
@@ -156,7 +156,7 @@ public sealed class CopyPaceTests
             if (effect is ProposeHandOff { Command: Stage stage })
             {
                 stored[stage.Shard] = stage.Next;
-                Follow();
+                Update();
             }
             else
             {

@@ -82,7 +82,7 @@ public sealed class CopyThrottleTests
     {
         var staging = new StagingShard(Shard, Move, new GroupId(1), stored);
         var view = new HandOffView(new GroupId(2), MovingGroup.Configuration(1, 1), [], [staging], [], []);
-        driver.Follow(view, MovingGroup.Configuration(2, 2), now);
+        driver.Update(view, MovingGroup.Configuration(2, 2), now);
         HandOffEffect? effect;
         while (!driver.TryNextEffect(out effect))
         {

@@ -85,7 +85,7 @@ internal sealed class DistantMove
             {
                 (now, nextTick) = (nextTick, nextTick + Tick);
                 EachTick();
-                Follow();
+                Update();
                 Driver.Tick(Now);
             }
 
@@ -108,7 +108,7 @@ internal sealed class DistantMove
             shard => Assert.Equal(source.Hash(shard, 1), target.Hash(shard, 2)));
     }
 
-    private void Follow() => Driver.Follow(target.Machine.HandOffs, moved, Now);
+    private void Update() => Driver.Update(target.Machine.HandOffs, moved, Now);
 
     private void At(double time, Action action) => events.Enqueue(action, (time, order++));
 
@@ -146,7 +146,7 @@ internal sealed class DistantMove
             bytesUnderWay -= bytes;
             var reply = Assert.Single(target.Apply(HandOffCommandCodec.Encode(command)));
             Driver.Replied(command, (HandOffReply)reply, Now);
-            Follow();
+            Update();
         });
     }
 

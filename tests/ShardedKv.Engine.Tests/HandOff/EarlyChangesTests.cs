@@ -75,7 +75,7 @@ public sealed class EarlyChangesTests
     /// <summary>Answers the driver's questions until it proposes a command, and applies that.</summary>
     private HandOffCommand ApplyOne(HandOffDriver driver, MonotonicTime now)
     {
-        driver.Follow(target.Machine.HandOffs, MovingGroup.Configuration(2, 2, 1), now);
+        driver.Update(target.Machine.HandOffs, MovingGroup.Configuration(2, 2, 1), now);
         while (true)
         {
             Assert.True(driver.TryNextEffect(out var effect), "the copy does not go on");

@@ -26,7 +26,7 @@ public sealed class HandOffDriverTests
         var target = new MovingGroup(2).At(MovingGroup.Configuration(1, 1, 1), MovingGroup.Configuration(2, 2, 1));
         var done = new List<string>();
 
-        driver.Follow(target.Machine.HandOffs, null, default);
+        driver.Update(target.Machine.HandOffs, null, default);
         while (driver.TryNextEffect(out var effect))
         {
             switch (effect)
@@ -45,7 +45,7 @@ public sealed class HandOffDriverTests
                     done.Add(propose.Command.GetType().Name);
                     Assert.Equal("done", target.Apply(propose.Command));
                     driver.Replied(propose.Command, new HandOffDone(), default);
-                    driver.Follow(target.Machine.HandOffs, null, default);
+                    driver.Update(target.Machine.HandOffs, null, default);
                     break;
                 default:
                     break;
@@ -63,11 +63,11 @@ public sealed class HandOffDriverTests
     public void An_announced_shard_is_copied_and_kept_close_by_a_look_every_200_ms_and_not_installed()
     {
         var driver = new HandOffDriver(new HandOffOptions());
-        driver.Follow(View(1), MovingGroup.Configuration(2, 2), default);
+        driver.Update(View(1), MovingGroup.Configuration(2, 2), default);
         Assert.IsType<PullRows>(Question(driver));
         driver.Answered(new PulledRows(Shard, Two, default, default, new LogIndex(5), [], true), default);
         Assert.IsType<Stage>(Proposal(driver));
-        driver.Follow(View(1, new StagingShard(Shard, Two, Source, Whole)), MovingGroup.Configuration(2, 2), default);
+        driver.Update(View(1, new StagingShard(Shard, Two, Source, Whole)), MovingGroup.Configuration(2, 2), default);
 
         Assert.Equal(new PullChanges(Shard, Two, new LogIndex(5), default, default), Question(driver));
         Assert.False(Assert.Single(driver.Progress).IsClose);
@@ -83,7 +83,7 @@ public sealed class HandOffDriverTests
         driver.Answered(Changes(5, 5, at: 12) with { Manifest = Manifest }, new MonotonicTime(200));
         driver.Tick(new MonotonicTime(5000));
         AssertIdle(driver);
-        driver.Follow(View(2, new StagingShard(Shard, Two, Source, Whole)), null, new MonotonicTime(5000));
+        driver.Update(View(2, new StagingShard(Shard, Two, Source, Whole)), null, new MonotonicTime(5000));
         Assert.Equal(new Install(Shard, Two, Manifest), Proposal(driver));
     }
 
@@ -118,10 +118,10 @@ public sealed class HandOffDriverTests
     public void What_is_announced_no_more_is_left_alone()
     {
         var driver = new HandOffDriver(new HandOffOptions());
-        driver.Follow(View(1, new StagingShard(Shard, Two, Source, Whole)), MovingGroup.Configuration(2, 2), default);
+        driver.Update(View(1, new StagingShard(Shard, Two, Source, Whole)), MovingGroup.Configuration(2, 2), default);
         Assert.IsType<PullChanges>(Question(driver));
 
-        driver.Follow(View(1, new StagingShard(Shard, Two, Source, Whole)), null, default);
+        driver.Update(View(1, new StagingShard(Shard, Two, Source, Whole)), null, default);
         driver.Answered(Changes(5, 6, at: 6), default);
         driver.Tick(new MonotonicTime(60_000));
 
@@ -154,7 +154,7 @@ public sealed class HandOffDriverTests
 
         var part = new CopyCursor(CopyPhase.Changes, new LogIndex(5), new LogIndex(9), row.Key);
         Assert.Equal(part, Assert.IsType<Stage>(Proposal(driver)).Next);
-        driver.Follow(View(2, new StagingShard(Shard, Two, Source, part)), null, default);
+        driver.Update(View(2, new StagingShard(Shard, Two, Source, part)), null, default);
         var rest = Assert.IsType<PullChanges>(Question(driver));
         Assert.Equal((new LogIndex(5), new LogIndex(9)), (rest.Since, rest.Until));
         Assert.Equal(row.Key.ToArray(), rest.After.ToArray());
@@ -172,7 +172,7 @@ public sealed class HandOffDriverTests
         var install = Assert.IsType<Install>(Proposal(differs));
         differs.Replied(install, new HandOffRefused(HandOffRefusal.HashDiffers), default);
         Assert.Equal(new StageAgain(Shard, Two, Whole), Proposal(differs));
-        differs.Follow(View(2, new StagingShard(Shard, Two, Source, null)), null, default);
+        differs.Update(View(2, new StagingShard(Shard, Two, Source, null)), null, default);
         Assert.Equal(new PullRows(Shard, Two, default, default).ToString(), Question(differs).ToString());
     }
 
@@ -199,7 +199,7 @@ public sealed class HandOffDriverTests
     public void However_many_questions_a_replica_refuses_the_next_one_is_asked()
     {
         var driver = new HandOffDriver(new HandOffOptions());
-        driver.Follow(View(2, [.. Enumerable.Range(0, 3).Select(shard => new StagingShard(new ShardId(shard), Two, Source, Whole))]), null, default);
+        driver.Update(View(2, [.. Enumerable.Range(0, 3).Select(shard => new StagingShard(new ShardId(shard), Two, Source, Whole))]), null, default);
         List<string> turns = [Turns()];
 
         for (var shard = 0; shard < 3; shard++)
@@ -219,7 +219,7 @@ public sealed class HandOffDriverTests
             List<int> asked = [];
             while (driver.TryNextEffect(out var effect))
             {
-                asked.Add(Assert.IsType<AskGroup>(effect).Turn);
+                asked.Add(Assert.IsType<AskGroup>(effect).ReplicaCounter);
             }
 
             return string.Join(' ', asked);
@@ -232,14 +232,14 @@ public sealed class HandOffDriverTests
     {
         var driver = new HandOffDriver(new HandOffOptions { CopiesMax = 1 });
         var (begun, other) = (new StagingShard(Shard, Two, Source, Whole), new StagingShard(new ShardId(1), Two, Source, null));
-        driver.Follow(View(2, begun, other), null, default);
+        driver.Update(View(2, begun, other), null, default);
         Assert.Equal([(1, 0, 2)], Asked(driver));
         driver.Tick(new MonotonicTime(1000));
         Assert.Equal([(1, 1, 2)], Asked(driver));
 
         driver.Answered(new PulledRows(other.Shard, Two, default, default, new LogIndex(5), [Row(1)], false), new MonotonicTime(1010));
         var stage = Assert.IsType<Stage>(Proposal(driver));
-        driver.Follow(View(2, begun, other with { Copy = stage.Next }), null, new MonotonicTime(1030));
+        driver.Update(View(2, begun, other with { Copy = stage.Next }), null, new MonotonicTime(1030));
 
         Assert.Equal([(1, 0, 2)], Asked(driver));
     }
@@ -256,7 +256,7 @@ public sealed class HandOffDriverTests
             [.. Enumerable.Range(0, 3).Select(shard => new StagingShard(new ShardId(shard), new ConfigNumber(3), new GroupId(shard < 2 ? 7 : 1), null))], [], []);
         var announced = MovingGroup.Configuration(4, 2, 2, 2, 2, 2, 1);
 
-        driver.Follow(view, announced, default);
+        driver.Update(view, announced, default);
 
         Assert.Equal([(7, 0, 3), (7, 1, 3)], Asked(driver));
         foreach (var now in (long[])[2000, 2010])
@@ -277,19 +277,19 @@ public sealed class HandOffDriverTests
     {
         var options = new HandOffOptions { AnnouncedBytesPerSecond = 100_000 };
         var announced = new HandOffDriver(options);
-        announced.Follow(View(1), MovingGroup.Configuration(2, 2), default);
+        announced.Update(View(1), MovingGroup.Configuration(2, 2), default);
         var chunk = new StagedRow(new byte[] { 2, 1 }, new byte[150_000]);
         Question(announced);
         announced.Answered(new PulledRows(Shard, Two, default, default, new LogIndex(5), [chunk], false), default);
         var stage = Assert.IsType<Stage>(Proposal(announced));
-        announced.Follow(View(1, new StagingShard(Shard, Two, Source, stage.Next)), MovingGroup.Configuration(2, 2), default);
+        announced.Update(View(1, new StagingShard(Shard, Two, Source, stage.Next)), MovingGroup.Configuration(2, 2), default);
 
         // Half a second's worth is overdrawn.
         announced.Tick(new MonotonicTime(500));
         AssertIdle(announced);
         announced.Tick(new MonotonicTime(510));
         Assert.IsType<PullRows>(Question(announced));
-        announced.Follow(View(2, new StagingShard(Shard, Two, Source, stage.Next)), null, new MonotonicTime(510));
+        announced.Update(View(2, new StagingShard(Shard, Two, Source, stage.Next)), null, new MonotonicTime(510));
         Assert.IsType<PullRows>(Question(announced));
     }
 
@@ -302,13 +302,13 @@ public sealed class HandOffDriverTests
     {
         var driver = new HandOffDriver(new HandOffOptions()) { IsBesideClients = isBesideClients };
         var announced = MovingGroup.Configuration(2, 2);
-        driver.Follow(View(1), announced, default);
+        driver.Update(View(1), announced, default);
         Question(driver);
         driver.Answered(new PulledRows(Shard, Two, default, default, new LogIndex(sourceAt), [Row(1)], false), default);
-        driver.Follow(View(1, new StagingShard(Shard, Two, Source, ((Stage)Proposal(driver)).Next)), announced, default);
+        driver.Update(View(1, new StagingShard(Shard, Two, Source, ((Stage)Proposal(driver)).Next)), announced, default);
         var second = Assert.IsType<PullRows>(Question(driver));
         driver.Answered(new PulledRows(Shard, Two, second.Since, second.After, new LogIndex(sourceAtNext), [Row(2)], false), new MonotonicTime(15));
-        driver.Follow(View(1, new StagingShard(Shard, Two, Source, ((Stage)Proposal(driver)).Next)), announced, new MonotonicTime(20));
+        driver.Update(View(1, new StagingShard(Shard, Two, Source, ((Stage)Proposal(driver)).Next)), announced, new MonotonicTime(20));
 
         if (nextAt > 20)
         {
@@ -328,12 +328,12 @@ public sealed class HandOffDriverTests
             [(View(2), null, new CopyCursor(CopyPhase.Rows, new LogIndex(5), default, Row(1).Key)), (View(1), MovingGroup.Configuration(2, 2), Whole)])
         {
             var driver = new HandOffDriver(options) { IsBesideClients = true };
-            driver.Follow(View(1), MovingGroup.Configuration(2, 2), default);
+            driver.Update(View(1), MovingGroup.Configuration(2, 2), default);
             Question(driver);
             driver.Answered(new PulledRows(Shard, Two, default, default, new LogIndex(5), [Row(1)], false), new MonotonicTime(40));
             Proposal(driver);
 
-            driver.Follow(view with { Staging = [new StagingShard(Shard, Two, Source, cursor)] }, announced, new MonotonicTime(50));
+            driver.Update(view with { Staging = [new StagingShard(Shard, Two, Source, cursor)] }, announced, new MonotonicTime(50));
 
             Question(driver);
         }
@@ -356,7 +356,7 @@ public sealed class HandOffDriverTests
     {
         var driver = new HandOffDriver(new HandOffOptions { CollectsMax = 2 });
         ImmutableArray<CollectDuty> duties = [.. Enumerable.Range(0, 3).Select(shard => new CollectDuty(new ShardId(shard), Two, Source))];
-        driver.Follow(View(2) with { Duties = duties }, null, default);
+        driver.Update(View(2) with { Duties = duties }, null, default);
 
         Assert.Equal([(1, 0, 2), (1, 1, 2)], Asked(driver));
         driver.Answered(new PullRefused(new ShardId(0), Two, default, PullRefusal.NotLeader), default);
@@ -364,7 +364,7 @@ public sealed class HandOffDriverTests
         driver.Answered(new CollectAnswer(new ShardId(1), Two), default);
         Assert.Equal(new Collected(new ShardId(1), Two), Proposal(driver));
         driver.Replied(new Collected(new ShardId(1), Two), null, default);
-        driver.Follow(View(2) with { Duties = duties.RemoveAt(1) }, null, default);
+        driver.Update(View(2) with { Duties = duties.RemoveAt(1) }, null, default);
         driver.Tick(new MonotonicTime(20));
         Assert.Equal([(1, 0, 2)], Asked(driver));
     }
@@ -381,7 +381,7 @@ public sealed class HandOffDriverTests
     private static HandOffDriver Asking(CopyCursor cursor)
     {
         var driver = new HandOffDriver(new HandOffOptions());
-        driver.Follow(View(2, new StagingShard(Shard, Two, Source, cursor)), null, default);
+        driver.Update(View(2, new StagingShard(Shard, Two, Source, cursor)), null, default);
         Assert.Equal(new PullChanges(Shard, Two, cursor.Since, default, default), Question(driver));
         return driver;
     }

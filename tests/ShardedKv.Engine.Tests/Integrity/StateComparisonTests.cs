@@ -24,7 +24,7 @@ public sealed class StateComparisonTests
         Add(1, 5, 99);
         Assert.Null(Add(2, 5, 10));
 
-        var verdict = Assert.IsType<StateVerdict.SelfDiffers>(Add(3, 5, 10));
+        var verdict = Assert.IsType<HashComparison.SelfDiffers>(Add(3, 5, 10));
 
         Assert.Equal([new ReplicaId(2), new(3)], verdict.Agreeing.ToArray());
         Assert.Equal([StateSection.Records], verdict.Sections.ToArray());
@@ -36,7 +36,7 @@ public sealed class StateComparisonTests
         Add(1, 5, 10);
         Add(2, 5, 10);
 
-        Assert.Equal([new ReplicaId(3)], Assert.IsType<StateVerdict.OthersDiffer>(Add(3, 5, 11)).Replicas.ToArray());
+        Assert.Equal([new ReplicaId(3)], Assert.IsType<HashComparison.OthersDiffer>(Add(3, 5, 11)).Replicas.ToArray());
     }
 
     [Fact]
@@ -44,7 +44,7 @@ public sealed class StateComparisonTests
     {
         Add(1, 5, 10);
         Assert.Null(Add(2, 5, 11));
-        Assert.IsType<StateVerdict.OthersDiffer>(Add(3, 5, 10));
+        Assert.IsType<HashComparison.OthersDiffer>(Add(3, 5, 10));
     }
 
     [Fact]
@@ -53,7 +53,7 @@ public sealed class StateComparisonTests
         Add(1, 5, 10);
         Add(2, 5, 11);
 
-        Assert.IsType<StateVerdict.Undecided>(Add(3, 5, 12));
+        Assert.IsType<HashComparison.Undecided>(Add(3, 5, 12));
     }
 
     [Fact]
@@ -62,7 +62,7 @@ public sealed class StateComparisonTests
         var two = new Membership([new(1), new(2)]);
         comparison.Add(new(1), At(5, 10), two);
 
-        Assert.IsType<StateVerdict.Undecided>(comparison.Add(new(2), At(5, 11), two));
+        Assert.IsType<HashComparison.Undecided>(comparison.Add(new(2), At(5, 11), two));
     }
 
     [Fact]
@@ -71,7 +71,7 @@ public sealed class StateComparisonTests
         Add(2, 5, 10);
         Add(3, 5, 10);
 
-        Assert.IsType<StateVerdict.SelfDiffers>(Add(1, 5, 99));
+        Assert.IsType<HashComparison.SelfDiffers>(Add(1, 5, 99));
     }
 
     [Fact]
@@ -91,7 +91,7 @@ public sealed class StateComparisonTests
         Assert.Null(comparison.Add(new(4), At(5, 99), members));
         Assert.Null(comparison.Add(new(2), At(5, 10), members));
 
-        Assert.IsType<StateVerdict.SelfDiffers>(comparison.Add(new(3), At(5, 10), members));
+        Assert.IsType<HashComparison.SelfDiffers>(comparison.Add(new(3), At(5, 10), members));
     }
 
     [Fact]
@@ -113,10 +113,10 @@ public sealed class StateComparisonTests
         }
 
         Assert.Null(Add(1, 1, 99));
-        Assert.IsType<StateVerdict.SelfDiffers>(Add(1, 2, 99));
+        Assert.IsType<HashComparison.SelfDiffers>(Add(1, 2, 99));
     }
 
     private static StateCheckpoint At(long index, ulong hash) => new(new LogIndex(index), [new SectionHash(StateSection.Records, hash)]);
 
-    private StateVerdict? Add(long replica, long index, ulong hash) => comparison.Add(new ReplicaId(replica), At(index, hash), Three);
+    private HashComparison? Add(long replica, long index, ulong hash) => comparison.Add(new ReplicaId(replica), At(index, hash), Three);
 }

@@ -47,7 +47,7 @@ public sealed class StateComparisonsTests
         Assert.Equal([0, 10, 20], SentAt(0, 10, 20, 30));
 
         Assert.Null(comparisons.HandlePeerCheckpoint(Note(Third, at: 7, hash: 1), Three));
-        Assert.Equal([Second], Assert.IsType<StateVerdict.OthersDiffer>(
+        Assert.Equal([Second], Assert.IsType<HashComparison.OthersDiffer>(
             comparisons.HandlePeerCheckpoint(Note(Second, at: 7, hash: 2), Three)).Replicas.ToArray());
 
         Assert.Equal([40], SentAt(40, 50));
@@ -60,7 +60,7 @@ public sealed class StateComparisonsTests
         Assert.Null(comparisons.HandlePeerCheckpoint(Note(Second, at: 7, hash: 2), Three));
         Assert.Null(comparisons.HandlePeerCheckpoint(Note(Third, at: 7, hash: 2), members: null));
 
-        var verdict = Assert.IsType<StateVerdict.SelfDiffers>(
+        var verdict = Assert.IsType<HashComparison.SelfDiffers>(
             comparisons.HandlePeerCheckpoint(Note(Third, at: 7, hash: 2), Three));
 
         Assert.Equal(new LogIndex(7), verdict.At);
@@ -78,7 +78,7 @@ public sealed class StateComparisonsTests
 
         Assert.Null(comparisons.HandlePeerCheckpoint(Note(Own, at: 7, hash: 2), Three));
 
-        Assert.IsType<StateVerdict.OthersDiffer>(comparisons.HandlePeerCheckpoint(Note(Third, at: 7, hash: 1), Three));
+        Assert.IsType<HashComparison.OthersDiffer>(comparisons.HandlePeerCheckpoint(Note(Third, at: 7, hash: 1), Three));
     }
 
     private static CheckpointReport Note(ReplicaId replica, long at, ulong hash) => new(

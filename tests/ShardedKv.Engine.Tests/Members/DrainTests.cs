@@ -63,7 +63,7 @@ public sealed class DrainTests
         fleet.Apply(fleet.Next());
         var first = fleet.Submit(Of(2));
         var none = new HashSet<PreCopy>();
-        while (fleet.Next(facts: fleet.Facts with { Close = none }) is { } next || fleet.Follow())
+        while (fleet.Next(facts: fleet.Facts with { Close = none }) is { } next || fleet.Update())
         {
             fleet.Apply(fleet.Next(facts: fleet.Facts with { Close = none }));
         }
@@ -119,7 +119,7 @@ public sealed class DrainTests
     {
         var old = new Fleet(nodes: 5, groups: 1, level: FeatureLevels.HandOff);
 
-        Assert.Matches("level 5.*drained.*level 6", OperationRules.FaultOnSubmission(old.State, Of(5)));
+        Assert.Matches("level 5.*drained.*level 6", OperationRules.RefusalOnSubmission(old.State, Of(5)));
     }
 
     [Fact]
@@ -127,8 +127,8 @@ public sealed class DrainTests
     {
         var drain = fleet.Submit(Of(5));
 
-        Assert.Equal("n5 is being drained", OperationRules.FaultOnSubmission(fleet.State, new Join([[new NodeName("n5")]])));
-        Assert.Matches("5 replicas.* 4$", OperationRules.FaultOnSubmission(fleet.State, new JoinAuto(1, 5)));
+        Assert.Equal("n5 is being drained", OperationRules.RefusalOnSubmission(fleet.State, new Join([[new NodeName("n5")]])));
+        Assert.Matches("5 replicas.* 4$", OperationRules.RefusalOnSubmission(fleet.State, new JoinAuto(1, 5)));
         Assert.Equal(
             new MetaRefused("n5 is being drained"),
             fleet.Meta.Apply(new FormGroup(fleet.Meta.NewRequest(), fleet.State.Epoch, [new NodeName("n5")])));

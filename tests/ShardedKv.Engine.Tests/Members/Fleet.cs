@@ -37,7 +37,7 @@ internal sealed class Fleet
         }
 
         Assert.Equal(new ConfigurationAccepted(new ConfigNumber(1)), Meta.Put(0, epoch, groups, [.. Enumerable.Range(1, groups)]));
-        Follow();
+        Update();
     }
 
     public MetaUnderTest Meta { get; }
@@ -53,7 +53,7 @@ internal sealed class Fleet
     /// <summary>Groups whose leaders do nothing of what they are asked for.</summary>
     public HashSet<GroupId> Idle { get; } = [];
 
-    public DirectorSettings Settings(string holder = "n1/t1") => MetaUnderTest.Settings(3, 1, holder, State.ShardCount) with
+    public PlannerSettings Settings(string holder = "n1/t1") => MetaUnderTest.Settings(3, 1, holder, State.ShardCount) with
     {
         GroupsAuto = auto,
         ReplaceAfter = ReplaceAfter,
@@ -96,7 +96,7 @@ internal sealed class Fleet
         return submit.Request;
     }
 
-    public MetaCommand? Next(string holder = "n1/t1", ControllerFacts? facts = null) => ControllerDirector.Next(State, Settings(holder), facts ?? Facts);
+    public MetaCommand? Next(string holder = "n1/t1", ControllerFacts? facts = null) => ControllerPlanner.Next(State, Settings(holder), facts ?? Facts);
 
     /// <summary>Which is then not refused, and leaves no group twice on a node.</summary>
     public MetaCommand? Apply(MetaCommand? command)
@@ -112,7 +112,7 @@ internal sealed class Fleet
     }
 
     /// <summary>Every leader takes one step. A placement that is new is of a new group.</summary>
-    public bool Follow()
+    public bool Update()
     {
         var changed = false;
         foreach (var placement in State.Placements.Values)
@@ -142,7 +142,7 @@ internal sealed class Fleet
                 Assert.True(commands.Count < 10_000, "the director comes to an end");
             }
 
-            if (!Follow() && next is null)
+            if (!Update() && next is null)
             {
                 return commands;
             }

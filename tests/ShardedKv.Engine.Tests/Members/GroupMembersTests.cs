@@ -2,7 +2,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Members;
 using ShardedKv.Engine.Meta;
-using ShardedKv.Engine.Tests.Life;
+using ShardedKv.Engine.Tests.Drivers;
 using ShardedKv.Engine.Tests.Meta;
 using ShardedKv.Raft;
 using ShardedKv.Raft.Memberships;
@@ -70,8 +70,8 @@ public sealed class GroupMembersTests(ITestOutputHelper output)
     [Fact]
     public void A_leader_tells_of_members_that_are_committed_and_of_no_change_that_is_half_way()
     {
-        var status = LifeUnderTest.Leader().Status;
-        Assert.Equal(LifeUnderTest.Three, GroupMembers.Settled(status));
+        var status = DriverUnderTest.Leader().Status;
+        Assert.Equal(DriverUnderTest.Three, GroupMembers.Settled(status));
 
         Assert.Null(GroupMembers.Settled(status with { MembershipIndex = status.Commit.Next() }));
         Assert.Null(GroupMembers.Settled(status with { Membership = new Membership([new(1)], [new(1), new(2)], []) }));
@@ -100,7 +100,7 @@ public sealed class GroupMembersTests(ITestOutputHelper output)
                     placed += Change(new PlaceReplica(fleet.Meta.NewRequest(), fleet.State.Epoch, newest.Group, newest.Version, to, goes.Replica)) ? 1 : 0;
                     break;
                 case 1:
-                    if (MemberDirector.Next(fleet.State, fleet.Settings(), Told()) is RemoveReplica remove)
+                    if (MemberPlanner.Next(fleet.State, fleet.Settings(), Told()) is RemoveReplica remove)
                     {
                         Assert.True(Change(remove));
                         Assert.False(members.HasMember(remove.Replica), $"seed {seed}, step {steps}: {remove.Replica} is removed and a member of {members}");

@@ -4,7 +4,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Controller;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Tests.Meta;
 using ShardedKv.Raft;
@@ -73,9 +73,9 @@ public sealed class LeaderSpreadTests(ITestOutputHelper output)
     [Trait("Scenario", "46")]
     [Theory]
     [InlineData(false, 0, "g1 to n3"), InlineData(true, 300, "g1 to n3"), InlineData(true, 100, "g1 to n2")]
-    public void A_node_whose_disk_is_full_or_slow_gets_no_leader(bool hasRoom, int milliseconds, string move)
+    public void A_node_whose_disk_is_full_or_slow_gets_no_leader(bool hasSpace, int milliseconds, string move)
     {
-        var disks = new Dictionary<NodeName, DiskReport> { [new NodeName("n2")] = new(hasRoom, TimeSpan.FromMilliseconds(milliseconds)) };
+        var disks = new Dictionary<NodeName, DiskReport> { [new NodeName("n2")] = new(hasSpace, TimeSpan.FromMilliseconds(milliseconds)) };
 
         Assert.Equal(move, Next("1*23 1*23", facts: facts => facts with { Disks = disks }));
     }

@@ -54,7 +54,7 @@ public sealed class MemberSuccessionTests(ITestOutputHelper output)
         {
             var next = fleet.Apply(fleet.Next(holder));
             done += next is null ? 0 : 1;
-            if (!fleet.Follow() && next is null)
+            if (!fleet.Update() && next is null)
             {
                 break;
             }

@@ -1,4 +1,4 @@
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Members;
 using ShardedKv.Raft;
 using ShardedKv.Raft.Memberships;
@@ -13,7 +13,7 @@ public sealed class MembershipReconcilerTests
 
     private readonly MembershipReconciler _reconciler = new(lagMax: 10);
 
-    public MembershipReconcilerTests() => _reconciler.Follow(GroupMembersTests.PlacementOf("1 2 3- 4"));
+    public MembershipReconcilerTests() => _reconciler.Update(GroupMembersTests.PlacementOf("1 2 3- 4"));
 
     [Fact]
     public void A_step_is_taken_once_and_again_after_a_pause_when_nothing_came_of_it()

@@ -24,16 +24,16 @@ public sealed class PlannerScaleTests(ITestOutputHelper output)
         var lost = Enumerable.Range(1, 10).Select(i => MetaUnderTest.Node(i * 97).Name).ToArray();
         var gone = lost.ToDictionary(name => name, _ => TimeSpan.FromHours(1));
         state = state with { Nodes = state.Nodes.AddRange(Enumerable.Range(Count + 1, 10 + more).Select(Pair)) };
-        var members = state.Placements.ToDictionary(pair => pair.Key, pair => Follow(pair.Value));
+        var members = state.Placements.ToDictionary(pair => pair.Key, pair => Update(pair.Value));
 
         var watch = Stopwatch.StartNew();
         var (placed, looks) = (0, 0);
-        while (MemberDirector.Next(state, settings, new ControllerFacts { GoneFor = gone, Members = members }) is { } command)
+        while (MemberPlanner.Next(state, settings, new ControllerFacts { GoneFor = gone, Members = members }) is { } command)
         {
             var (next, reply) = MetaRules.Apply(state, command, new LogIndex(state.Version + 1));
             var changed = Assert.IsType<PlacementChanged>(reply).Placement;
             state = next!;
-            members[changed.Group] = Follow(changed);
+            members[changed.Group] = Update(changed);
             placed += command is PlaceReplica ? 1 : 0;
             looks++;
         }
@@ -51,7 +51,7 @@ public sealed class PlannerScaleTests(ITestOutputHelper output)
         Assert.True(watch.Elapsed < TimeSpan.FromSeconds(20), $"{watch.Elapsed}");
     }
 
-    private static MetaState Build(DirectorSettings settings)
+    private static MetaState Build(PlannerSettings settings)
     {
         var state = MetaUnderTest.Initialized().State with { Nodes = Enumerable.Range(1, Count).Select(Pair).ToImmutableSortedDictionary() };
         for (var group = 1; group <= Count; group++)
@@ -64,7 +64,7 @@ public sealed class PlannerScaleTests(ITestOutputHelper output)
         return state;
     }
 
-    private static GroupMembersFact Follow(Placement placement) =>
+    private static GroupMembersFact Update(Placement placement) =>
         new(placement.Staying.First().Replica, Membership.Of(placement.Staying.Select(replica => replica.Replica)), placement.Version);
 
     private static KeyValuePair<NodeName, NodeRecord> Pair(int node) =>

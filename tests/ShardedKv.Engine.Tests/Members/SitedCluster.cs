@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Engine.Controller;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Network;
 using ShardedKv.Engine.Tests.Controller;
 using ShardedKv.Engine.Tests.Meta;
@@ -36,7 +36,7 @@ internal sealed class SitedCluster
         _controllers =
             [.. Numbers.Select(node => new InlineController(this[node], Name(node), SettingsOf(node), spreadsLeaders))];
 
-        DirectorSettings SettingsOf(int node) =>
+        PlannerSettings SettingsOf(int node) =>
             _fleet.Settings() with { PreferredLeaderZone = _preferred[node - 1], Balance = WeighedCluster.Settings };
     }
 
@@ -140,7 +140,7 @@ internal sealed class SitedCluster
     private NodeFacts ReportOf(int node) => new(Name(node))
     {
         PreferredLeaderZone = _preferred[node - 1],
-        Disk = DiskReport.Fine with { HasRoom = !Full.Contains(node) },
+        Disk = DiskReport.Fine with { HasSpace = !Full.Contains(node) },
         ShardRates = [.. Enumerable.Range(0, 4).Select(shard => KeyValuePair.Create(new ShardId(shard), Rate / 3))],
         Replicas =
         [

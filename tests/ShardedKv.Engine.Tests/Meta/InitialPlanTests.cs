@@ -17,7 +17,7 @@ public sealed class InitialPlanTests
         Assert.True(owned.Max() - owned.Min() <= 1);
         var widths = plan.Select(shard => shard.Range.End - shard.Range.First).ToList();
         Assert.True(widths.Max() - widths.Min() <= 1);
-        Assert.Null(ConfigurationRules.Fault(plan));
+        Assert.Null(ConfigurationRules.Refusal(plan));
     }
 
     [Fact]

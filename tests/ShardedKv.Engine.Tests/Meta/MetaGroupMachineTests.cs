@@ -27,7 +27,7 @@ public sealed class MetaGroupMachineTests
     public void A_cluster_is_initialized_once()
     {
         var meta = Initialized();
-        var same = (InitializeMeta)ControllerDirector.Next(null, Settings(), ControllerFacts.None)!;
+        var same = (InitializeMeta)ControllerPlanner.Next(null, Settings(), ControllerFacts.None)!;
 
         Assert.Equal(new MetaAccepted(), meta.Apply(same with { Request = meta.NewRequest(), ShardCount = 5 }));
         Assert.IsType<MetaRefused>(meta.Apply(same with { Request = meta.NewRequest(), Cluster = new ClusterId(Guid.Empty) }));
@@ -225,7 +225,7 @@ public sealed class MetaGroupMachineTests
     public void A_state_survives_its_codec_and_a_restart_at_any_boundary()
     {
         var meta = Initialized(nodes: 4);
-        while (ControllerDirector.Next(meta.State, Settings(nodes: 4), ControllerFacts.None) is { } next)
+        while (ControllerPlanner.Next(meta.State, Settings(nodes: 4), ControllerFacts.None) is { } next)
         {
             meta.Apply(next);
         }

@@ -30,7 +30,7 @@ internal sealed class MetaUnderTest
 
     public static NodeRecord Node(int number, int incarnation = 0) => new(
         new NodeName($"n{number}"),
-        new IncarnationId(new Guid(number, (short)incarnation, 0, new byte[8])),
+        new DirectoryId(new Guid(number, (short)incarnation, 0, new byte[8])),
         $"127.0.0.1:{9100 + number}",
         $"http://127.0.0.1:{9200 + number}");
 
@@ -41,13 +41,13 @@ internal sealed class MetaUnderTest
                 Node(number).Name, Node(number).Incarnation, new ReplicaId(number), Node(number).Address, Node(number).HttpAddress)),
         ]);
 
-    public static DirectorSettings Settings(int nodes = 3, int groups = 3, string holder = "n1/t1", int shards = 64) =>
+    public static PlannerSettings Settings(int nodes = 3, int groups = 3, string holder = "n1/t1", int shards = 64) =>
         new(Bootstrap(nodes), holder, shards, groups, 3, new StoreLimits());
 
     public static MetaUnderTest Initialized(int nodes = 3, int level = FeatureLevels.Known, int shards = 64)
     {
         var meta = new MetaUnderTest();
-        var first = (InitializeMeta)ControllerDirector.Next(null, Settings(nodes, shards: shards), ControllerFacts.None)!;
+        var first = (InitializeMeta)ControllerPlanner.Next(null, Settings(nodes, shards: shards), ControllerFacts.None)!;
         Assert.Equal(new MetaAccepted(), meta.Apply(first with { FeatureLevel = level }));
         return meta;
     }

@@ -138,7 +138,7 @@ public sealed class OperationMachineTests
 
         Assert.Equal(["g1", "g2"], controller.State.Members().Select(group => group.ToString()));
         Assert.Equal(new ConfigNumber(1), controller.State.Left[new GroupId(3)]);
-        Assert.Equal(["DissolveGroup"], ControllerDirectorTests.Names(controller.Run()));
+        Assert.Equal(["DissolveGroup"], ControllerPlannerTests.Names(controller.Run()));
     }
 
     [Fact]

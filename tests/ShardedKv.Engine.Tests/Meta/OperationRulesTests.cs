@@ -45,14 +45,14 @@ public sealed class OperationRulesTests
         var before = controller.State;
 
         Assert.Equal(new MetaRefused(reason), controller.Meta.Apply(new SubmitOperation(controller.Meta.NewRequest(), Parse(operation))));
-        Assert.Equal(reason, OperationRules.FaultOnSubmission(controller.State, Parse(operation)));
+        Assert.Equal(reason, OperationRules.RefusalOnSubmission(controller.State, Parse(operation)));
         Assert.Same(before, controller.State);
     }
 
     [Theory]
     [InlineData("join 1,2,3"), InlineData("join 6"), InlineData("join 1,2,3 1,2,3"), InlineData("auto 64 6"), InlineData("leave 2"), InlineData("move 9 2")]
     public void What_can_be_done_is_accepted(string operation) =>
-        Assert.Null(OperationRules.FaultOnSubmission(WithOneThatLeft().State, Parse(operation)));
+        Assert.Null(OperationRules.RefusalOnSubmission(WithOneThatLeft().State, Parse(operation)));
 
     /// <summary>What the one before it brings may make room for it; what no waiting mends is told at once.</summary>
     [Fact]
@@ -61,9 +61,9 @@ public sealed class OperationRulesTests
         var controller = WithOneThatLeft();
         controller.Submit(JoinOf([4, 5, 6]));
 
-        Assert.Null(OperationRules.FaultOnSubmission(controller.State, LeaveOf(1, 2)));
-        Assert.NotNull(OperationRules.FaultOnSubmission(controller.State, LeaveOf(1, 9)));
-        Assert.NotNull(OperationRules.Fault(controller.State, LeaveOf(1, 2)));
+        Assert.Null(OperationRules.RefusalOnSubmission(controller.State, LeaveOf(1, 2)));
+        Assert.NotNull(OperationRules.RefusalOnSubmission(controller.State, LeaveOf(1, 9)));
+        Assert.NotNull(OperationRules.Refusal(controller.State, LeaveOf(1, 2)));
 
         var leaves = controller.Submit(LeaveOf(1, 2));
         controller.Run();
@@ -78,8 +78,8 @@ public sealed class OperationRulesTests
         controller.Submit(JoinOf([4, 5, 6]));
         controller.Meta.Apply(controller.Next()!);
 
-        Assert.Equal("g3 has not joined yet", OperationRules.Fault(controller.State, MoveOf(0, 3)));
-        Assert.Equal("g3 has not joined yet", OperationRules.Fault(controller.State, LeaveOf(3)));
+        Assert.Equal("g3 has not joined yet", OperationRules.Refusal(controller.State, MoveOf(0, 3)));
+        Assert.Equal("g3 has not joined yet", OperationRules.Refusal(controller.State, LeaveOf(3)));
         Assert.Equal(["g1", "g2"], controller.State.Members().Select(group => group.ToString()));
     }
 
@@ -89,8 +89,8 @@ public sealed class OperationRulesTests
         var old = new ControllerUnderTest(level: FeatureLevels.SessionReads).State;
         var young = MetaUnderTest.Initialized().State;
 
-        Assert.Matches("level 4.*level 5", OperationRules.FaultOnSubmission(old, JoinOf([1])));
-        Assert.Equal("the cluster has no configuration yet", OperationRules.FaultOnSubmission(young, JoinOf([1])));
+        Assert.Matches("level 4.*level 5", OperationRules.RefusalOnSubmission(old, JoinOf([1])));
+        Assert.Equal("the cluster has no configuration yet", OperationRules.RefusalOnSubmission(young, JoinOf([1])));
     }
 
     [Fact]

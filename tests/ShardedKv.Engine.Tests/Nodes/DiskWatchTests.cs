@@ -1,4 +1,4 @@
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Nodes;
 
 namespace ShardedKv.Engine.Tests.Nodes;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
@@ -13,7 +13,7 @@ namespace ShardedKv.Engine.Tests.Nodes;
 internal sealed class HostedNode : IReplicaRecords
 {
     public static readonly NodeName Name = new("n1");
-    public static readonly IncarnationId Incarnation = new(new Guid(1, 0, 0, new byte[8]));
+    public static readonly DirectoryId Incarnation = new(new Guid(1, 0, 0, new byte[8]));
 
     private readonly SortedDictionary<GroupId, HostedReplica> records = [];
     private readonly Dictionary<GroupId, ReplicaId> tombstones = [];
@@ -67,7 +67,7 @@ internal sealed class HostedNode : IReplicaRecords
     }
 
     /// <summary>The actor of the group's replica ends.</summary>
-    public List<string> End(int group, LifeEnd end)
+    public List<string> End(int group, StopCause end)
     {
         var replica = Replicas.Replicas.Find(new GroupId(group))!;
         Replicas.Stopped(new ReplicaStopped(replica.Group, replica.Replica, end, "so"));

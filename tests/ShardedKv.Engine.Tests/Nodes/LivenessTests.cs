@@ -1,4 +1,4 @@
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
 
@@ -14,18 +14,18 @@ public sealed class LivenessTests
     public void After_a_shortage_a_replica_restarts_with_pauses_that_double_up_to_four_seconds() => Assert.Equal(
         [1, 2, 4, 4, 4],
         ((int[])[0, 1, 2, 3, 1_000])
-            .Select(tries => ((Restart.Later)Restart.After(LifeEnd.ResourceShortage, tries)).Pause.TotalSeconds));
+            .Select(tries => ((Restart.Later)Restart.After(StopCause.ResourceShortage, tries)).Pause.TotalSeconds));
 
     [Fact]
     public void A_shortage_calls_for_a_restart_once_it_has_lasted_and_no_longer_when_it_is_over()
     {
         for (var second = 0; second < 120; second += 4)
         {
-            _liveness.Ended(Stopped(LifeEnd.ResourceShortage), hadCaughtUp: false, At(second));
+            _liveness.Ended(Stopped(StopCause.ResourceShortage), hadCaughtUp: false, At(second));
             Assert.Null(_liveness.RestartReason(At(second + 3)));
         }
 
-        _liveness.Ended(Stopped(LifeEnd.ResourceShortage), hadCaughtUp: false, At(120));
+        _liveness.Ended(Stopped(StopCause.ResourceShortage), hadCaughtUp: false, At(120));
 
         Assert.Matches("replica of g1 .*120 s: why", _liveness.RestartReason(At(135)));
         Assert.Null(_liveness.RestartReason(At(136)));
@@ -47,7 +47,7 @@ public sealed class LivenessTests
     {
         for (var second = 0; second < 600; second += 61)
         {
-            _liveness.Ended(Stopped(LifeEnd.ResourceShortage), hadCaughtUp: true, At(second));
+            _liveness.Ended(Stopped(StopCause.ResourceShortage), hadCaughtUp: true, At(second));
             Assert.Null(_liveness.RestartReason(At(second)));
         }
     }
@@ -55,7 +55,7 @@ public sealed class LivenessTests
     [Fact]
     public void What_a_restart_cannot_cure_never_calls_for_one()
     {
-        foreach (var end in Enum.GetValues<LifeEnd>().Where(end => end != LifeEnd.ResourceShortage))
+        foreach (var end in Enum.GetValues<StopCause>().Where(end => end != StopCause.ResourceShortage))
         {
             for (var second = 0; second < 600; second += 4)
             {
@@ -68,7 +68,7 @@ public sealed class LivenessTests
     [Fact]
     public void An_unexpected_exception_calls_for_a_restart_unless_the_replica_meets_it_while_it_catches_up()
     {
-        var stopped = Stopped(LifeEnd.Broken) with { IsUnexpected = true };
+        var stopped = Stopped(StopCause.Broken) with { IsUnexpected = true };
 
         _liveness.Ended(stopped, hadCaughtUp: false, At(0));
         Assert.Null(_liveness.RestartReason(At(1)));
@@ -80,7 +80,7 @@ public sealed class LivenessTests
         Assert.Null(_liveness.RestartReason(At(10_000)));
     }
 
-    private static ReplicaStopped Stopped(LifeEnd end) => new(Group, new ReplicaId(1), end, "why");
+    private static ReplicaStopped Stopped(StopCause end) => new(Group, new ReplicaId(1), end, "why");
 
     private static MonotonicTime At(int seconds) => new(seconds * 1_000L);
 }

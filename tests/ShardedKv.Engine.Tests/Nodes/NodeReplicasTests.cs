@@ -1,6 +1,6 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Engine.Bootstrap;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 using static ShardedKv.Engine.Tests.Nodes.HostedNode;
@@ -27,7 +27,7 @@ public sealed class NodeReplicasTests
     {
         var node = new HostedNode();
 
-        node.Replicas.Enter(Founded(0, new IncarnationId(new Guid(1, 1, 0, new byte[8]))));
+        node.Replicas.Enter(Founded(0, new DirectoryId(new Guid(1, 1, 0, new byte[8]))));
 
         Assert.Empty(node.Done());
     }
@@ -114,16 +114,16 @@ public sealed class NodeReplicasTests
     {
         var node = Hosting(Placed(1, 4, 5, 6));
 
-        Assert.Equal(["begin r4 in 1 s"], node.End(1, LifeEnd.JournalRefused));
+        Assert.Equal(["begin r4 in 1 s"], node.End(1, StopCause.JournalRefused));
         Assert.Equal(["begin g1-r4-2"], Restarted(node));
-        Assert.Equal(["begin r4 in 2 s"], node.End(1, LifeEnd.JournalRefused));
+        Assert.Equal(["begin r4 in 2 s"], node.End(1, StopCause.JournalRefused));
         Assert.Equal(["begin g1-r4-3"], Restarted(node));
         Assert.False(node.Replicas.Reported(Report(1, leader: null, 4, 5, 6)));
-        Assert.Equal(["begin r4 in 4 s"], node.End(1, LifeEnd.JournalRefused));
+        Assert.Equal(["begin r4 in 4 s"], node.End(1, StopCause.JournalRefused));
         Assert.Equal(["begin g1-r4-4"], Restarted(node));
         Assert.False(node.Replicas.Reported(Report(1, leader: 5, 4, 5, 6)));
 
-        Assert.Equal(["begin r4 in 1 s"], node.End(1, LifeEnd.JournalRefused));
+        Assert.Equal(["begin r4 in 1 s"], node.End(1, StopCause.JournalRefused));
     }
 
     [Fact]
@@ -133,7 +133,7 @@ public sealed class NodeReplicasTests
 
         Assert.Equal(["r4 stays down"], node.End(1));
 
-        Assert.Equal(LifeEnd.Broken, Assert.Single(node.Replicas.Replicas.Down()).Key);
+        Assert.Equal(StopCause.Broken, Assert.Single(node.Replicas.Replicas.Down()).Key);
         Assert.Null(node.Replicas.Ended("a stranger"));
     }
 
@@ -161,16 +161,16 @@ public sealed class NodeReplicasTests
         var node = Hosting(Placed(1, 4, 5, 6));
         node.DiskIsFull = true;
 
-        Assert.Equal(["withdraw the store of r4", "begin r4 in 30 s"], node.End(1, LifeEnd.StoreDamaged));
+        Assert.Equal(["withdraw the store of r4", "begin r4 in 30 s"], node.End(1, StopCause.StoreDamaged));
     }
 
     [Fact]
-    public void The_only_replica_of_a_group_keeps_the_store_that_it_has() => Assert.Equal(["r4 stays down"], Hosting(Placed(1, 4)).End(1, LifeEnd.StateDiffers));
+    public void The_only_replica_of_a_group_keeps_the_store_that_it_has() => Assert.Equal(["r4 stays down"], Hosting(Placed(1, 4)).End(1, StopCause.StateDiffers));
 
     [Fact]
     public void A_journal_whose_sync_failed_lets_no_replica_begin_in_this_run_or_the_next()
     {
-        Assert.Equal(["mark the journal", "r4 stays down"], Hosting(Placed(1, 4, 5, 6)).End(1, LifeEnd.JournalNotSynced));
+        Assert.Equal(["mark the journal", "r4 stays down"], Hosting(Placed(1, 4, 5, 6)).End(1, StopCause.JournalNotSynced));
 
         var next = new HostedNode(isUnsynced: true);
         next.Replicas.Apply(State(9, 2, Placed(1, 4, 5, 6)));
@@ -183,7 +183,7 @@ public sealed class NodeReplicasTests
     public void A_node_that_stops_begins_nothing_any_more()
     {
         var node = Hosting(Placed(1, 4, 5, 6), Placed(2, 7, 8));
-        node.End(2, LifeEnd.JournalRefused);
+        node.End(2, StopCause.JournalRefused);
 
         node.Replicas.Stop();
 
@@ -205,7 +205,7 @@ public sealed class NodeReplicasTests
         Assert.False(node.Replicas.Reported(Report(2, leader: 4, 4, 5, 6)));
     }
 
-    private static BootstrapRecord Founded(int at, IncarnationId incarnation) => new(
+    private static BootstrapRecord Founded(int at, DirectoryId incarnation) => new(
         default,
         [.. Enumerable.Range(0, 3).Select(member => new BootstrapMember(member == at ? Name : new NodeName($"m{member}"), incarnation, new ReplicaId(member + 1), "", ""))]);
 

@@ -12,16 +12,16 @@ public sealed class StoreRulesTests
     [Theory, MemberData(nameof(Uses))]
     public void What_is_shared_must_be_in_the_store_of_the_oldest_member_that_has_it(string use)
     {
-        var refusal = StoreRules.Judge(Member(1, use), [Member(1), Member(2, use)]).Refusal;
+        var refusal = StoreRules.Evaluate(Member(1, use), [Member(1), Member(2, use)]).Refusal;
 
         Assert.Contains($"both have {use}.", refusal, StringComparison.Ordinal);
-        Assert.Null(StoreRules.Judge(Member(1, use), [Member(1, use), Member(2, use)]).Refusal);
+        Assert.Null(StoreRules.Evaluate(Member(1, use), [Member(1, use), Member(2, use)]).Refusal);
     }
 
     [Fact]
     public void Members_that_are_refused_or_have_no_store_yet_do_not_count() => Assert.Equal(
         (null, null),
-        StoreRules.Judge(
+        StoreRules.Evaluate(
             Member(1, Journal),
             [Member(2, Journal) with { IsRefused = true }, Member(2, Journal) with { Store = null }]));
 
@@ -30,11 +30,11 @@ public sealed class StoreRulesTests
     {
         var orders = Member(1, Journal, StoreRules.Failover) with { Roles = ["orders"] };
 
-        var (refusal, warning) = StoreRules.Judge(Member(2, Journal) with { Roles = ["billing"] }, [orders]);
+        var (refusal, warning) = StoreRules.Evaluate(Member(2, Journal) with { Roles = ["billing"] }, [orders]);
 
         Assert.Null(refusal);
         Assert.Contains("both keep serving", warning, StringComparison.Ordinal);
-        Assert.NotNull(StoreRules.Judge(Member(2, StoreRules.Failover) with { Roles = ["billing"] }, [orders]).Refusal);
+        Assert.NotNull(StoreRules.Evaluate(Member(2, StoreRules.Failover) with { Roles = ["billing"] }, [orders]).Refusal);
     }
 
     private static MemberStore Member(int store, params string[] uses) =>

@@ -24,7 +24,7 @@ public sealed class StandbyTests
     private static readonly GroupId G2 = new(2);
     private static readonly ReplicaId Leader = new(1);
     private static readonly ReplicaId Own = new(4);
-    private static readonly IncarnationId Owner = new(new Guid("00000000-0000-0000-0000-000000000001"));
+    private static readonly DirectoryId Owner = new(new Guid("00000000-0000-0000-0000-000000000001"));
     private static readonly LogPosition Committed = new(new LogIndex(17), new Term(2));
 
     private readonly LocalReplicas<string> _replicas = new();

@@ -1,6 +1,6 @@
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Expiry;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 

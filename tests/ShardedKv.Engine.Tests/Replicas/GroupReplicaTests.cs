@@ -1,17 +1,17 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Requests;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
-using static ShardedKv.Engine.Tests.Life.LifeUnderTest;
+using static ShardedKv.Engine.Tests.Drivers.DriverUnderTest;
 
 namespace ShardedKv.Engine.Tests.Replicas;
 
 /// <summary>What the clients and operators of one replica are told, and when.</summary>
 public sealed class GroupReplicaTests
 {
-    private static readonly DiskReport Full = new(HasRoom: false, TimeSpan.Zero);
+    private static readonly DiskReport Full = new(HasSpace: false, TimeSpan.Zero);
 
     [Fact]
     public void Each_command_of_an_entry_is_answered_to_its_own_caller_and_the_groups_own_to_nobody()

@@ -1,5 +1,5 @@
 using ShardedKv.Engine.Replicas;
-using ShardedKv.Engine.Tests.Life;
+using ShardedKv.Engine.Tests.Drivers;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Tests.Replicas;
@@ -46,9 +46,9 @@ public sealed class LateHeartbeatsTests
     public void A_replica_whose_leader_is_silent_counts_fewer_ticks_after_a_late_heartbeat(int gap, int counted)
     {
         var follower = new ReplicaUnderTest(leads: false);
-        follower.Replica.Receive(LifeUnderTest.Append(1, LogPosition.Zero, 0));
+        follower.Replica.Receive(DriverUnderTest.Append(1, LogPosition.Zero, 0));
         follower.Pass(gap);
-        follower.Replica.Receive(LifeUnderTest.Append(1, LogPosition.Zero, 0));
+        follower.Replica.Receive(DriverUnderTest.Append(1, LogPosition.Zero, 0));
         follower.Pass(100);
 
         bool[] ticks = [follower.Tick(), follower.Tick(), follower.Tick()];

@@ -1,7 +1,7 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Formats;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Engine.Scans;
 using ShardedKv.Engine.Sessions;
@@ -77,7 +77,7 @@ public sealed class LockedWritesTests
         Starve("kept");
         Write("kept", Prepare(Hot));
 
-        _under.Replica.Failed(LifeEnd.StoreRefused, "the store's write failed");
+        _under.Replica.Failed(StopCause.StoreRefused, "the store's write failed");
 
         Assert.Equal("kept", Assert.Single(_under.Single<AnswerRequests<string>>().Origins));
     }
@@ -222,7 +222,7 @@ public sealed class LockedWritesTests
         }
     }
 
-    private void Applied() => _under.Replica.Applied(_under.Life.Status.Commit, null);
+    private void Applied() => _under.Replica.Applied(_under.Driver.Status.Commit, null);
 
     private List<string> TurnedAway()
     {

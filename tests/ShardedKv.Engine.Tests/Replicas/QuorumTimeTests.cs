@@ -1,7 +1,7 @@
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Replicas;
-using ShardedKv.Engine.Tests.Life;
+using ShardedKv.Engine.Tests.Drivers;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Tests.Replicas;
@@ -74,7 +74,7 @@ public sealed class QuorumTimeTests
             _under.Replica.Tick(_logged, firstExpiry);
             if (hasQuorum)
             {
-                LifeUnderTest.Acknowledge(_under.Life, LifeUnderTest.Second, _under.Life.Status.LastLog.Index.Value);
+                DriverUnderTest.Acknowledge(_under.Driver, DriverUnderTest.Second, _under.Driver.Status.LastLog.Index.Value);
                 _applied.AddRange(_under.Effects().OfType<ApplyEntry<string>>());
                 _logged = _applied is [.., var last] ? EntryBatchCodec.Decode(last.Entry.Payload).LogTime : _logged;
             }

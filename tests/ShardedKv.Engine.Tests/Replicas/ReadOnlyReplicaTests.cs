@@ -2,13 +2,13 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Engine.HandOff;
 using ShardedKv.Engine.Integrity;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Network;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Engine.Snapshots;
 using ShardedKv.Engine.Store;
-using ShardedKv.Engine.Tests.Life;
+using ShardedKv.Engine.Tests.Drivers;
 using ShardedKv.Engine.Tests.Network;
 using ShardedKv.Raft;
 using ShardedKv.Raft.Memberships;
@@ -21,7 +21,7 @@ public sealed class ReadOnlyReplicaTests
 {
     private static readonly ReplicaId Learner = new(4);
     private static readonly NodeName LearnersNode = new("n4");
-    private static readonly Membership Members = LifeUnderTest.Three.WithLearners(Learner);
+    private static readonly Membership Members = DriverUnderTest.Three.WithLearners(Learner);
 
     private static readonly Placement Placed =
         new(new GroupId(1), 1, [PlacedOn(1), PlacedOn(2), PlacedOn(3)]) { ReadOnly = [PlacedOn(4)] };
@@ -32,22 +32,22 @@ public sealed class ReadOnlyReplicaTests
     [Fact]
     public void Raft_learns_from_the_placement_which_learners_are_read_only()
     {
-        var life = LeaderWithLearner();
-        var nodes = new GroupNodes(life);
+        var driver = LeaderWithLearner();
+        var nodes = new GroupNodes(driver);
 
         nodes.ApplyPlacement(Placed);
-        Assert.Equal([false, false, true], life.Status.Followers.Select(follower => follower.IsReadOnly));
+        Assert.Equal([false, false, true], driver.Status.Followers.Select(follower => follower.IsReadOnly));
 
         nodes.ApplyPlacement(Placed with { ReadOnly = [] });
-        Assert.Equal([false, false, false], life.Status.Followers.Select(follower => follower.IsReadOnly));
+        Assert.Equal([false, false, false], driver.Status.Followers.Select(follower => follower.IsReadOnly));
     }
 
     [Theory]
     [InlineData(false, false), InlineData(true, true)]
-    public void A_read_only_node_that_is_full_or_stopping_keeps_no_group_awake(bool hasRoom, bool isStopping)
+    public void A_read_only_node_that_is_full_or_stopping_keeps_no_group_awake(bool hasSpace, bool isStopping)
     {
-        var nodes = new GroupNodes(LifeUnderTest.Leader());
-        var disk = new DiskReport(hasRoom, TimeSpan.Zero) { IsStopping = isStopping };
+        var nodes = new GroupNodes(DriverUnderTest.Leader());
+        var disk = new DiskReport(hasSpace, TimeSpan.Zero) { IsStopping = isStopping };
         nodes.SetLocations(Nodes);
         nodes.SetDiskReports(
             Nodes.Values.ToImmutableDictionary(node => node, node => node == LearnersNode ? disk : DiskReport.Fine));
@@ -63,17 +63,17 @@ public sealed class ReadOnlyReplicaTests
     public void An_absent_read_only_replica_holds_no_more_of_the_log_than_its_tail()
     {
         var limits = new CompactionOptions { EntriesMin = 1, TailEntriesMax = 5 };
-        var life = LeaderWithLearner(new LifeOptions { Compaction = limits });
-        new GroupNodes(life).ApplyPlacement(Placed);
+        var driver = LeaderWithLearner(new DriverOptions { Compaction = limits });
+        new GroupNodes(driver).ApplyPlacement(Placed);
         for (var tag = 1; tag <= 20; tag++)
         {
-            LifeUnderTest.Commit(life, tag);
+            DriverUnderTest.Commit(driver, tag);
         }
 
-        LifeUnderTest.Acknowledge(life, LifeUnderTest.Third, 22);
-        life.StoreDurable(new LogIndex(22));
+        DriverUnderTest.Acknowledge(driver, DriverUnderTest.Third, 22);
+        driver.StoreDurable(new LogIndex(22));
 
-        Assert.Equal(new LogIndex(17), life.Status.LogStart.Index);
+        Assert.Equal(new LogIndex(17), driver.Status.LogStart.Index);
     }
 
     [Theory]
@@ -118,7 +118,7 @@ public sealed class ReadOnlyReplicaTests
             server.Enqueue("read-only", Learner, id, new SnapshotStep.AskChunks(0, 5), isReadOnly: true);
         }
 
-        server.Enqueue("voter", LifeUnderTest.Second, id, new SnapshotStep.AskChunks(0, 2));
+        server.Enqueue("voter", DriverUnderTest.Second, id, new SnapshotStep.AskChunks(0, 2));
 
         var served = new List<string>();
         while (served.Count < 4)
@@ -151,9 +151,9 @@ public sealed class ReadOnlyReplicaTests
     [Fact]
     public void A_read_only_replica_is_the_last_to_be_asked_for_its_store()
     {
-        var sources = new StoreSources(LifeUnderTest.Self, first: null);
+        var sources = new StoreSources(DriverUnderTest.Self, first: null);
 
-        var order = Enumerable.Range(0, 3).Select(_ => sources.Next(Nodes, LifeUnderTest.Second)!.Value.Value);
+        var order = Enumerable.Range(0, 3).Select(_ => sources.Next(Nodes, DriverUnderTest.Second)!.Value.Value);
 
         Assert.Equal([3, 4, 2], order);
     }
@@ -162,15 +162,15 @@ public sealed class ReadOnlyReplicaTests
     public void A_read_only_replica_has_no_voice_against_a_voter_but_is_judged_by_the_voters()
     {
         var (right, wrong) = (StateWith(hash: 10), StateWith(hash: 11));
-        var (voter, learner) = (new StateComparison(LifeUnderTest.Self), new StateComparison(Learner));
+        var (voter, learner) = (new StateComparison(DriverUnderTest.Self), new StateComparison(Learner));
 
-        voter.Add(LifeUnderTest.Self, right, Members);
-        voter.Add(LifeUnderTest.Second, wrong, Members);
+        voter.Add(DriverUnderTest.Self, right, Members);
+        voter.Add(DriverUnderTest.Second, wrong, Members);
         Assert.Null(voter.Add(Learner, wrong, Members));
 
         learner.Add(Learner, wrong, Members);
-        Assert.Null(learner.Add(LifeUnderTest.Self, right, Members));
-        Assert.IsType<StateVerdict.SelfDiffers>(learner.Add(LifeUnderTest.Third, right, Members));
+        Assert.Null(learner.Add(DriverUnderTest.Self, right, Members));
+        Assert.IsType<HashComparison.SelfDiffers>(learner.Add(DriverUnderTest.Third, right, Members));
     }
 
     private static ReplicaPlacement PlacedOn(int node) => new(new ReplicaId(node), new NodeName($"n{node}"), default);
@@ -178,13 +178,13 @@ public sealed class ReadOnlyReplicaTests
     private static StateCheckpoint StateWith(ulong hash) =>
         new(new LogIndex(5), [new SectionHash(StateSection.Records, hash)]);
 
-    private static ReplicaLife LeaderWithLearner(LifeOptions? options = null)
+    private static RaftDriver LeaderWithLearner(DriverOptions? options = null)
     {
-        var life = LifeUnderTest.Leader(options);
-        life.ChangeMembers(new MembershipTag(1), Members);
-        Drive.AllOf(life);
-        LifeUnderTest.Acknowledge(life, LifeUnderTest.Second, 2);
-        Drive.AllOf(life);
-        return life;
+        var driver = DriverUnderTest.Leader(options);
+        driver.ChangeMembers(new MembershipTag(1), Members);
+        Drive.AllOf(driver);
+        DriverUnderTest.Acknowledge(driver, DriverUnderTest.Second, 2);
+        Drive.AllOf(driver);
+        return driver;
     }
 }

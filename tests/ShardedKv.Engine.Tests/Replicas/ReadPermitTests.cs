@@ -1,5 +1,5 @@
 using ShardedKv.Core.Requests;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 
@@ -55,7 +55,7 @@ public sealed class ReadPermitTests
         var leader = new ReplicaUnderTest().Replica;
         Assert.NotNull(leader.RenewPermit());
 
-        leader.Failed(LifeEnd.Broken, "its disk is gone");
+        leader.Failed(StopCause.Broken, "its disk is gone");
 
         Assert.Null(leader.RenewPermit());
         Assert.Null(new ReplicaUnderTest(leads: false).Replica.RenewPermit());

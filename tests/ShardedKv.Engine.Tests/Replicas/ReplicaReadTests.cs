@@ -2,9 +2,9 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Formats;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Replicas;
-using ShardedKv.Engine.Tests.Life;
+using ShardedKv.Engine.Tests.Drivers;
 using ShardedKv.Raft.Messages;
 
 namespace ShardedKv.Engine.Tests.Replicas;
@@ -64,7 +64,7 @@ public sealed class ReplicaReadTests
 
         var effects = _leader.Effects();
         Assert.Equal(new NotLeader(new NodeName("n2")) { NothingDone = true }, Assert.Single(effects.OfType<AnswerRequests<string>>()).Reply);
-        Assert.Equal((RefusalKind.NotLeader, LifeUnderTest.Second), Assert.Single(effects.OfType<StateNotConfirmed>()) is var told ? (told.Kind, told.LeaderHint) : default);
+        Assert.Equal((RefusalKind.NotLeader, DriverUnderTest.Second), Assert.Single(effects.OfType<StateNotConfirmed>()) is var told ? (told.Kind, told.LeaderHint) : default);
     }
 
     /// <summary>The process may have stood still since.</summary>
@@ -92,15 +92,15 @@ public sealed class ReplicaReadTests
     }
 
     /// <summary>The second replica answers all that it is sent.</summary>
-    private static List<LifeEffect> AnswerRounds(ReplicaUnderTest under)
+    private static List<DriverEffect> AnswerRounds(ReplicaUnderTest under)
     {
-        var all = new List<LifeEffect>();
+        var all = new List<DriverEffect>();
         while (under.Effects() is [_, ..] effects)
         {
             all.AddRange(effects);
-            foreach (var append in LifeUnderTest.Sent<AppendEntries>(effects).Where(append => append.To == LifeUnderTest.Second))
+            foreach (var append in DriverUnderTest.Sent<AppendEntries>(effects).Where(append => append.To == DriverUnderTest.Second))
             {
-                LifeUnderTest.Acknowledge(under.Life, LifeUnderTest.Second, append.Last.Value, append.ReadRound);
+                DriverUnderTest.Acknowledge(under.Driver, DriverUnderTest.Second, append.Last.Value, append.ReadRound);
             }
         }
 

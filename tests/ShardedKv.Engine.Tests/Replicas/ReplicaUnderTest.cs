@@ -2,9 +2,9 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.HandOff;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Replicas;
-using ShardedKv.Engine.Tests.Life;
+using ShardedKv.Engine.Tests.Drivers;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Tests.Replicas;
@@ -14,7 +14,7 @@ internal sealed class ReplicaUnderTest
 {
     public static readonly GroupId Group = new(1);
     private static readonly ImmutableSortedDictionary<ReplicaId, NodeName> Nodes = ImmutableSortedDictionary<ReplicaId, NodeName>.Empty
-        .Add(LifeUnderTest.Self, new("n1")).Add(LifeUnderTest.Second, new("n2")).Add(LifeUnderTest.Third, new("n3"));
+        .Add(DriverUnderTest.Self, new("n1")).Add(DriverUnderTest.Second, new("n2")).Add(DriverUnderTest.Third, new("n3"));
 
     private long _now = 1_000;
 
@@ -22,8 +22,8 @@ internal sealed class ReplicaUnderTest
     /// <param name="fitsWriteHold">As with the setting auto.</param>
     public ReplicaUnderTest(bool leads = true, bool fitsWriteHold = false)
     {
-        Life = leads ? LifeUnderTest.Leader() : LifeUnderTest.Fresh();
-        Replica = new GroupReplica<string>(Group, Life, null, new GroupReplicaOptions
+        Driver = leads ? DriverUnderTest.Leader() : DriverUnderTest.Fresh();
+        Replica = new GroupReplica<string>(Group, Driver, null, new GroupReplicaOptions
         {
             TickInterval = TimeSpan.FromMilliseconds(20),
             HeartbeatInterval = TimeSpan.FromMilliseconds(100),
@@ -35,7 +35,7 @@ internal sealed class ReplicaUnderTest
         Tick();
     }
 
-    public ReplicaLife Life { get; }
+    public RaftDriver Driver { get; }
 
     public GroupReplica<string> Replica { get; }
 
@@ -55,16 +55,16 @@ internal sealed class ReplicaUnderTest
     }
 
     /// <summary>All that there are. What is written is durable at once, and at a majority.</summary>
-    public List<LifeEffect> Effects()
+    public List<DriverEffect> Effects()
     {
-        var effects = new List<LifeEffect>();
+        var effects = new List<DriverEffect>();
         while (Replica.TryNextEffect(out var effect))
         {
             effects.Add(effect);
             if (effect is WriteJournal write)
             {
-                Life.JournalWritten(write.Token);
-                LifeUnderTest.Acknowledge(Life, LifeUnderTest.Second, Life.Status.LastLog.Index.Value);
+                Driver.JournalWritten(write.Token);
+                DriverUnderTest.Acknowledge(Driver, DriverUnderTest.Second, Driver.Status.LastLog.Index.Value);
             }
         }
 
@@ -72,8 +72,8 @@ internal sealed class ReplicaUnderTest
     }
 
     public T Single<T>()
-        where T : LifeEffect => Assert.Single(Effects().OfType<T>());
+        where T : DriverEffect => Assert.Single(Effects().OfType<T>());
 
     /// <summary>Another replica was elected, and its log lacks what this one has proposed since.</summary>
-    public void Depose() => Life.Receive(LifeUnderTest.Append(9, LifeUnderTest.Position(1, 1), 1, LifeUnderTest.Noop(2, 9)));
+    public void Depose() => Driver.Receive(DriverUnderTest.Append(9, DriverUnderTest.Position(1, 1), 1, DriverUnderTest.Noop(2, 9)));
 }

@@ -3,7 +3,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Engine.Sessions;
 using ShardedKv.Engine.Transactions;
@@ -30,7 +30,7 @@ public sealed class ReserveRulesTests
             new Transaction([new Compare(Name, new IfAbsent())], [Delete], []),
             new TransactionStep(Name, StepKind.Prepare, Id) { Then = [Delete] },
             new TransactionStep(Name, StepKind.Resolve, Id) { Decision = Decision.Then },
-            new TransactionStep(Name, StepKind.Settle, Id),
+            new TransactionStep(Name, StepKind.QueryOutcome, Id),
             new RenewLock(Name, Holder, Minute),
             new ReleaseLock(Name, Holder),
             new AcquireLock(ObjectKeys.CleaningLock, Holder, Minute) { Waits = false },
@@ -80,7 +80,7 @@ public sealed class ReserveRulesTests
         under.Effects();
         under.Replica.SetDiskReports(levels.Index().ToImmutableDictionary(
             disk => new NodeName($"n{disk.Index + 1}"),
-            disk => new DiskReport(HasRoom: false, TimeSpan.Zero) { Reserve = disk.Item }));
+            disk => new DiskReport(HasSpace: false, TimeSpan.Zero) { Reserve = disk.Item }));
 
         under.Replica.Write("client", command);
 

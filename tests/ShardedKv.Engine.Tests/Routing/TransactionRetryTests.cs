@@ -74,9 +74,9 @@ public sealed class TransactionRetryTests
     public void An_abandoned_transaction_is_found_among_many_aborts_that_are_not_due()
     {
         var aborts = Enumerable.Range(1, 300).Select(number => GroupUnderTest.Of(
-            number, new TransactionStep(Keys[2], StepKind.Settle, new Guid(number, 0, 0, new byte[8])), number - 1));
+            number, new TransactionStep(Keys[2], StepKind.QueryOutcome, new Guid(number, 0, 0, new byte[8])), number - 1));
         _bench.Group.ApplyAll([.. aborts]);
-        _bench.IsLost = request => request is TransactionStep { Kind: StepKind.Confirm };
+        _bench.IsLost = request => request is TransactionStep { Kind: StepKind.Acknowledge };
         _bench.Do(Order);
         _bench.Settle();
         _bench.IsLost = _ => false;
@@ -95,7 +95,7 @@ public sealed class TransactionRetryTests
         _bench.Kill(0);
         Key? first = null;
         _bench.IsLost = request =>
-            request is TransactionStep { Kind: StepKind.Settle, Keys: [var asking, ..] } && (first ??= asking) != asking;
+            request is TransactionStep { Kind: StepKind.QueryOutcome, Keys: [var asking, ..] } && (first ??= asking) != asking;
         _bench.Run(milliseconds: 3_000, step: 100);
         Assert.Equal(1, _bench.LockedKeys);
 

@@ -101,7 +101,7 @@ public sealed class AnswersOnDiskTests
             }
 
             var now = new MonotonicTime(step * 1_000L);
-            driver.Follow(target.Machine.HandOffs, step < 30 ? next : null, now);
+            driver.Update(target.Machine.HandOffs, step < 30 ? next : null, now);
             driver.Tick(now);
             while (driver.TryNextEffect(out var effect))
             {

@@ -191,7 +191,7 @@ public sealed class IdentifiedWriteTests
         var driver = new HandOffDriver(new HandOffOptions());
         while (!target.Machine.HandOffs.Staging.IsEmpty)
         {
-            driver.Follow(target.Machine.HandOffs, null, default);
+            driver.Update(target.Machine.HandOffs, null, default);
             Assert.True(driver.TryNextEffect(out var effect));
             if (effect is AskGroup asked)
             {

@@ -1,5 +1,5 @@
 using ShardedKv.Core.Keys;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Sessions;
 using ShardedKv.Engine.Tests.Groups;
 

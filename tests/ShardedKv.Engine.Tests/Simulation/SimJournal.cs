@@ -1,4 +1,4 @@
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 
 namespace ShardedKv.Engine.Tests.Simulation;
 

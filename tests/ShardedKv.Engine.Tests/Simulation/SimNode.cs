@@ -1,7 +1,7 @@
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Groups;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Store;
 using ShardedKv.Engine.Tests.Store;
 using ShardedKv.Raft;
@@ -14,7 +14,7 @@ namespace ShardedKv.Engine.Tests.Simulation;
 /// that keeps what it synced, and of what it did not a prefix. Each step does one thing. Nobody needs a snapshot here.</summary>
 internal sealed class SimNode
 {
-    private static readonly LifeOptions Options = new()
+    private static readonly DriverOptions Options = new()
     {
         Compaction = new CompactionOptions { EntriesMin = 2, TailEntriesMax = 1, HeldBytesMax = 400 },
     };
@@ -26,19 +26,19 @@ internal sealed class SimNode
     private readonly Queue<(byte[] Event, WriteJournal Write)> writing = [];
     private readonly Queue<Apply> applying = [];
     private readonly MemoryStore store = new();
-    private ReplicaLife life;
+    private RaftDriver driver;
     private ShardGroupMachine machine;
 
     public SimNode(ReplicaId id, SeededRandom random)
     {
         Id = id;
         this.random = random;
-        (life, machine) = Start();
+        (driver, machine) = Start();
     }
 
     public ReplicaId Id { get; }
 
-    public ReplicaLife Life => life;
+    public RaftDriver Driver => driver;
 
     public Action<Message> OnSend { get; init; } = _ => { };
 
@@ -89,25 +89,25 @@ internal sealed class SimNode
         writing.Clear();
         applying.Clear();
         store.Crash(random.Next(store.Unsynced + 1));
-        (life, machine) = Start();
+        (driver, machine) = Start();
     }
 
-    private (ReplicaLife, ShardGroupMachine) Start()
+    private (RaftDriver, ShardGroupMachine) Start()
     {
-        var recovery = new Recovery(Id, Members);
+        var replay = new RaftReplay(Id, Members);
         foreach (var (sequence, bytes) in journal.Events)
         {
-            recovery.Add(sequence, ReplicaEventCodec.Decode(bytes));
+            replay.Add(sequence, ReplicaEventCodec.Decode(bytes));
         }
 
         var state = new StoreState(store.Applied, StoredMembership.Load(store.Snapshot()));
-        var started = recovery.Finish(state, new ReplicaOptions { Self = Id }, random.NextUInt64(), Options);
+        var started = replay.Finish(state, new ReplicaOptions { Self = Id }, random.NextUInt64(), Options);
         return (started, new ShardGroupMachine(new GroupId(1), store));
     }
 
     private bool CarryOut()
     {
-        if (!life.TryNextEffect(out var effect))
+        if (!driver.TryNextEffect(out var effect))
         {
             return false;
         }
@@ -164,7 +164,7 @@ internal sealed class SimNode
         }
 
         journal.Add(write.Write.Sequence, write.Event);
-        life.JournalWritten(write.Write.Token);
+        driver.JournalWritten(write.Write.Token);
         return true;
     }
 
@@ -176,7 +176,7 @@ internal sealed class SimNode
         }
 
         var results = machine.Apply(apply.Entry);
-        life.AppliedUpTo(apply.Entry.Index);
+        driver.AppliedUpTo(apply.Entry.Index);
         foreach (var (result, tag) in results.Zip(apply.Origins))
         {
             OnReply(tag, result.Reply);
@@ -194,7 +194,7 @@ internal sealed class SimNode
         }
 
         store.Sync();
-        life.StoreDurable(store.Durable.Index);
+        driver.StoreDurable(store.Durable.Index);
         return true;
     }
 }

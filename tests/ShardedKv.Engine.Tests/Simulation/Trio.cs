@@ -1,7 +1,7 @@
 using System.Text;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Tests.Groups;
 using ShardedKv.Raft;
 using ShardedKv.Raft.Messages;
@@ -60,7 +60,7 @@ internal sealed class Trio
             time += 100;
             foreach (var one in Alive())
             {
-                one.Life.Tick(new MonotonicTime(time), new LogTime(GroupUnderTest.Start.UnixMilliseconds + time));
+                one.Driver.Tick(new MonotonicTime(time), new LogTime(GroupUnderTest.Start.UnixMilliseconds + time));
             }
 
             Pump();
@@ -74,7 +74,7 @@ internal sealed class Trio
         for (var tick = 0; tick < 100 && Leader < 0; tick++)
         {
             Pass(1);
-            nodes[node].Life.Campaign();
+            nodes[node].Driver.Campaign();
             Pump();
         }
 
@@ -86,7 +86,7 @@ internal sealed class Trio
     public KvReply? Submit(int node, byte[] command)
     {
         var tag = new ProposalTag(++tags);
-        nodes[node].Life.Submit(tag, command);
+        nodes[node].Driver.Submit(tag, command);
         Pump();
         Pass(1);
         return replies.GetValueOrDefault(tag);
@@ -96,7 +96,7 @@ internal sealed class Trio
     public string Read(int node, ReadMode mode)
     {
         var tag = new ReadTag(++tags);
-        nodes[node].Life.Read(tag, mode, new MonotonicTime(time));
+        nodes[node].Driver.Read(tag, mode, new MonotonicTime(time));
         Pump();
         return reads.GetValueOrDefault(tag) ?? "";
     }
@@ -105,7 +105,7 @@ internal sealed class Trio
         ? $"{Encoding.UTF8.GetString(found.Value.Span)}@{found.Revision}"
         : "not found";
 
-    private int Leader => Array.FindIndex(nodes, node => node.Life.Status.Role == ReplicaRole.Leader && Array.IndexOf(nodes, node) != dead);
+    private int Leader => Array.FindIndex(nodes, node => node.Driver.Status.Role == ReplicaRole.Leader && Array.IndexOf(nodes, node) != dead);
 
     private IEnumerable<SimNode> Alive() => nodes.Where((_, number) => number != dead);
 
@@ -135,7 +135,7 @@ internal sealed class Trio
                 worked = true;
                 if (!IsAway(message.To) && !IsAway(message.From))
                 {
-                    nodes[message.To.Value - 1].Life.Receive(message);
+                    nodes[message.To.Value - 1].Driver.Receive(message);
                 }
             }
 

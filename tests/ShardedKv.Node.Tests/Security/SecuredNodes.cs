@@ -114,7 +114,7 @@ public sealed class SecuredNodes : IAsyncLifetime
         if (line.Contains(" /v1/auth", StringComparison.Ordinal) && answer.Status is not (401 or 403 or 429))
         {
             var operation = OpenApiDocument.Operations.Single(one => $"{one.Method} {one.Path}" == line);
-            var contents = OpenApiDocument.Follow(operation.Said["responses"]![$"{answer.Status}"])["content"]!;
+            var contents = OpenApiDocument.Update(operation.Said["responses"]![$"{answer.Status}"])["content"]!;
             var schema = contents[response.Content.Headers.ContentType!.MediaType!]!["schema"]!;
             Assert.Empty(OpenApiDocument.Faults(schema, answer.Json));
         }

@@ -205,7 +205,7 @@ internal sealed class ScenarioCluster
     {
         var replica = Replica(id);
         replica.Live = null;
-        replica.Life++;
+        replica.Driver++;
         replica.Paused = false;
         replica.DiskHeld = false;
         replica.Inbox.Clear();

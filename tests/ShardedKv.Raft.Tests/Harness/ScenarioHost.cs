@@ -105,8 +105,8 @@ internal sealed class ScenarioHost
     {
         if (InstallsHeld)
         {
-            var life = replica.Life;
-            Timeline.Schedule(() => EndInstallOf(replica, life, snapshot), 50);
+            var driver = replica.Driver;
+            Timeline.Schedule(() => EndInstallOf(replica, driver, snapshot), 50);
             return;
         }
 
@@ -139,8 +139,8 @@ internal sealed class ScenarioHost
         if (ready.NeedsPersist)
         {
             replica.Disk.Enqueue(ready);
-            var life = replica.Life;
-            Timeline.Schedule(() => EndWrite(replica, life), Network.Faults.DiskDelayMax);
+            var driver = replica.Driver;
+            Timeline.Schedule(() => EndWrite(replica, driver), Network.Faults.DiskDelayMax);
         }
         else
         {
@@ -181,8 +181,8 @@ internal sealed class ScenarioHost
     {
         if (ready.Snapshot is { } snapshot)
         {
-            var life = replica.Life;
-            Timeline.Schedule(() => EndInstallOf(replica, life, snapshot), Network.Faults.DelayMax);
+            var driver = replica.Driver;
+            Timeline.Schedule(() => EndInstallOf(replica, driver, snapshot), Network.Faults.DelayMax);
         }
 
         if (ready.SnapshotWanted)
@@ -195,17 +195,17 @@ internal sealed class ScenarioHost
         }
     }
 
-    private void EndInstallOf(ScenarioReplica replica, int life, SnapshotReference snapshot)
+    private void EndInstallOf(ScenarioReplica replica, int driver, SnapshotReference snapshot)
     {
-        if (replica.Life == life)
+        if (replica.Driver == driver)
         {
             EndInstall(replica, snapshot);
         }
     }
 
-    private void EndWrite(ScenarioReplica replica, int life)
+    private void EndWrite(ScenarioReplica replica, int driver)
     {
-        if (replica.Life == life && !replica.DiskHeld)
+        if (replica.Driver == driver && !replica.DiskHeld)
         {
             CompleteWrite(replica);
         }

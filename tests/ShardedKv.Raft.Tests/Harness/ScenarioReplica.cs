@@ -18,7 +18,7 @@ internal sealed class ScenarioReplica(ReplicaId id, Membership initial)
     public Replica? Live { get; set; }
 
     /// <summary>Counts restarts; what was under way in an earlier life is void.</summary>
-    public int Life { get; set; }
+    public int Driver { get; set; }
 
     public bool DiskHeld { get; set; }
 

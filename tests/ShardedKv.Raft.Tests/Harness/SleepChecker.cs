@@ -3,7 +3,7 @@ namespace ShardedKv.Raft.Tests.Harness;
 /// <summary>A leader sleeps only when every member that is not read-only has its whole log on disk.</summary>
 internal sealed class SleepChecker(IReadOnlyDictionary<ReplicaId, ScenarioReplica> replicas)
 {
-    private readonly Dictionary<ReplicaId, (int Life, Term Term)> _asleep = [];
+    private readonly Dictionary<ReplicaId, (int Driver, Term Term)> _asleep = [];
 
     /// <summary>How often a leader fell asleep.</summary>
     public int Sleeps { get; private set; }
@@ -16,7 +16,7 @@ internal sealed class SleepChecker(IReadOnlyDictionary<ReplicaId, ScenarioReplic
             return;
         }
 
-        if (!_asleep.TryAdd(replica.Id, (replica.Life, status.Term)))
+        if (!_asleep.TryAdd(replica.Id, (replica.Driver, status.Term)))
         {
             return;
         }

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Life;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Raft;
 using ShardedKv.Raft.Memberships;
 using ShardedKv.Simulation.Disks;

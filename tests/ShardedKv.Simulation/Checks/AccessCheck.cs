@@ -10,7 +10,7 @@ namespace ShardedKv.Simulation.Checks;
 /// </summary>
 internal sealed class AccessCheck
 {
-    private readonly Dictionary<(NodeName, IncarnationId), string> _enforced = [];
+    private readonly Dictionary<(NodeName, DirectoryId), string> _enforced = [];
     private readonly List<string> _conflicts = [];
     private string _committed = "";
 

@@ -26,7 +26,7 @@ internal sealed class DeploymentCheck(World world, Hosts hosts)
 
     private static readonly TimeSpan HealthyMax = TimeSpan.FromSeconds(30);
 
-    private readonly HashSet<IncarnationId> _wereReady = [];
+    private readonly HashSet<DirectoryId> _wereReady = [];
 
     /// <summary>Called when a temporary node has stopped without reporting a problem.</summary>
     public static void HandedOver(World world, SimulatedNode node)
@@ -82,7 +82,7 @@ internal sealed class DeploymentCheck(World world, Hosts hosts)
             Restart([.. hosts.Running]);
         }
         else if (!profile.AreTemporary && profile.HandOverMax > CopyMax
-            && hosts is { Running: [var old], HasRoom: true })
+            && hosts is { Running: [var old], HasSpace: true })
         {
             var successor = hosts.Add();
             Within(HealthyMax, () => Hosts.HealthOf(successor) is NodeHealth.Serving, "the second host is not ready");

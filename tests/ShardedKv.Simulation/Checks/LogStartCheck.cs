@@ -1,5 +1,5 @@
 using ShardedKv.Core.Life;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Disks;
 

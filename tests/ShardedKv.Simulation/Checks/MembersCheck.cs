@@ -43,7 +43,7 @@ internal static class MembersCheck
         var seen = new HashSet<long>();
         foreach (var placement in state.Placements.Values)
         {
-            var nodes = new HashSet<(NodeName, IncarnationId)>();
+            var nodes = new HashSet<(NodeName, DirectoryId)>();
             foreach (var replica in placement.Hosted)
             {
                 Must(seen.Add(replica.Replica.Value), $"{replica.Replica} is placed twice");

@@ -1,6 +1,6 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Life;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 using ShardedKv.Raft.Memberships;

@@ -33,7 +33,7 @@ internal sealed class TransactionCheck(ReferenceStore reference)
             case StepKind.Commit when result.IsCommit && (step.Transaction == default || Decides(step, result, shard)):
                 Do(step, result, reply.Mark, shard, index, now);
                 break;
-            case StepKind.Settle when result.Decision == Decision.Abort:
+            case StepKind.QueryOutcome when result.Decision == Decision.Abort:
                 _promisedAbort.Add((step.Transaction, shard));
                 break;
             case StepKind.Resolve when result.Decision != Decision.None:

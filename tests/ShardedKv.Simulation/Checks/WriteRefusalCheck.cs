@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Groups;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Raft;
 using ShardedKv.Raft.Memberships;
 using ShardedKv.Simulation.Disks;
@@ -26,7 +26,7 @@ internal sealed class WriteRefusalCheck(ReplicaDisk disk)
     /// <param name="members">In force now; the replica may go by those of its last tick.</param>
     public void Refused(Membership members)
     {
-        if (_members is not null && HaveRoom(_members) && HaveRoom(members))
+        if (_members is not null && HaveSpace(_members) && HaveSpace(members))
         {
             throw new PropertyViolation(Property.FullDisks, $"{disk.Replica} of {disk.Group} refuses a write, and a majority of {members} has room");
         }
@@ -42,6 +42,6 @@ internal sealed class WriteRefusalCheck(ReplicaDisk disk)
         }
     }
 
-    private bool HaveRoom(Membership members) => Quorums.Of(members, voter =>
-        _nodes!.TryGetValue(voter, out var node) && _reports.TryGetValue(node, out var report) && report.HasRoom);
+    private bool HaveSpace(Membership members) => Quorums.Of(members, voter =>
+        _nodes!.TryGetValue(voter, out var node) && _reports.TryGetValue(node, out var report) && report.HasSpace);
 }

@@ -6,7 +6,7 @@ using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Deployments;
 using ShardedKv.Engine.Histories;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Network;
 using ShardedKv.Engine.Nodes;
@@ -299,7 +299,7 @@ internal sealed class ClusterShell : INodeSurroundings
         Run(_core.Tick());
         if (IsRunning && Meta is { } meta)
         {
-            Links.Follow(meta, IsDrained);
+            Links.Update(meta, IsDrained);
         }
 
         if (IsRunning)
@@ -345,10 +345,10 @@ internal sealed class ClusterShell : INodeSurroundings
                 _world.Trace.Line($"{_node.Name}", $"follows state {state.Version}: {Describe(state)}");
                 _world.Checks.Followed(_node.Name, state);
                 MetaCheck.Durable(_node.Name, state, _applied, _node.Directory.SavedMeta);
-                Links.Follow(state, IsDrained);
+                Links.Update(state, IsDrained);
                 break;
             case NodeEffect.TellReplicas { State: var state }:
-                Keeper?.Follow(state);
+                Keeper?.Update(state);
                 _shells.Shells.ToList().ForEach(shell => Post(shell.Learned));
                 break;
             case NodeEffect.Route { State: var state } when !_world.Checks.Meta.IsOfSecondCluster(state):

@@ -1,7 +1,7 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Histories;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Simulation.Links;
@@ -48,14 +48,14 @@ internal sealed class NodeLinks(World world, SimulatedNode node, Func<HistoryVie
     public bool Has(NodeName peer) => _links.ContainsKey(peer);
 
     /// <summary>Whether the replicas of this incarnation of the peer are heard.</summary>
-    public bool Trusts(NodeName peer, IncarnationId incarnation) =>
+    public bool Trusts(NodeName peer, DirectoryId incarnation) =>
         _links.TryGetValue(peer, out var link) && (link.Expected ?? incarnation) == incarnation
         && link.Contact == Contact.Full;
 
     /// <summary>Whether what the peer says as a node is heard.</summary>
     public bool Hears(NodeName peer) => _links.TryGetValue(peer, out var link) && link.Contact != Contact.None;
 
-    public void Connect(NodeName peer, IncarnationId? expected = null)
+    public void Connect(NodeName peer, DirectoryId? expected = null)
     {
         if (peer == node.Name)
         {
@@ -81,7 +81,7 @@ internal sealed class NodeLinks(World world, SimulatedNode node, Func<HistoryVie
         GreetAll();
     }
 
-    public void Follow(MetaState meta, bool isDrained)
+    public void Update(MetaState meta, bool isDrained)
     {
         foreach (var peer in meta.Nodes.Values)
         {
@@ -227,6 +227,6 @@ internal sealed class NodeLinks(World world, SimulatedNode node, Func<HistoryVie
         public TimeSpan LastPointAt { get; set; }
 
         /// <summary>The incarnation that the cluster knows; null: it does not know the peer.</summary>
-        public IncarnationId? Expected { get; set; }
+        public DirectoryId? Expected { get; set; }
     }
 }

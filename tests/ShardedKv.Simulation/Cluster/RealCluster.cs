@@ -50,7 +50,7 @@ internal sealed class RealCluster
         Upgrade = new RollingUpgrade(world, world.Source("upgrade"));
         world.Checks.Meta.OldNodes = Upgrade.Old;
         world.Checks.Meta.IsLevelWaiting = Upgrade.IsWaiting;
-        Settings = new DirectorSettings(
+        Settings = new PlannerSettings(
             new BootstrapRecord(default, []), "", scenario.Shards, scenario.Groups, scenario.Replicas, scenario.Limits)
         {
             PlanTimeLimit = profile.PlanTimeLimit,
@@ -73,7 +73,7 @@ internal sealed class RealCluster
             .Index().ToDictionary(endpoint => endpoint.Item, endpoint => endpoint.Index);
     }
 
-    public DirectorSettings Settings { get; }
+    public PlannerSettings Settings { get; }
 
     public RollingUpgrade Upgrade { get; }
 
@@ -306,7 +306,7 @@ internal sealed class RealCluster
         }
 
         // This controller knows no distances, and would give a far node its share of the leaders.
-        var step = (object?)ControllerDirector.Next(state, settings, facts)
+        var step = (object?)ControllerPlanner.Next(state, settings, facts)
             ?? (_world.Links is null ? LeaderSpread.Next(state, settings, facts) : null);
         return step is null ? null : $"{step} is to be done";
     }

@@ -21,7 +21,7 @@ internal sealed class RollingUpgrade(World world, SeededRandom random)
     /// <summary>The product's day, scaled like the other times of these worlds.</summary>
     private static readonly TimeSpan LevelDelay = TimeSpan.FromSeconds(6);
 
-    private readonly Dictionary<NodeName, (IncarnationId Directory, TimeSpan At)> _upgraded = [];
+    private readonly Dictionary<NodeName, (DirectoryId Directory, TimeSpan At)> _upgraded = [];
     private readonly bool _levelWaits = world.Source("level wait").Chance(35);
     private bool _rollsBack = world.Source("rollback").Chance(50);
 

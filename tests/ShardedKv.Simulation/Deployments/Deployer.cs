@@ -137,7 +137,7 @@ internal sealed class Deployer
         2 when Hosts is { Forgotten: { } forgotten, Running.Count: < SmallNodesMax } => [Ready(Hosts.Start(forgotten))],
         3 or 4 when Hosts.Running.Count == 2 => LoseStandby(),
         3 when Hosts.Running.Count > 2 => Wipe(),
-        5 or 9 or 10 when Hosts is { Running.Count: 2, OnlyVoter: not null, HasRoom: true } => KillAtPromotion(),
+        5 or 9 or 10 when Hosts is { Running.Count: 2, OnlyVoter: not null, HasSpace: true } => KillAtPromotion(),
         >= 5 and <= 8 when Hosts.Running.Count > 1 => Leave(_random.Pick(Hosts.Running)),
         < 10 when Hosts.Running.Count < SmallNodesMax => ScaleOut(),
         _ => ReplaceInOrder(),
@@ -194,7 +194,7 @@ internal sealed class Deployer
     private IEnumerable<Wait> ReplaceInOrder()
     {
         var (old, isSingle) = (_random.Pick(Hosts.Running), Hosts.Running.Count == 1);
-        yield return new Wait("a free name", WaitMax, () => Hosts.HasRoom);
+        yield return new Wait("a free name", WaitMax, () => Hosts.HasSpace);
         yield return Ready(Hosts.Add());
         foreach (var wait in isSingle && !_profile.AreTemporary && _random.Chance(80) ? SwitchOver(old) : Leave(old))
         {
@@ -226,7 +226,7 @@ internal sealed class Deployer
         var overlaps = _random.Chance(_profile.AreTemporary ? 70 : 30);
         foreach (var old in _random.Shuffled(Hosts.Running).Take(1 + _random.Next(4)))
         {
-            yield return new Wait("a free name", WaitMax, () => Hosts.HasRoom);
+            yield return new Wait("a free name", WaitMax, () => Hosts.HasSpace);
             yield return Ready(Hosts.Add());
             var shutdown = Hosts.Stop(old, isKilled: _random.Chance(30), isRemoved: true);
             if (!overlaps)
@@ -240,7 +240,7 @@ internal sealed class Deployer
     {
         var added = new List<SimulatedNode>();
         var (nodesMax, more) = _profile.IsSmall ? (SmallNodesMax, 25) : (NodesMax, 60);
-        while (Hosts.HasRoom && Hosts.Running.Count < nodesMax && (added.Count == 0 || _random.Chance(more)))
+        while (Hosts.HasSpace && Hosts.Running.Count < nodesMax && (added.Count == 0 || _random.Chance(more)))
         {
             added.Add(Hosts.Add());
         }

@@ -39,7 +39,7 @@ internal sealed class Hosts
     /// <summary>A host that was removed, and whose disk still exists by chance. Null if there is none.</summary>
     public SimulatedNode? Forgotten { get; private set; }
 
-    public bool HasRoom => _free.Count > 0;
+    public bool HasSpace => _free.Count > 0;
 
     public bool IsAnyStopping => _stopping > 0;
 

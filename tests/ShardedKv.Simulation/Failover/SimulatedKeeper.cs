@@ -1,7 +1,7 @@
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Failover;
 using ShardedKv.Engine.Formats;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Simulation.Cluster;
@@ -32,7 +32,7 @@ internal sealed class SimulatedKeeper(World world, SimulatedNode node, ClusterSh
         Read();
     }
 
-    public void Follow(MetaState meta)
+    public void Update(MetaState meta)
     {
         List<(SimulatedMember To, RenewalAnswerMessage Answer)> answers = [];
         _keeper.Committed(meta.Verdicts, node.Clock.Now, answers);

@@ -137,7 +137,7 @@ internal sealed class SimulatedMember
         while (Lease.TryNextEvent(out var news))
         {
             _world.Trace.Line(Name, $"{news}");
-            Follow(news);
+            Update(news);
         }
 
         while (HasLease && Lease.Revocations.Next() is { } next)
@@ -161,7 +161,7 @@ internal sealed class SimulatedMember
         }
     }
 
-    private void Follow(MemberLeaseEvent news)
+    private void Update(MemberLeaseEvent news)
     {
         if (news is MemberLeaseEvent.Lapsed && _world.Links is not null)
         {

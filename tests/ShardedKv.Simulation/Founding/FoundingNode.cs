@@ -30,7 +30,7 @@ internal sealed class FoundingNode(int number)
 }
 
 /// <summary>What a data directory has that decides which cluster its node belongs to.</summary>
-internal sealed record FoundingDisk(IncarnationId Incarnation)
+internal sealed record FoundingDisk(DirectoryId Incarnation)
 {
     public BootstrapRecord? Bootstrap { get; init; }
 

@@ -121,7 +121,7 @@ internal sealed class FoundingWorld(ulong seed)
         }
 
         var state = node.Disk.Bootstrap is { } record ? _clusters[record.Cluster] : null;
-        Follow(node, state);
+        Update(node, state);
         var peers = _nodes
             .Where(other => node.Contacts.Contains(other) || state?.Nodes.ContainsKey(other.Name) == true);
         foreach (var peer in peers.Where(peer => peer != node && node.Reaches(peer)).ToList())
@@ -174,7 +174,7 @@ internal sealed class FoundingWorld(ulong seed)
     {
         if (node.Disk.Bootstrap is null && HasMajority(contact) && _clusters[contact.Serves!.Value] is var state)
         {
-            Follow(node, _clusters[state.Cluster] = state with
+            Update(node, _clusters[state.Cluster] = state with
             {
                 Version = state.Version + 1,
                 Nodes = state.Nodes.SetItem(node.Name, node.Record),
@@ -182,7 +182,7 @@ internal sealed class FoundingWorld(ulong seed)
         }
     }
 
-    private void Follow(FoundingNode node, MetaState? state)
+    private void Update(FoundingNode node, MetaState? state)
     {
         if (state is not null && node.Entry!.CheckState(state))
         {
@@ -196,7 +196,7 @@ internal sealed class FoundingWorld(ulong seed)
 
     private void StartEmpty(FoundingNode node)
     {
-        node.Disk = new FoundingDisk(new IncarnationId(NewId()));
+        node.Disk = new FoundingDisk(new DirectoryId(NewId()));
         Start(node);
     }
 

@@ -314,7 +314,7 @@ internal sealed class HistoryWorld(ulong seed)
     }
 
     private NodeRecord NewNode(int number, bool isReadOnly) =>
-        new(new NodeName($"n{number}"), new IncarnationId(NewId()), $"n{number}:1", "") { IsReadOnly = isReadOnly };
+        new(new NodeName($"n{number}"), new DirectoryId(NewId()), $"n{number}:1", "") { IsReadOnly = isReadOnly };
 
     private Guid NewId() => new([.. BitConverter.GetBytes(_random.NextUInt64()), .. new byte[8]]);
 }

@@ -2,7 +2,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Histories;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 
 namespace ShardedKv.Simulation.Network;
 

@@ -13,7 +13,7 @@ internal abstract record Packet(GroupId? Group);
 
 /// <summary>One message between replicas.</summary>
 /// <param name="Sender">A receiver takes nothing from another incarnation than the cluster knows: with another directory it has forgotten what the former one promised.</param>
-internal sealed record RaftPacket(GroupId To, NodeName From, IncarnationId Sender, byte[] Bytes) : Packet(To);
+internal sealed record RaftPacket(GroupId To, NodeName From, DirectoryId Sender, byte[] Bytes) : Packet(To);
 
 /// <summary>A region's request to a replica of the group.</summary>
 internal sealed record RequestPacket(int Region, Correlation Correlation, GroupId To, bool IsWrite, ReadOnlyMemory<byte> Bytes) : Packet(To)

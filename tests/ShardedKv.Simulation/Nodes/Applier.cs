@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.HandOff;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Engine.Transactions;
 using ShardedKv.Raft;
@@ -59,7 +59,7 @@ internal sealed class Applier(ReplicaContext context, KeyReader reads)
         {
             _hasFailed = true;
             _waiting.Clear();
-            context.Replica.Failed(LifeEnd.StoreRefused, "the store's write failed");
+            context.Replica.Failed(StopCause.StoreRefused, "the store's write failed");
             return;
         }
 
@@ -126,7 +126,7 @@ internal sealed class Applier(ReplicaContext context, KeyReader reads)
     private void CheckLogBound()
     {
         var (disk, status) = (context.Disk, context.Replica.Status);
-        if (context.World.Scenario is { ReadOnly: not null, Life.Compaction: { } limits }
+        if (context.World.Scenario is { ReadOnly: not null, Driver.Compaction: { } limits }
             && status.Role == ReplicaRole.Leader && !_hasFailed && context.Checks.AreOn)
         {
             var durable = LogIndex.Min(disk.Store.Durable.Index, status.Applied);

@@ -10,7 +10,7 @@ namespace ShardedKv.Simulation.Nodes;
 internal sealed record Caller(Packet Packet, LogIndex Known = default);
 
 /// <summary>A read that a replica serves also when it does not lead, with its leader's word.</summary>
-internal sealed record ForwardedRead(KeyRead<Caller> Read) : StateRead(Engine.Life.ReadMode.Forwarded);
+internal sealed record ForwardedRead(KeyRead<Caller> Read) : StateRead(Engine.Drivers.ReadMode.Forwarded);
 
 /// <summary>Asks a replica to confirm that it is current, so that its node can answer a lookup.</summary>
-internal sealed record LookupRound(Action Confirmed) : StateRead(Engine.Life.ReadMode.Forwarded);
+internal sealed record LookupRound(Action Confirmed) : StateRead(Engine.Drivers.ReadMode.Forwarded);

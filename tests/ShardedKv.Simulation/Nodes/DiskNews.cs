@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Simulation.Checks;
 
 namespace ShardedKv.Simulation.Nodes;

@@ -11,7 +11,7 @@ internal sealed class FailureDetector(World world)
     private readonly int[] _silent = new int[world.Nodes.Count * world.Nodes.Count];
 
     // Who was heard last.
-    private readonly IncarnationId[] _heard = new IncarnationId[world.Nodes.Count * world.Nodes.Count];
+    private readonly DirectoryId[] _heard = new DirectoryId[world.Nodes.Count * world.Nodes.Count];
 
     public void Begin() => world.Time.Every(Look, () =>
     {

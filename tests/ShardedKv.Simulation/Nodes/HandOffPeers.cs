@@ -14,7 +14,7 @@ internal sealed class HandOffPeers(ReplicaContext context)
         var message = HandOffMessageCodec.Decode(packet.Bytes);
         if (message is PullRows or PullChanges && context.Replica.Status.Role != ReplicaRole.Leader && context.Random.Chance(20))
         {
-            Send(packet.From, packet.By, Answer(message, context.Life.LogFor(message)));
+            Send(packet.From, packet.By, Answer(message, context.Driver.LogFor(message)));
         }
         else
         {

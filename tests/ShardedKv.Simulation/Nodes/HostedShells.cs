@@ -41,7 +41,7 @@ internal sealed class HostedShells(World world, SimulatedNode node, SeededRandom
 
     /// <summary>Only where the meta group is a stand-in. Otherwise the node's core gives this input, and the ticks.
     /// </summary>
-    public void Follow(MetaState meta) => Input(replicas => replicas.Apply(meta));
+    public void Update(MetaState meta) => Input(replicas => replicas.Apply(meta));
 
     /// <summary>The process may die before the effect.</summary>
     public void CarryOut(HostingEffect effect)

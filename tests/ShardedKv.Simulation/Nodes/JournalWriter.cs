@@ -1,4 +1,4 @@
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Simulation.Time;
 
 namespace ShardedKv.Simulation.Nodes;
@@ -34,11 +34,11 @@ internal sealed class JournalWriter(ReplicaContext context)
         else if (context.Random.Rare(context.World.Disk.SyncErrorsPerTenThousand))
         {
             context.Disk.NeedsRepair = true;
-            context.Replica.Failed(LifeEnd.JournalNotSynced, "the journal's sync failed");
+            context.Replica.Failed(StopCause.JournalNotSynced, "the journal's sync failed");
         }
         else if (context.Random.Rare(context.World.Disk.WriteErrorsPerTenThousand))
         {
-            context.Replica.Failed(LifeEnd.JournalRefused, "the journal's write failed");
+            context.Replica.Failed(StopCause.JournalRefused, "the journal's write failed");
         }
         else
         {

@@ -9,12 +9,12 @@ namespace ShardedKv.Simulation.Nodes;
 
 /// <summary>A node's data directory: the incarnation that was made with it, its replicas' files, and the tombstones of those that
 /// were removed.</summary>
-internal sealed class NodeDirectory(IncarnationId incarnation) : IReplicaRecords
+internal sealed class NodeDirectory(DirectoryId incarnation) : IReplicaRecords
 {
     private readonly SortedDictionary<GroupId, ReplicaDisk> _replicas = [];
     private readonly Dictionary<GroupId, ReplicaId> _tombstones = [];
 
-    public IncarnationId Incarnation => incarnation;
+    public DirectoryId Incarnation => incarnation;
 
     /// <summary>Null until the node belongs to a cluster. Only used where the meta group is real.</summary>
     public BootstrapRecord? Bootstrap { get; set; }

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Engine.Groups;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Engine.Store;
@@ -31,16 +31,16 @@ internal sealed class ReplicaContext
         Disk = disk;
         Random = new SeededRandom(seed);
         _carryOut = carryOut;
-        var recovery = new Recovery(disk.Replica, disk.Initial);
+        var replay = new RaftReplay(disk.Replica, disk.Initial);
         foreach (var (sequence, replicaEvent) in disk.Journal.Read())
         {
-            recovery.Add(sequence, replicaEvent);
+            replay.Add(sequence, replicaEvent);
         }
 
         var store = new StoreState(disk.Store.Applied, StoredMembership.Load(disk.Store));
-        Life = recovery.Finish(store, world.Scenario.Raft with { Self = disk.Replica }, seed, world.Scenario.Life);
+        Driver = replay.Finish(store, world.Scenario.Raft with { Self = disk.Replica }, seed, world.Scenario.Driver);
         AnyMachine = LoadMachine();
-        Replica = new GroupReplica<Caller>(disk.Group, Life, Shards?.HandOffs, new GroupReplicaOptions
+        Replica = new GroupReplica<Caller>(disk.Group, Driver, Shards?.HandOffs, new GroupReplicaOptions
         {
             TickInterval = world.Scenario.Tick,
 
@@ -64,7 +64,7 @@ internal sealed class ReplicaContext
     public SeededRandom Random { get; }
 
     /// <summary>For who judges. All inputs go to <see cref="Replica"/>.</summary>
-    public ReplicaLife Life { get; }
+    public RaftDriver Driver { get; }
 
     public GroupReplica<Caller> Replica { get; }
 

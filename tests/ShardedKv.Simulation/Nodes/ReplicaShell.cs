@@ -3,7 +3,7 @@ using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Cuts;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Engine.Groups;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Members;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Recoveries;
@@ -78,7 +78,7 @@ internal sealed class ReplicaShell
     /// <param name="campaignsFirst">On an empty log, the replica stands for election at once.</param>
     public void Begin(bool campaignsFirst) => Input(() =>
     {
-        Follow();
+        Update();
         _context.Replica.Tick(_context.AnyMachine.LogTime);
         if (campaignsFirst && Status is { LastLog.Index.Value: 0, Term.Value: 0 })
         {
@@ -99,7 +99,7 @@ internal sealed class ReplicaShell
             Locate();
             if (isLeftOut)
             {
-                _context.Replica.Follow(_context.Shards?.FirstExpiry);
+                _context.Replica.Update(_context.Shards?.FirstExpiry);
             }
             else if (_context.Replica.Tick(_context.AnyMachine.LogTime, _context.Shards?.FirstExpiry))
             {
@@ -116,7 +116,7 @@ internal sealed class ReplicaShell
         : null;
 
     /// <summary>The node knows of a newer state of the cluster: a group that sleeps wakes to follow it.</summary>
-    public void Learned() => Input(Follow);
+    public void Learned() => Input(Update);
 
     /// <summary>Proposes a command to the meta group.</summary>
     public void Propose(ReadOnlyMemory<byte> command) => Input(() => _context.Replica.Propose(command));
@@ -140,7 +140,7 @@ internal sealed class ReplicaShell
     /// <summary>False for the meta group, which has no <see cref="Machine"/>.</summary>
     public bool HoldsShards => _context.Shards is not null;
 
-    public (TimeSpan Time, MonotonicTime At) JournalPace => _context.Replica.JournalLatency;
+    public (TimeSpan Time, MonotonicTime At) LogLatency => _context.Replica.JournalLatency;
 
     /// <summary>What the group serves and hands over, as this replica has applied it.</summary>
     public ShardGroupMachine Machine => _context.Machine;
@@ -199,14 +199,14 @@ internal sealed class ReplicaShell
         }
     });
 
-    private void Follow()
+    private void Update()
     {
         Locate();
         if (_context.Node.Meta is { } meta)
         {
             // Where an operator changes the members, the group must not follow its placement by itself.
             var isTended = _context.World.Scenario.Members is null;
-            _context.Replica.Follow(isTended ? meta with { Placements = meta.Placements.Remove(Disk.Group) } : meta);
+            _context.Replica.Update(isTended ? meta with { Placements = meta.Placements.Remove(Disk.Group) } : meta);
         }
     }
 
@@ -251,7 +251,7 @@ internal sealed class ReplicaShell
         _news?.Tell();
     }
 
-    private void CarryOut(LifeEffect effect)
+    private void CarryOut(DriverEffect effect)
     {
         switch (effect)
         {

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Requests;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Raft;
 using ShardedKv.Raft.Messages;
 using ShardedKv.Simulation.Checks;
@@ -87,7 +87,7 @@ internal sealed class ReplicaWitness
     {
         if (Leads && !_context.IsOver && _context.World.Scenario.Raft.Lease is not null)
         {
-            _context.Checks.Leads(_context.Disk, _ledTerm, () => _context.Life.HoldsLease(_ledTerm, _context.Node.Clock.Now));
+            _context.Checks.Leads(_context.Disk, _ledTerm, () => _context.Driver.HoldsLease(_ledTerm, _context.Node.Clock.Now));
         }
     }
 

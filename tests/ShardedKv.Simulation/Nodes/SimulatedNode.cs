@@ -1,5 +1,5 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
@@ -96,7 +96,7 @@ internal sealed class SimulatedNode
 
     /// <summary>What the node says of itself.</summary>
     public DiskReport DiskReport =>
-        DiskReport.Of(!DiskIsFull, Shells.Select(shell => shell.JournalPace).OrderBy(pace => pace.At).LastOrDefault().Time) with { IsStopping = IsStopping };
+        DiskReport.Of(!DiskIsFull, Shells.Select(shell => shell.LogLatency).OrderBy(pace => pace.At).LastOrDefault().Time) with { IsStopping = IsStopping };
 
     /// <summary>Effects until the process dies; null: it lives on.</summary>
     public int? EffectsLeft { get; set; }
@@ -219,7 +219,7 @@ internal sealed class SimulatedNode
         }
 
         _standInMeta = meta;
-        _replicas.Follow(meta);
+        _replicas.Update(meta);
         foreach (var shell in Shells.ToArray())
         {
             shell.Learned();
@@ -380,5 +380,5 @@ internal sealed class SimulatedNode
         Reads?.Tick();
     }
 
-    private NodeDirectory NewDirectory() => new(new IncarnationId(new Guid(Number + 1, (short)++_incarnations, 0, new byte[8])));
+    private NodeDirectory NewDirectory() => new(new DirectoryId(new Guid(Number + 1, (short)++_incarnations, 0, new byte[8])));
 }

@@ -3,7 +3,7 @@ using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Controller;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Checks;
@@ -28,7 +28,7 @@ internal sealed class MemberDirection
     private readonly World _world;
     private readonly MemberProfile _profile;
     private readonly SeededRandom _random;
-    private readonly DirectorSettings _settings;
+    private readonly PlannerSettings _settings;
     private readonly Dictionary<NodeName, TimeSpan> _heard = [];
     private readonly ClusterController _controller;
     private Term _leadership = new(1);
@@ -38,7 +38,7 @@ internal sealed class MemberDirection
     {
         (_world, _profile) = (world, profile);
         _random = world.Source("director");
-        _settings = new DirectorSettings(
+        _settings = new PlannerSettings(
             new BootstrapRecord(State.Cluster, []), State.EpochHolder, State.ShardCount, world.Groups.Count, world.Scenario.Replicas, State.Limits)
         {
             ReplaceAfter = profile.ReplaceAfter,
@@ -75,7 +75,7 @@ internal sealed class MemberDirection
         return _world.Nodes.FirstOrDefault(node => node is { IsUp: true, HasRegistered: false }) is { } silent ? $"{silent.Name} has yet to tell of itself"
             : State.Draining() is { IsEmpty: false } draining ? $"{string.Join(", ", draining)} are being drained"
             : _world.Nodes.FirstOrDefault(node => node.IsUp && !State.Nodes.ContainsKey(node.Name) && node.Directory.Replicas.Any()) is { } drained ? $"{drained.Name} was drained and has replicas"
-            : ControllerDirector.Next(State, settings, facts) is { } next ? $"{next} is to be done"
+            : ControllerPlanner.Next(State, settings, facts) is { } next ? $"{next} is to be done"
             : LeaderSpread.Next(State, settings, facts) is { } move ? $"{move} is to be done"
             : null;
     }

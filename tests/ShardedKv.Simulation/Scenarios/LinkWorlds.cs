@@ -39,7 +39,7 @@ internal static class LinkWorlds
                 ElectionTicksMax = 50,
                 QuiesceAfterTicks = random.Chance(25) ? 100 : 0,
             },
-            Life = new() { GathersCommands = true },
+            Driver = new() { GathersCommands = true },
             HandOffs = new(),
             Limits = new(),
             AttemptTimeout = TimeSpan.FromSeconds(1),

@@ -51,7 +51,7 @@ internal static class MixedWorlds
             Disk = moves.Disk with { WriteMin = delay / 10, WriteMax = delay, ApplyMax = delay * random.Next(2) },
             Load = moves.Load with { Clients = 0, Regions = 2 + random.Next(2), Deadline = TimeSpan.FromSeconds(4) },
             LeaderReads = null,
-            Life = moves.Life with { GathersCommands = seed % 4 != 0 },
+            Driver = moves.Driver with { GathersCommands = seed % 4 != 0 },
 
             // After a session's lifetime, a resend is a new write.
             Limits = new() { SessionsMax = ScenarioDraw.SessionsMaxOf(seed) },
@@ -120,7 +120,7 @@ internal static class MixedWorlds
         Moves = null,
         Network = world.Network with { LossPercent = 0, LatePercent = 0 },
         Disk = world.Disk.Calmed(),
-        Life = new() { GathersCommands = true },
+        Driver = new() { GathersCommands = true },
         Raft = world.Raft with
         {
             AppendEntriesMax = 64,

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Operations;
 using ShardedKv.Simulation.Time;
@@ -35,7 +35,7 @@ internal static class QuickWorlds
         SnapshotFailPercent = random.Pick([0, 0, 20]),
         Disk = any.Disk with { StoreLag = TimeSpan.FromMilliseconds(random.Pick([0, 20, 200])) },
         Raft = Quick(any.Raft, 20) with { SnapshotTicksMax = random.Pick([50, 10_000, 10_000]) },
-        Life = any.Life with
+        Driver = any.Driver with
         {
             Compaction = new CompactionOptions
             {

@@ -1,4 +1,4 @@
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Operations;
 using ShardedKv.Simulation.Time;
@@ -43,7 +43,7 @@ internal static class ReadOnlyWorlds
             Kind = $"{world.Kind}, read-only nodes",
             ReadOnly = profile,
             Load = world.Load with { Regions = world.Load.Regions + profile.Regions },
-            Life = world.Life with { Compaction = ShortLogs(random) },
+            Driver = world.Driver with { Compaction = ShortLogs(random) },
             Mixed = mixed.IsCalm ? mixed : mixed with { Requests = 45, ThinkMax = TimeSpan.FromMilliseconds(150) },
         };
         return world.Cluster is null ? WithController(world, random) : world;

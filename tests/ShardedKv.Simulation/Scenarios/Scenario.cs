@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Keys;
 using ShardedKv.Engine.HandOff;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Operations;
 using ShardedKv.Simulation.Time;
@@ -124,7 +124,7 @@ internal sealed record Scenario
     /// <summary>Self is set for each replica.</summary>
     public required ReplicaOptions Raft { get; init; }
 
-    public required LifeOptions Life { get; init; }
+    public required DriverOptions Driver { get; init; }
 
     public required StoreLimits Limits { get; init; }
 
@@ -168,8 +168,8 @@ internal sealed record Scenario
         seed {Seed}, {Kind}: {Groups} groups of {Replicas} replicas on {Nodes} nodes, {Shards} shards, {Duration.TotalSeconds:F0}s
           ticks of {Tick.TotalMilliseconds}ms, heartbeat {Raft.HeartbeatTicks}, election {Raft.ElectionTicksMin}-{Raft.ElectionTicksMax}, sleep after {Raft.QuiesceAfterTicks}, lease {Raft.Lease?.PromiseMilliseconds.ToString() ?? "off"}
           appends of {Raft.AppendEntriesMax} entries, {Raft.AppendBytesMax} bytes, {Raft.InFlightAppendsMax} in flight; uncommitted {Raft.UncommittedBytesMax} bytes
-          entries of {Life.EntryCommandsMax} commands, {Life.EntryBytesMax} bytes; proposals {Life.ProposalsMax}; sessions live {Limits.SessionLifetime.TotalSeconds}s
-          compaction at {Life.Compaction?.EntriesMin.ToString() ?? "no"} entries, tail {Life.Compaction?.TailEntriesMax}, snapshots fail {SnapshotFailPercent}%
+          entries of {Driver.EntryCommandsMax} commands, {Driver.EntryBytesMax} bytes; proposals {Driver.ProposalsMax}; sessions live {Limits.SessionLifetime.TotalSeconds}s
+          compaction at {Driver.Compaction?.EntriesMin.ToString() ?? "no"} entries, tail {Driver.Compaction?.TailEntriesMax}, snapshots fail {SnapshotFailPercent}%
           clocks drift {DriftPerMille} per mille{(ClocksAtBounds ? " all the time" : "")}, apart by up to {ClockStepMax}ms
           network: {Links?.ToString() ?? Network.ToString()}
           disk: {Disk}

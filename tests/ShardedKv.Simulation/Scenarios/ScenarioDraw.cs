@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Keys;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Raft;
 using ShardedKv.Raft.Leases;
 using ShardedKv.Simulation.Operations;
@@ -77,7 +77,7 @@ internal static class ScenarioDraw
                 QuiescentTicksMax = 60,
                 Lease = lease ? new LeaseOptions(min * tick, DriftPercentMax: 10) : null,
             },
-            Life = new LifeOptions
+            Driver = new DriverOptions
             {
                 ProposalsMax = random.Pick([4, 64, 4096]),
                 ProposalBytesMax = random.Pick([200, 1 << 20]),

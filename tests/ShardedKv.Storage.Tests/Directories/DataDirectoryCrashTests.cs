@@ -33,7 +33,7 @@ public sealed class DataDirectoryCrashTests : IDisposable
     [Fact]
     public void A_rewrite_cut_short_leaves_the_old_manifest()
     {
-        IncarnationId incarnation;
+        DirectoryId incarnation;
         using (var directory = DataDirectory.Open(Root, N1))
         {
             incarnation = directory.Incarnation;

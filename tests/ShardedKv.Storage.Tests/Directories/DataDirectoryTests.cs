@@ -52,7 +52,7 @@ public sealed class DataDirectoryTests : IDisposable
     [Fact]
     public void A_new_directory_is_made_with_an_incarnation_that_stays()
     {
-        IncarnationId incarnation;
+        DirectoryId incarnation;
         using (var made = DataDirectory.Open(Root, N1))
         {
             incarnation = made.Incarnation;
@@ -257,12 +257,12 @@ public sealed class DataDirectoryTests : IDisposable
 
     private static BootstrapRecord Record(int cluster) => new(
         new ClusterId(new Guid(cluster, 0, 0, new byte[8])),
-        [new BootstrapMember(N1, new IncarnationId(new Guid(9, 0, 0, new byte[8])), new ReplicaId(1), "127.0.0.1:9101", "")]);
+        [new BootstrapMember(N1, new DirectoryId(new Guid(9, 0, 0, new byte[8])), new ReplicaId(1), "127.0.0.1:9101", "")]);
 
     private static HostedReplica Replica(int group, long replica) =>
         new(new GroupId(group), new ReplicaId(replica), Membership.Of(new ReplicaId(replica), new ReplicaId(100)));
 
-    private IncarnationId Made(Action<DataDirectory> act)
+    private DirectoryId Made(Action<DataDirectory> act)
     {
         using var directory = DataDirectory.Open(Root, N1);
         act(directory);

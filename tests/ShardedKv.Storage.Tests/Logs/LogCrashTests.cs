@@ -45,9 +45,9 @@ public sealed class LogCrashTests(ITestOutputHelper output)
         var model = new LogModel(random);
         try
         {
-            for (var life = 1; life <= 6; life++)
+            for (var driver = 1; driver <= 6; driver++)
             {
-                files = await LiveOnce(random, files, model, chance, $"seed {seed}, life {life}");
+                files = await LiveOnce(random, files, model, chance, $"seed {seed}, life {driver}");
             }
         }
         catch

@@ -17,7 +17,7 @@ public sealed class KeptSizeTests : IDisposable
     {
         var writer = new ShardWriter(seed);
         var options = Options with { MemtableBytesMax = 100_000 };
-        for (var life = 0; life < 3; life++)
+        for (var driver = 0; driver < 3; driver++)
         {
             using var store = ReplicaStore.Open(directory.Of("store.db"), options);
             for (var step = 0; step < 100; step++)

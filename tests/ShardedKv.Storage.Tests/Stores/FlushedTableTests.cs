@@ -193,10 +193,10 @@ public abstract class FlushedTableTests(bool isRocksDb) : EngineTests(isRocksDb)
         MemtableBytesMax = TableBytes,
         MemtableAgeMax = TimeSpan.FromHours(1),
         Memory = memory,
-        Probe = Follow,
+        Probe = Update,
     });
 
-    private void Follow(FlushStep step)
+    private void Update(FlushStep step)
     {
         switch (step)
         {

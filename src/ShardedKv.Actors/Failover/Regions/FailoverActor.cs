@@ -103,7 +103,7 @@ internal sealed class FailoverActor(NodeName self, NodeClock clock, IActorRef re
                 _keeper.ReadRefused(refused.Number);
                 break;
             case MetaState meta:
-                Follow(meta);
+                Update(meta);
                 break;
             case LeaderIs leader:
                 if (leader.Group == MetaState.MetaGroup && leader.Node == self && _meta is not null)
@@ -146,7 +146,7 @@ internal sealed class FailoverActor(NodeName self, NodeClock clock, IActorRef re
         }
     }
 
-    private void Follow(MetaState meta)
+    private void Update(MetaState meta)
     {
         if (meta.Version <= _meta?.Version)
         {
@@ -162,7 +162,7 @@ internal sealed class FailoverActor(NodeName self, NodeClock clock, IActorRef re
         }
 
         _meta = meta;
-        _member?.Follow(meta);
+        _member?.Update(meta);
         List<(NodeName To, RenewalAnswerMessage Answer)> answers = [];
         _keeper.Committed(meta.Verdicts, clock.Now, answers);
         Send(answers);

@@ -45,7 +45,7 @@ internal sealed class MemberWork(
 
     private Configuration Shards => _meta!.LastConfiguration();
 
-    public void Follow(MetaState meta)
+    public void Update(MetaState meta)
     {
         if (!meta.Configurations.IsEmpty)
         {

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors.Replicas;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Replicas;
 

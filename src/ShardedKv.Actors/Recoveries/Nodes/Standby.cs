@@ -67,7 +67,7 @@ internal sealed class Standby(
     }
 
     /// <returns>What the node says of itself from now on. Its peers have been told if that has changed.</returns>
-    public PeerIdentity Follow(MetaState meta, PeerIdentity identity, PeerTable peers)
+    public PeerIdentity Update(MetaState meta, PeerIdentity identity, PeerTable peers)
     {
         _notes.ForgetRemoved(meta);
         if (!identity.IsReadOnly || !Registration.IsPromoted(meta, self))

@@ -10,7 +10,7 @@ namespace ShardedKv.Engine.Balancing;
 /// <para>Three rules keep it from oscillating. A node must stay above the threshold for a while, moves then continue
 /// until it is well below the threshold, and what has moved is not moved again for some minutes.</para>
 /// <para>The controller creates a new balancer for each term in which it leads the meta group, so each one starts by
-/// waiting. <see cref="BalanceDirector"/> calls <see cref="Next"/> when the cluster is stable and <see cref="Suspend"/>
+/// waiting. <see cref="BalancePlanner"/> calls <see cref="Next"/> when the cluster is stable and <see cref="Suspend"/>
 /// when it is not. The class is not thread-safe.</para>
 /// </remarks>
 /// <param name="movesLeaders">False if the settings say that leaders stay where they were elected.</param>

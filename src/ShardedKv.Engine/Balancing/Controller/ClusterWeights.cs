@@ -70,7 +70,7 @@ internal sealed class ClusterWeights
     /// <summary>Weighs the cluster from g0's state and the nodes' reports.</summary>
     /// <returns>Null if there is no data group, or while one has no known leader or is changing its members.</returns>
     public static ClusterWeights? Of(
-        MetaState state, DirectorSettings settings, ControllerFacts facts, ShardRates rates)
+        MetaState state, PlannerSettings settings, ControllerFacts facts, ShardRates rates)
     {
         var nodes = new NodeLoads(state, settings, facts);
         var shards = state.LastConfiguration().Shards.ToLookup(

@@ -1,5 +1,5 @@
 using ShardedKv.Core.Requests;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Network;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
@@ -17,7 +17,7 @@ namespace ShardedKv.Engine.Cuts;
 /// <see cref="Close"/> before it stops.</para>
 /// </remarks>
 internal sealed class WriteHold<TOrigin>(
-    ReplicaLife life, ClientRequests<TOrigin> requests, GroupReplicaOptions options)
+    RaftDriver driver, ClientRequests<TOrigin> requests, GroupReplicaOptions options)
 {
     /// <summary>The number of round trips that a hold must allow for. The slowest group's pin travels to its leader and
     /// back, waits for a commit, waits for the current round of reads to end, and then needs its own round. That makes
@@ -51,22 +51,22 @@ internal sealed class WriteHold<TOrigin>(
         var isFree = _hold is null && now.Milliseconds >= _cooldownUntil;
         switch (step.Phase)
         {
-            case CutPhase.Probe when life.Leads && !isFree:
+            case CutPhase.Probe when driver.Leads && !isFree:
                 requests.Refuse(origin, new Busy(HoldMax));
                 break;
-            case CutPhase.Pin when life.Leads && isFree:
+            case CutPhase.Pin when driver.Leads && isFree:
                 (_hold, _pin) = ((step.Cut, now.Milliseconds), read);
-                life.HoldCommands(true);
+                driver.HoldCommands(true);
                 break;
-            case CutPhase.Pin when life.Leads && _hold?.Cut == step.Cut:
+            case CutPhase.Pin when driver.Leads && _hold?.Cut == step.Cut:
                 // The router has retried the pin. The retry must not overtake the first request, or the snapshot would
                 // be taken too early.
                 requests.Refuse(origin, new Busy(HoldMax));
                 break;
-            case CutPhase.Pin when life.Leads:
+            case CutPhase.Pin when driver.Leads:
                 requests.Refuse(origin, CutAnswer.Failed);
                 break;
-            case CutPhase.Check when life.Status.LastLog.Index != step.At:
+            case CutPhase.Check when driver.Status.LastLog.Index != step.At:
                 End(step.Cut, now);
                 requests.Refuse(origin, CutAnswer.Failed);
                 break;
@@ -85,7 +85,7 @@ internal sealed class WriteHold<TOrigin>(
     /// anything that may have committed an entry.</summary>
     public void StartPinIfCommitted(MonotonicTime now)
     {
-        if (_pin is { } pin && life.Status is var status && (!life.Leads || status.Commit == status.LastLog.Index))
+        if (_pin is { } pin && driver.Status is var status && (!driver.Leads || status.Commit == status.LastLog.Index))
         {
             _pin = null;
             requests.Read(pin, now);
@@ -121,7 +121,7 @@ internal sealed class WriteHold<TOrigin>(
             _cooldownUntil =
                 now.Milliseconds
                     + (CooldownFactor * Math.Min(now.Milliseconds - since, (long)HoldMax.TotalMilliseconds));
-            life.HoldCommands(false);
+            driver.HoldCommands(false);
         }
     }
 }
@@ -131,4 +131,4 @@ internal sealed record CutRead<TOrigin>(TOrigin Origin, CutStep Step) : StateRea
 
 /// <summary>Tells the replica's host to answer the origin with the result of
 /// <see cref="CutPins{TStore}.Serve"/>.</summary>
-internal sealed record ServeCut<TOrigin>(TOrigin Origin, CutStep Step) : LifeEffect;
+internal sealed record ServeCut<TOrigin>(TOrigin Origin, CutStep Step) : DriverEffect;

@@ -22,7 +22,7 @@ namespace ShardedKv.Engine.Deployments;
 /// </remarks>
 internal sealed class ReadinessGate(
     NodeRecord self,
-    DirectorSettings settings,
+    PlannerSettings settings,
     HostTraits host,
     Queue<ClusterEffect> effects,
     Retirements retirements,

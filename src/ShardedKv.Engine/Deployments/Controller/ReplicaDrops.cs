@@ -7,7 +7,7 @@ namespace ShardedKv.Engine.Deployments;
 /// <summary>
 /// Computes the controller's step for a replica that has to be removed when no node is free to take its successor.
 /// </summary>
-internal sealed class ReplicaDrops(MetaState state, DirectorSettings settings, ControllerFacts facts, NodeLoads loads)
+internal sealed class ReplicaDrops(MetaState state, PlannerSettings settings, ControllerFacts facts, NodeLoads loads)
 {
     public DropReplica? Next(PlacedGroup[] groups) => groups
         .Where(group => group.Fact is not null)

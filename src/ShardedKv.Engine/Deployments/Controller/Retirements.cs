@@ -19,7 +19,7 @@ internal sealed class Retirements(MetaProposals proposals, Func<RequestId> newRe
     public static Drain? DrainOf(NodeName node, Retirement cause, MetaState meta)
     {
         var drain = new Drain([node]) { Retirement = cause };
-        return OperationRules.FaultOnSubmission(meta, drain) is null ? drain : null;
+        return OperationRules.RefusalOnSubmission(meta, drain) is null ? drain : null;
     }
 
     public void Propose(IEnumerable<NodeName> nodes, Retirement cause, MetaState meta, ClusterView view)

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Requests;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Expiry;
@@ -121,4 +121,4 @@ internal sealed class ExpirySweep
 /// </summary>
 /// <param name="Now">The group's log time.</param>
 /// <param name="KeysMax">The most keys to return.</param>
-internal sealed record FindExpired(LogTime Now, int KeysMax) : LifeEffect;
+internal sealed record FindExpired(LogTime Now, int KeysMax) : DriverEffect;

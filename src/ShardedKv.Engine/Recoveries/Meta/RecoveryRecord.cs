@@ -41,7 +41,7 @@ internal sealed record RecoveryRecord(
 
     /// <summary>A lost node stays registered with this incarnation, which no data directory has. So it is shown as
     /// missing, its replicas are not listened to, and a node with an empty directory can take its name.</summary>
-    public static readonly IncarnationId NoDirectory = new(Guid.AllBitsSet);
+    public static readonly DirectoryId NoDirectory = new(Guid.AllBitsSet);
 
     /// <summary>The data directories of read-only nodes that this and earlier recoveries have made voters.</summary>
     public ImmutableArray<DrainedNode> Promoted { get; init; } = [];
@@ -73,7 +73,7 @@ internal sealed record RecoveryRecord(
     public static bool IsLater(MetaState state, MetaState? than) =>
         state.Version > (than?.Version ?? 0) + (VersionGap / 2);
 
-    public bool Bars(NodeName node, IncarnationId incarnation) => Barred.Contains(new DrainedNode(node, incarnation));
+    public bool Bars(NodeName node, DirectoryId incarnation) => Barred.Contains(new DrainedNode(node, incarnation));
 
     public bool HasPromoted(NodeRecord node) => Promoted.Contains(new DrainedNode(node.Name, node.Incarnation));
 

@@ -12,7 +12,7 @@ internal sealed class RecoveredPlacements(Survivors survivors)
     /// <summary>The lost meta group may have issued replica numbers and versions that no survivor has seen.</summary>
     private const long NumberGap = 1_000;
 
-    private readonly Dictionary<NodeName, IncarnationId> incarnations =
+    private readonly Dictionary<NodeName, DirectoryId> incarnations =
         survivors.Nodes.ToDictionary(node => node.Node.Name, node => node.Node.Incarnation);
 
     /// <summary>The number of the next new replica.</summary>

@@ -26,7 +26,7 @@ internal sealed record StandbyRecord(
     public LogPosition? CommitOf(GroupId group, ReplicaId replica) =>
         Commits.TryGetValue(group, out var known) && known.Replica == replica ? known.Position : null;
 
-    public string Encode(IncarnationId owner)
+    public string Encode(DirectoryId owner)
     {
         var invariant = CultureInfo.InvariantCulture;
         var text = new StringBuilder().Append(invariant, $"caught-up {CaughtUpAt}\n");
@@ -44,7 +44,7 @@ internal sealed record StandbyRecord(
         return $"{Checksum(owner, body)}\n{body}";
     }
 
-    public static StandbyRecord Decode(string text, IncarnationId owner)
+    public static StandbyRecord Decode(string text, DirectoryId owner)
     {
         if (text.Split('\n', 2) is not [var checksum, var body] || checksum != Checksum(owner, body))
         {
@@ -67,6 +67,6 @@ internal sealed record StandbyRecord(
         static long Number(string digits) => long.Parse(digits, CultureInfo.InvariantCulture);
     }
 
-    private static string Checksum(IncarnationId owner, string body) =>
+    private static string Checksum(DirectoryId owner, string body) =>
         Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes($"{owner.Value}\n{body}")));
 }

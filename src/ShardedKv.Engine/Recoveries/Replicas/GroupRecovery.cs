@@ -1,5 +1,5 @@
 using ShardedKv.Engine.Groups;
-using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 using ShardedKv.Raft.Messages;
@@ -15,7 +15,7 @@ internal sealed record HaltOrder(GroupId Group, ReplicaId Replica, long Recovery
 /// <summary>Performs one replica's part in a recovery from a lost majority: it halts the group when ordered to, and
 /// resumes it once the recovered state of the meta group has arrived. <c>GroupReplica</c> owns it and makes all
 /// calls.</summary>
-internal sealed class GroupRecovery(GroupId group, ReplicaLife life, Action<ReadOnlyMemory<byte>> propose)
+internal sealed class GroupRecovery(GroupId group, RaftDriver driver, Action<ReadOnlyMemory<byte>> propose)
 {
     /// <summary>The interval at which the command to resume is retried, because a proposal may be refused or be lost
     /// with its leader.</summary>
@@ -29,7 +29,7 @@ internal sealed class GroupRecovery(GroupId group, ReplicaLife life, Action<Read
 
     /// <summary>Whether the group may change its configuration, shards and members according to this state of the meta
     /// group. It must not while it is halted, or if the state is older than the group's last recovery.</summary>
-    public static bool MayFollow(RecoveryMark mark, MetaState? cluster) =>
+    public static bool MayApply(RecoveryMark mark, MetaState? cluster) =>
         !mark.IsHalted && mark.ResumedBy <= (cluster?.Recovery?.Number ?? 0);
 
     /// <summary>Updates <see cref="KnownCommit"/> from an incoming Raft message.</summary>
@@ -48,7 +48,7 @@ internal sealed class GroupRecovery(GroupId group, ReplicaLife life, Action<Read
     /// that run has ended and would never resume the group.</summary>
     public void Halt(HaltOrder order, MetaState? cluster)
     {
-        var status = life.Status;
+        var status = driver.Status;
         if (order.Replica != status.Self || cluster?.Recovery?.HasOvertaken(order.Recovery) == true)
         {
             return;
@@ -60,7 +60,7 @@ internal sealed class GroupRecovery(GroupId group, ReplicaLife life, Action<Read
         }
         else if (order.TakeOverIn == status.Term)
         {
-            life.TakeOver(new HaltGroup(order.Recovery, IsRolledBack: true).Encode());
+            driver.TakeOver(new HaltGroup(order.Recovery, IsRolledBack: true).Encode());
         }
     }
 

@@ -206,7 +206,7 @@ internal sealed class ScanCoordinator(Scan scan) : Coordinator
 
         var rows = ImmutableArray.CreateBuilder<ScannedRow>(Math.Min(scan.Limit, parts.Sum(part => part!.Rows.Length)));
         var bytes = 0;
-        while (HasRoom() && heads.TryPeek(out var place, out var least)
+        while (HasSpace() && heads.TryPeek(out var place, out var least)
             && (known is not { } last || order(least, last) <= 0))
         {
             var shown = parts[place.Part]!.Rows;
@@ -225,11 +225,11 @@ internal sealed class ScanCoordinator(Scan scan) : Coordinator
 
         // If the page is not full, it has all rows that are known to be complete. There may be none, if a shard only
         // skipped expired keys. The next page then continues after those keys.
-        var next = HasRoom() ? known : known is null && heads.Count == 0 ? null : rows[^1].Key;
+        var next = HasSpace() ? known : known is null && heads.Count == 0 ? null : rows[^1].Key;
         rows.InsertRange(0, [.. uncovered]);
         var taken = rows.Count;
         return new Scanned(rows.DrainToImmutable(), taken, next) { Seen = seen };
 
-        bool HasRoom() => rows.Count < scan.Limit && bytes < Scan.BytesMax;
+        bool HasSpace() => rows.Count < scan.Limit && bytes < Scan.BytesMax;
     }
 }

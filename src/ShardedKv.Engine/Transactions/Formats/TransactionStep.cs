@@ -21,11 +21,11 @@ internal enum StepKind
     Resolve = 3,
 
     /// <summary>Asks the deciding shard for the decision. If there is none yet, that shard records an abort.</summary>
-    Settle = 4,
+    QueryOutcome = 4,
 
     /// <summary>Tells the deciding shard which shards have resolved their parts. Once all have, it can forget the
     /// decision.</summary>
-    Confirm = 5,
+    Acknowledge = 5,
 
     /// <summary>Asks whether the shard's part is still prepared. The reply's decision is <c>Abort</c> if it is, and
     /// <c>None</c> otherwise.</summary>

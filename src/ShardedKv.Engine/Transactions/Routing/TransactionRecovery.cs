@@ -88,10 +88,10 @@ internal sealed class TransactionRecovery(UnfinishedTransaction left) : Coordina
         }
 
         isResolved = true;
-        return Step(left.Deciders[part], StepKind.Confirm) with { Keys = [left.Key] };
+        return Step(left.Deciders[part], StepKind.Acknowledge) with { Keys = [left.Key] };
     }
 
-    private TransactionStep Settle(Key decider) => Step(decider, StepKind.Settle) with { Keys = left.Keys };
+    private TransactionStep Settle(Key decider) => Step(decider, StepKind.QueryOutcome) with { Keys = left.Keys };
 
     private TransactionStep Resolve(StepResult settled)
     {
@@ -109,7 +109,7 @@ internal sealed class TransactionRecovery(UnfinishedTransaction left) : Coordina
 
     private HashSet<int> Confirmed { get; } = [];
 
-    private TransactionStep Confirm(Key resolved) => Step(left.Key, StepKind.Confirm) with { Keys = [resolved] };
+    private TransactionStep Confirm(Key resolved) => Step(left.Key, StepKind.Acknowledge) with { Keys = [resolved] };
 
     private TransactionStep Step(Key key, StepKind kind) => new(key, kind, left.Transaction);
 }

@@ -189,7 +189,7 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
 
     /// <summary>Builds the step that lets a shard forget its decision. It needs no request ID, because nobody waits for
     /// it and repeating it changes nothing.</summary>
-    private TransactionStep Confirm(TransactionPart decider) => new(decider.Key, StepKind.Confirm, Attempt)
+    private TransactionStep Confirm(TransactionPart decider) => new(decider.Key, StepKind.Acknowledge, Attempt)
     {
         Keys = [.. Parts.Where(part => part != decider).Select(part => part.Key)],
     };

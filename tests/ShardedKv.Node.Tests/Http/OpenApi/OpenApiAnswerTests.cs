@@ -229,7 +229,7 @@ public sealed class OpenApiAnswerTests : IAsyncLifetime
     [Fact]
     public void Every_reference_leads_somewhere_and_every_operation_has_a_name_of_its_own()
     {
-        Assert.All(OpenApiDocument.Objects.Where(one => one["$ref"] is not null), one => OpenApiDocument.Follow(one));
+        Assert.All(OpenApiDocument.Objects.Where(one => one["$ref"] is not null), one => OpenApiDocument.Update(one));
         Assert.Distinct(OpenApiDocument.Operations.Select(operation => operation.Id));
     }
 
@@ -296,7 +296,7 @@ public sealed class OpenApiAnswerTests : IAsyncLifetime
         Assert.True(status == (int)answer.StatusCode, asked);
         var operation = OpenApiDocument.Operations.Where(one => one.Method == (method == "HEAD" ? "GET" : method) && one.Takes(target.Split('?')[0])).MinBy(one => one.Path.Count(letter => letter == '{'))!;
         Assert.True(operation.Said["responses"]![$"{status}"] is not null, $"not described: {asked}");
-        var said = OpenApiDocument.Follow(operation.Said["responses"]![$"{status}"]);
+        var said = OpenApiDocument.Update(operation.Said["responses"]![$"{status}"]);
         CheckHead(said, answer, asked);
         var type = answer.Content.Headers.ContentType?.MediaType;
         Assert.True(type is null ? said["content"] is null || method == "HEAD" : said["content"]?[type] is not null, $"{type} is not described: {asked}");
@@ -329,7 +329,7 @@ public sealed class OpenApiAnswerTests : IAsyncLifetime
         foreach (var (name, values) in answer.Headers.Concat<KeyValuePair<string, IEnumerable<string>>>(answer.Content.Headers).Where(header => !Usual.Contains(header.Key)))
         {
             Assert.True(said["headers"]?[name] is not null, $"{name} is not described: {asked}");
-            var schema = OpenApiDocument.Follow(said["headers"]![name])["schema"]!;
+            var schema = OpenApiDocument.Update(said["headers"]![name])["schema"]!;
             var value = string.Join(", ", values);
             var isNumber = schema["type"]?.ToString() == "integer";
             Assert.Empty(OpenApiDocument.Faults(schema, isNumber ? JsonValue.Create(long.Parse(value, CultureInfo.InvariantCulture)) : JsonValue.Create(value)));

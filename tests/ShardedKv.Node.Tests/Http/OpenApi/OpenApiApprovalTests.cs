@@ -32,7 +32,7 @@ public sealed class OpenApiApprovalTests
         var undescribed =
             from schema in OpenApiDocument.Root["components"]!["schemas"]!.AsObject()
             from member in schema.Value!["properties"] as JsonObject ?? []
-            where (member.Value!["description"] ?? OpenApiDocument.Follow(member.Value)["description"]) is null
+            where (member.Value!["description"] ?? OpenApiDocument.Update(member.Value)["description"]) is null
             select $"{schema.Key}.{member.Key}";
 
         Assert.Empty(undescribed);

@@ -19,7 +19,7 @@ internal static class OpenApiDocument
         .. from path in Root["paths"]!.AsObject()
            from member in path.Value!.AsObject()
            where member.Key != "parameters"
-           let parameters = Items(path.Value["parameters"]).Concat(Items(member.Value!["parameters"])).Select(Follow)
+           let parameters = Items(path.Value["parameters"]).Concat(Items(member.Value!["parameters"])).Select(Update)
            select new OpenApiOperation(path.Key, member.Key.ToUpperInvariant(), member.Value!.AsObject(), [.. parameters.Select(parameter => new OpenApiParameter(parameter))]),
     ];
 
@@ -27,7 +27,7 @@ internal static class OpenApiDocument
     public static IEnumerable<JsonObject> Objects { get; } = [.. ObjectsIn(Root)];
 
     /// <summary>The node itself, or what it refers to.</summary>
-    public static JsonObject Follow(JsonNode? node)
+    public static JsonObject Update(JsonNode? node)
     {
         var target = node;
         if (node!["$ref"] is { } reference)
