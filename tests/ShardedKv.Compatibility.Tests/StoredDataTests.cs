@@ -37,6 +37,7 @@ public sealed class StoredDataTests : IDisposable
 
             var codes = await Task.WhenAll(nodes.Select(node => node.StopAsync()));
             Assert.Equal([0, 0, 0], codes);
+            await HaveEqualHashesAsync(_folder.Path);
         }
         finally
         {
@@ -85,12 +86,15 @@ public sealed class StoredDataTests : IDisposable
     {
         var release = new Release(commit);
         await release.UnpackAsync("segmented-log/backup", _folder.Sub("backup"));
-        await using var cluster = await RunningCluster.StartAsync(_folder.Sub("data"), FreePorts.Blocks(1), "--nodes", "1", "--shards", "5");
+        await using var cluster = await RunningCluster.StartAsync(
+            _folder.Sub("data"), FreePorts.Blocks(3), "--nodes", "3", "--shards", "5", "--groups", "2");
 
         var restored = await SkvProcess.RunAsync("restore", "--from", _folder.Sub("backup"), "--address", cluster.Addresses[0].ToString());
 
         Assert.True(restored.Code == 0, restored.Error + restored.Output);
         Differences.AreNone(await release.Cluster("segmented-log").DifferentKeysAsync(_http, cluster.Addresses));
+        Assert.Equal(0, await cluster.StopAsync());
+        await HaveEqualHashesAsync(cluster.Directory);
     }
 
     public void Dispose()
@@ -132,6 +136,9 @@ public sealed class StoredDataTests : IDisposable
             await timer.WaitForNextTickAsync(time.Token);
         }
     }
+
+    private static Task HaveEqualHashesAsync(string cluster) => StoppedReplica.HaveEqualHashesAsync(
+        Path.Combine(cluster, "n1"), Path.Combine(cluster, "n2"), Path.Combine(cluster, "n3"));
 
     private static async Task ExecuteAsync(PostgresServer server, string database, string text)
     {
