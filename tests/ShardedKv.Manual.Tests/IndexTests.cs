@@ -55,7 +55,8 @@ public sealed partial class IndexTests
         var script = File.ReadAllText(Path.Combine(Pages.Root, "tests", "upgrades", "older.sh"));
 
         Assert.Contains("src/docs/upgrades.md", script, StringComparison.Ordinal);
-        Assert.Matches(@"(?m)^\| `[0-9a-f]{7,40}` \| yes", File.ReadAllText(Path.Combine(Pages.Docs, "upgrades.md")));
+        Assert.Matches(
+            @"(?m)^\| `[0-9a-f]{7,40}` \|.*\| yes \|$", File.ReadAllText(Path.Combine(Pages.Docs, "upgrades.md")));
     }
 
     [GeneratedRegex(@"\[(?<text>[^\]]+)\]\((?!https?:)(?<target>[^)]+)\)")]
