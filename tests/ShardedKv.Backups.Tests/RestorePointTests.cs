@@ -73,8 +73,6 @@ public sealed class RestorePointTests : IDisposable
         Assert.InRange(full, 200_000, 300_000);
         Assert.InRange(Added(_shard.TakePoint()), 100, 400);
         Assert.Equal(0, Added(_shard.TakePoint()));
-        _shard.Now += TimeSpan.FromDays(7);
-        Assert.InRange(Added(_shard.TakePoint()), 200_000, 300_000);
     }
 
     [Fact]

@@ -22,9 +22,16 @@ internal sealed class RunningNode : IAsyncDisposable
     /// <param name="http">Its port.</param>
     /// <param name="environment">What the file takes from there.</param>
     /// <param name="set">Settings that go before the file's, path=value.</param>
-    public static RunningNode Start(string file, int http, IReadOnlyDictionary<string, string> environment, params string[] set)
+    public static RunningNode Start(
+        string file, int http, IReadOnlyDictionary<string, string> environment, params string[] set) =>
+        StartOther(SkvProcess.Program, file, http, environment, set);
+
+    /// <summary>Starts another build of the program, such as that of an earlier release.</summary>
+    public static RunningNode StartOther(
+        string program, string file, int http, IReadOnlyDictionary<string, string> environment, params string[] set)
     {
         var process = SkvProcess.Create(["node", "--config", file, .. set.SelectMany(setting => (string[])["--set", setting])]);
+        process.StartInfo.FileName = program;
         foreach (var (name, value) in environment)
         {
             process.StartInfo.Environment[name] = value;
@@ -66,6 +73,22 @@ internal sealed class RunningNode : IAsyncDisposable
         }
 
         throw new InvalidOperationException($"The node did not get ready: {last}. Its output:\n{Output}");
+    }
+
+    /// <summary>Waits for the first line of the node's output that has the text.</summary>
+    public async Task<string> LineAsync(string text)
+    {
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
+        var since = Stopwatch.StartNew();
+        while (since.Elapsed < WaitMax && await timer.WaitForNextTickAsync())
+        {
+            if (_lines.FirstOrDefault(line => line.Contains(text, StringComparison.Ordinal)) is { } found)
+            {
+                return found;
+            }
+        }
+
+        throw new InvalidOperationException($"The node did not say '{text}'. Its output:\n{Output}");
     }
 
     /// <summary>SIGTERM, as a service manager sends it.</summary>

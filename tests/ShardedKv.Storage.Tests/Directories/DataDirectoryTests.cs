@@ -131,10 +131,10 @@ public sealed class DataDirectoryTests : IDisposable
     }
 
     [Fact]
-    public void A_directory_of_format_1_is_read_and_becomes_one_of_format_2_with_its_journal()
+    public void A_directory_of_format_1_is_read_and_becomes_one_of_format_3_with_its_journal()
     {
         Made(_ => { });
-        Rewrite("FORMAT", text => text.Replace("format 2", "format 1", StringComparison.Ordinal));
+        Rewrite("FORMAT", text => text.Replace("format 3", "format 1", StringComparison.Ordinal));
         Rewrite("node.manifest", text => text.Replace(",\n  \"journal\": null", "", StringComparison.Ordinal));
         Assert.DoesNotContain("journal", File.ReadAllText(Path.Combine(Root, "node.manifest")), StringComparison.Ordinal);
 
@@ -144,7 +144,7 @@ public sealed class DataDirectoryTests : IDisposable
             directory.SaveJournal("sqlite");
         });
 
-        Assert.Contains("format 2", File.ReadAllText(Path.Combine(Root, "FORMAT")), StringComparison.Ordinal);
+        Assert.Contains("format 3", File.ReadAllText(Path.Combine(Root, "FORMAT")), StringComparison.Ordinal);
         Made(directory => Assert.Equal("sqlite", directory.Journal));
     }
 

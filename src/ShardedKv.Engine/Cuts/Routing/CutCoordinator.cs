@@ -88,7 +88,7 @@ internal sealed class CutCoordinator(Guid cut) : Coordinator
         }
     }
 
-    private KvReply FailureOf(KvReply reply) => reply switch
+    private Unavailable FailureOf(KvReply reply) => reply switch
     {
         CutAnswer when _phase is CutPhase.Pin or CutPhase.Check => new Unavailable(
             "the cut was abandoned because writes had to go on before all groups had answered. "
