@@ -87,7 +87,8 @@ public sealed class ShardedKvClientNode : IExtension
         if (search is not null)
         {
             var client = _client;
-            system.SystemActorOf(Props.Create(() => new ClientSearch(search, settings.Node, client)), FormationActor.ActorName);
+            system.SystemActorOf(
+                Props.Create(() => new ClientSearch(search, settings.Node, client)), FormationActor.ActorName);
         }
 
         _readiness = new ReadinessWatch(_client, EndAsync(_client), gate);

@@ -27,7 +27,7 @@ internal sealed class StoreStart(KvBootstrap? bootstrap, DecidedSettings decided
         var plan = NodePlan.Of(settings, bootstrap, Around(system, places, application));
         decided.Config = PathSettings.InContentRoot(settings, places)
             .Aggregate(OptionsConfig.Of(plan), (config, moved) => config.WithText(moved.Setting, moved.Path));
-        decided.Gathering = plan.Search?.Begin(system, isClient: false);
+        decided.Formation = plan.Search?.Begin(system, isClient: false);
         var log = Logging.GetLogger(system, typeof(StoreStart));
         log.Info(
             "The store's node {0} keeps its data in {1}; bootstrap nodes: {2}",

@@ -34,7 +34,8 @@ public sealed partial class StoredMeaningTests
     public void Only_the_rules_for_stored_entries_compare_with_an_old_feature_level()
     {
         var found =
-            from file in Directory.EnumerateFiles(Path.Combine(Repository.Root, "src"), "*.cs", SearchOption.AllDirectories)
+            from file in Directory.EnumerateFiles(
+                Path.Combine(Repository.Root, "src"), "*.cs", SearchOption.AllDirectories)
             let levels = Comparison().Matches(File.ReadAllText(file)).Select(match => match.Groups[1].Value)
                 .Where(level => !NewLevels.Contains(level)).ToList()
             where levels.Count > 0

@@ -16,7 +16,7 @@ public sealed class MistakenUpgradeTests : IAsyncLifetime, IDisposable
 
     private readonly TestFolder _folder = new();
     private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(20) };
-    private readonly PortBlocks _ports = FreePorts.Blocks(3);
+    private readonly (int Http, int Remote) _ports = FreePorts.Blocks(3);
     private readonly List<RunningNode> _nodes = [];
 
     [SkippableFact]

@@ -39,7 +39,8 @@ internal static class FirstMinute
         var (rates, costs) = (new StringBuilder(), new StringBuilder());
         for (var window = 0; window * Window < TimeSpan.FromSeconds(seconds); window++)
         {
-            var result = await new BenchRun(settings, (address, value) => new RawBenchConnection(address, new SkvForm(address, value)), null)
+            var result = await new BenchRun(
+                settings, (address, value) => new RawBenchConnection(address, new SkvForm(address, value)), null)
                 .RunAsync(CancellationToken.None);
             var before = processor;
             processor = ProcessorTime(cluster);

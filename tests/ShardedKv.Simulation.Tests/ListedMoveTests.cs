@@ -47,7 +47,8 @@ public sealed class ListedMoveTests
                 Moves = new MoveProfile(TimeSpan.FromSeconds(4), 30, TimeSpan.FromSeconds(1), 400),
                 HandOffs = new HandOffOptions { AttemptTimeout = TimeSpan.FromMilliseconds(300) },
             };
-            scenario = scenario with { Driver = scenario.Driver with { Compaction = ListedWorld.Compaction(logBytesMax) } };
+            scenario =
+                scenario with { Driver = scenario.Driver with { Compaction = ListedWorld.Compaction(logBytesMax) } };
             var world = new World(scenario, trace: null);
 
             world.Run();

@@ -72,7 +72,8 @@ internal static class MachineMeasurement
         Print($"{name}: the machine's read", Median(whole), Median(alone));
     }
 
-    private static void Applies(string name, ReplicaStore store, ShardGroupMachine machine, Key[] keys, ref long sequence)
+    private static void Applies(
+        string name, ReplicaStore store, ShardGroupMachine machine, Key[] keys, ref long sequence)
     {
         var value = new byte[256];
         var (whole, hash) = (TimeSpan.Zero, TimeSpan.Zero);

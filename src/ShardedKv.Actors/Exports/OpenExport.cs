@@ -40,7 +40,8 @@ internal sealed class OpenExport : IDisposable
     public Task Written => _spool?.Written ?? Task.CompletedTask;
 
     /// <returns>How many bytes were read; 0 at the end.</returns>
-    /// <exception cref="Storage.Files.StoreException">The store, or the file's disk, refused. The trailer has not been read then.</exception>
+    /// <exception cref="Storage.Files.StoreException">The store, or the file's disk, refused. The trailer has not been
+    /// read then.</exception>
     public ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellation) =>
         _spool?.ReadAsync(buffer, cancellation) ?? _memory!.ReadAsync(buffer, cancellation);
 

@@ -20,7 +20,8 @@ internal sealed class ClientSearch : UntypedActor, IWithTimers
     public ClientSearch(FormationOptions options, NodeName name, IActorRef client)
     {
         _client = client;
-        _post = new FormationMessenger(Context, options, new FirstNode(name, default, FormationMessenger.AddressOf(Context.System)), Context.GetLogger());
+        var self = new FirstNode(name, default, FormationMessenger.AddressOf(Context.System));
+        _post = new FormationMessenger(Context, options, self, Context.GetLogger());
         _lookout = new PeerLookout(_post, client);
     }
 

@@ -11,7 +11,8 @@ namespace ShardedKv.Actors.Formation;
 internal sealed record ContactsFound(IReadOnlyList<string> Addresses, string? Failure) : IDeadLetterSuppression;
 
 /// <summary>Looks up where others may be, and carries an actor's messages to them.</summary>
-internal sealed class FormationMessenger(IActorContext context, FormationOptions options, FirstNode self, ILoggingAdapter log) : IDisposable
+internal sealed class FormationMessenger(
+    IActorContext context, FormationOptions options, FirstNode self, ILoggingAdapter log) : IDisposable
 {
     private static readonly TimeSpan LookUpMax = TimeSpan.FromSeconds(10);
 
@@ -62,7 +63,8 @@ internal sealed class FormationMessenger(IActorContext context, FormationOptions
     public void Send(string address, DiscoveryBootstrapMessage message)
     {
         var protocol = ((ExtendedActorSystem)context.System).Provider.DefaultAddress.Protocol;
-        if (ActorPath.TryParse($"{protocol}://{context.System.Name}@{address}/system/{FormationActor.ActorName}", out var path))
+        var text = $"{protocol}://{context.System.Name}@{address}/system/{FormationActor.ActorName}";
+        if (ActorPath.TryParse(text, out var path))
         {
             context.ActorSelection(path).Tell(FormationWire.Encode(self, message));
         }

@@ -10,7 +10,8 @@ namespace ShardedKv.Actors.Integrity;
 
 /// <summary>Does what a <see cref="StateComparisons"/> decides: tells nodes what the replicas here noted, and the operator what differs.</summary>
 /// <param name="withdraw">A replica here must serve no more.</param>
-internal sealed class ComparisonWork(PeerTable peers, ILoggingAdapter log, Action<GroupId, HashComparison.SelfDiffers> withdraw)
+internal sealed class ComparisonWork(
+    PeerTable peers, ILoggingAdapter log, Action<GroupId, HashComparison.SelfDiffers> withdraw)
 {
     private readonly StateComparisons _comparisons = new();
 

@@ -41,7 +41,8 @@ internal sealed class ReplicaLogWriter(
             serializer.Identifier, serializer.Manifest(write.Event), "", _writer, DateTime.UtcNow.Ticks).Write();
         var (body, payload) = ReplicaEventCodec.EncodeInTwo(write.Event);
         _groupCommit.Append(
-            new LogWrite(persistenceId, [new Storage.Logs.LogEvent(write.Sequence.Value, head, body) { Tail = payload }]),
+            new LogWrite(
+                persistenceId, [new Storage.Logs.LogEvent(write.Sequence.Value, head, body) { Tail = payload }]),
             failure => replica.Tell(new EventWritten(write, failure), ActorRefs.NoSender));
     }
 

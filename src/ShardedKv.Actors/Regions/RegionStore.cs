@@ -10,7 +10,8 @@ namespace ShardedKv.Actors.Regions;
 /// <param name="usual">The default deadline, for requests that specify none.</param>
 /// <param name="readiness">Null for a region without a node.</param>
 internal sealed class RegionStore(
-    RegionPartitions region, ActorSystem system, TimeSpan usual, ClusterClock clock, IReportsReadiness? readiness = null)
+    RegionPartitions region, ActorSystem system, TimeSpan usual, ClusterClock clock,
+    IReportsReadiness? readiness = null)
     : IServesBlockingCalls, IStoreInternals
 {
     private static readonly TimeSpan DeadlineMax = TimeSpan.FromDays(1);

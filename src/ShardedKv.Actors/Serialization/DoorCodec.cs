@@ -39,7 +39,8 @@ internal static class DoorCodec
         Write(request.Request, new Wire.DoorRequest { DeadlineMs = (ulong)Math.Max(1, request.Deadline.TotalMilliseconds), Door = (uint)request.Door }, room);
 
     /// <returns>A <see cref="KvRequest"/>, a <see cref="RegionRequest"/> or an <see cref="OversizedRequest"/>.</returns>
-    /// <exception cref="Core.Wire.CoreFormatException">Not a request, or a kind that this program does not know.</exception>
+    /// <exception cref="Core.Wire.CoreFormatException">Not a request, or a kind that this program does not
+    /// know.</exception>
     public static object ReadRequest(byte[] bytes)
     {
         var message = Wire.DoorRequest.Parser.ParseFrom(bytes);
@@ -85,7 +86,8 @@ internal static class DoorCodec
         });
     }
 
-    /// <exception cref="Core.Wire.CoreFormatException">Not a reply, or a kind that this program does not know.</exception>
+    /// <exception cref="Core.Wire.CoreFormatException">Not a reply, or a kind that this program does not
+    /// know.</exception>
     public static KvReply ReadReply(byte[] bytes)
     {
         var message = Wire.DoorReply.Parser.ParseFrom(bytes);

@@ -14,7 +14,7 @@ internal sealed class DecidedSettings : Setup
     public Config? Config { get; set; }
 
     /// <summary>How the first nodes are found. Null: the settings name them.</summary>
-    public FormationOptions? Gathering { get; set; }
+    public FormationOptions? Formation { get; set; }
 
     /// <summary>The host's surroundings. Null until the node starts.</summary>
     public DataPlaces? Places { get; set; }
@@ -22,7 +22,10 @@ internal sealed class DecidedSettings : Setup
     public static DataPlaces? PlacesOf(ActorSystem system) =>
         system.Settings.Setup.Get<DecidedSettings>() is { HasValue: true, Value: var decided } ? decided.Places : null;
 
-    public static FormationOptions? FormationOf(ActorSystem system) => system.Settings.Setup.Get<DecidedSettings>() is { HasValue: true, Value: var decided } ? decided.Gathering : null;
+    public static FormationOptions? FormationOf(ActorSystem system) =>
+        system.Settings.Setup.Get<DecidedSettings>() is { HasValue: true, Value: var decided }
+            ? decided.Formation
+            : null;
 
     /// <summary>Overrides the settings of a system that somebody else has made, before its node starts.</summary>
     public static void Override(ActorSystem system, Config config) => Late.AddOrUpdate(system, config);

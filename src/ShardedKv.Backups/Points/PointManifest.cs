@@ -98,8 +98,8 @@ internal sealed record PointManifest(int Format, ConfigurationDocument Configura
 /// <summary>One shard of a restore point.</summary>
 /// <param name="First">With <paramref name="End"/>, the shard's range of routing keys.</param>
 /// <param name="Time">The shard's own time in milliseconds, by which its keys expire.</param>
-/// <param name="Hash">With <paramref name="Rows"/>, the <see cref="Engine.Backups.BackupSum"/> of the shard as the store
-/// had it. The merged layers must add up to the same.</param>
+/// <param name="Hash">With <paramref name="Rows"/>, the <see cref="Engine.Backups.BackupSum"/> of the shard as the
+/// store had it. The merged layers must add up to the same.</param>
 /// <param name="Layers">The oldest first. The first is a full copy, and each of the others has what changed since.
 /// </param>
 internal sealed record PointShard(

@@ -34,7 +34,8 @@ internal static class StatusTable
                 : $"  g{group.Group} has no leader: its {shards} {(shards == 1 ? "shard is" : "shards are")} not served");
         }
 
-        foreach (var line in HealthEvaluator.FullDisks(status).Select(finding => $"{finding}").Concat(Serving.Frozen(status)))
+        var fullDisks = HealthEvaluator.FullDisks(status).Select(finding => $"{finding}");
+        foreach (var line in fullDisks.Concat(Serving.Frozen(status)))
         {
             text.AppendLine($"  {line}");
         }

@@ -139,7 +139,8 @@ internal sealed class RowsInput(string? file)
     }
 
     /// <returns>It is valid until the next call. Null: there is none left.</returns>
-    private async ValueTask<ReadOnlyMemory<char>?> LineAsync(StrictText reader, int number, CancellationToken cancellation)
+    private async ValueTask<ReadOnlyMemory<char>?> LineAsync(
+        StrictText reader, int number, CancellationToken cancellation)
     {
         StringBuilder? line = null;
         while (await FillAsync(reader, cancellation).ConfigureAwait(false))

@@ -20,7 +20,8 @@ internal sealed record ConfigurationDocument(
 }
 
 /// <param name="SessionLifetimeMs">Milliseconds.</param>
-internal sealed record LimitsDocument(int KeyBytesMax, int ValueBytesMax, long SessionLifetimeMs, int SessionRepliesMax, int SessionsMax)
+internal sealed record LimitsDocument(
+    int KeyBytesMax, int ValueBytesMax, long SessionLifetimeMs, int SessionRepliesMax, int SessionsMax)
 {
     /// <summary>Which part of a key decides its shard; left out where all of it does, as in all clusters of earlier releases.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]

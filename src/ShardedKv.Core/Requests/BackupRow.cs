@@ -5,7 +5,8 @@ using ShardedKv.Core.Wire;
 namespace ShardedKv.Core.Requests;
 
 /// <summary>A key as one state of its shard has it.</summary>
-internal readonly record struct BackupRow(Key Key, Revision Revision, ReadOnlyMemory<byte> Value) : IPackedRow<BackupRow>
+internal readonly record struct BackupRow(Key Key, Revision Revision, ReadOnlyMemory<byte> Value)
+    : IPackedRow<BackupRow>
 {
     /// <summary>How long the key was to stay from that state on; a restored one stays as long from its restore on. Null: for ever.</summary>
     public TimeSpan? ExpiresIn { get; init; }

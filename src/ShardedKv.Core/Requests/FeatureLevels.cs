@@ -4,8 +4,8 @@ namespace ShardedKv.Core.Requests;
 /// nodes know, and nobody writes what lies above it.</summary>
 /// <remarks>
 /// <para>No cluster serves below <see cref="Oldest"/>, so no code chooses what to send or write by a lower level. Those
-/// levels stay because they <b>decide what a stored entry means</b>. A log is never rewritten, and each entry is applied
-/// at the level in its header, for ever. So a comparison with one of them must never be changed or removed.
+/// levels stay because they <b>decide what a stored entry means</b>. A log is never rewritten, and each entry is
+/// applied at the level in its header, for ever. So a comparison with one of them must never be changed or removed.
 /// <c>StoredMeaningTests</c> lists all such comparisons, which are in the rules of the data groups and the meta group.
 /// A number that is missing here belongs to a level that no entry needs.</para>
 /// <para>An entry's header names the highest level that one of its commands needs. The cluster's level would not do: a

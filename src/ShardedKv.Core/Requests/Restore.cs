@@ -25,8 +25,8 @@ internal sealed record Restore(
     /// <summary>The longest encoded request with more than one row; a single row may be as long as a key and a value can be.</summary>
     public const int BytesMax = 64 * 1024;
 
-    /// <summary>The same limit from <see cref="Core.Requests.FeatureLevels.BulkRestores"/> on. Every part costs each replica a
-    /// search and a run of its own. The limit is below the 1 MiB that proxies often allow.</summary>
+    /// <summary>The same limit from <see cref="FeatureLevels.BulkRestores"/> on. Every part costs each
+    /// replica a search and a run of its own. The limit is below the 1 MiB that proxies often allow.</summary>
     internal const int BulkBytesMax = 14 * BytesMax;
 
     /// <summary>Far beyond what a shard can have counted to, and as far from where counting ends.</summary>

@@ -145,7 +145,8 @@ internal sealed class RequestAdmission<TClient>(
         }
 
         // Step 5. It is refused if there is no memory for it.
-        var isOrdered = facts.Sender is not null && SenderOrder<TClient>.AppliesTo(request) && RefusalOf(request) is null;
+        var isOrdered =
+            facts.Sender is not null && SenderOrder<TClient>.AppliesTo(request) && RefusalOf(request) is null;
         var charge = (facts.IsCharged ? 0 : RequestBytes + bytes)
             + (isOrdered ? SenderOrder<TClient>.BytesOf(request) : 0);
         if (!TryCharge(charge, isUrgent))

@@ -50,7 +50,8 @@ internal sealed record RefuseProposals(ImmutableArray<ProposalTag> Tags, Refusal
 
 /// <summary>Refuse these reads. They get no other answer, and are always safe to retry.</summary>
 /// <param name="LeaderHint">Another replica that is believed to lead, or null if none is known.</param>
-internal sealed record RefuseReads(ImmutableArray<ReadTag> Tags, RefusalKind Kind, ReplicaId? LeaderHint) : DriverEffect;
+internal sealed record RefuseReads(ImmutableArray<ReadTag> Tags, RefusalKind Kind, ReplicaId? LeaderHint)
+    : DriverEffect;
 
 /// <summary>The only answer to a call of <see cref="RaftDriver.ChangeMembers"/>.</summary>
 internal sealed record AnswerMembership(MembershipTag Tag, MembershipAnswer Answer) : DriverEffect;

@@ -234,8 +234,8 @@ internal sealed class RaftDriver
         }
     }
 
-    /// <summary>The configured <see cref="DriverOptions.ProposalBytesMax"/>, lowered to fit the memory that the node has
-    /// left.</summary>
+    /// <summary>The configured <see cref="DriverOptions.ProposalBytesMax"/>, lowered to fit the memory that the node
+    /// has left.</summary>
     internal long ProposalBytesMax => parts.Options.ProposalBytesMax;
 
     /// <inheritdoc cref="Compaction.IsFarBehind"/>

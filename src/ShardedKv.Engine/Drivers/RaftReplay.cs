@@ -95,7 +95,8 @@ internal sealed class RaftReplay(ReplicaId self, Membership initial)
         var state = new RecoveredState(hardState, log.Start, log.Entries, applied.Index, log.StartMembership);
         var replica = new Replica(options, state, seed);
         return new RaftDriver(
-            new ReplicaComponents(replica, options, state, extent, driverOptions ?? new DriverOptions()), reset, deletable);
+            new ReplicaComponents(replica, options, state, extent, driverOptions ?? new DriverOptions()),
+            reset, deletable);
     }
 
     private static void Check(bool condition, string fault)

@@ -48,7 +48,8 @@ internal abstract record Restart
             "stop the node, check its disk, and run `skv repair`, which rewrites the data that is still readable"),
         StopCause.JournalDamaged => new Repair(
             "stop the node, check its disk, and run `skv repair`, which reports what was lost"),
-        StopCause.Broken => new Repair("report this as a bug and include this node's log; restart the node to try again"),
+        StopCause.Broken =>
+            new Repair("report this as a bug and include this node's log; restart the node to try again"),
         _ => throw new ArgumentOutOfRangeException(nameof(end), end, "unknown reason for a replica to stop"),
     };
 

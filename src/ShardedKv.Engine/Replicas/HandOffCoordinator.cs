@@ -48,8 +48,8 @@ internal sealed class HandOffCoordinator(HandOffOptions options, Func<MonotonicT
         }
     }
 
-    /// <param name="raftDriver">The replica. Copies may use half of its limit on proposal bytes, which leaves the other half
-    /// to clients.</param>
+    /// <param name="raftDriver">The replica. Copies may use half of its limit on proposal bytes, which leaves the other
+    /// half to clients.</param>
     public void Tick(RaftDriver raftDriver, MonotonicTime now)
     {
         driver.MemoryBudgetBytes = raftDriver.ProposalBytesMax / 2;

@@ -118,7 +118,8 @@ internal sealed class ShardSource<TOrigin>(
     private ReadShard<TOrigin> BeginRead(TOrigin origin, GroupId by, HandOffMessage question, MonotonicTime now)
     {
         reads++;
-        return new ReadShard<TOrigin>(origin, by, question with { Slowdown = slowdownAt(now) }, driver.LogFor(question));
+        return new ReadShard<TOrigin>(
+            origin, by, question with { Slowdown = slowdownAt(now) }, driver.LogFor(question));
     }
 
     private static PullRefused Refusal(HandOffMessage question, PullRefusal reason)

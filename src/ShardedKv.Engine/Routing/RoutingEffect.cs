@@ -8,4 +8,5 @@ namespace ShardedKv.Engine.Routing;
 /// <param name="Request">The request to send or answer.</param>
 /// <param name="Target">The node to send to; null if <paramref name="Reply"/> is set.</param>
 /// <param name="Reply">The final reply; null if <paramref name="Target"/> is set.</param>
-internal readonly record struct RoutingEffect<TClient>(PendingRequest<TClient> Request, NodeName? Target, KvReply? Reply);
+internal readonly record struct RoutingEffect<TClient>(
+    PendingRequest<TClient> Request, NodeName? Target, KvReply? Reply);

@@ -15,7 +15,8 @@ internal sealed class DataStore(IKvStore store, IKvStore cluster) : IKvStore, IS
     /// <summary>Is told how many keys each transaction has deleted or written, for the progress.</summary>
     public Action<long>? Wrote { get; set; }
 
-    public Task<int?> GetLevelAsync(CancellationToken cancellation) => IStoreInternals.Of(cluster).GetLevelAsync(cancellation);
+    public Task<int?> GetLevelAsync(CancellationToken cancellation) =>
+        IStoreInternals.Of(cluster).GetLevelAsync(cancellation);
 
     public async Task<KvReply> AskAsync(
         KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default)

@@ -37,7 +37,8 @@ internal sealed class ClientDoor(ShardedKvClientNode client) : IStoreDoor, IStor
         }
     }
 
-    public Task<int?> GetLevelAsync(CancellationToken cancellation) => IStoreInternals.Of(client.Store).GetLevelAsync(cancellation);
+    public Task<int?> GetLevelAsync(CancellationToken cancellation) =>
+        IStoreInternals.Of(client.Store).GetLevelAsync(cancellation);
 
     public Task<byte[]> MetricsAsync() => _metrics.CollectAsync();
 

@@ -52,7 +52,9 @@ internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings, b
                 context.IsLast();
             }
 
-            await (hasSpace ? CheckAsync(context, target, fault) : context.ProblemAsync(BusyProblems.TooManyClients).AsTask())
+            await (hasSpace
+                    ? CheckAsync(context, target, fault)
+                    : context.ProblemAsync(BusyProblems.TooManyClients).AsTask())
                 .ConfigureAwait(false);
         }
         catch (NoMemoryException)

@@ -48,7 +48,8 @@ internal static class NodeFile
         var folder = Path.GetDirectoryName(file)!;
         try
         {
-            return HoconParser.Parse(string.Join('\n', lines.Prepend(text)), (kind, name) => IncludeAsync(kind, name, folder));
+            return HoconParser.Parse(
+                string.Join('\n', lines.Prepend(text)), (kind, name) => IncludeAsync(kind, name, folder));
         }
         catch (Exception failure) when (failure is HoconParserException or HoconException)
         {

@@ -64,7 +64,9 @@ internal sealed class JobWatch
         JobSurvey? survey = null;
         try
         {
-            var now = _time is { } time ? TimeBounds.Of(time) : await IStoreInternals.Of(store).GetTimeAsync().ConfigureAwait(false);
+            var now = _time is { } time
+                ? TimeBounds.Of(time)
+                : await IStoreInternals.Of(store).GetTimeAsync().ConfigureAwait(false);
             var calls = new StoreCalls(store, ReadTimeout, stop);
             survey = await JobSurvey.ReadAsync(calls, now?.Earliest.UtcTicks ?? DateTime.UtcNow.Ticks)
                 .ConfigureAwait(false);

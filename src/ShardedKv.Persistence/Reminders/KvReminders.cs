@@ -185,7 +185,8 @@ public sealed class KvReminders
         var store = await StoreAsync(cancellation).ConfigureAwait(false);
         var retries = new RetryLoop(RetryPolicy.Default, store.Timeout);
         TimeBounds? now = Options.Time is { } time ? TimeBounds.Of(time) : null;
-        while ((now ??= await IStoreInternals.Of(store).GetTimeAsync().WaitAsync(cancellation).ConfigureAwait(false)) is null)
+        var internals = IStoreInternals.Of(store);
+        while ((now ??= await internals.GetTimeAsync().WaitAsync(cancellation).ConfigureAwait(false)) is null)
         {
             var pause = retries.NextPause() ?? throw KvFailures.Of("The reading of the time", new Unavailable(reason));
             await Task.Delay(pause, cancellation).ConfigureAwait(false);

@@ -13,7 +13,8 @@ namespace ShardedKv.Storage.Snapshots;
 /// <param name="Bytes">Of all bodies together.</param>
 /// <param name="Hash">SHA-256 of all bodies in order, in hexadecimal digits. For a checkpoint it is of the files'
 /// headers, which hold their checksums.</param>
-internal sealed record SnapshotManifest(SnapshotId Id, GroupId Group, LogPosition Position, int ChunkBytes, long Bytes, string Hash)
+internal sealed record SnapshotManifest(
+    SnapshotId Id, GroupId Group, LogPosition Position, int ChunkBytes, long Bytes, string Hash)
 {
     /// <summary>The longest body of a chunk that a receiver takes, whatever the source's settings say.</summary>
     public const int ChunkBytesMax = 1024 * 1024;

@@ -41,7 +41,8 @@ internal sealed class MemoryGroup
         var limits = new StoreLimits { Hashing = KeyHashing.Tag };
         var configuration = new Configuration(new ConfigNumber(1), Epoch: 1, InitialPlan.Spread(Shards, [Group]));
         Apply(GroupCommandCodec.Encode(new ApplyConfiguration(configuration, limits)));
-        var placement = new Placement(Group, Version: 1, [new ReplicaPlacement(new ReplicaId(1), Node, new DirectoryId(Guid.NewGuid()))]);
+        var placement = new Placement(
+            Group, Version: 1, [new ReplicaPlacement(new ReplicaId(1), Node, new DirectoryId(Guid.NewGuid()))]);
         _router.Configure(
             new MetaState(
                 new ClusterId(Guid.NewGuid()), limits, Shards, Version: 1, ImmutableSortedDictionary<NodeName, NodeRecord>.Empty, [configuration],

@@ -60,7 +60,8 @@ public sealed class ControllerActorTests
 
     private static async Task<Configuration> ChangeAsync(IActorRef controller, OperationBody change)
     {
-        var done = Assert.IsType<OperationAnswer.Done>(await controller.Ask<OperationAnswer>(change, TestCluster.Patience));
+        var done =
+            Assert.IsType<OperationAnswer.Done>(await controller.Ask<OperationAnswer>(change, TestCluster.Patience));
         return await controller.Ask<Configuration>(new QueryConfiguration(done.Number.Value), TestCluster.Patience);
     }
 

@@ -31,7 +31,8 @@ public sealed class PeerLinkTests : IAsyncDisposable
         var seen = _replica.Writer;
         var replica = _hosted = _system.ActorOf(Props.Create(() => new Probe(seen)));
         _peer = _system.ActorOf(Props.Create(() => new Probe(Channel.CreateUnbounded<object>().Writer)));
-        var ours = new PeerIdentity(new NodeName("n1"), new DirectoryId(new Guid(1, 0, 0, new byte[8])), Cluster(1), "h:1", "");
+        var ours = new PeerIdentity(
+            new NodeName("n1"), new DirectoryId(new Guid(1, 0, 0, new byte[8])), Cluster(1), "h:1", "");
         var options = new PeerLinkOptions(
             ours, new NodeName("n2"), "akka://links/user/nobody", 11, ActorRefs.Nobody,
             new PeerSettings(), () => Volatile.Read(ref _now))

@@ -44,7 +44,8 @@ public sealed class ApplierTests : IAsyncDisposable
         applier.Tell(new ApplyEntry<Caller>(Noop(at.Index.Next()), [], []));
         applier.Tell(new ApplyEntry<Caller>(Noop(at.Index.Next().Next()), [], []));
 
-        Assert.Equal(StopCause.StoreRefused, Assert.IsType<StoreEvent.Failed>(await told.Reader.ReadAsync(patience.Token)).End);
+        Assert.Equal(
+            StopCause.StoreRefused, Assert.IsType<StoreEvent.Failed>(await told.Reader.ReadAsync(patience.Token)).End);
         await _system.Terminate();
         Assert.False(told.Reader.TryRead(out _));
         Assert.Equal(at, At(store));

@@ -46,7 +46,8 @@ public sealed class LifeEndTests
         Assert.Equal(StopCause.StoreDamaged, StoreFailures.EndOf(new StoreException(StoreFailure.Corrupt, "store.db", "damage")));
         Assert.Equal(StopCause.StoreUnknown, StoreFailures.EndOf(new CoreFormatException("no row")));
         Assert.Equal(StopCause.StoreUnknown, StoreFailures.EndOf(new StoreException(StoreFailure.UnknownFormat, "store.db", "format 9")));
-        Assert.Equal(StopCause.StoreRefused, StoreFailures.EndOf(new StoreException(StoreFailure.DiskFull, "store.db", "full")));
+        Assert.Equal(
+            StopCause.StoreRefused, StoreFailures.EndOf(new StoreException(StoreFailure.DiskFull, "store.db", "full")));
         Assert.Equal(StopCause.Broken, StoreFailures.EndOf(new InvalidOperationException()));
     }
 }

@@ -56,7 +56,8 @@ public sealed class ShardedKvSerializerTests : IDisposable
         Assert.Equal(hello, _serializer.FromBinary(_serializer.ToBinary(hello), "H1"));
         var zoned = hello with { Identity = hello.Identity with { Zone = "z1" } };
         Assert.Equal(zoned, _serializer.FromBinary(_serializer.ToBinary(zoned), "H1"));
-        var slow = hello with { Disk = new DiskReport(HasSpace: false, TimeSpan.FromMilliseconds(300)) { IsStopping = true } };
+        var slow =
+            hello with { Disk = new DiskReport(HasSpace: false, TimeSpan.FromMilliseconds(300)) { IsStopping = true } };
         Assert.Equal(slow, _serializer.FromBinary(_serializer.ToBinary(slow), "H1"));
         var closed = hello with { Disk = DiskReport.Fine with { LastPoint = Engine.Drivers.LastPointStep.Closed } };
         Assert.Equal(closed, _serializer.FromBinary(_serializer.ToBinary(closed), "H1"));

@@ -35,7 +35,8 @@ public class BenchRunTests
         Assert.Equal("not the store's answer", await connection.PutAsync(42, default));
         Assert.Null(await connection.GetAsync(7, default));
 
-        Assert.Matches("(?s)^PUT /store/v1/kv/bench-0000000042 .*abcGET /store/v1/kv/bench-0000000007 ", server.Received);
+        Assert.Matches(
+            "(?s)^PUT /store/v1/kv/bench-0000000042 .*abcGET /store/v1/kv/bench-0000000007 ", server.Received);
     }
 
     [Fact]

@@ -93,17 +93,6 @@ public sealed class FailureTests
     }
 
     [Fact]
-    public async Task A_cluster_without_request_ids_gets_the_write_once_without_one()
-    {
-        _store.AnswerNext(new Rejected(RejectReason.FeatureLevel, "not yet"));
-        _store.LoseNextAnswer();
-
-        await Assert.ThrowsAsync<KvOutcomeUnknownException>(() => _store.IncrementAsync("k"));
-
-        Assert.Equal(1, await _store.GetAsync<int>("k"));
-    }
-
-    [Fact]
     public async Task Writes_over_http_do_not_fill_a_shards_table_of_ids()
     {
         await using var node = await StoreInProcess.StartAsync(shards: 1, limits: new() { SessionsMax = 20 });

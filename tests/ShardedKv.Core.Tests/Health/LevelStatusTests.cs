@@ -29,7 +29,8 @@ public sealed class LevelStatusTests
     [Fact]
     public void A_node_that_was_rolled_back_too_late_is_not_ready_and_has_to_be_upgraded()
     {
-        var health = HealthEvaluator.Of(With(Upgraded with { SupportedLevel = 50, Version = "1" }) with { FeatureLevel = 51 });
+        var health =
+            HealthEvaluator.Of(With(Upgraded with { SupportedLevel = 50, Version = "1" }) with { FeatureLevel = 51 });
 
         Assert.EndsWith("1 of 2 nodes are ready", health.Summary, StringComparison.Ordinal);
         Assert.Contains(health.Findings, one => one.Code == "node-not-ready" && one.Text.Contains("level 51"));

@@ -16,10 +16,12 @@ internal sealed class RawBenchConnection(Uri address, IRequestForm form, SslClie
     private HttpConnection? _connection;
 
     /// <inheritdoc />
-    public ValueTask<string?> PutAsync(int key, CancellationToken cancellation) => TryAsync(form.Put(key), false, cancellation);
+    public ValueTask<string?> PutAsync(int key, CancellationToken cancellation) =>
+        TryAsync(form.Put(key), false, cancellation);
 
     /// <inheritdoc />
-    public ValueTask<string?> GetAsync(int key, CancellationToken cancellation) => TryAsync(form.Get(key), true, cancellation);
+    public ValueTask<string?> GetAsync(int key, CancellationToken cancellation) =>
+        TryAsync(form.Get(key), true, cancellation);
 
     /// <inheritdoc />
     public void Dispose() => _connection?.Dispose();

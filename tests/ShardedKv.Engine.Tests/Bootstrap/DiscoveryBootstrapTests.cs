@@ -9,7 +9,7 @@ public sealed class DiscoveryBootstrapTests
     [Fact]
     public void Three_that_see_each_other_begin_at_once_with_the_same_first_nodes()
     {
-        var world = new GatheringWorld(seed: 1, total: 3, nodes: 3) { IsCalm = true };
+        var world = new FormationWorld(seed: 1, total: 3, nodes: 3) { IsCalm = true };
 
         world.RunUntil(() => world.Decided.Count() == 3, seconds: 3);
 
@@ -19,7 +19,7 @@ public sealed class DiscoveryBootstrapTests
     [Fact]
     public void Two_of_three_begin_without_the_third_which_joins_them_later()
     {
-        var world = new GatheringWorld(seed: 1, total: 3, nodes: 3) { IsCalm = true };
+        var world = new FormationWorld(seed: 1, total: 3, nodes: 3) { IsCalm = true };
         world.Stop(2);
 
         world.RunFor(seconds: 9);
@@ -36,7 +36,7 @@ public sealed class DiscoveryBootstrapTests
     [Fact]
     public void The_founders_neither_count_a_read_only_node_nor_wait_for_it_and_it_learns_who_they_are()
     {
-        var world = new GatheringWorld(seed: 1, total: 3, nodes: 4, readOnly: 1) { IsCalm = true };
+        var world = new FormationWorld(seed: 1, total: 3, nodes: 4, readOnly: 1) { IsCalm = true };
 
         world.RunUntil(() => world.Decided.Count() == 4, seconds: 3);
 
@@ -46,7 +46,7 @@ public sealed class DiscoveryBootstrapTests
     [Theory, InlineData(1, 1, 1), InlineData(3, 3, 3), InlineData(3, 3, 2)]
     public void Read_only_nodes_make_up_no_majority_of_founders(int total, int nodes, int readOnly)
     {
-        var world = new GatheringWorld(seed: 1, total, nodes, readOnly) { IsCalm = true };
+        var world = new FormationWorld(seed: 1, total, nodes, readOnly) { IsCalm = true };
 
         world.RunFor(seconds: 60);
 
@@ -57,7 +57,7 @@ public sealed class DiscoveryBootstrapTests
     [Fact]
     public void A_minority_waits_for_ever_and_says_for_what()
     {
-        var world = new GatheringWorld(seed: 1, total: 5, nodes: 2) { IsCalm = true };
+        var world = new FormationWorld(seed: 1, total: 5, nodes: 2) { IsCalm = true };
 
         world.RunFor(seconds: 600);
 
@@ -68,7 +68,7 @@ public sealed class DiscoveryBootstrapTests
     [Fact]
     public void More_nodes_than_were_stated_begin_one_cluster_too()
     {
-        var world = new GatheringWorld(seed: 1, total: 3, nodes: 4) { IsCalm = true };
+        var world = new FormationWorld(seed: 1, total: 3, nodes: 4) { IsCalm = true };
 
         world.RunUntil(() => world.Decided.Count() == 4, seconds: 3);
 
@@ -78,7 +78,7 @@ public sealed class DiscoveryBootstrapTests
     [Fact]
     public void Nodes_that_came_back_elsewhere_find_each_other_before_they_begin()
     {
-        var world = new GatheringWorld(seed: 1, total: 3, nodes: 3) { IsCalm = true };
+        var world = new FormationWorld(seed: 1, total: 3, nodes: 3) { IsCalm = true };
         world.RunUntil(() => world.Decided.Count() == 3, seconds: 3);
 
         world.MoveAll();
@@ -94,7 +94,7 @@ public sealed class DiscoveryBootstrapTests
     {
         for (var seed = 0; seed < 200; seed++)
         {
-            var world = new GatheringWorld(seed, total: 3, nodes: 6) { IsCalm = true };
+            var world = new FormationWorld(seed, total: 3, nodes: 6) { IsCalm = true };
             Array.ForEach([3, 4, 5], world.Stop);
             world.RunFor(seconds: 15);
             Assert.Equal(["n1 n2 n3", "n1 n2 n3", "n1 n2 n3"], world.Decided);
@@ -138,7 +138,7 @@ public sealed class DiscoveryBootstrapTests
     {
         for (var seed = 0; seed < 150; seed++)
         {
-            var world = new GatheringWorld(seed, total, nodes: total);
+            var world = new FormationWorld(seed, total, nodes: total);
 
             world.RunFor(seconds: 40);
             world.CalmDown();

@@ -71,7 +71,8 @@ public sealed class ControllerPlannerTests
         ControllerFacts Told(params int[] levels) => new() { FeatureLevels = nodes.Zip(levels).ToDictionary(told => told.First, told => told.Second) };
 
         Assert.Null(controller.Next(facts: Told([.. nodes.Skip(1).Select(_ => FeatureLevels.Known)])));
-        Assert.Null(controller.Next(facts: Told([FeatureLevels.Oldest, .. nodes.Skip(1).Select(_ => FeatureLevels.Known)])));
+        Assert.Null(
+            controller.Next(facts: Told([FeatureLevels.Oldest, .. nodes.Skip(1).Select(_ => FeatureLevels.Known)])));
         var raise = Assert.IsType<RaiseLevel>(controller.Next(facts: Told([FeatureLevels.Oldest + 1, .. nodes.Skip(1).Select(_ => FeatureLevels.Known)])));
         Assert.Equal(FeatureLevels.Oldest + 1, raise.FeatureLevel);
         Assert.IsType<MetaConflict>(controller.Meta.Apply(raise with { Request = controller.Meta.NewRequest(), Epoch = raise.Epoch - 1 }));

@@ -52,7 +52,8 @@ public sealed class ReadOnlyControlTests
     {
         Assert.Matches(
             "n4 .*read-only", OperationRules.RefusalOnSubmission(fleet.State, new Join([[First, Reader.Name]])));
-        Assert.Matches("4 replicas.* 3,.*read-only", OperationRules.RefusalOnSubmission(fleet.State, new JoinAuto(1, 4)));
+        Assert.Matches(
+            "4 replicas.* 3,.*read-only", OperationRules.RefusalOnSubmission(fleet.State, new JoinAuto(1, 4)));
         Assert.Matches("g0 .*3 replicas.*none",
             OperationRules.RefusalOnSubmission(fleet.State, new Drain([.. fleet.State.VotingNodes.Keys])));
     }

@@ -39,8 +39,10 @@ public sealed class UpgradeGateTests
         var nodes = _old.Nodes.Keys.Zip(levels).ToList();
         var facts = _fleet.Facts with
         {
-            FeatureLevels = nodes.Where(node => node.Second > 0).ToDictionary(node => node.First, node => node.Second!.Value),
-            GoneFor = nodes.Where(node => node.Second is null).ToDictionary(node => node.First, _ => TimeSpan.FromDays(1)),
+            FeatureLevels =
+                nodes.Where(node => node.Second > 0).ToDictionary(node => node.First, node => node.Second!.Value),
+            GoneFor =
+                nodes.Where(node => node.Second is null).ToDictionary(node => node.First, _ => TimeSpan.FromDays(1)),
             AgreedLevels = nodes.ToDictionary(node => node.First, _ => 0),
         };
 
@@ -60,7 +62,8 @@ public sealed class UpgradeGateTests
 
         Assert.Equal((false, false), (_node.Upgrade.IsListening, _node.Upgrade.IsOpen));
         Assert.Contains($"from feature level {Old} to {Oldest}", _node.Upgrade.WaitingFor, StringComparison.Ordinal);
-        Assert.All(Effects(), effect => Assert.True(effect is ClusterEffect.Tell { Kind: ClusterMessageKind.AskState }));
+        Assert.All(
+            Effects(), effect => Assert.True(effect is ClusterEffect.Tell { Kind: ClusterMessageKind.AskState }));
     }
 
     [Fact]
@@ -99,7 +102,8 @@ public sealed class UpgradeGateTests
         node.Tick();
 
         Assert.NotNull(node.Upgrade.Refusal);
-        Assert.DoesNotContain(Effects(node), effect => effect is ClusterEffect.Tell { Kind: ClusterMessageKind.Propose });
+        Assert.DoesNotContain(
+            Effects(node), effect => effect is ClusterEffect.Tell { Kind: ClusterMessageKind.Propose });
     }
 
     private void Pass(int seconds, params NodeName[] there)

@@ -51,7 +51,8 @@ public sealed class BoundedReadTests
         driver.Tick(new MonotonicTime(6001), new LogTime(1));
         Drive.AllOf(driver);
 
-        driver.Receive(new ReadIndexReply(question.Request, new LogIndex(1)) { From = Second, To = Self, Term = new Term(1) });
+        driver.Receive(
+            new ReadIndexReply(question.Request, new LogIndex(1)) { From = Second, To = Self, Term = new Term(1) });
 
         var refused = Assert.Single(Drive.Drain(driver).OfType<RefuseReads>());
         Assert.Equal((new ReadTag(1), RefusalKind.TooStale), (Assert.Single(refused.Tags), refused.Kind));
@@ -65,7 +66,8 @@ public sealed class BoundedReadTests
         var question = Assert.Single(Sent<RequestReadIndex>(Drive.Drain(driver)));
 
         driver.TimeIs(new MonotonicTime(6001));
-        driver.Receive(new ReadIndexReply(question.Request, new LogIndex(1)) { From = Second, To = Self, Term = new Term(1) });
+        driver.Receive(
+            new ReadIndexReply(question.Request, new LogIndex(1)) { From = Second, To = Self, Term = new Term(1) });
 
         var refused = Assert.Single(Drive.Drain(driver).OfType<RefuseReads>());
         Assert.Equal((new ReadTag(1), RefusalKind.TooStale), (Assert.Single(refused.Tags), refused.Kind));
@@ -93,12 +95,14 @@ public sealed class BoundedReadTests
         driver.Read(new ReadTag(3), ReadMode.Bounded(TimeSpan.FromMilliseconds(200)), new MonotonicTime(1500));
         Assert.Empty(Drive.Drain(driver));
 
-        driver.Receive(new ReadIndexReply(question.Request, new LogIndex(1)) { From = Second, To = Self, Term = new Term(1) });
+        driver.Receive(
+            new ReadIndexReply(question.Request, new LogIndex(1)) { From = Second, To = Self, Term = new Term(1) });
 
         var effects = Drive.Drain(driver);
         Assert.Equal([new ReadTag(1), new ReadTag(2)], Assert.Single(effects.OfType<ServeReads>()).Tags.ToArray());
         var next = Assert.Single(Sent<RequestReadIndex>(effects));
-        driver.Receive(new ReadIndexReply(next.Request, new LogIndex(1)) { From = Second, To = Self, Term = new Term(1) });
+        driver.Receive(
+            new ReadIndexReply(next.Request, new LogIndex(1)) { From = Second, To = Self, Term = new Term(1) });
         Assert.Equal([new ReadTag(3)], Assert.Single(Drive.Drain(driver).OfType<ServeReads>()).Tags.ToArray());
     }
 
@@ -144,7 +148,8 @@ public sealed class BoundedReadTests
         driver.Read(new ReadTag(1), FiveSeconds, new MonotonicTime(1000));
         Drive.Drain(driver);
 
-        driver.Receive(new AppendEntries(Position(1, 1), [], new LogIndex(1), 0) { From = Third, To = Self, Term = new Term(2) });
+        driver.Receive(
+            new AppendEntries(Position(1, 1), [], new LogIndex(1), 0) { From = Third, To = Self, Term = new Term(2) });
 
         var refused = Assert.Single(Drive.AllOf(driver).OfType<RefuseReads>());
         Assert.Equal((new ReadTag(1), RefusalKind.TooStale), (Assert.Single(refused.Tags), refused.Kind));
@@ -180,6 +185,7 @@ public sealed class BoundedReadTests
     private static void Answer(RaftDriver driver, long index)
     {
         var question = Assert.Single(Sent<RequestReadIndex>(Drive.Drain(driver)));
-        driver.Receive(new ReadIndexReply(question.Request, new LogIndex(index)) { From = Second, To = Self, Term = new Term(1) });
+        driver.Receive(
+            new ReadIndexReply(question.Request, new LogIndex(index)) { From = Second, To = Self, Term = new Term(1) });
     }
 }

@@ -106,7 +106,8 @@ public sealed class CompactionCrashTests
 
         replica.Driver.Receive(Append(1, Position(5, 1), 7, Normal(6, 1), Normal(7, 1), Normal(8, 1)));
         replica.Run();
-        replica.Driver.Receive(new RequestVote(Position(99, 1)) { From = Second, To = Self, Term = new Term(2), Transfer = true });
+        replica.Driver.Receive(
+            new RequestVote(Position(99, 1)) { From = Second, To = Self, Term = new Term(2), Transfer = true });
         replica.Run();
         Assert.Equal(new Term(2), replica.Driver.Status.Term);
         Assert.Equal(7, replica.Journal.Events.Count);

@@ -77,7 +77,8 @@ public sealed class CompactionTests
         Assert.Empty(Drive.Drain(driver));
         driver.AppliedUpTo(new LogIndex(6));
 
-        Assert.Equal(new Compact(Position(4, 1), Three), Assert.Single(Drive.Drain(driver).OfType<WriteJournal>()).Event.Start);
+        Assert.Equal(
+            new Compact(Position(4, 1), Three), Assert.Single(Drive.Drain(driver).OfType<WriteJournal>()).Event.Start);
     }
 
     [Fact]
@@ -89,7 +90,8 @@ public sealed class CompactionTests
 
         driver.StoreDurable(new LogIndex(20));
 
-        Assert.Equal(new Compact(Position(16, 1), Three), Assert.Single(Drive.Drain(driver).OfType<WriteJournal>()).Event.Start);
+        Assert.Equal(
+            new Compact(Position(16, 1), Three), Assert.Single(Drive.Drain(driver).OfType<WriteJournal>()).Event.Start);
     }
 
     [Fact]
@@ -121,7 +123,8 @@ public sealed class CompactionTests
 
         driver.StoreDurable(new LogIndex(6));
 
-        Assert.Equal(new Compact(Position(4, 1), Three), Assert.Single(Drive.AllOf(driver).OfType<WriteJournal>()).Event.Start);
+        Assert.Equal(
+            new Compact(Position(4, 1), Three), Assert.Single(Drive.AllOf(driver).OfType<WriteJournal>()).Event.Start);
     }
 
     [Fact]
@@ -135,7 +138,8 @@ public sealed class CompactionTests
 
         driver.StoreDurable(new LogIndex(7));
 
-        Assert.Equal(new Compact(Position(5, 1), learns), Assert.Single(Drive.AllOf(driver).OfType<WriteJournal>()).Event.Start);
+        Assert.Equal(
+            new Compact(Position(5, 1), learns), Assert.Single(Drive.AllOf(driver).OfType<WriteJournal>()).Event.Start);
         Assert.Equal(Three, driver.Status.Membership);
     }
 

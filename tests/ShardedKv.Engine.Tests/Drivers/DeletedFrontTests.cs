@@ -17,7 +17,8 @@ public sealed class DeletedFrontTests
         var replay = new RaftReplay(Self, Three);
 
         replay.Add(Numbered(7), new ReplicaEvent(new HardState(new Term(4), Third), [], new LogReset(Position(20, 4), learns)));
-        var driver = replay.Finish(new StoreState(Position(20, 4), learns), new ReplicaOptions { Self = Self }, seed: 1);
+        var driver =
+            replay.Finish(new StoreState(Position(20, 4), learns), new ReplicaOptions { Self = Self }, seed: 1);
 
         Assert.Equal((Position(20, 4), Position(20, 4)), (driver.Status.LogStart, driver.Status.LastLog));
         Assert.Equal((new Term(4), learns), (driver.Status.Term, driver.Status.Membership));
@@ -62,7 +63,8 @@ public sealed class DeletedFrontTests
         Damaged(1, Event([1]), Event([3]));
         Damaged(4, Event([6]), Event([8]));
 
-        static void Damaged(long first, params ReplicaEvent[] events) => Assert.Throws<ReplayException>(() => Read(first, events));
+        static void Damaged(long first, params ReplicaEvent[] events) =>
+            Assert.Throws<ReplayException>(() => Read(first, events));
     }
 
     [Fact]

@@ -80,7 +80,8 @@ public sealed class DiskFaultTests
 
     [Theory]
     [InlineData(false), InlineData(true)]
-    public void After_a_failed_write_nothing_is_acknowledged_and_the_next_life_goes_by_what_is_on_disk(bool reachedTheDisk)
+    public void After_a_failed_write_nothing_is_acknowledged_and_the_next_life_goes_by_what_is_on_disk(
+        bool reachedTheDisk)
     {
         var replica = new DurableReplica();
         replica.Driver.Receive(Append(1, LogPosition.Zero, 0, Normal(1, 1)));

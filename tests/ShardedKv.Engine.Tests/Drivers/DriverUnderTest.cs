@@ -17,7 +17,8 @@ internal static class DriverUnderTest
     public static readonly Membership Three = Membership.Of(Self, Second, Third);
 
     public static RaftDriver Fresh(DriverOptions? options = null, ReplicaOptions? raft = null) =>
-        new RaftReplay(Self, Three).Finish(StoreState.Empty, raft ?? new ReplicaOptions { Self = Self }, seed: 1, options);
+        new RaftReplay(Self, Three).Finish(
+            StoreState.Empty, raft ?? new ReplicaOptions { Self = Self }, seed: 1, options);
 
     /// <summary>Of term 1, with its Noop at 1 committed and applied, and no write out.</summary>
     public static RaftDriver Leader(DriverOptions? options = null, ReplicaOptions? raft = null)
@@ -47,7 +48,8 @@ internal static class DriverUnderTest
         Drive.AllOf(driver);
     }
 
-    /// <summary>The follower lacks <paramref name="previous"/>, and says that its log may agree before <paramref name="next"/>.</summary>
+    /// <summary>The follower lacks <paramref name="previous"/>, and says that its log may agree before
+    /// <paramref name="next"/>.</summary>
     public static void Reject(RaftDriver driver, ReplicaId from, long previous, long next) =>
         driver.Receive(new AppendRejected(new LogIndex(previous), new LogPosition(new LogIndex(next), Term.Zero), 0)
         {
@@ -57,7 +59,8 @@ internal static class DriverUnderTest
         });
 
     public static void Acknowledge(RaftDriver driver, ReplicaId from, long match, long round = 0) =>
-        driver.Receive(new AppendAccepted(new LogIndex(match), round) { From = from, To = Self, Term = driver.Status.Term });
+        driver.Receive(
+            new AppendAccepted(new LogIndex(match), round) { From = from, To = Self, Term = driver.Status.Term });
 
     /// <summary>The second answers every append that is on its way with its round.</summary>
     public static void AnswerRound(RaftDriver driver)
@@ -72,10 +75,12 @@ internal static class DriverUnderTest
         where T : Message => effects.OfType<Send>().Select(send => send.Message).OfType<T>();
 
     /// <summary>From the second.</summary>
-    public static AppendEntries Append(long term, LogPosition previous, long commit, params ImmutableArray<Entry> entries) =>
+    public static AppendEntries Append(
+        long term, LogPosition previous, long commit, params ImmutableArray<Entry> entries) =>
         new(previous, entries, new LogIndex(commit), 0) { From = Second, To = Self, Term = new Term(term) };
 
-    public static Entry Noop(long index, long term) => new(new LogIndex(index), new Term(term), EntryKind.Noop, default);
+    public static Entry Noop(long index, long term) =>
+        new(new LogIndex(index), new Term(term), EntryKind.Noop, default);
 
     public static Entry Normal(long index, long term, int bytes = 1) =>
         new(new LogIndex(index), new Term(term), EntryKind.Normal, new byte[bytes]);

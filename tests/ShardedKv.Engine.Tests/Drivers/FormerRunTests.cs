@@ -7,7 +7,8 @@ using static ShardedKv.Engine.Tests.Drivers.DriverUnderTest;
 
 namespace ShardedKv.Engine.Tests.Drivers;
 
-/// <summary>A replica was removed, and its node is added again, empty, under a new number. Late messages of the former life.</summary>
+/// <summary>A replica was removed, and its node is added again, empty, under a new number. Late messages of the former
+/// life.</summary>
 public sealed class FormerRunTests
 {
     private static readonly ReplicaId Former = new(3);

@@ -50,7 +50,8 @@ public sealed class GroupDisksTests
     public void A_quick_disk_says_the_same_whatever_it_takes_exactly()
     {
         Assert.Equal(DiskReport.Fine, DiskReport.Of(hasSpace: true, TimeSpan.FromMilliseconds(19)));
-        Assert.Equal(TimeSpan.FromMilliseconds(40), DiskReport.Of(hasSpace: true, TimeSpan.FromMilliseconds(59)).WriteTime);
+        Assert.Equal(
+            TimeSpan.FromMilliseconds(40), DiskReport.Of(hasSpace: true, TimeSpan.FromMilliseconds(59)).WriteTime);
     }
 
     internal static GroupDisks Of(string disks) => Parse(disks).Known;

@@ -6,7 +6,8 @@ using static ShardedKv.Engine.Tests.Drivers.DriverUnderTest;
 
 namespace ShardedKv.Engine.Tests.Drivers;
 
-/// <summary>A leader whose own journal hangs while its followers' do not. The longest election timeout is ten ticks.</summary>
+/// <summary>A leader whose own journal hangs while its followers' do not. The longest election timeout is ten
+/// ticks.</summary>
 public sealed class HungJournalTests
 {
     private int _tick;

@@ -81,7 +81,8 @@ public sealed class InstallCrashTests
     private static DurableReplica CrashedAt(CrashPoint at, out bool acknowledged)
     {
         var replica = new DurableReplica();
-        replica.Driver.Receive(Append(1, LogPosition.Zero, 2, Normal(1, 1), Normal(2, 1), Normal(3, 1), Normal(4, 1), Normal(5, 1)));
+        replica.Driver.Receive(
+            Append(1, LogPosition.Zero, 2, Normal(1, 1), Normal(2, 1), Normal(3, 1), Normal(4, 1), Normal(5, 1)));
         replica.Run();
         Point(replica);
         var sent = new List<DriverEffect>();

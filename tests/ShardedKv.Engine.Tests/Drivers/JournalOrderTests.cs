@@ -29,7 +29,8 @@ public sealed class JournalOrderTests
     public void An_acknowledgement_leaves_only_after_the_write_of_its_entries()
     {
         var driver = Fresh();
-        driver.Receive(Append(1, LogPosition.Zero, 0, new Entry(new LogIndex(1), new Term(1), EntryKind.Noop, default)));
+        driver.Receive(
+            Append(1, LogPosition.Zero, 0, new Entry(new LogIndex(1), new Term(1), EntryKind.Noop, default)));
 
         var effects = Drive.Drain(driver);
         var writes = effects.OfType<WriteJournal>().ToList();

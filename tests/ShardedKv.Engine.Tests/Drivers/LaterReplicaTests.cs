@@ -6,7 +6,8 @@ using static ShardedKv.Engine.Tests.Drivers.DriverUnderTest;
 
 namespace ShardedKv.Engine.Tests.Drivers;
 
-/// <summary>A replica that was added later begins, like all, with the group's founders as its members, and is none of them.</summary>
+/// <summary>A replica that was added later begins, like all, with the group's founders as its members, and is none of
+/// them.</summary>
 public sealed class LaterReplicaTests
 {
     private static readonly ReplicaId Later = new(4);
@@ -29,5 +30,6 @@ public sealed class LaterReplicaTests
         Assert.Equal((ReplicaRole.Follower, Term.Zero), (driver.Status.Role, driver.Status.Term));
     }
 
-    private static RaftDriver Begun() => new RaftReplay(Later, Three).Finish(StoreState.Empty, new ReplicaOptions { Self = Later }, seed: 1, null);
+    private static RaftDriver Begun() =>
+        new RaftReplay(Later, Three).Finish(StoreState.Empty, new ReplicaOptions { Self = Later }, seed: 1, null);
 }

@@ -7,7 +7,8 @@ using static ShardedKv.Engine.Tests.Drivers.DriverUnderTest;
 
 namespace ShardedKv.Engine.Tests.Drivers;
 
-/// <summary>Elections take five to ten ticks; disks are written as in <see cref="GroupDisksTests"/>, the leader's first.</summary>
+/// <summary>Elections take five to ten ticks; disks are written as in <see cref="GroupDisksTests"/>, the leader's
+/// first.</summary>
 public sealed class LeaderDiskTests
 {
     private int _tick;
@@ -135,7 +136,8 @@ public sealed class LeaderDiskTests
     /// <summary>Ten ticks are the longest timeout, and two more of them pass.</summary>
     [Theory]
     [InlineData("0 0 0", 5, 10), InlineData("full 0 0", 25, 30), InlineData("900 0 0", 25, 30), InlineData("full full full", 5, 10)]
-    public void A_follower_whose_disk_holds_the_group_up_stands_for_election_after_all_others(string disks, int first, int last)
+    public void A_follower_whose_disk_holds_the_group_up_stands_for_election_after_all_others(
+        string disks, int first, int last)
     {
         var driver = Fresh();
         driver.DisksAre(GroupDisksTests.Of(disks));
@@ -168,7 +170,8 @@ public sealed class LeaderDiskTests
         driver.TimeIs(new MonotonicTime(begun + 999));
         Assert.Equal(300, driver.LogLatency.Time.TotalMilliseconds);
         driver.TimeIs(new MonotonicTime(begun + 1500));
-        Assert.Equal((1500, begun + 1500), (driver.LogLatency.Time.TotalMilliseconds, driver.LogLatency.At.Milliseconds));
+        Assert.Equal(
+            (1500, begun + 1500), (driver.LogLatency.Time.TotalMilliseconds, driver.LogLatency.At.Milliseconds));
     }
 
     /// <returns>What the life says that a write takes, after this one.</returns>

@@ -42,7 +42,8 @@ public sealed class LifeBoundTests
         Drive.Drain(driver);
         driver.Receive(Append(1, Position(2, 1), 0, Normal(3, 1)));
 
-        Assert.Equal(Position(3, 1), Assert.Single(Drive.Drain(driver).OfType<WriteJournal>()).Event.Entries[^1].Position);
+        Assert.Equal(
+            Position(3, 1), Assert.Single(Drive.Drain(driver).OfType<WriteJournal>()).Event.Entries[^1].Position);
     }
 
     [Fact]
@@ -67,8 +68,10 @@ public sealed class LifeBoundTests
     public void Options_out_of_their_range_do_not_start()
     {
         Assert.Throws<InvariantException>(() => Fresh(new DriverOptions { ReadsMax = 0 }));
-        Assert.Throws<InvariantException>(() => Fresh(new DriverOptions { Compaction = new CompactionOptions { EntriesMin = 0 } }));
-        Assert.Throws<InvariantException>(() => Fresh(new DriverOptions { Compaction = new CompactionOptions { TailEntriesMax = -1 } }));
+        Assert.Throws<InvariantException>(
+            () => Fresh(new DriverOptions { Compaction = new CompactionOptions { EntriesMin = 0 } }));
+        Assert.Throws<InvariantException>(
+            () => Fresh(new DriverOptions { Compaction = new CompactionOptions { TailEntriesMax = -1 } }));
     }
 
     private static void Round(RaftDriver driver, IEnumerable<DriverEffect> effects)

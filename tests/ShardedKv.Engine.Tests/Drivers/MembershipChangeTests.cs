@@ -26,7 +26,8 @@ public sealed class MembershipChangeTests
         Assert.Equal(TwoVote, driver.Status.Membership);
         Acknowledge(driver, Second, 3);
 
-        Assert.Equal([new AnswerMembership(Tag, new MembershipAnswer.Done())], Drive.AllOf(driver).OfType<AnswerMembership>());
+        Assert.Equal(
+            [new AnswerMembership(Tag, new MembershipAnswer.Done())], Drive.AllOf(driver).OfType<AnswerMembership>());
     }
 
     [Fact]
@@ -38,7 +39,8 @@ public sealed class MembershipChangeTests
         Assert.Empty(Drive.AllOf(driver).OfType<AnswerMembership>());
         Acknowledge(driver, Second, 2);
 
-        Assert.Equal([new AnswerMembership(Tag, new MembershipAnswer.Done())], Drive.AllOf(driver).OfType<AnswerMembership>());
+        Assert.Equal(
+            [new AnswerMembership(Tag, new MembershipAnswer.Done())], Drive.AllOf(driver).OfType<AnswerMembership>());
     }
 
     [Fact]
@@ -93,7 +95,8 @@ public sealed class MembershipChangeTests
         Assert.Empty(Drive.AllOf(driver).OfType<AnswerMembership>());
         driver.Receive(Append(2, Position(3, 2), 4, Change(4, 2, TwoVote)));
 
-        Assert.Equal([new AnswerMembership(Tag, new MembershipAnswer.Done())], Drive.AllOf(driver).OfType<AnswerMembership>());
+        Assert.Equal(
+            [new AnswerMembership(Tag, new MembershipAnswer.Done())], Drive.AllOf(driver).OfType<AnswerMembership>());
     }
 
     [Fact]
@@ -106,7 +109,8 @@ public sealed class MembershipChangeTests
         driver.JournalFailed("disk");
 
         var effects = Drive.Drain(driver);
-        Assert.Equal([new AnswerMembership(Tag, new MembershipAnswer.OutcomeOpen())], effects.OfType<AnswerMembership>());
+        Assert.Equal(
+            [new AnswerMembership(Tag, new MembershipAnswer.OutcomeOpen())], effects.OfType<AnswerMembership>());
         Assert.IsType<Stop>(effects[^1]);
     }
 
@@ -135,8 +139,10 @@ public sealed class MembershipChangeTests
         replay.Add(Numbered(1), new ReplicaEvent(new HardState(new Term(1), null), [Change(1, 1, TwoVote)]));
 
         Assert.Throws<ReplayException>(
-            () => replay.Finish(new StoreState(Position(1, 1), WithFourth), new ReplicaOptions { Self = Self }, seed: 1));
+            () =>
+                replay.Finish(new StoreState(Position(1, 1), WithFourth), new ReplicaOptions { Self = Self }, seed: 1));
     }
 
-    private static string Refusal(AnswerMembership answer) => Assert.IsType<MembershipAnswer.Refused>(answer.Answer).Why.GetType().Name;
+    private static string Refusal(AnswerMembership answer) =>
+        Assert.IsType<MembershipAnswer.Refused>(answer.Answer).Why.GetType().Name;
 }

@@ -46,7 +46,8 @@ public sealed class ProposalTests
     [Fact]
     public void Proposals_before_the_first_tick_wait_for_it_since_an_entry_needs_a_log_time()
     {
-        var driver = new RaftReplay(Self, Membership.Of(Self)).Finish(StoreState.Empty, new ReplicaOptions { Self = Self }, seed: 1);
+        var driver = new RaftReplay(Self, Membership.Of(Self)).Finish(
+            StoreState.Empty, new ReplicaOptions { Self = Self }, seed: 1);
         driver.Campaign();
         Drive.AllOf(driver);
 
@@ -105,7 +106,8 @@ public sealed class ProposalTests
         var refused = effects.OfType<RefuseProposals>().ToList();
         Assert.Equal(2, refused.Count);
         Assert.Equal((new ProposalTag(2), RefusalKind.NotLeader), (Assert.Single(refused[0].Tags), refused[0].Kind));
-        Assert.Equal((new ProposalTag(1), RefusalKind.LeadershipLost), (Assert.Single(refused[1].Tags), refused[1].Kind));
+        Assert.Equal(
+            (new ProposalTag(1), RefusalKind.LeadershipLost), (Assert.Single(refused[1].Tags), refused[1].Kind));
 
         driver.JournalWritten(write.Token);
         foreach (var later in effects.OfType<WriteJournal>())
@@ -160,7 +162,8 @@ public sealed class ProposalTests
         driver.Submit(new ProposalTag(1), new byte[100]);
         driver.Submit(new ProposalTag(2), new byte[1]);
 
-        Assert.Equal(new ProposalTag(2), Assert.Single(Assert.Single(Drive.Drain(driver).OfType<RefuseProposals>()).Tags));
+        Assert.Equal(
+            new ProposalTag(2), Assert.Single(Assert.Single(Drive.Drain(driver).OfType<RefuseProposals>()).Tags));
     }
 
     [Theory]

@@ -110,7 +110,8 @@ public sealed class RaftReplayTests
 
     [Theory]
     [InlineData(3, 1), InlineData(2, 2), InlineData(9, 1)]
-    public void A_journal_that_lacks_the_stores_position_is_reset_to_it_and_takes_no_part_until_that_is_durable(long index, long term)
+    public void A_journal_that_lacks_the_stores_position_is_reset_to_it_and_takes_no_part_until_that_is_durable(
+        long index, long term)
     {
         var replay = new RaftReplay(Self, Three);
         Add(replay, Event(1, At(1, 1), At(2, 1)));
@@ -154,7 +155,8 @@ public sealed class RaftReplayTests
         Assert.True(Votes(driver, candidate: 2, term: 4));
     }
 
-    private static void Add(RaftReplay replay, ReplicaEvent replicaEvent) => replay.Add(replay.Newest.Next(), replicaEvent);
+    private static void Add(RaftReplay replay, ReplicaEvent replicaEvent) =>
+        replay.Add(replay.Newest.Next(), replicaEvent);
 
     private static Entry At(long index, long term) => new(new LogIndex(index), new Term(term), EntryKind.Noop, default);
 
@@ -168,7 +170,8 @@ public sealed class RaftReplayTests
 
     private static bool Votes(RaftDriver driver, long candidate, long term)
     {
-        driver.Receive(new RequestVote(Position(99, term)) { From = new ReplicaId(candidate), To = Self, Term = new Term(term) });
+        driver.Receive(
+            new RequestVote(Position(99, term)) { From = new ReplicaId(candidate), To = Self, Term = new Term(term) });
         return Drive.AllOf(driver).OfType<Send>().Select(send => send.Message).OfType<VoteReply>().Single().Granted;
     }
 }

@@ -28,7 +28,8 @@ public sealed class RestartTests
     [InlineData(StopCause.StateDiffers)]
     [InlineData(StopCause.StoreBehind)]
     [InlineData(StopCause.StoreDamaged)]
-    internal void A_store_that_is_damaged_or_another_than_its_log_made_is_fetched_anew_where_somebody_else_has_one(StopCause end)
+    internal void A_store_that_is_damaged_or_another_than_its_log_made_is_fetched_anew_where_somebody_else_has_one(
+        StopCause end)
     {
         Assert.IsType<Restart.FetchStore>(Restart.After(end, 0));
         Assert.Contains("skv restore", Assert.IsType<Restart.Repair>(Restart.After(end, 0, isAlone: true)).Remedy);

@@ -28,7 +28,8 @@ public sealed class SnapshotInstallTests
         driver.StoreSwapped(Snapshot.Id);
 
         var write = Assert.IsType<WriteJournal>(Assert.Single(Drive.Drain(driver)));
-        Assert.Equal(new ReplicaEvent(new HardState(new Term(1), null), [], new LogReset(Position(8, 1), Learns)), write.Event);
+        Assert.Equal(
+            new ReplicaEvent(new HardState(new Term(1), null), [], new LogReset(Position(8, 1), Learns)), write.Event);
         driver.JournalWritten(write.Token);
 
         effects = Drive.Drain(driver);
@@ -61,7 +62,8 @@ public sealed class SnapshotInstallTests
     public void A_tail_after_the_snapshots_own_position_stays_and_the_entries_are_not_written_again()
     {
         var driver = Fresh();
-        driver.Receive(new InstallSnapshot(Snapshot with { Membership = Three }) { From = Second, To = Self, Term = new Term(1) });
+        driver.Receive(
+            new InstallSnapshot(Snapshot with { Membership = Three }) { From = Second, To = Self, Term = new Term(1) });
         Drive.AllOf(driver);
         driver.Receive(Append(1, LogPosition.Zero, 0, [.. Enumerable.Range(1, 10).Select(index => Normal(index, 1))]));
         Drive.AllOf(driver);

@@ -146,7 +146,8 @@ public sealed class SnapshotOfferTests
         {
             var replay = new RaftReplay(Self, Membership.Of(Self));
             replay.Add(Numbered(1), new ReplicaEvent(new HardState(new Term(term), Self), [], new LogReset(Position(5, 1), Membership.Of(Self))));
-            var driver = replay.Finish(new StoreState(Position(5, 1), null), new ReplicaOptions { Self = Self }, seed: 1);
+            var driver =
+                replay.Finish(new StoreState(Position(5, 1), null), new ReplicaOptions { Self = Self }, seed: 1);
             driver.Campaign();
             Drive.AllOf(driver);
             driver.ChangeMembers(new MembershipTag(1), Membership.Of(Self).WithLearners(Third));

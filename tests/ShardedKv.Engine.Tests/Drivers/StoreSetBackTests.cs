@@ -56,7 +56,8 @@ public sealed class StoreSetBackTests
     private static DurableReplica Compacted(out LogIndex start)
     {
         var replica = new DurableReplica { Options = new DriverOptions { Compaction = new CompactionOptions { EntriesMin = 4, TailEntriesMax = 2 } } };
-        replica.Driver.Receive(Append(1, LogPosition.Zero, Last, [.. Enumerable.Range(1, Last).Select(index => Normal(index, 1))]));
+        replica.Driver.Receive(
+            Append(1, LogPosition.Zero, Last, [.. Enumerable.Range(1, Last).Select(index => Normal(index, 1))]));
         replica.Run();
         replica.Driver.StoreDurable(new LogIndex(Last));
         replica.Run();

@@ -18,11 +18,13 @@ public sealed class TransferTests
         driver.TransferLeadership(Tag, Second);
         Assert.Equal(Second, Assert.Single(Sent<TimeoutNow>(Drive.AllOf(driver))).To);
 
-        driver.Receive(new RequestVote(Position(1, 1)) { From = Second, To = Self, Term = new Term(2), Transfer = true });
+        driver.Receive(
+            new RequestVote(Position(1, 1)) { From = Second, To = Self, Term = new Term(2), Transfer = true });
         Assert.Empty(Drive.AllOf(driver).OfType<AnswerTransfer>());
         driver.Receive(Append(2, Position(1, 1), 1, Noop(2, 2)));
 
-        Assert.Equal([new AnswerTransfer(Tag, new TransferAnswer.Done())], Drive.AllOf(driver).OfType<AnswerTransfer>());
+        Assert.Equal(
+            [new AnswerTransfer(Tag, new TransferAnswer.Done())], Drive.AllOf(driver).OfType<AnswerTransfer>());
     }
 
     [Fact]
@@ -34,7 +36,8 @@ public sealed class TransferTests
 
         driver.Receive(Append(2, Position(1, 1), 1, Noop(2, 2)));
 
-        Assert.Equal([new AnswerTransfer(Tag, new TransferAnswer.GivenUp())], Drive.AllOf(driver).OfType<AnswerTransfer>());
+        Assert.Equal(
+            [new AnswerTransfer(Tag, new TransferAnswer.GivenUp())], Drive.AllOf(driver).OfType<AnswerTransfer>());
     }
 
     [Fact]
@@ -63,7 +66,8 @@ public sealed class TransferTests
         var driver = Leader();
         driver.TransferLeadership(Tag, Second);
         Drive.AllOf(driver);
-        driver.Receive(new RequestVote(Position(1, 1)) { From = Second, To = Self, Term = new Term(2), Transfer = true });
+        driver.Receive(
+            new RequestVote(Position(1, 1)) { From = Second, To = Self, Term = new Term(2), Transfer = true });
 
         var answered = Enumerable.Range(1, 30).Where(tick => Tick(driver, tick).OfType<AnswerTransfer>().Any());
 

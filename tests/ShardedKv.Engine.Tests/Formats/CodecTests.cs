@@ -239,7 +239,8 @@ public sealed class CodecTests
         var request = new RequestId(new Guid(1, 2, 3, new byte[8]));
         MetaCommand[] commands =
         [
-            ControllerPlanner.Next(null, MetaUnderTest.Settings(), ControllerFacts.None)!, new RegisterNode(request, MetaUnderTest.Node(3)),
+            ControllerPlanner.Next(null, MetaUnderTest.Settings(), ControllerFacts.None)!, new RegisterNode(
+                request, MetaUnderTest.Node(3)),
             new AcquireEpoch(request, "holder"), new FormGroup(request, 2, [new NodeName("n1")]),
             new PutConfiguration(request, new ConfigNumber(4), 2, InitialPlan.Spread(3, [new GroupId(1)])), .. MetaCommandsOfLevelFive(), .. MetaCommandsOfLevelSix(),
             new RaiseLevel(request, 3, FeatureLevels.Known),

@@ -282,7 +282,8 @@ public sealed class HandOffDriverTests
         Question(announced);
         announced.Answered(new PulledRows(Shard, Two, default, default, new LogIndex(5), [chunk], false), default);
         var stage = Assert.IsType<Stage>(Proposal(announced));
-        announced.Update(View(1, new StagingShard(Shard, Two, Source, stage.Next)), MovingGroup.Configuration(2, 2), default);
+        announced.Update(
+            View(1, new StagingShard(Shard, Two, Source, stage.Next)), MovingGroup.Configuration(2, 2), default);
 
         // Half a second's worth is overdrawn.
         announced.Tick(new MonotonicTime(500));
@@ -305,7 +306,8 @@ public sealed class HandOffDriverTests
         driver.Update(View(1), announced, default);
         Question(driver);
         driver.Answered(new PulledRows(Shard, Two, default, default, new LogIndex(sourceAt), [Row(1)], false), default);
-        driver.Update(View(1, new StagingShard(Shard, Two, Source, ((Stage)Proposal(driver)).Next)), announced, default);
+        driver.Update(
+            View(1, new StagingShard(Shard, Two, Source, ((Stage)Proposal(driver)).Next)), announced, default);
         var second = Assert.IsType<PullRows>(Question(driver));
         driver.Answered(new PulledRows(Shard, Two, second.Since, second.After, new LogIndex(sourceAtNext), [Row(2)], false), new MonotonicTime(15));
         driver.Update(View(1, new StagingShard(Shard, Two, Source, ((Stage)Proposal(driver)).Next)), announced, new MonotonicTime(20));

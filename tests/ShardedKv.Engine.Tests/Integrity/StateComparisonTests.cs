@@ -118,5 +118,6 @@ public sealed class StateComparisonTests
 
     private static StateCheckpoint At(long index, ulong hash) => new(new LogIndex(index), [new SectionHash(StateSection.Records, hash)]);
 
-    private HashComparison? Add(long replica, long index, ulong hash) => comparison.Add(new ReplicaId(replica), At(index, hash), Three);
+    private HashComparison? Add(long replica, long index, ulong hash) =>
+        comparison.Add(new ReplicaId(replica), At(index, hash), Three);
 }

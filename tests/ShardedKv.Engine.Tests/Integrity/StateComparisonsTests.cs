@@ -78,7 +78,8 @@ public sealed class StateComparisonsTests
 
         Assert.Null(comparisons.HandlePeerCheckpoint(Note(Own, at: 7, hash: 2), Three));
 
-        Assert.IsType<HashComparison.OthersDiffer>(comparisons.HandlePeerCheckpoint(Note(Third, at: 7, hash: 1), Three));
+        Assert.IsType<HashComparison.OthersDiffer>(
+            comparisons.HandlePeerCheckpoint(Note(Third, at: 7, hash: 1), Three));
     }
 
     private static CheckpointReport Note(ReplicaId replica, long at, ulong hash) => new(

@@ -165,7 +165,8 @@ public sealed class StateHashTests
     private static ShardId RoutedShard(string key) =>
         new(GroupUnderTest.Configuration(1).Shards.Single(s => s.Range.Contains(Key.FromText(key).RoutingKey)).Shard.Value);
 
-    private static ReadOnlyMemory<byte> CommandCodecOf(Engine.Sessions.Command command) => Engine.Sessions.CommandCodec.Encode(command);
+    private static ReadOnlyMemory<byte> CommandCodecOf(Engine.Sessions.Command command) =>
+        Engine.Sessions.CommandCodec.Encode(command);
 
     private static (byte[] Key, byte[] Row) ValueRowOf(MemoryStore store)
     {

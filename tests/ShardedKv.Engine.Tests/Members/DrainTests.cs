@@ -127,7 +127,8 @@ public sealed class DrainTests
     {
         var drain = fleet.Submit(Of(5));
 
-        Assert.Equal("n5 is being drained", OperationRules.RefusalOnSubmission(fleet.State, new Join([[new NodeName("n5")]])));
+        Assert.Equal(
+            "n5 is being drained", OperationRules.RefusalOnSubmission(fleet.State, new Join([[new NodeName("n5")]])));
         Assert.Matches("5 replicas.* 4$", OperationRules.RefusalOnSubmission(fleet.State, new JoinAuto(1, 5)));
         Assert.Equal(
             new MetaRefused("n5 is being drained"),

@@ -96,7 +96,8 @@ internal sealed class Fleet
         return submit.Request;
     }
 
-    public MetaCommand? Next(string holder = "n1/t1", ControllerFacts? facts = null) => ControllerPlanner.Next(State, Settings(holder), facts ?? Facts);
+    public MetaCommand? Next(string holder = "n1/t1", ControllerFacts? facts = null) =>
+        ControllerPlanner.Next(State, Settings(holder), facts ?? Facts);
 
     /// <summary>Which is then not refused, and leaves no group twice on a node.</summary>
     public MetaCommand? Apply(MetaCommand? command)

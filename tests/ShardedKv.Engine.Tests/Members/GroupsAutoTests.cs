@@ -79,6 +79,7 @@ public sealed class GroupsAutoTests(ITestOutputHelper output)
         var facts = fleet.Facts;
 
         Assert.IsType<PlaceReplica>(fleet.Next(facts: facts));
-        Assert.Null(fleet.Next(facts: facts with { Members = new Dictionary<GroupId, Engine.Controller.GroupMembersFact>() }));
+        Assert.Null(
+            fleet.Next(facts: facts with { Members = new Dictionary<GroupId, Engine.Controller.GroupMembersFact>() }));
     }
 }

@@ -47,7 +47,8 @@ internal sealed class MetaUnderTest
     public static MetaUnderTest Initialized(int nodes = 3, int level = FeatureLevels.Known, int shards = 64)
     {
         var meta = new MetaUnderTest();
-        var first = (InitializeMeta)ControllerPlanner.Next(null, Settings(nodes, shards: shards), ControllerFacts.None)!;
+        var first =
+            (InitializeMeta)ControllerPlanner.Next(null, Settings(nodes, shards: shards), ControllerFacts.None)!;
         Assert.Equal(new MetaAccepted(), meta.Apply(first with { FeatureLevel = level }));
         return meta;
     }

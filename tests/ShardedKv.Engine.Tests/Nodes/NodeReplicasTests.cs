@@ -165,12 +165,14 @@ public sealed class NodeReplicasTests
     }
 
     [Fact]
-    public void The_only_replica_of_a_group_keeps_the_store_that_it_has() => Assert.Equal(["r4 stays down"], Hosting(Placed(1, 4)).End(1, StopCause.StateDiffers));
+    public void The_only_replica_of_a_group_keeps_the_store_that_it_has() =>
+        Assert.Equal(["r4 stays down"], Hosting(Placed(1, 4)).End(1, StopCause.StateDiffers));
 
     [Fact]
     public void A_journal_whose_sync_failed_lets_no_replica_begin_in_this_run_or_the_next()
     {
-        Assert.Equal(["mark the journal", "r4 stays down"], Hosting(Placed(1, 4, 5, 6)).End(1, StopCause.JournalNotSynced));
+        Assert.Equal(
+            ["mark the journal", "r4 stays down"], Hosting(Placed(1, 4, 5, 6)).End(1, StopCause.JournalNotSynced));
 
         var next = new HostedNode(isUnsynced: true);
         next.Replicas.Apply(State(9, 2, Placed(1, 4, 5, 6)));

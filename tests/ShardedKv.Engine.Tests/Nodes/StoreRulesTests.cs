@@ -34,7 +34,8 @@ public sealed class StoreRulesTests
 
         Assert.Null(refusal);
         Assert.Contains("both keep serving", warning, StringComparison.Ordinal);
-        Assert.NotNull(StoreRules.Evaluate(Member(2, StoreRules.Failover) with { Roles = ["billing"] }, [orders]).Refusal);
+        Assert.NotNull(
+            StoreRules.Evaluate(Member(2, StoreRules.Failover) with { Roles = ["billing"] }, [orders]).Refusal);
     }
 
     private static MemberStore Member(int store, params string[] uses) =>

@@ -19,7 +19,8 @@ public sealed class JoiningReplicaTests
     public void A_learner_serves_weak_reads_once_it_has_applied_the_entry_that_added_it()
     {
         var founders = Membership.Of(Second, Third);
-        var driver = new RaftReplay(Self, founders).Finish(StoreState.Empty, new ReplicaOptions { Self = Self }, seed: 1);
+        var driver =
+            new RaftReplay(Self, founders).Finish(StoreState.Empty, new ReplicaOptions { Self = Self }, seed: 1);
         var replica = new GroupReplica<string>(new GroupId(1), driver, null, new GroupReplicaOptions
         {
             TickInterval = TimeSpan.FromMilliseconds(20),

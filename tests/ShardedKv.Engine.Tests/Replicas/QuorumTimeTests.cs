@@ -74,7 +74,8 @@ public sealed class QuorumTimeTests
             _under.Replica.Tick(_logged, firstExpiry);
             if (hasQuorum)
             {
-                DriverUnderTest.Acknowledge(_under.Driver, DriverUnderTest.Second, _under.Driver.Status.LastLog.Index.Value);
+                DriverUnderTest.Acknowledge(
+                    _under.Driver, DriverUnderTest.Second, _under.Driver.Status.LastLog.Index.Value);
                 _applied.AddRange(_under.Effects().OfType<ApplyEntry<string>>());
                 _logged = _applied is [.., var last] ? EntryBatchCodec.Decode(last.Entry.Payload).LogTime : _logged;
             }

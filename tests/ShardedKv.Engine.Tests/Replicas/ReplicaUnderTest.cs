@@ -14,7 +14,8 @@ internal sealed class ReplicaUnderTest
 {
     public static readonly GroupId Group = new(1);
     private static readonly ImmutableSortedDictionary<ReplicaId, NodeName> Nodes = ImmutableSortedDictionary<ReplicaId, NodeName>.Empty
-        .Add(DriverUnderTest.Self, new("n1")).Add(DriverUnderTest.Second, new("n2")).Add(DriverUnderTest.Third, new("n3"));
+        .Add(DriverUnderTest.Self, new("n1")).Add(DriverUnderTest.Second, new("n2")).Add(
+            DriverUnderTest.Third, new("n3"));
 
     private long _now = 1_000;
 
@@ -75,5 +76,6 @@ internal sealed class ReplicaUnderTest
         where T : DriverEffect => Assert.Single(Effects().OfType<T>());
 
     /// <summary>Another replica was elected, and its log lacks what this one has proposed since.</summary>
-    public void Depose() => Driver.Receive(DriverUnderTest.Append(9, DriverUnderTest.Position(1, 1), 1, DriverUnderTest.Noop(2, 9)));
+    public void Depose() =>
+        Driver.Receive(DriverUnderTest.Append(9, DriverUnderTest.Position(1, 1), 1, DriverUnderTest.Noop(2, 9)));
 }

@@ -159,7 +159,8 @@ public sealed class WatchTests
         SessionToken? from = null;
         _bench.Read(KeyRange.Only(A), ref from);
         _bench.Write(new Put(A, "1"u8.ToArray()));
-        var kept = _bench.Group.Store.Snapshot().Scan(new byte[] { 1 }, new byte[] { 2 }).Count(row => ShardedKv.Engine.Store.StoreKeys.IsChanges(row.Key.Span));
+        var kept = _bench.Group.Store.Snapshot().Scan(new byte[] { 1 }, new byte[] { 2 }).Count(
+            row => ShardedKv.Engine.Store.StoreKeys.IsChanges(row.Key.Span));
         _bench.Pass(TimeSpan.FromMinutes(3));
 
         _bench.Group.Now = _bench.Group.Now.After((long)KeepChanges.For.TotalMilliseconds + 1);

@@ -105,7 +105,8 @@ internal sealed class Trio
         ? $"{Encoding.UTF8.GetString(found.Value.Span)}@{found.Revision}"
         : "not found";
 
-    private int Leader => Array.FindIndex(nodes, node => node.Driver.Status.Role == ReplicaRole.Leader && Array.IndexOf(nodes, node) != dead);
+    private int Leader => Array.FindIndex(
+        nodes, node => node.Driver.Status.Role == ReplicaRole.Leader && Array.IndexOf(nodes, node) != dead);
 
     private IEnumerable<SimNode> Alive() => nodes.Where((_, number) => number != dead);
 

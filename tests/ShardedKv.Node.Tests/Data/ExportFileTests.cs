@@ -33,7 +33,7 @@ public sealed class ExportFileTests
     [InlineData(Header + """{"value":{"id":"a","payload64":"*"}}""" + End, "base64url")]
     [InlineData(Header + """{"value":{"id":"a","payload":{}}}""" + End, "`value.payload`")]
     [InlineData(Header + End + Header + End, "goes on after its end")]
-    [InlineData("""{"collection":{"format":2,"name":"c","indexes":[]}}""", "later release")]
+    [InlineData("""{"collection":{"format":2,"name":"c","indexes":[]}}""", "exports of format 2")]
     public async Task A_file_that_is_no_whole_export_is_refused_with_the_cause(string text, string cause)
     {
         var refusal = await Assert.ThrowsAsync<ArgumentException>(() => ReadAsync(Encoding.UTF8.GetBytes(text)));

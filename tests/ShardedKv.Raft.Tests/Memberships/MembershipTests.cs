@@ -29,7 +29,8 @@ public sealed class MembershipTests
 
     [Theory]
     [MemberData(nameof(Kept))]
-    internal void Any_changed_byte_is_refused_or_reads_as_another_membership_that_writes_the_same(string bytes, Membership membership) =>
+    internal void Any_changed_byte_is_refused_or_reads_as_another_membership_that_writes_the_same(
+        string bytes, Membership membership) =>
         ChangedBytes.AreRefusedOrReadAsAnother(bytes, membership, changed => MembershipCodec.Decode(changed), MembershipCodec.Encode);
 
     [Theory]

@@ -87,7 +87,8 @@ public sealed class MessageCodecTests
 
     [Theory]
     [MemberData(nameof(Kept))]
-    internal void Any_changed_byte_is_refused_or_reads_as_another_message_that_writes_the_same(string bytes, Message message) =>
+    internal void Any_changed_byte_is_refused_or_reads_as_another_message_that_writes_the_same(
+        string bytes, Message message) =>
         ChangedBytes.AreRefusedOrReadAsAnother(bytes, message, changed => MessageCodec.Read(changed), Write);
 
     [Theory]

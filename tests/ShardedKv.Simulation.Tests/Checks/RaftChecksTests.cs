@@ -141,7 +141,8 @@ public sealed class RaftChecksTests
     public void A_compaction_beyond_what_the_store_keeps_is_seen()
     {
         var disk = GroupOfThree.Of(1, 1, 1);
-        var compact = new Core.Life.ReplicaEvent(HardState.Fresh, [], new Engine.Drivers.Compact(GroupOfThree.At(1, 1), GroupOfThree.Three));
+        var compact = new Core.Life.ReplicaEvent(
+            HardState.Fresh, [], new Engine.Drivers.Compact(GroupOfThree.At(1, 1), GroupOfThree.Three));
 
         Violates(Property.Persistence, () => PersistenceCheck.Written(disk, compact));
     }

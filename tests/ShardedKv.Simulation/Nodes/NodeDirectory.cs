@@ -52,6 +52,7 @@ internal sealed class NodeDirectory(DirectoryId incarnation) : IReplicaRecords
     public void Remove(ReplicaDisk disk)
     {
         _replicas.Remove(disk.Group);
-        _tombstones[disk.Group] = Engine.Bootstrap.Tombstone.After(disk.Replica, _tombstones.GetValueOrDefault(disk.Group));
+        _tombstones[disk.Group] =
+            Engine.Bootstrap.Tombstone.After(disk.Replica, _tombstones.GetValueOrDefault(disk.Group));
     }
 }

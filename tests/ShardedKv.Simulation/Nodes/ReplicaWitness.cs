@@ -87,7 +87,8 @@ internal sealed class ReplicaWitness
     {
         if (Leads && !_context.IsOver && _context.World.Scenario.Raft.Lease is not null)
         {
-            _context.Checks.Leads(_context.Disk, _ledTerm, () => _context.Driver.HoldsLease(_ledTerm, _context.Node.Clock.Now));
+            _context.Checks.Leads(
+                _context.Disk, _ledTerm, () => _context.Driver.HoldsLease(_ledTerm, _context.Node.Clock.Now));
         }
     }
 

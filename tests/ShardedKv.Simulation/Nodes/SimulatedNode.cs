@@ -380,5 +380,6 @@ internal sealed class SimulatedNode
         Reads?.Tick();
     }
 
-    private NodeDirectory NewDirectory() => new(new DirectoryId(new Guid(Number + 1, (short)++_incarnations, 0, new byte[8])));
+    private NodeDirectory NewDirectory() =>
+        new(new DirectoryId(new Guid(Number + 1, (short)++_incarnations, 0, new byte[8])));
 }

@@ -104,7 +104,8 @@ public abstract class StoreBulkLoadTests(bool isRocksDb) : EngineTests(isRocksDb
             }
 
             Assert.True(new FileInfo(image + ".tmp").Length > 32 << 20);
-            var refused = Assert.Throws<StoreException>(() => ReplicaStore.Open(image + ".tmp", new OrderedStoreOptions()).Dispose());
+            var refused = Assert.Throws<StoreException>(
+                () => ReplicaStore.Open(image + ".tmp", new OrderedStoreOptions()).Dispose());
             Assert.Equal(StoreFailure.Corrupt, refused.Failure);
 
             ReplicaStore.Open(image, new OrderedStoreOptions()).Dispose();

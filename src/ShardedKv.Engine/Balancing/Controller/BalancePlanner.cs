@@ -23,7 +23,8 @@ internal sealed class BalancePlanner(BalanceSettings settings, bool movesLeaders
     public void RecordReports(MonotonicTime now, MetaState state, IEnumerable<NodeFacts> reports) =>
         rates.Update(now, state.LastConfiguration(), reports);
 
-    /// <summary>Returns the nodes' load and size, or null while <see cref="ClusterWeights.Of"/> has no result.</summary>
+    /// <summary>Returns the nodes' load and size, or null while <see cref="ClusterWeights.Of"/> has no
+    /// result.</summary>
     public ClusterWeights? Weigh(MetaState state, PlannerSettings director, ControllerFacts facts) =>
         ClusterWeights.Of(state, director, facts, rates);
 

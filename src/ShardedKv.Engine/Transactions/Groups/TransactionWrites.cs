@@ -16,8 +16,8 @@ namespace ShardedKv.Engine.Transactions;
 /// the others' results, decides, and applies its own part in the same entry. The other shards then resolve their parts.
 /// Transactions wait for locks only in the order of the shards, so they cannot deadlock.</para>
 /// <para>If the coordinator fails, recovery asks the deciding shard for the outcome of each prepared part
-/// (<see cref="StepKind.QueryOutcome"/>). If that shard has not decided yet, it records an abort, and keeps it for as long as
-/// a late commit could arrive (<see cref="TransactionRows.DueOf(DecidedTransaction, StoreLimits)"/>).</para>
+/// (<see cref="StepKind.QueryOutcome"/>). If that shard has not decided yet, it records an abort, and keeps it for as
+/// long as a late commit could arrive (<see cref="TransactionRows.DueOf(DecidedTransaction, StoreLimits)"/>).</para>
 /// <para>In a parallel commit the last shard prepares too, and every shard may decide
 /// (<see cref="ParallelCommitRules"/>).</para>
 /// </remarks>

@@ -6,7 +6,7 @@ using ShardedKv.Raft;
 namespace ShardedKv.Engine.Tests.Bootstrap;
 
 /// <summary>Nodes that look for each other in a simulated network, in steps of 50 ms. What happens follows from the seed.</summary>
-internal sealed class GatheringWorld
+internal sealed class FormationWorld
 {
     private const int StepMilliseconds = 50;
 
@@ -19,7 +19,7 @@ internal sealed class GatheringWorld
     private long _now;
 
     /// <param name="readOnly">So many of the nodes, from the first on, are read-only.</param>
-    public GatheringWorld(int seed, int total, int nodes, int readOnly = 0)
+    public FormationWorld(int seed, int total, int nodes, int readOnly = 0)
     {
         _readOnly = readOnly;
         _chance = new Random(seed);
@@ -38,23 +38,23 @@ internal sealed class GatheringWorld
     /// <summary>Nodes that have begun answer after one to three seconds, and a node sees nobody in its first moments.</summary>
     public bool IsSlow { get; set; }
 
-    public DiscoveryBootstrap this[int node] => _members[node].Gathering!;
+    public DiscoveryBootstrap this[int node] => _members[node].Formation!;
 
     /// <summary>The names that each node has begun with, in their order, of those that run and have begun.</summary>
     public IEnumerable<string> Decided => Found.Select(nodes => string.Join(' ', nodes.Select(node => node.Name)));
 
-    public IEnumerable<ImmutableArray<FirstNode>> Found => _members.Where(member => member.Gathering is not null && !member.Found.IsDefault).Select(member => member.Found);
+    public IEnumerable<ImmutableArray<FirstNode>> Found => _members.Where(member => member.Formation is not null && !member.Found.IsDefault).Select(member => member.Found);
 
     /// <summary>Lists that more than half have accepted under one ballot, whoever knows it.</summary>
     public HashSet<string> Chosen { get; } = [];
 
-    public void Stop(int node) => _members[node].Gathering = null;
+    public void Stop(int node) => _members[node].Formation = null;
 
     public void Start(int node)
     {
         var member = _members[node];
         (member.Found, member.Sees) = (default, []);
-        member.Gathering = new DiscoveryBootstrap(
+        member.Formation = new DiscoveryBootstrap(
             member.Self, _total, member.Kept, isMember: false, new MonotonicTime(_now))
         {
             IsReadOnly = node < _readOnly,
@@ -67,7 +67,7 @@ internal sealed class GatheringWorld
         IsCalm = true;
         for (var node = 0; node < _members.Length; node++)
         {
-            if (_members[node].Gathering is null)
+            if (_members[node].Formation is null)
             {
                 Start(node);
             }
@@ -97,7 +97,7 @@ internal sealed class GatheringWorld
             }
         }
 
-        Assert.False(isBound, $"not within {seconds} s: {string.Join("; ", _members.Select(member => member.Gathering?.WaitingFor))}");
+        Assert.False(isBound, $"not within {seconds} s: {string.Join("; ", _members.Select(member => member.Formation?.WaitingFor))}");
     }
 
     private void Step()
@@ -106,7 +106,7 @@ internal sealed class GatheringWorld
         foreach (var message in _letters.Where(message => message.Due <= _now).ToList())
         {
             _letters.Remove(message);
-            if (Array.Find(_members, member => member.Self.Address == message.To) is { Gathering: { } gathering } to)
+            if (Array.Find(_members, member => member.Self.Address == message.To) is { Formation: { } gathering } to)
             {
                 gathering.Handle(message.From, message.Message, new MonotonicTime(_now));
                 CarryOut(to);
@@ -121,12 +121,12 @@ internal sealed class GatheringWorld
                 Stop(node);
             }
 
-            if (member.Gathering is null && !IsCalm && _chance.Next(40) == 0)
+            if (member.Formation is null && !IsCalm && _chance.Next(40) == 0)
             {
                 Start(node);
             }
 
-            if (_now % 250 == 0 && member.Gathering is { } gathering)
+            if (_now % 250 == 0 && member.Formation is { } gathering)
             {
                 if (_now % (IsCalm ? 250 : 8_000) == 0)
                 {
@@ -141,11 +141,11 @@ internal sealed class GatheringWorld
 
     private void CarryOut(Member member)
     {
-        while (member.Gathering?.TryNextEffect(out var effect) == true)
+        while (member.Formation?.TryNextEffect(out var effect) == true)
         {
             if (!IsCalm && _chance.Next(300) == 0)
             {
-                member.Gathering = null;
+                member.Formation = null;
                 return;
             }
 
@@ -189,7 +189,7 @@ internal sealed class GatheringWorld
     {
         public FirstNode Self { get; set; } = self;
 
-        public DiscoveryBootstrap? Gathering { get; set; }
+        public DiscoveryBootstrap? Formation { get; set; }
 
         public DiscoveryBootstrapRecord Kept { get; set; } = DiscoveryBootstrapRecord.None;
 
