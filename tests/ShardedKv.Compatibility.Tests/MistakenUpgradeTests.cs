@@ -83,10 +83,11 @@ public sealed class MistakenUpgradeTests : IAsyncLifetime, IDisposable
 
     private async Task StopAsync(int node) => Assert.Equal(0, await _nodes[node].StopAsync());
 
+    /// <summary>Leaves out the lock, and the unfinished files that every program deletes when it starts.</summary>
     private List<string> FilesOfFirstNode() =>
     [
         .. Directory.GetFiles(_folder.Sub("n1"), "*", SearchOption.AllDirectories)
-            .Where(file => Path.GetFileName(file) != "LOCK")
+            .Where(file => Path.GetFileName(file) != "LOCK" && Path.GetExtension(file) != ".tmp")
             .Select(file => $"{Path.GetRelativePath(_folder.Path, file)} {HashOf(file)}")
             .Order(StringComparer.Ordinal),
     ];

@@ -94,7 +94,7 @@ public sealed class StoredDataTests : IDisposable
         Assert.True(restored.Code == 0, restored.Error + restored.Output);
         Differences.AreNone(await release.Cluster("segmented-log").DifferentKeysAsync(_http, cluster.Addresses));
         Assert.Equal(0, await cluster.StopAsync());
-        await HaveEqualHashesAsync(cluster.Directory);
+        await HaveEqualHashesAsync(cluster.Directory, "data");
     }
 
     public void Dispose()
@@ -137,8 +137,9 @@ public sealed class StoredDataTests : IDisposable
         }
     }
 
-    private static Task HaveEqualHashesAsync(string cluster) => StoppedReplica.HaveEqualHashesAsync(
-        Path.Combine(cluster, "n1"), Path.Combine(cluster, "n2"), Path.Combine(cluster, "n3"));
+    private static Task HaveEqualHashesAsync(string cluster, string dataFolder = "") =>
+        StoppedReplica.HaveEqualHashesAsync(
+            [.. Enumerable.Range(1, 3).Select(node => Path.Combine(cluster, $"n{node}", dataFolder))]);
 
     private static async Task ExecuteAsync(PostgresServer server, string database, string text)
     {

@@ -26,7 +26,7 @@ public sealed class StoredInterruptionTests : IAsyncLifetime, IDisposable
             """),
         ("killed-d557741", """
             CompareAndDelete Increment Expire ExpiringPut RemoveExpired Batch KeepChanges WriteNumber LargeValuePart
-            Prepare Commit Resolve Confirm Settle AcquireLock TryLock RenewLock ReleaseLock FencedWrite
+            Prepare Commit Resolve Acknowledge QueryOutcome AcquireLock TryLock RenewLock ReleaseLock FencedWrite
             """),
         ("killed-796674c", "GetAndDelete Overwrite DeleteKeys RevokeLock BreakLock ReplaceAccess"),
         ("killed-779c931", "ParallelCommit Cancel"),

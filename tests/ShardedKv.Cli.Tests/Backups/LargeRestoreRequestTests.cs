@@ -22,18 +22,13 @@ public sealed class LargeRestoreRequestTests : IDisposable
         _requests.Dispose();
     }
 
-    [Theory, InlineData(true), InlineData(false)]
-    public async Task Requests_grow_and_go_into_the_log_whole_if_the_feature_level_allows_it(bool isAllowed)
+    [Fact]
+    public async Task Requests_grow_and_go_into_the_log_whole()
     {
         await using var target = await StoreInProcess.StartAsync(1);
         var partBytes = new List<int>();
         target.Instead = request =>
         {
-            if (request is Restore { IsBulk: true } && !isAllowed)
-            {
-                return new Rejected(RejectReason.FeatureLevel, "not all nodes are upgraded");
-            }
-
             partBytes.AddRange(request is Restore part ? [Core.Requests.RestoreCodec.Encode(part).Length] : []);
             return null;
         };
@@ -41,7 +36,7 @@ public sealed class LargeRestoreRequestTests : IDisposable
         await RestoreAsync(target);
 
         Assert.InRange(_requests.Sizes.Max(), Restore.BytesMax + 1, RestoreRequestSize.BytesMax);
-        Assert.Equal(isAllowed, partBytes.Max() > Restore.BytesMax);
+        Assert.InRange(partBytes.Max(), Restore.BytesMax + 1, int.MaxValue);
     }
 
     [Theory, InlineData(HttpStatusCode.BadRequest), InlineData(HttpStatusCode.RequestEntityTooLarge)]
@@ -132,7 +127,7 @@ public sealed class LargeRestoreRequestTests : IDisposable
     {
         public ConcurrentQueue<long> Sizes { get; } = [];
 
-        /// <summary>What a node of an earlier version, or a proxy, answers.</summary>
+        /// <summary>What a proxy answers.</summary>
         public HttpStatusCode? RefusalOfLarge { get; set; }
 
         protected override Task<HttpResponseMessage> SendAsync(

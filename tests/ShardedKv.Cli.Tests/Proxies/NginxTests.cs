@@ -55,20 +55,6 @@ public sealed class NginxTests
         Assert.Equal(HttpStatusCode.BadGateway, proxied.StatusCode);
     }
 
-    [Fact]
-    public async Task A_node_that_knows_nothing_of_pieces_gets_the_whole_token()
-    {
-        await using var store = await StoreInProcess.StartAsync(1);
-        var (from, next) = (TokenAt(5), TokenAt(6));
-        store.Instead = request => request is Watch watch && from.Equals(watch.From) ? new Watched([], next) : null;
-        using var handler = new EarlierNode();
-        using var client = new KvClient(new KvClientOptions([store.Address]) { Handler = handler });
-
-        var poll = await client.AskAsync(new Watch(KeyRange.All) { From = from });
-
-        Assert.Equal(next, Assert.IsType<Watched>(poll.Reply).Next);
-    }
-
     private static SessionToken TokenAt(long revision) => SessionToken.Empty.Reach(
         Enumerable.Range(0, SessionToken.MarksMax).Select(shard => new ShardMark(new(shard), new(revision))), Cluster);
 
@@ -83,16 +69,5 @@ public sealed class NginxTests
             }
             """);
         return OutsideServer.StartAsync(program, port, "-p", skv.Folder, "-c", "nginx.conf", "-e", "stderr");
-    }
-
-    /// <summary>Removes the headers that a node of an earlier version would ignore.</summary>
-    private sealed class EarlierNode() : DelegatingHandler(new SocketsHttpHandler { UseProxy = false })
-    {
-        protected override Task<HttpResponseMessage> SendAsync(
-            HttpRequestMessage request, CancellationToken cancellationToken)
-        {
-            Array.ForEach(["Prefer", "Last-Event-ID-2", "Last-Event-ID-3"], name => request.Headers.Remove(name));
-            return base.SendAsync(request, cancellationToken);
-        }
     }
 }

@@ -39,6 +39,7 @@ internal sealed class RecordedCluster(string folder)
     }
 
     /// <summary>Sends every write again under its Idempotency-Key: the first answer must come, and nothing may change.</summary>
+    /// <remarks>The records of level 24 expect a refusal for their transaction, as upgrades.md says.</remarks>
     public async Task<IReadOnlyList<string>> DifferentRepeatsAsync(HttpClient http, IReadOnlyList<Uri> nodes)
     {
         RecordedWrite[] writes = [.. Lines(folder, "writes.tsv").Select(RecordedWrite.Parse)];
