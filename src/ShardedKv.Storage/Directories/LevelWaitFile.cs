@@ -5,8 +5,8 @@ namespace ShardedKv.Storage.Directories;
 
 /// <summary>Keeps how long a node has waited for a feature level, so that a restart does not begin the wait again.
 /// </summary>
-/// <remarks>A rollback begins it again, because each version deletes the wait for a level other than its own.
-/// </remarks>
+/// <remarks>A rollback begins it again, because each version deletes the wait for a level above its own. The wait
+/// of an earlier version stays, so that a refused upgrade changes nothing.</remarks>
 internal static class LevelWaitFile
 {
     public const string Name = "level-wait";
@@ -26,10 +26,10 @@ internal static class LevelWaitFile
 
         if (ChecksummedText.TryOpen(File.ReadAllBytes(path), out var text)
             && text.Split(' ', '\n') is ["level", var saved, "waited-ms", var time, ..]
-            && saved == level.ToString(CultureInfo.InvariantCulture)
+            && int.TryParse(saved, CultureInfo.InvariantCulture, out var savedLevel) && savedLevel <= level
             && long.TryParse(time, CultureInfo.InvariantCulture, out var milliseconds))
         {
-            return TimeSpan.FromMilliseconds(milliseconds);
+            return savedLevel == level ? TimeSpan.FromMilliseconds(milliseconds) : null;
         }
 
         Save(directory, level, null);

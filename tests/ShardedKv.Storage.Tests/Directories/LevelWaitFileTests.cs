@@ -28,7 +28,15 @@ public sealed class LevelWaitFileTests : IDisposable
     }
 
     [Fact]
-    public void The_wait_is_void_after_a_version_of_another_level_has_started()
+    public void A_later_version_neither_counts_the_wait_nor_deletes_it()
+    {
+        Assert.Null(LevelWaitFile.Load(_folder.Path, Level + 1));
+
+        Assert.Equal(Waited, LevelWaitFile.Load(_folder.Path, Level));
+    }
+
+    [Fact]
+    public void The_wait_is_void_after_an_earlier_version_has_started()
     {
         Assert.Null(LevelWaitFile.Load(_folder.Path, Level - 1));
 
