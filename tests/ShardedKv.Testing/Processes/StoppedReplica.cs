@@ -2,9 +2,11 @@ using System.Globalization;
 using ShardedKv.Actors.Journals;
 using ShardedKv.Actors.Replicas;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.HandOff;
 using ShardedKv.Engine.Integrity;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Sessions;
@@ -32,6 +34,15 @@ public sealed class StoppedReplica
         using var store = OpenStore();
         Applied = store.Applied.Index.Value;
     }
+
+    /// <summary>The names of all kinds of commands that today's logs can have.</summary>
+    public static IEnumerable<string> AllKinds => typeof(MetaCommand).Assembly.GetTypes()
+        .Concat(typeof(OperationBody).Assembly.GetTypes())
+        .Where(type => !type.IsAbstract && (type.IsAssignableTo(typeof(MetaCommand))
+            || type.IsAssignableTo(typeof(OperationBody)) || type.IsAssignableTo(typeof(HandOffCommand))))
+        .Select(type => type.Name)
+        .Concat(Enum.GetNames<GroupCommandKind>())
+        .Except([nameof(SubmitOperation), nameof(GroupCommandKind.Write), nameof(GroupCommandKind.HandOff)]);
 
     public int Group { get; }
 
@@ -89,6 +100,22 @@ public sealed class StoppedReplica
     /// <summary>Names the kinds of entries and commands that the log has beyond the store.</summary>
     public IEnumerable<string> UnappliedKinds() =>
         _entries.Where(entry => entry.Index.Value > Applied).SelectMany(KindsIn).Distinct();
+
+    /// <summary>Applies the log from its first entry to an empty store, and asserts that the result has the hashes of
+    /// the store on disk. Does nothing if the log's front is deleted.</summary>
+    /// <returns>The kinds of entries and commands that were applied.</returns>
+    public IReadOnlyList<string> Replay()
+    {
+        List<Entry> applied = [.. _entries.Where(entry => entry.Index.Value <= Applied)];
+        if (applied is not [{ Index.Value: 1 }, ..])
+        {
+            return [];
+        }
+
+        var differing = After(new NoRows(), applied, Checkpoint).DiffersIn(After([], Checkpoint));
+        Assert.True(differing.IsEmpty, $"{_store} differs from its log in {string.Join(", ", differing)}.");
+        return [.. applied.SelectMany(KindsIn).Distinct()];
+    }
 
     /// <summary>Counts the parts of transactions that are prepared at the end of the log.</summary>
     public int PreparedParts() => ShardsAtTheEnd().Sum(shard => shard.Transactions.Prepared.Count);
@@ -158,10 +185,15 @@ public sealed class StoppedReplica
     {
         using var store = OpenStore();
         using var snapshot = store.Snapshot();
-        using var overlay = new OverlayStore(snapshot);
+        return After(snapshot, entries, read);
+    }
+
+    private T After<T>(IStoreSnapshot rows, IEnumerable<Entry> entries, Func<IGroupMachine, IStoreSnapshot, T> read)
+    {
+        using var overlay = new OverlayStore(rows);
         IGroupMachine machine =
             Group == 0 ? new MetaGroupMachine(overlay) : new ShardGroupMachine(new GroupId(Group), overlay);
-        foreach (var entry in entries.Where(entry => entry.Index.Value > Applied))
+        foreach (var entry in entries.Where(entry => entry.Index.Value > rows.Applied.Index.Value))
         {
             machine.Apply(entry);
         }
@@ -170,4 +202,24 @@ public sealed class StoppedReplica
     }
 
     private ReplicaStore OpenStore() => ReplicaStore.Open(_store, new OrderedStoreOptions());
+
+    private sealed class NoRows : IStoreSnapshot
+    {
+        public LogPosition Applied => default;
+
+        public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value)
+        {
+            value = default;
+            return false;
+        }
+
+        public IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> Scan(
+            ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> end) => [];
+
+        public RangeSize ApproximateSize(ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> end) => default;
+
+        public void Dispose()
+        {
+        }
+    }
 }
