@@ -1,6 +1,7 @@
 using Akka.Persistence;
 using ShardedKv.Actors;
 using ShardedKv.Actors.Nodes;
+using ShardedKv.Core.Collections;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Testing.Journals;
@@ -48,10 +49,16 @@ public sealed class StoredJobsTests : NodeSpec
     }
 
     [Theory, MemberData(nameof(WithGlobalIndexes))]
-    public async Task Collections_with_global_indexes_are_migrated_without_a_call(string file)
+    public async Task Collections_with_global_indexes_are_migrated_without_a_call_once_the_upgrade_is_final(string file)
     {
         await StoredFolder.UnpackAsync(Path.Combine(Fixtures, file), Folder);
 
+        // The node looks for work every ten seconds.
+        await Store.WaitUntilReadyAsync(Patience);
+        await Task.Delay(file == FirstFile ? TimeSpan.FromSeconds(13) : TimeSpan.Zero);
+        Assert.Equal(CollectionLayout.Global, await GlobalIndexes.LayoutAsync(Store, "numbers"));
+
+        await ShardedKvExtension.Get(System).Operator.RaiseFeatureLevelAsync(Patience);
         await GlobalIndexes.UntilMigratedAsync(Store, "numbers");
 
         await CheckAsync();

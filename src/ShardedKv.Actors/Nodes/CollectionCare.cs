@@ -31,6 +31,7 @@ internal sealed class CollectionCare(
     private readonly CollectionMigration _migration = new(store, cluster, log);
     private readonly Stopwatch _sinceRepair = Stopwatch.StartNew();
     private TimeSpan _pause;
+    private bool _hasUncheckedIndexes;
 
     /// <summary>The findings hold neither IDs nor errors, because users without rights on keys can see them.</summary>
     public static List<HealthFinding> FindingsOf(IEnumerable<(string Collection, CollectionNote Note)> notes) =>
@@ -86,6 +87,7 @@ internal sealed class CollectionCare(
     {
         var notes = await CollectionNotes.FirstAsync(store, NotesMax).ConfigureAwait(false);
         condition.CollectionFindings = FindingsOf(notes);
+        _hasUncheckedIndexes = notes.Any(one => one.Note.Kind == NoteKind.Unchecked);
         var duplicates = notes.Where(one => one.Note.Kind == NoteKind.Duplicate && _sinceRepair.Elapsed > _pause)
             .Select(one => one.Collection).ToHashSet();
         if ((duplicates.Count > 0 || await PendingRepairAsync(ReadTier.Eventual).ConfigureAwait(false) is not null)
@@ -101,9 +103,11 @@ internal sealed class CollectionCare(
     }
 
     /// <summary>Only the meta group's leader searches for work, because that reads all definitions.</summary>
+    /// <remarks>Indexes that may miss values do not wait for the feature level.</remarks>
     private async Task MigrateAsync()
     {
-        if (condition is { LeadsMetaGroup: true, Access.State.Origin.IsRestoring: false }
+        if (condition is { LeadsMetaGroup: true, Access.State: { Origin.IsRestoring: false } meta }
+            && (meta.FeatureLevel >= FeatureLevels.Migrations || _hasUncheckedIndexes)
             && await _migration.FindDueAsync().ConfigureAwait(false) is { Count: > 0 } due
             && await store.TryLockAsync(CollectionMending.Wanted).ConfigureAwait(false) is { } held)
         {

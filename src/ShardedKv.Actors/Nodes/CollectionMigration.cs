@@ -58,6 +58,7 @@ internal sealed class CollectionMigration(IKvStore store, IBackupCluster cluster
         {
             var collection = new CollectionStore(store, new(name));
             var shown = QuotedText.Excerpt(collection.Name);
+            log.Info("Migrating the collection {0} to local indexes, which rewrites each of its values", shown);
             await WriteAsync(new Put(Unfinished, name.Memory)).ConfigureAwait(false);
             try
             {
