@@ -46,9 +46,17 @@ public sealed class MistakenUpgradeTests : IAsyncLifetime, IDisposable
 
         _nodes[0] = Start(0, Older);
         await _nodes[0].ReadyAsync(_http);
+
+        // This time the operator leaves the refused node running.
+        await StopAsync(0);
+        _nodes[0] = Start(0, SkvProcess.Program);
+        await _nodes[0].LineAsync("This node cannot serve");
+        var misplaced = await SkvProcess.RunAsync("raise-level", "--address", $"{_nodes[0].Address}");
+        Assert.Contains("a rolling upgrade does not work", misplaced.Error, StringComparison.Ordinal);
         var raised = await SkvProcess.RunOtherAsync(Older, ["raise-level", "--address", $"{_nodes[1].Address}"]);
         Assert.True(raised.Code == 0, raised.Error + raised.Output);
-        for (var node = 0; node < _nodes.Count; node++)
+        await _nodes[0].ReadyAsync(_http);
+        for (var node = 1; node < _nodes.Count; node++)
         {
             await StopAsync(node);
             _nodes[node] = Start(node, SkvProcess.Program);

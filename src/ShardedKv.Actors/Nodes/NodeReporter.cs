@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Snapshots;
-using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Deployments;
 using ShardedKv.Engine.Nodes;
 
@@ -56,7 +55,7 @@ internal sealed class NodeReporter(NodeSpec spec, RunningFetches fetches)
             IsReady = obstacle is null,
             NotReadyReason = obstacle,
             Incarnation = self.Incarnation.Value,
-            FeatureLevel = FeatureLevels.Known,
+            FeatureLevel = node.Core.Cluster.Upgrade.ReportedLevel,
             LevelWait = node.Core.Cluster.LevelWait,
             ReplicasWanted = spec.Settings.GroupsAuto ? spec.Settings.ReplicationFactor : 0,
             PreferredLeaderZone = spec.Settings.PreferredLeaderZone,

@@ -165,6 +165,7 @@ internal static class HealthWarnings
                 "versions-mixed", Note, $"the nodes run different versions: {string.Join("; ", versions)}",
                 status.Nodes.Any(node => node.SupportedLevel < status.FeatureLevel && !node.IsDrained)
                     ? "Upgrade the older nodes. The feature level has risen, so a rollback is no longer possible."
+                    : status.FeatureLevel < FeatureLevels.Oldest ? $"Do not go on, because {LevelStatus.BelowOldest}."
                     : "Finish the upgrade, or the rollback, on all nodes.");
         }
     }

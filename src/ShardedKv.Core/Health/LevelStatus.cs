@@ -1,4 +1,5 @@
 using ShardedKv.Actors.Status;
+using ShardedKv.Core.Requests;
 using static ShardedKv.Core.Health.HealthWords;
 
 namespace ShardedKv.Core.Health;
@@ -6,17 +7,20 @@ namespace ShardedKv.Core.Health;
 /// <summary>Reads from a status whether the feature level waits, and whether it can rise.</summary>
 internal static class LevelStatus
 {
+    public static string BelowOldest { get; } = $"the cluster is below feature level {FeatureLevels.Oldest}, where a "
+        + "rolling upgrade does not work; the upgraded nodes' readiness says what to do";
+
     public static IEnumerable<HealthFinding> Findings(ClusterStatus status)
     {
         var nodes = Deciding(status).FindAll(node => node.Reachable);
         var level = nodes.Count == 0 ? 0 : nodes.Min(node => node.SupportedLevel ?? 0);
-        if (status.IsRestoring || !(level > status.FeatureLevel))
+        if (status.IsRestoring || status.FeatureLevel < FeatureLevels.Oldest || !(level > status.FeatureLevel))
         {
             yield break;
         }
 
-        var remedy = $"Until then the cluster stays at level {status.FeatureLevel}, and the release can be rolled "
-            + "back. `skv raise-level` raises it now, for good.";
+        var remedy = $"Until then the cluster stays at level {status.FeatureLevel}, and can go back to a release "
+            + "that has that level. `skv raise-level` raises it now, for good.";
         nodes.RemoveAll(node => node.IsReadOnly);
         if (Deciding(status).FindAll(node => !node.Reachable) is [_, ..] absent)
         {
@@ -49,6 +53,11 @@ internal static class LevelStatus
         if (status.FeatureLevel is null)
         {
             return "the node that was asked has not joined a cluster yet";
+        }
+
+        if (status.FeatureLevel < FeatureLevels.Oldest)
+        {
+            return BelowOldest;
         }
 
         if (nodes.FindAll(node => node.SupportedLevel > level) is [_, ..] newer)

@@ -35,6 +35,10 @@ internal sealed class UpgradeGate(Queue<ClusterEffect> effects)
     /// <summary>Why the node cannot serve in this cluster at all. Null unless it has met an earlier release.</summary>
     public string? Refusal => _earlier.Count == 0 ? null : RefusalAt(_earlier.Values.Max(), _earlier.Keys);
 
+    /// <summary>The highest level that the node reports. The last release raises the level only if no node has a higher
+    /// one than it has itself. So a refused node reports that release's level, and serves once it is raised.</summary>
+    public int ReportedLevel => _earlier.Count == 0 ? FeatureLevels.Known : FeatureLevels.Oldest;
+
     /// <summary>What the node waits for, as text that follows "waiting for". Null if that is not the gate.</summary>
     public string? WaitingFor => IsListening ? "the other nodes to tell the cluster's feature level"
         : _level < FeatureLevels.Oldest
@@ -45,9 +49,10 @@ internal sealed class UpgradeGate(Queue<ClusterEffect> effects)
     /// <summary>The message for a node or a client node that has met these nodes of an earlier release.</summary>
     public static string RefusalAt(int level, IEnumerable<NodeName> nodes) =>
         $"the cluster is at feature level {level} with an earlier release on {string.Join(", ", nodes)}, and this "
-        + $"version needs level {FeatureLevels.Oldest}. Either stop all nodes, install this version on each, and start "
-        + "them all. Or upgrade all nodes to the previous release first, and run `skv raise-level`. The manual's page "
-        + "on upgrades has the steps";
+        + $"version needs level {FeatureLevels.Oldest}, so do not go on with a rolling upgrade. Either stop all nodes, "
+        + "install this version on each, and start them all. Or run `skv raise-level` on one of those nodes. If their "
+        + $"release does not have level {FeatureLevels.Oldest}, first start this node's old program again, and upgrade "
+        + "all nodes to the release that does. The manual's page on upgrades has the steps";
 
     /// <summary>Call when a node starts with a data directory that belongs to a cluster.</summary>
     public void Restarted(MetaState? saved) => IsListening = saved is not { IsBelowOldestLevel: false };

@@ -73,10 +73,12 @@ public sealed class UpgradeGateTests
         Pass(seconds: 60, Second);
 
         Assert.True(_node.Upgrade.IsListening);
-        Assert.Matches("release on n2.*stop all nodes.*previous release.*raise-level", _node.Upgrade.Refusal);
+        Assert.Matches("release on n2.*stop all nodes.*raise-level.*old program", _node.Upgrade.Refusal);
         Assert.Single(Effects().OfType<ClusterEffect.Warn>());
+        Assert.Equal(Oldest, _node.Upgrade.ReportedLevel);
 
         Pass(seconds: 4);
+        Assert.Equal(Known, _node.Upgrade.ReportedLevel);
         Assert.Equal((false, null), (_node.Upgrade.IsListening, _node.Upgrade.Refusal));
     }
 
