@@ -216,8 +216,6 @@ public sealed class StoppedReplica
         public IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> Scan(
             ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> end) => [];
 
-        public RangeSize ApproximateSize(ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> end) => default;
-
         public void Dispose()
         {
         }
