@@ -30,11 +30,8 @@ public sealed class StoredLogTests : IDisposable
 
         // No store has the results of these. The tests of recoveries and origins start nodes that must apply them.
         string[] onlyUnapplied = ["ChangeOrigin", "Halt", "RaiseLevel", "RestoreMeta", "Resume"];
-
-        // These need a copy that outlasts its source's log, and a full disk.
-        string[] inNoFixture = ["StageAgain", "TrimChanges"];
         Assert.Superset(onlyUnapplied.ToHashSet(), unapplied);
-        Assert.Empty(StoppedReplica.AllKinds.Except(replayed).Except(onlyUnapplied).Except(inNoFixture));
+        Assert.Empty(StoppedReplica.AllKinds.Except(replayed).Except(onlyUnapplied));
     }
 
     public void Dispose() => _folder.Dispose();
