@@ -53,4 +53,8 @@ public sealed record Configuration(ConfigNumber Number, long Epoch, ImmutableArr
         other is not null && Number == other.Number && Epoch == other.Epoch && Shards.SequenceEqual(other.Shards);
 
     public override int GetHashCode() => HashCode.Combine(Number, Epoch, Shards.Length);
+
+    /// <summary>Describes the map with the owner of each shard, for logs.</summary>
+    public override string ToString() =>
+        $"Configuration {Number}: {string.Join(", ", Shards.Select(shard => $"{shard.Shard} in {shard.Group}"))}";
 }
