@@ -185,8 +185,8 @@ internal static class FeatureLevels
     /// it: the last release could not read them.</summary>
     internal const int EventNames = 55;
 
-    /// <summary>The store migrates collections with global indexes by itself. No entry needs it, but a rollback would
-    /// not undo it, and the last release serves clients that cannot read the result.</summary>
+    /// <summary>The store migrates collections with global indexes by itself. No entry needs it, but it gives every
+    /// value a new revision, which a rollback would not undo.</summary>
     internal const int Migrations = EventNames;
 
     /// <summary>The meta group can hold a running cluster back while an operator restores a backup into it.</summary>
