@@ -6,7 +6,8 @@ namespace ShardedKv.Architecture.Tests;
 /// <remarks>These comparisons decide what a stored log entry means, so none may go. No other code needs one.</remarks>
 public sealed partial class StoredMeaningTests
 {
-    private static readonly string[] NewLevels = ["Oldest", "Known", "EventNames", "HeldRestores", "Switchovers"];
+    private static readonly string[] NewLevels =
+        ["Oldest", "Known", "EventNames", "Migrations", "HeldRestores", "Switchovers"];
 
     private static readonly string[] Comparisons =
     [
