@@ -42,7 +42,7 @@ need_from_conda_forge() {
 # Has the tests of upgrades begin with the last release's skv and shop. A release never changes, so its build is kept.
 use_last_release() {
   source tests/upgrades/older.sh
-  local release kept program
+  local release kept
   release=$(last_release)
   kept=$cache/release-$release-sdk-$(dotnet --version)
   if ! is_here "$release"; then
@@ -52,13 +52,12 @@ use_last_release() {
 
   if [ ! -e "$kept/shop/Shop.dll" ]; then
     announce "building the release $release"
-    program=$(build_older "$release" "$work/release")
-    dotnet build -c Release -v quiet -p:RunAnalyzers=false "$work/release/tests/samples/Shop"
+    git worktree add --quiet --detach "$work/release" "$release"
     # The build gets its name only when it is complete.
     mkdir -p "$cache"
     rm -rf "$kept" "$kept.new"
-    cp -a "$(dirname "$program")" "$kept.new"
-    cp -a "$work"/release/tests/samples/Shop/bin/Release/net* "$kept.new/shop"
+    build_older "$work/release/src/ShardedKv.Cli" "$kept.new"
+    build_older "$work/release/tests/samples/Shop" "$kept.new/shop"
     mv "$kept.new" "$kept"
   fi
   export SKV_OLDER_PROGRAM=$kept/skv SKV_OLDER_SHOP=$kept/shop
@@ -69,10 +68,10 @@ use_last_release() {
 # if they are the very files that skv was built with. The next build puts the plain ones back.
 use_precompiled() {
   announce "precompiling skv"
-  local plain=src/ShardedKv.Cli/bin/Release/net10.0 copy name
+  local plain=src/ShardedKv.Cli/bin/Release/net11.0 copy name
   dotnet publish -c Release -v quiet --os linux -p:BuildProjectReferences=false src/ShardedKv.Cli -o "$work/skv" "$@"
   export SKV_PROGRAM=$work/skv/skv
-  for copy in tests/{,samples/}*/bin/Release/net10.0/*.dll; do
+  for copy in tests/{,samples/}*/bin/Release/net11.0/*.dll; do
     name=${copy##*/}
     if [ -e "$work/skv/$name" ] && cmp -s "$copy" "$plain/$name"; then
       cp --remove-destination "$work/skv/$name" "$copy"

@@ -1,5 +1,5 @@
 # docker build -f deploy/container/Dockerfile -t skv .
-FROM --platform=$BUILDPLATFORM mcr.microsoft.com/dotnet/sdk:10.0 AS build
+FROM --platform=$BUILDPLATFORM mcr.microsoft.com/dotnet/sdk:11.0 AS build
 ARG TARGETARCH
 WORKDIR /source
 COPY global.json .editorconfig ./
@@ -7,7 +7,7 @@ COPY src src
 # Without analyzers, so that a new rule in a newer SDK image cannot break this build.
 RUN dotnet publish -c Release -a $TARGETARCH -p:RunAnalyzers=false src/ShardedKv.Cli -o /opt/skv
 
-FROM mcr.microsoft.com/dotnet/aspnet:10.0
+FROM mcr.microsoft.com/dotnet/aspnet:11.0
 COPY --from=build /opt/skv /opt/skv
 COPY hocon/container.conf /etc/skv/node.conf
 # APP_UID is the base image's non-root user. A new volume inherits the owner of the directory that it is mounted on.

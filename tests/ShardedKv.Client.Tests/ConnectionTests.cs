@@ -114,7 +114,7 @@ public class ConnectionTests
         var address = FreePorts.Closed();
         using var client = new KvClient(new KvClientOptions([address]));
         var asking = client.AskAsync(Read);
-        await Task.WhenAny(asking, Task.Delay(TimeSpan.FromMilliseconds(300)));
+        await Task.Delay(TimeSpan.FromMilliseconds(300));
         await using var server = await AnyServer.StartAsync(AnyServer.ValueAsync, address.Port);
 
         Assert.IsType<Found>((await asking).Reply);

@@ -2,9 +2,9 @@
 # Writes the fixture of a cluster that was killed at work for one release, with that release's own program:
 #
 #   git clone . /tmp/release && git -C /tmp/release checkout COMMIT
-#   dotnet build -c Release /tmp/release/src/ShardedKv.Cli
+#   source tests/upgrades/older.sh && build_older /tmp/release/src/ShardedKv.Cli /tmp/release/built
 #   tests/ShardedKv.Compatibility.Tests/write-interrupted-fixture.sh \
-#     /tmp/release/src/ShardedKv.Cli/bin/Release/net10.0/skv COMMIT
+#     /tmp/release/built/skv COMMIT
 #
 # It takes the ports from PORT (24100) on, and needs curl and jq. README.md describes what it leaves in Interruptions.
 # What a kill interrupts is partly chance. If StoredInterruptionTests misses something in the files, run it again.

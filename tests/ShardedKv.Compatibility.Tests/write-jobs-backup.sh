@@ -4,12 +4,12 @@
 #
 #   tests/ShardedKv.Compatibility.Tests/write-jobs-backup.sh CLONE
 #
-# CLONE is a clone of the commit with a Release build of src/ShardedKv.Cli. The keys are those of the commit's fixture
+# CLONE is a clone of the commit, prepared as write-fixtures.sh describes. The keys are those of the commit's fixture
 # of StoredJobsTests, so write that first. The script takes the ports from PORT (24100) on, and needs curl. Its password
 # protects nothing but the fixture.
 set -euo pipefail
 clone=$(cd "$1" && pwd)
-skv=$clone/src/ShardedKv.Cli/bin/Release/net10.0/skv
+skv=$clone/built/skv
 here=$(cd "$(dirname "$0")" && pwd)
 commit=$(git -C "$clone" rev-parse --short=7 HEAD)
 port=${PORT:-24100}

@@ -3,11 +3,11 @@
 #
 #   tests/ShardedKv.Compatibility.Tests/write-login-fixture.sh CLONE
 #
-# CLONE is a clone of the commit with a Release build of src/ShardedKv.Cli. The script takes the ports from PORT (24200)
+# CLONE is a clone of the commit, prepared as write-fixtures.sh describes. The script takes the ports from PORT (24200)
 # on, and needs curl. Its password and tokens protect nothing but the fixture.
 set -euo pipefail
 clone=$(cd "$1" && pwd)
-skv=$clone/src/ShardedKv.Cli/bin/Release/net10.0/skv
+skv=$clone/built/skv
 out=$(cd "$(dirname "$0")" && pwd)/Logins/$(git -C "$clone" rev-parse --short=7 HEAD)
 port=${PORT:-24200}
 work=$(mktemp -d)

@@ -2,7 +2,7 @@
 # Writes the fixture of clusters that were founded to restore a backup, with the program of a feature level:
 #
 #   git clone . /tmp/release && git -C /tmp/release checkout COMMIT
-#   dotnet build -c Release /tmp/release/src/ShardedKv.Cli
+#   source tests/upgrades/older.sh && build_older /tmp/release/src/ShardedKv.Cli /tmp/release/built
 #   tests/ShardedKv.Compatibility.Tests/write-origin-fixture.sh /tmp/release LEVEL
 #
 # It takes the ports from PORT (24100) on, and needs curl. README.md describes what it leaves in Origins/LEVEL.
@@ -19,7 +19,7 @@ trap '[ -z "$node" ] || kill -KILL "$node"; wait; rm -rf "$work"' EXIT
 rm -rf "$out"
 mkdir -p "$out"
 
-skv=$clone/src/ShardedKv.Cli/bin/Release/net10.0/skv
+skv=$clone/built/skv
 
 # keep NAME TEXT [COMMAND]: founds a cluster, and runs the command when its readiness has the text. Then it kills the
 # node, so that its log keeps all entries.

@@ -2,13 +2,13 @@
 # Writes the fixture of restore points and of a recovered node for one commit, with that commit's own program:
 #
 #   git clone . /tmp/release && git -C /tmp/release checkout COMMIT
-#   dotnet build -c Release /tmp/release/src/ShardedKv.Cli
+#   source tests/upgrades/older.sh && build_older /tmp/release/src/ShardedKv.Cli /tmp/release/built
 #   tests/ShardedKv.Compatibility.Tests/write-recovery-fixture.sh /tmp/release
 #
 # It takes the ports from PORT (24100) on, and needs curl. README.md describes what it leaves in Recoveries/COMMIT.
 set -euo pipefail
 clone=$(cd "$1" && pwd)
-skv=$clone/src/ShardedKv.Cli/bin/Release/net10.0/skv
+skv=$clone/built/skv
 out=$(cd "$(dirname "$0")" && pwd)/Recoveries/$(git -C "$clone" rev-parse --short=7 HEAD)
 port=${PORT:-24100}
 work=$(mktemp -d)

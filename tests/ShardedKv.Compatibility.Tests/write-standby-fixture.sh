@@ -4,11 +4,11 @@
 #
 #   tests/ShardedKv.Compatibility.Tests/write-standby-fixture.sh CLONE
 #
-# CLONE is a clone of the commit with a Release build of src/ShardedKv.Cli. The script takes the ports from PORT (24100)
+# CLONE is a clone of the commit, prepared as write-fixtures.sh describes. The script takes the ports from PORT (24100)
 # on, and needs curl. README.md describes what it leaves in Standbys/COMMIT.
 set -euo pipefail
 clone=$(cd "$1" && pwd)
-skv=$clone/src/ShardedKv.Cli/bin/Release/net10.0/skv
+skv=$clone/built/skv
 out=$(cd "$(dirname "$0")" && pwd)/Standbys/$(git -C "$clone" rev-parse --short=7 HEAD)
 port=${PORT:-24100}
 work=$(mktemp -d)

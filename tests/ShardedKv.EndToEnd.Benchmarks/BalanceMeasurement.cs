@@ -1,3 +1,4 @@
+using ShardedKv.Actors.Threads;
 using ShardedKv.Testing.Servers;
 using static System.FormattableString;
 
@@ -26,7 +27,7 @@ internal static class BalanceMeasurement
         using var end = new CancellationTokenSource(TimeSpan.FromSeconds(seconds));
         var began = DateTimeOffset.UtcNow;
         var load = Task.WhenAll(clients.Select(client => client.RunAsync(end.Token)));
-        while (await Task.WhenAny(load, Task.Delay(Interval)) != load)
+        while (!await load.EndsWithinAsync(Interval))
         {
             var status = await cluster.StatusAsync(node);
             var (time, rate) = (DateTimeOffset.UtcNow - began, status.Load?.RequestsPerSecond);

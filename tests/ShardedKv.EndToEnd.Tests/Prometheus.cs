@@ -120,7 +120,7 @@ internal sealed class Prometheus : IAsyncDisposable
                 if (isLate || answer.StatusCode != HttpStatusCode.ServiceUnavailable)
                 {
                     Assert.True(answer.IsSuccessStatusCode, $"{path}\n{text}");
-                    return JsonDocument.Parse(text).RootElement.GetProperty("data");
+                    return JsonElement.Parse(text).GetProperty("data");
                 }
             }
             catch (HttpRequestException) when (!isLate)

@@ -53,7 +53,7 @@ public sealed class RestartTimeTests(ITestOutputHelper output) : IDisposable
 
         // While it is written to: what the stores have not flushed is in the journal alone.
         var writing = FillAsync(node, Math.Min(Keys, 50_000));
-        await Task.WhenAny(writing, Task.Delay(TimeSpan.FromSeconds(2)));
+        await writing.WaitAsync(TimeSpan.FromSeconds(2)).ContinueWith(_ => { }, TaskScheduler.Default);
         await node.KillAsync();
         await writing.ContinueWith(_ => { }, TaskScheduler.Default);
         var afterKill = await TimeAsync(node, Keys);

@@ -9,7 +9,7 @@ internal sealed class TestShops(string disks, params string[] settings) : IDispo
 {
     public const int Count = 3;
 
-    /// <summary>The folder with today's Shop.dll.</summary>
+    /// <summary>The folder with today's build of the shop.</summary>
     public static readonly string Built =
         AppContext.BaseDirectory.Replace("ShardedKv.EndToEnd.Tests", Path.Combine("samples", "Shop"));
 
@@ -100,7 +100,6 @@ internal sealed class TestShops(string disks, params string[] settings) : IDispo
     {
         string[] arguments =
         [
-            Path.Combine(build, "Shop.dll"),
             $"--ContentRoot={build}",
             $"--Urls={Address(host, "")}",
             "--Logging:LogLevel:Akka=Information",
@@ -112,7 +111,7 @@ internal sealed class TestShops(string disks, params string[] settings) : IDispo
             "--Store:Settings:failover.timeout=30s",
             .. Settings,
         ];
-        var start = new ProcessStartInfo("dotnet", arguments) { RedirectStandardOutput = true };
+        var start = new ProcessStartInfo(Path.Combine(build, "Shop"), arguments) { RedirectStandardOutput = true };
         Environment.ToList().ForEach(pair => start.Environment[pair.Key] = pair.Value);
         var shop = _running[host] = Process.Start(start)!;
         shop.OutputDataReceived += (_, line) => _lines.Enqueue(line.Data ?? "");

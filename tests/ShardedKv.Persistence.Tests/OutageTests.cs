@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Persistence;
 using Akka.Persistence.Query;
 using Akka.Streams.Dsl;
+using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Requests;
 using ShardedKv.Persistence.Formats;
 using ShardedKv.Testing.Journals;
@@ -96,7 +97,7 @@ public sealed class OutageTests : DoubleSpec
         });
         await hasBegun.Task.WaitAsync(Patience);
         var next = RecoverAsync(ids[1]);
-        await Task.WhenAny(next, Task.Delay(300));
+        await next.EndsWithinAsync(TimeSpan.FromMilliseconds(300));
 
         // The turn ends by itself after some seconds, which a busy machine may take for the lines above.
         Assert.True(!next.IsCompleted || TimeProvider.System.GetElapsedTime(began) > TimeSpan.FromSeconds(4));

@@ -17,7 +17,7 @@ root=$(cd "$(dirname "$0")/../.." && pwd)
 command -v etcd >/dev/null || { echo "etcd is not installed (Debian: apt-get install etcd-server)" >&2; exit 1; }
 
 dotnet build -c Release -v q --nologo "$root/tests/ShardedKv.EndToEnd.Benchmarks" >&2
-built=$root/tests/ShardedKv.EndToEnd.Benchmarks/bin/Release/net10.0
+built=$root/tests/ShardedKv.EndToEnd.Benchmarks/bin/Release/net11.0
 work=$(mktemp -d "$PWD/bench-etcd-XXXXXX")
 children=()
 stop() {

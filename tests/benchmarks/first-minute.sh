@@ -13,7 +13,7 @@ seconds=${1:-60}
 root=$(cd "$(dirname "$0")/../.." && pwd)
 
 dotnet build -c Release -v q --nologo "$root/tests/ShardedKv.EndToEnd.Benchmarks" >&2
-built=$root/tests/ShardedKv.EndToEnd.Benchmarks/bin/Release/net10.0
+built=$root/tests/ShardedKv.EndToEnd.Benchmarks/bin/Release/net11.0
 ahead=$(mktemp -d "$PWD/first-minute-XXXXXX")
 trap 'rm -rf "$ahead"' EXIT
 dotnet publish -c Release -r "$(dotnet --info | awk '/RID:/ { print $2 }')" -v q --nologo -o "$ahead" "$root/src/ShardedKv.Cli" >&2

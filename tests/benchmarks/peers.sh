@@ -9,7 +9,7 @@
 # a new folder below the current one, which is removed at the end.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/../.." && pwd)
-output=bin/Release/net10.0
+output=bin/Release/net11.0
 built=$root/tests/ShardedKv.EndToEnd.Benchmarks/$output
 earlier=$root/artifacts/before
 

@@ -1,7 +1,7 @@
 # What the scripts in this folder share. They work in a temporary folder, and end at the first check that fails.
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
-linux_skv=${SKV_PROGRAM:-$root/src/ShardedKv.Cli/bin/Release/net10.0/skv}
+linux_skv=${SKV_PROGRAM:-$root/src/ShardedKv.Cli/bin/Release/net11.0/skv}
 export DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_TieredPGO=0 DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
 export LC_ALL=C.UTF-8
 work=$(mktemp -d)

@@ -5,10 +5,10 @@ runner_version=2.9.3
 
 install_runner() {
   [ -e "$windows_sdk/dotnet/dotnet.exe" ] || micromamba create -y -q -p "$windows_sdk" -c conda-forge \
-    --platform win-64 --no-deps dotnet=10 dotnet-{sdk,runtime,aspnetcore}=10
+    --platform win-64 --no-deps dotnet=11 dotnet-{sdk,runtime,aspnetcore}=11
   cat > runner.csproj <<END
 <Project Sdk="Microsoft.NET.Sdk">
-  <PropertyGroup><TargetFramework>net10.0</TargetFramework></PropertyGroup>
+  <PropertyGroup><TargetFramework>net11.0</TargetFramework></PropertyGroup>
   <ItemGroup><PackageDownload Include="xunit.runner.console" Version="[$runner_version]" /></ItemGroup>
 </Project>
 END
@@ -27,7 +27,7 @@ run_tests() (
     dotnet build -c Release -v quiet --no-dependencies --no-restore -p:RunAnalyzers=false "../../$name.csproj" \
       -p:SdkUnderWine="$(echo "$windows_sdk"/dotnet/sdk/*)"
   else
-    cp -al net10.0 wine
+    cp -al net11.0 wine
   fi
   cd wine
   for file in *.dll rocksdb.dll e_sqlite3.dll; do

@@ -8,8 +8,8 @@ last_release() {
 # is_here COMMIT: the history of this clone has it.
 is_here() { git rev-parse --quiet --verify "$1^{commit}" > /dev/null; }
 
-# build_older COMMIT FOLDER: builds its skv from a clean worktree, FOLDER, and prints the program's path.
+# build_older PROJECT FOLDER: builds a program of an earlier commit with today's SDK. The program brings the version of
+# .NET that it was released for, which need not be installed.
 build_older() {
-  git worktree add --quiet --detach "$2" "$1" >&2 && dotnet build -c Release -v quiet -nologo -p:RunAnalyzers=false "$2/src/ShardedKv.Cli" >&2 || return
-  ls "$2"/src/ShardedKv.Cli/bin/Release/net*/skv
+  dotnet build -c Release -v quiet -nologo -p:RunAnalyzers=false --use-current-runtime --self-contained "$1" -o "$2"
 }

@@ -1,3 +1,4 @@
+using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Operations;
 
 namespace ShardedKv.Actors.Backups;
@@ -36,7 +37,7 @@ internal sealed class PointRequests
             }
         }
 
-        return await Task.WhenAny(answer, Task.Delay(ShardUploads.AnswerAfter)).ConfigureAwait(false) == answer
+        return await answer.EndsWithinAsync(ShardUploads.AnswerAfter).ConfigureAwait(false)
             ? await answer.ConfigureAwait(false)
             : new PointAnswer(Leads: true);
     }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Akka.Event;
 using ShardedKv.Actors.Nodes;
 using ShardedKv.Actors.Peers;
+using ShardedKv.Actors.Threads;
 using ShardedKv.Backups;
 using ShardedKv.Backups.Points;
 using ShardedKv.Backups.Scheduling;
@@ -87,7 +88,7 @@ internal sealed class ScheduledBackups(
         var uploads = new ShardUploads(node, repository, settings.Policy.BytesPerSecond, ended.Token);
         Serve(scheduler, uploads);
         var (leading, lookedAt) = (Task.CompletedTask, Stopwatch.GetTimestamp());
-        while (await Task.WhenAny(node.Ended, Task.Delay(LookInterval)).ConfigureAwait(false) != node.Ended)
+        while (!await node.Ended.EndsWithinAsync(LookInterval).ConfigureAwait(false))
         {
             var now = Stopwatch.GetTimestamp();
             var step = Stopwatch.GetElapsedTime(lookedAt, now);

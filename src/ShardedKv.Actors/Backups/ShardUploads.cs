@@ -1,4 +1,5 @@
 using ShardedKv.Actors.Exports;
+using ShardedKv.Actors.Threads;
 using ShardedKv.Backups;
 using ShardedKv.Backups.Points;
 using ShardedKv.Backups.Writing;
@@ -39,7 +40,7 @@ internal sealed class ShardUploads(
         }
 
         var upload = Continue(call);
-        await Task.WhenAny(upload.Result, Task.Delay(AnswerAfter, CancellationToken.None)).ConfigureAwait(false);
+        await upload.Result.EndsWithinAsync(AnswerAfter).ConfigureAwait(false);
         var isDone = upload.IsFor(call) && upload.Result.IsCompleted;
         return BackupJson.Encode(new ShardAnswer(isDone ? await upload.Result.ConfigureAwait(false) : null));
     }

@@ -1,5 +1,6 @@
 using Akka.Event;
 using ShardedKv.Actors.Nodes;
+using ShardedKv.Actors.Threads;
 using ShardedKv.Backups;
 using ShardedKv.Backups.Restoring;
 using ShardedKv.Core.Operations;
@@ -55,7 +56,7 @@ internal static class StartLogin
                 log.Warning("Nobody can log in: {0}", Closed);
             }
 
-            await Task.WhenAny(ended, Task.Delay(LookInterval)).ConfigureAwait(false);
+            await ended.EndsWithinAsync(LookInterval).ConfigureAwait(false);
         }
 
         condition.LoginWarning = null;

@@ -3,6 +3,7 @@ using Akka.Event;
 using ShardedKv.Actors.Administration;
 using ShardedKv.Actors.Nodes;
 using ShardedKv.Actors.Peers;
+using ShardedKv.Actors.Threads;
 using ShardedKv.Backups;
 using ShardedKv.Backups.Points;
 using ShardedKv.Backups.Restoring;
@@ -51,7 +52,7 @@ internal sealed class StartRestore(
     public async Task RunAsync()
     {
         var wasRestoring = false;
-        while (await Task.WhenAny(node.Ended, Task.Delay(LookInterval)).ConfigureAwait(false) != node.Ended)
+        while (!await node.Ended.EndsWithinAsync(LookInterval).ConfigureAwait(false))
         {
             if (node.Access.Known.State?.Origin is { IsAwaited: false } origin)
             {

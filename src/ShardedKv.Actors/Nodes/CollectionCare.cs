@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Akka.Event;
 using ShardedKv.Actors.Status;
+using ShardedKv.Actors.Threads;
 using ShardedKv.Backups;
 using ShardedKv.Core.Collections;
 using ShardedKv.Core.Health;
@@ -60,7 +61,7 @@ internal sealed class CollectionCare(
     /// <param name="ended">Completes when the node has stopped, which ends the loop.</param>
     public async Task RunAsync(Task ended)
     {
-        while (await Task.WhenAny(ended, Task.Delay(CheckInterval)).ConfigureAwait(false) != ended)
+        while (!await ended.EndsWithinAsync(CheckInterval).ConfigureAwait(false))
         {
             try
             {

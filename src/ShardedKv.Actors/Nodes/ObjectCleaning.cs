@@ -1,4 +1,5 @@
 using Akka.Event;
+using ShardedKv.Actors.Threads;
 using ShardedKv.Actors.Time;
 using ShardedKv.Core.Failures;
 using ShardedKv.Core.Objects;
@@ -16,7 +17,7 @@ internal sealed class ObjectCleaning(IKvStore store, NodeCondition condition, No
     public async Task RunAsync(Task ended)
     {
         var schedule = new CleaningSchedule(clock.Now);
-        while (await Task.WhenAny(ended, Task.Delay(CheckInterval)).ConfigureAwait(false) != ended)
+        while (!await ended.EndsWithinAsync(CheckInterval).ConfigureAwait(false))
         {
             try
             {

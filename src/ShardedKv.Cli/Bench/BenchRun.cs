@@ -74,15 +74,16 @@ internal sealed class BenchRun(BenchSettings settings, Func<Uri, byte[], IBenchC
                 var (done, failed) = (clients.Sum(client => client.Counters.Done), clients.Sum(client => client.Counters.Failed));
                 var rate = (done - doneBefore) / step.TotalSeconds;
                 await progress.WriteAsync(
-                    $"\r{phase} {Stopwatch.GetElapsedTime(began).TotalSeconds,4:0} s of {time.TotalSeconds:0} s  {rate,9:0} op/s  {failed} errors ")
-                    .ConfigureAwait(false);
+                    $"\r{phase} {Stopwatch.GetElapsedTime(began).TotalSeconds,4:0} s of {time.TotalSeconds:0} s  "
+                    + $"{rate,9:0} op/s  {failed} errors ",
+                    CancellationToken.None).ConfigureAwait(false);
                 doneBefore = done;
             }
         }
 
         if (progress is not null)
         {
-            await progress.WriteAsync("\r" + new string(' ', 64) + "\r").ConfigureAwait(false);
+            await progress.WriteAsync("\r" + new string(' ', 64) + "\r", CancellationToken.None).ConfigureAwait(false);
         }
     }
 }

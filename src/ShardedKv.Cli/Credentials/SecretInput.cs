@@ -45,14 +45,14 @@ internal static class SecretInput
 
         // Looking at the keyboard turns the echo off, which must happen before the prompt invites typing.
         _ = Console.KeyAvailable;
-        await Console.Error.WriteAsync($"{label}: ").ConfigureAwait(false);
+        await Console.Error.WriteAsync($"{label}: ", cancellation).ConfigureAwait(false);
         try
         {
             return await Task.Run(ReadHiddenLine, cancellation).WaitAsync(cancellation).ConfigureAwait(false);
         }
         finally
         {
-            await Console.Error.WriteLineAsync().ConfigureAwait(false);
+            await Console.Error.WriteLineAsync(CancellationToken.None).ConfigureAwait(false);
         }
     }
 

@@ -127,7 +127,8 @@ internal sealed class ExportVerb
         var summary = arguments.GetValue(_json)
             ? JsonSerializer.Serialize(document, JsonSerializerOptions.Web)
             : $"Exported {Amount.OfKeys(end.Keys, end.Bytes)} as {format.Name}.";
-        await (path is null ? Console.Error.WriteLineAsync(summary) : Output.LineAsync(summary)).ConfigureAwait(false);
+        await (path is null ? Console.Error.WriteLineAsync(summary, cancellation) : Output.LineAsync(summary))
+            .ConfigureAwait(false);
         return (int)ExitCode.Ok;
 
         Task ExportAsync(ExportWriter write)

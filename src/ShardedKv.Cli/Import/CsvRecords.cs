@@ -1,17 +1,15 @@
-using System.Globalization;
 using System.Text;
 using CsvHelper;
-using CsvHelper.Configuration;
 using ShardedKv.Cli.Terminal;
 using static ShardedKv.Core.Requests.QuotedText;
 
 namespace ShardedKv.Cli.Import;
 
 /// <summary>Reads the rows of a CSV file.</summary>
-/// <remarks>The parser gets each byte as one character, which saves decoding the cells and encoding them again.
-/// </remarks>
 internal static class CsvRecords
 {
+    private const byte Quote = (byte)'"';
+
     /// <param name="head">The beginning of the text.</param>
     /// <param name="columns">Null: the file has a header.</param>
     /// <exception cref="UsageException">The text is not such a file.</exception>
@@ -26,50 +24,77 @@ internal static class CsvRecords
         var layout = CsvLayout.Of(head, columns, quoting, notes);
         var fields = FieldsOf(layout, notes);
         var hidden = quoting == CsvQuoting.Unknown ? new HiddenRows(layout, fields, notes) : null;
-        using var reader = new RowReader(text);
-        for (var line = 0; line < layout.LinesBefore; line++)
+        using var reader = CsvReader.Create(text, leaveOpen: true, options: new CsvReaderOptions
         {
-            reader.ReadLine();
-        }
-
-        var hasStrayQuote = false;
-        using var parser = new CsvParser(reader, new CsvConfiguration(CultureInfo.InvariantCulture)
-        {
-            Delimiter = layout.Separator.ToString(),
-            Mode = quoting == CsvQuoting.None ? CsvMode.NoEscape : CsvMode.RFC4180,
-            IgnoreBlankLines = false,
-            TrimOptions = layout.IsPadded ? TrimOptions.Trim : TrimOptions.None,
-            WhiteSpaceChars = layout.Separator == ' ' ? [] : [' '],
-
-            // A quote within a cell that is not quoted, as in 5" disk, can only be meant as it stands.
-            BadDataFound = bad =>
-                hasStrayQuote |= (layout.IsPadded ? bad.Field.TrimStart(' ') : bad.Field).StartsWith('"'),
+            Separator = layout.Separator,
+            Mode = quoting == CsvQuoting.None ? CsvMode.NoEscape : CsvMode.Rfc4180,
+            HasHeader = false,
+            SkipLines = layout.LinesBefore,
+            TrimWhitespace = layout.IsPadded && layout.Separator != ' ',
+            WhitespaceCharacters = " ",
+            TrackLineNumbers = true,
+            MaxRecordSize = InputRecord.BytesMax,
         });
-        reader.Advance(layout.LinesBefore);
-        while (parser.Read())
+        var names = Array.ConvertAll(layout.Names, Encoding.UTF8.GetBytes);
+        while (NextRow(reader) is { } cells)
         {
-            var (record, cells, raw) = (new InputRecord(reader.Line), parser.Record!, parser.RawRecord);
-            reader.Advance(LineEnds(raw));
-
             // Spaces in quotes are data.
-            if (cells.All(cell => cell.Length == 0) || !raw.AsSpan().ContainsAnyExcept(layout.Separator + " \r\n"))
+            if (cells.All(cell => cell.Length == 0)
+                || !reader.RawRecord.ContainsAnyExcept((byte)layout.Separator, (byte)' '))
             {
                 continue;
             }
 
-            if (cells.Select(cell => cell.Trim()).SequenceEqual(layout.Names))
+            var record = new InputRecord(reader.LineNumber);
+            if (cells.Length == names.Length && cells.Zip(names).All(pair => IsName(pair.First, pair.Second)))
             {
                 notes.Warn("A row that repeats the header is not imported.", record.Line, []);
                 continue;
             }
 
-            Fill(record, cells, fields, layout.Separator, quoting, hasStrayQuote);
-            hidden?.Check(record, cells, raw);
+            var hasBrokenQuote = quoting != CsvQuoting.None && HasBrokenQuote(reader, layout.IsPadded);
+            Fill(record, cells, fields, layout.Separator, quoting, hasBrokenQuote);
+            hidden?.Check(record, cells, reader.RawRecord);
             yield return record;
         }
     }
 
-    private static int LineEnds(ReadOnlySpan<char> row) => row.Count('\n') + row.Count('\r') - row.Count("\r\n");
+    /// <returns>Null at the end of the file.</returns>
+    private static byte[][]? NextRow(CsvReader reader)
+    {
+        try
+        {
+            return reader.Read()
+                ? [.. Enumerable.Range(0, reader.FieldCount).Select(at => reader.GetSpan(at).ToArray())]
+                : null;
+        }
+        catch (CsvFormatException tooLong)
+        {
+            // With these options, the reader refuses nothing else.
+            throw InputRecord.TooLong(
+                tooLong.LineNumber, "A closing quote may be missing, or the file needs --quoting none. ");
+        }
+    }
+
+    private static bool IsName(ReadOnlySpan<byte> cell, byte[] name) => cell[Ascii.Trim(cell)].SequenceEqual(name);
+
+    /// <summary>Whether a cell begins with a quote, but does not end with its closing quote.</summary>
+    /// <remarks>The reader's own report would not do, because it names only the first fault of a row. That can be a
+    /// quote within a cell that is not quoted, as in 5" disk, which can only be meant as it stands.</remarks>
+    private static bool HasBrokenQuote(CsvReader row, bool isPadded)
+    {
+        for (var at = 0; at < row.FieldCount; at++)
+        {
+            var cell = isPadded ? row.GetRawSpan(at).Trim((byte)' ') : row.GetRawSpan(at);
+            if (cell is [Quote, .. var rest]
+                && (rest is not [.. var inner, Quote] || inner.Count(Quote) != 2 * inner.Count([Quote, Quote])))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
 
     private static Field?[] FieldsOf(CsvLayout layout, ImportNotes notes)
     {
@@ -90,17 +115,17 @@ internal static class CsvRecords
     }
 
     private static void Fill(
-        InputRecord record, string[] cells, Field?[] fields, char separator, CsvQuoting quoting, bool hasStrayQuote)
+        InputRecord record, byte[][] cells, Field?[] fields, char separator, CsvQuoting quoting, bool hasBrokenQuote)
     {
         foreach (var (cell, field) in cells.Zip(fields))
         {
             if (field is { } known)
             {
-                record[known] = Encoding.Latin1.GetBytes(cell);
+                record[known] = cell;
             }
         }
 
-        if (hasStrayQuote)
+        if (hasBrokenQuote)
         {
             record.Fault = "has a quoted cell that is not closed, or has text after its closing quote. "
                 + "Write a quote within a cell as two quotes, or add --quoting none if the file has no quoting";
@@ -116,29 +141,6 @@ internal static class CsvRecords
         else if (record[Field.Value] is null && record[Field.Value64] is null)
         {
             record.Fault = $"has no cell for the value. The separator of this file is '{separator}'";
-        }
-    }
-
-    /// <summary>Ends the parser's reading when a row grows too long, as one with an open quote does.</summary>
-    private sealed class RowReader(Stream text) : StreamReader(text, Encoding.Latin1, false, leaveOpen: true)
-    {
-        private long _read;
-
-        /// <summary>On which the next row begins.</summary>
-        public long Line { get; private set; } = 1;
-
-        public void Advance(int lines) => (Line, _read) = (Line + lines, 0);
-
-        public override int Read(char[] buffer, int index, int count)
-        {
-            if (_read > InputRecord.BytesMax)
-            {
-                throw InputRecord.TooLong(Line, "A closing quote may be missing, or the file needs --quoting none. ");
-            }
-
-            var read = base.Read(buffer, index, count);
-            _read += read;
-            return read;
         }
     }
 }

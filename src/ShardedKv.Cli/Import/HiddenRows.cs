@@ -23,7 +23,7 @@ internal sealed class HiddenRows(CsvLayout layout, Field?[] fields, ImportNotes 
 
     /// <summary>Gives the record a fault, or notes a warning, if its lines could be rows of their own.</summary>
     /// <param name="raw">The record as it stands in the file.</param>
-    public void Check(InputRecord record, string[] cells, string raw)
+    public void Check(InputRecord record, byte[][] cells, ReadOnlySpan<byte> raw)
     {
         if (_isExport || record.Fault is not null || !cells.Any(SpansRows) || !HasSeveralRows(raw))
         {
@@ -43,14 +43,14 @@ internal sealed class HiddenRows(CsvLayout layout, Field?[] fields, ImportNotes 
         }
     }
 
-    private bool SpansRows(string cell) => cell.AsSpan().ContainsAny('\r', '\n') && cell.Contains(layout.Separator);
+    private bool SpansRows(byte[] cell) => cell.ContainsAny("\r\n"u8) && cell.Contains((byte)layout.Separator);
 
-    private bool HasSeveralRows(ReadOnlySpan<char> raw)
+    private bool HasSeveralRows(ReadOnlySpan<byte> raw)
     {
         var rows = 0;
-        foreach (var line in raw.SplitAny('\r', '\n'))
+        foreach (var line in raw.SplitAny("\r\n"u8))
         {
-            rows += raw[line].Count(layout.Separator) >= _separatorsMin ? 1 : 0;
+            rows += raw[line].Count((byte)layout.Separator) >= _separatorsMin ? 1 : 0;
         }
 
         return rows > 1;

@@ -66,7 +66,7 @@ internal sealed class DataRepairVerb
             }
 
             // The plan belongs to the question, and stays visible when the result is redirected.
-            await Console.Error.WriteLineAsync(MessageText.Report(plan.Detail)).ConfigureAwait(false);
+            await Console.Error.WriteLineAsync(MessageText.Report(plan.Detail), cancellation).ConfigureAwait(false);
             if (!arguments.GetValue(_yes) && !await Question.AskAsync(Consent, cancellation).ConfigureAwait(false))
             {
                 throw new UsageException(

@@ -60,7 +60,7 @@ internal sealed class TransferVerbs(
             }
 
             var summary = $"Exported {DataCall.Counted(records, "record")}.";
-            await (file is null ? Console.Error.WriteLineAsync(summary) : Output.LineAsync(summary))
+            await (file is null ? Console.Error.WriteLineAsync(summary, cancellation) : Output.LineAsync(summary))
                 .ConfigureAwait(false);
 
             Task CopyAsync(Stream? stream) => client.ExportAsync(

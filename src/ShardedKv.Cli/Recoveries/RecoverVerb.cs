@@ -60,7 +60,8 @@ internal sealed class RecoverVerb
         }
 
         // The plan belongs to the question, and stays visible when the result is redirected.
-        await Console.Error.WriteLineAsync(MessageText.Report(RecoveryText.Plan(plan))).ConfigureAwait(false);
+        await Console.Error.WriteLineAsync(MessageText.Report(RecoveryText.Plan(plan)), cancellation)
+            .ConfigureAwait(false);
         if (!arguments.GetValue(_yes) && !await Question.AskAsync(Consent, cancellation).ConfigureAwait(false))
         {
             await ErrorOutput.LineAsync("Not confirmed, so nothing was changed. In a script, use --yes.")

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ShardedKv.Actors.Threads;
 using ShardedKv.Cli.Terminal;
 
 namespace ShardedKv.Cli.Up;
@@ -75,7 +76,7 @@ internal sealed class NodeSupervisor(NodePlan plan, IReadOnlyList<string> overri
             _process?.AskToStop();
         }
 
-        if (await Task.WhenAny(running, Task.Delay(StopTimeMax)).ConfigureAwait(false) != running)
+        if (!await running.EndsWithinAsync(StopTimeMax).ConfigureAwait(false))
         {
             await console.WriteLineAsync($"{plan.Name} did not stop within {StopTimeMax.TotalSeconds} s; killing it")
                 .ConfigureAwait(false);

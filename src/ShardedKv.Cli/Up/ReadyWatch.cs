@@ -35,7 +35,7 @@ internal sealed class ReadyWatch(IReadOnlyList<NodePlan> plans, TextWriter conso
         {
             if (missing != said)
             {
-                await console.WriteLineAsync($"waiting: {missing}").ConfigureAwait(false);
+                await console.WriteLineAsync($"waiting: {missing}", cancellation).ConfigureAwait(false);
                 said = missing;
             }
 

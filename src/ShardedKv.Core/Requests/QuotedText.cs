@@ -49,7 +49,7 @@ internal static class QuotedText
         {
             if (IsVisible(rune))
             {
-                escaped.Append(rune.ToString());
+                escaped.Append(rune);
                 continue;
             }
 

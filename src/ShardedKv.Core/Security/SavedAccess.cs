@@ -2,7 +2,6 @@ using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using System.Text.Json.Serialization.Metadata;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Operations;
 
@@ -37,8 +36,7 @@ internal static class SavedAccess
         AccessState? state;
         try
         {
-            var type = (JsonTypeInfo<AccessState>)Strict.GetTypeInfo(typeof(AccessState));
-            state = JsonSerializer.Deserialize(content, type);
+            state = JsonSerializer.Deserialize(content, Strict.GetTypeInfo<AccessState>());
         }
         catch (JsonException)
         {

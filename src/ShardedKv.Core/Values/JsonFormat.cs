@@ -57,8 +57,7 @@ internal sealed class JsonFormat
     }
 
     public T Read<T>(ReadOnlyMemory<byte> bytes) =>
-        JsonSerializer.Deserialize(TextOf(bytes).Span, (JsonTypeInfo<T>)_options.GetTypeInfo(typeof(T)))
-        ?? throw IsNull();
+        JsonSerializer.Deserialize(TextOf(bytes).Span, _options.GetTypeInfo<T>()) ?? throw IsNull();
 
     public object Read(ReadOnlyMemory<byte> bytes, Type type) =>
         JsonSerializer.Deserialize(TextOf(bytes).Span, _options.GetTypeInfo(type)) ?? throw IsNull();

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using System.Text.Json.Serialization.Metadata;
 using ShardedKv.Core.Requests;
 using ShardedKv.Http.Json;
 using ShardedKv.Http.Routes;
@@ -35,12 +34,13 @@ internal static class AuthJson
 
         try
         {
-            return JsonSerializer.Deserialize(StrictText.WithoutByteOrderMark(body).Span, TypeOf<T>())
+            return JsonSerializer.Deserialize(StrictText.WithoutByteOrderMark(body).Span, Strict.GetTypeInfo<T>())
                 ?? throw new JsonException();
         }
         catch (Exception failure) when (ContractJson.IsInvalid(failure))
         {
-            var members = TypeOf<T>().Properties.Select(one => $"`{one.Name}`{(one.IsRequired ? " (required)" : "")}");
+            var members = Strict.GetTypeInfo<T>().Properties
+                .Select(one => $"`{one.Name}`{(one.IsRequired ? " (required)" : "")}");
             var place = failure is JsonException { Path: ['$', '.', .. var path] }
                 ? $"`{QuotedText.Excerpt(path)}` is unknown, repeated or not valid. "
                 : "";
@@ -50,9 +50,7 @@ internal static class AuthJson
     }
 
     public static Task AnswerAsync<T>(Exchange exchange, T document) =>
-        exchange.ContentAsync(ContractJson.Line(document, TypeOf<T>()), "application/json").AsTask();
+        exchange.ContentAsync(ContractJson.Line(document, Strict.GetTypeInfo<T>()), "application/json").AsTask();
 
-    public static byte[] Write<T>(T document) => ContractJson.Write(document, TypeOf<T>());
-
-    private static JsonTypeInfo<T> TypeOf<T>() => (JsonTypeInfo<T>)Strict.GetTypeInfo(typeof(T));
+    public static byte[] Write<T>(T document) => ContractJson.Write(document, Strict.GetTypeInfo<T>());
 }

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Security;
 using ShardedKv.Http.Json;
@@ -95,7 +96,7 @@ internal sealed class DataExchange(
         var work = Task.Run(() => repair(call));
         try
         {
-            while (await Task.WhenAny(work, Task.Delay(ProgressInterval)).ConfigureAwait(false) != work)
+            while (!await work.EndsWithinAsync(ProgressInterval).ConfigureAwait(false))
             {
                 if (query.IsTrue(QueryNames.Progress) && !_awaitsBody)
                 {

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using ShardedKv.Actors.Threads;
 
 namespace ShardedKv.Persistence.Access;
 
@@ -20,7 +21,7 @@ internal sealed class BackgroundWork
         CoordinatedShutdown.Get(system).AddTask(phase, name, async () =>
         {
             await stop.CancelAsync().ConfigureAwait(false);
-            await Task.WhenAny(_work, Task.Delay(EndWaitMax)).ConfigureAwait(false);
+            await _work.EndsWithinAsync(EndWaitMax).ConfigureAwait(false);
             return Akka.Done.Instance;
         });
     }

@@ -5,8 +5,8 @@ using Microsoft.Win32.SafeHandles;
 namespace ShardedKv.Storage.Files;
 
 /// <summary>Has the disk store what was written, in the way that each system requires.</summary>
-/// <remarks>.NET's own flush to disk is used only on Windows. On Linux and macOS, .NET 10 reports success even if the
-/// system call has failed.</remarks>
+/// <remarks>.NET's own flush to disk is used only on Windows. On Linux, it reports success even if the file
+/// system has become read-only, as one does after a fault.</remarks>
 internal static class DiskSync
 {
     private const int Interrupted = 4, InvalidArgument = 22;

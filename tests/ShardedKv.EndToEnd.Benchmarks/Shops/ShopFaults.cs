@@ -19,7 +19,7 @@ internal sealed class ShopFaults(ShopProcess[] shops, Random random)
         while (await Pauses.PassAsync(random.Next(3_000, 8_000), end))
         {
             var (kind, number, milliseconds) = (Kinds[_done.Count % Kinds.Length], random.Next(shops.Length) + 1, random.Next(500, 15_000));
-            await progress.WriteLineAsync($"{DateTime.Now:T} {kind}: shop {number} for {milliseconds} ms");
+            await progress.WriteLineAsync($"{DateTime.Now:T} {kind}: shop {number} for {milliseconds} ms", CancellationToken.None);
             var repair = await BeginAsync(kind, number);
             await Pauses.PassAsync(milliseconds, end);
             repair();

@@ -47,7 +47,7 @@ internal sealed class OwnedKeys(int count)
                 var (_, body) = await client.AskAsync(
                     HttpMethod.Post, $"/v1/shards/{range.Item.Shard.Shard}/restore", new ByteArrayContent(RestoreCodec.Encode(restore)), range.Index);
                 there += rows.Length;
-                Assert.Equal(there, JsonDocument.Parse(body).RootElement.GetProperty("rows").GetInt64());
+                Assert.Equal(there, JsonElement.Parse(body).GetProperty("rows").GetInt64());
             }
         });
     }

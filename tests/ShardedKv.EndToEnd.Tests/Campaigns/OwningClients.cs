@@ -29,7 +29,14 @@ internal sealed class OwningClients
     public void SlowDown(double requestsPerSecond) => _pace.Set(requestsPerSecond);
 
     /// <summary>Faults when an answer was not what it has to be.</summary>
-    public async Task WatchAsync(TimeSpan time) => await Task.WhenAny(_running, Task.Delay(time)).Unwrap();
+    public async Task WatchAsync(TimeSpan time)
+    {
+        await _running.WaitAsync(time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (_running.IsCompleted)
+        {
+            await _running;
+        }
+    }
 
     public async Task EndAsync()
     {

@@ -45,7 +45,7 @@ internal sealed class NodeProcess : IDisposable
     {
         var output = Task.WhenAll(ReadAsync(_process.StandardOutput), ReadAsync(_process.StandardError));
         await _process.WaitForExitAsync().ConfigureAwait(false);
-        await Task.WhenAny(output, Task.Delay(_drainMax)).ConfigureAwait(false);
+        await output.WaitAsync(_drainMax).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Line.Close();
         _conductor.Lose(_role);
         _transcript.Write(_role, $"-- process {_process.Id} ended with exit code {_process.ExitCode}");

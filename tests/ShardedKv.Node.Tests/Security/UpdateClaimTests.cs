@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Typed;
@@ -39,7 +40,7 @@ public sealed class UpdateClaimTests(SecuredNodes nodes)
 
         // A claim would make it wait for half of this timeout.
         var update = client.WithTimeout(TimeSpan.FromSeconds(30)).UpdateAsync<int>("unclaimed", number => number + 1);
-        while (await Task.WhenAny(update, Task.Delay(100)) != update)
+        while (!await update.EndsWithinAsync(TimeSpan.FromMilliseconds(100)))
         {
             Assert.IsType<Found>(await reader.Store.AskAsync(claim));
         }

@@ -3,6 +3,7 @@ using System.Globalization;
 using Akka.Actor;
 using Akka.Actor.Dsl;
 using Akka.Persistence.Journal;
+using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Requests;
 using ShardedKv.TestKit;
 using ShardedKv.Testing.Journals;
@@ -231,7 +232,7 @@ public sealed class ProjectionModelTests : DoubleSpec
     /// <summary>Lets the store's time pass until a task is done.</summary>
     private async Task RunningAsync(Task task)
     {
-        for (var limited = task.WaitAsync(2 * Patience); await Task.WhenAny(limited, Task.Delay(50)) != limited;)
+        for (var limited = task.WaitAsync(2 * Patience); !await limited.EndsWithinAsync(TimeSpan.FromMilliseconds(50));)
         {
             _clock.Advance(TimeSpan.FromMilliseconds(100));
         }

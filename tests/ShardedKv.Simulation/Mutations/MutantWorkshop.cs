@@ -115,7 +115,7 @@ internal sealed class MutantWorkshop : IDisposable
                 throw new InvalidOperationException($"{tests} does not build:\n{output}");
             }
 
-            CopyFiles(Path.Combine(project, "bin", "Release", "net10.0"), folder);
+            CopyFiles(Path.Combine(project, "bin", "Release", "net11.0"), folder);
         }
 
         foreach (var project in _projects)
@@ -160,7 +160,7 @@ internal sealed class MutantWorkshop : IDisposable
     private void Deploy(string project) =>
         File.Copy(Path.Combine(SoundFolder, $"{project}.dll"), Path.Combine(ProgramFolder, $"{project}.dll"), overwrite: true);
 
-    private string OutputOf(string project) => Path.Combine(_scratch, "src", project, "bin", "Release", "net10.0");
+    private string OutputOf(string project) => Path.Combine(_scratch, "src", project, "bin", "Release", "net11.0");
 
     private void Copy(string file)
     {

@@ -6,6 +6,7 @@ using Akka.Actor;
 using Akka.Remote.Transport;
 using Google.Protobuf;
 using ShardedKv.Actors.Links;
+using ShardedKv.Actors.Threads;
 
 namespace ShardedKv.Actors.AkkaAdapter;
 
@@ -65,7 +66,7 @@ internal sealed class SocketAssociation : AssociationHandle
     {
         for (var pause = NudgePauseFirst; pause <= NudgePauseMax; pause *= 2)
         {
-            if (await Task.WhenAny(_hasFrame.Task, Task.Delay(pause)).ConfigureAwait(false) == _hasFrame.Task)
+            if (await _hasFrame.Task.EndsWithinAsync(pause).ConfigureAwait(false))
             {
                 return;
             }

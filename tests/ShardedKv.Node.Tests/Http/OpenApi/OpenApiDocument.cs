@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Json.Schema;
 using ShardedKv.Node.OpenApi;
@@ -48,8 +49,11 @@ internal static class OpenApiDocument
             named["additionalProperties"] = false;
         }
 
-        var result = JsonSchema.FromText(whole.ToJsonString().Replace(Schemas, "#/$defs/", StringComparison.Ordinal)).Evaluate(value, Listed);
-        return result.IsValid ? [] : result.Details.Where(detail => detail.HasErrors).SelectMany(detail => detail.Errors!.Select(error => $"{detail.InstanceLocation}: {error.Value}"));
+        // This is the dialect of OpenAPI 3.1.
+        var options = new BuildOptions { Dialect = Dialect.Draft202012, SchemaRegistry = new() };
+        var text = whole.ToJsonString().Replace(Schemas, "#/$defs/", StringComparison.Ordinal);
+        var result = JsonSchema.FromText(text, options).Evaluate(JsonSerializer.SerializeToElement(value), Listed);
+        return result.IsValid ? [] : result.Details!.Where(detail => detail.Errors is not null).SelectMany(detail => detail.Errors!.Select(error => $"{detail.InstanceLocation}: {error.Value}"));
     }
 
     private static JsonArray Items(JsonNode? list) => list?.AsArray() ?? [];
