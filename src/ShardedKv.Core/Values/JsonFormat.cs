@@ -178,7 +178,7 @@ internal sealed class JsonFormat
             var ignoresDiscriminator = Own is { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null }
                 && (Own.UnmappedMemberHandling ?? options.UnmappedMemberHandling) == JsonUnmappedMemberHandling.Skip
                 && !Own.Properties.Any(property => property.IsExtensionData);
-            if (ignoresDiscriminator && Subclasses.DeclarerOf(type) is { } declarer
+            if (ignoresDiscriminator && Subclasses.DeclarerOf(type, options) is { } declarer
                 && options.TryGetTypeInfo(declarer, out var info))
             {
                 OfDeclarer = info;

@@ -140,13 +140,14 @@ internal sealed class RestoringContracts(JsonSerializerOptions unchanged)
         {
             JsonTypeInfoKind.None => true,
             JsonTypeInfoKind.Object => CanReadObject(info, seen),
+            JsonTypeInfoKind.Union => info.UnionCases.All(one => CanRead(one.CaseType, seen)),
             _ => CanReadEmpty(info) && CanRead(info.ElementType!, seen),
         });
     }
 
     private bool CanReadObject(JsonTypeInfo info, HashSet<Type> seen) =>
         info.Type.IsAbstract
-            ? info.PolymorphismOptions is not null || Subclasses.DeclarerOf(info.Type) is not null
+            ? info.PolymorphismOptions is not null || Subclasses.DeclarerOf(info.Type, unchanged) is not null
             : (!TypeState.IsOfDotNet(info.Type) || info.Type.IsGenericType)
                 && (Constructors.CanCreate(info) || Constructors.FactoryOf(info.Type) is not null)
                 && info.Properties.All(property => property is { Set: null, AssociatedParameter: null }

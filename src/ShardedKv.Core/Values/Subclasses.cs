@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
+using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
@@ -12,13 +13,13 @@ namespace ShardedKv.Core.Values;
 internal static class Subclasses
 {
     /// <summary>The nearest base class or interface that declares a type as derived from it, if any.</summary>
-    public static Type? DeclarerOf(Type type) =>
-        BasesOf(type).FirstOrDefault(one => DeclaredBy(one).Any(derived => derived.DerivedType == type));
+    public static Type? DeclarerOf(Type type, JsonSerializerOptions options) => BasesOf(type).FirstOrDefault(
+        one => DeclaredBy(one).Concat(InferredFor(one, options)).Any(derived => derived.DerivedType == type));
 
     public static void Complete(JsonTypeInfo info)
     {
         var type = info.Type;
-        if (type.IsSealed || info.Kind == JsonTypeInfoKind.None)
+        if (type.IsSealed || info.Kind is JsonTypeInfoKind.None or JsonTypeInfoKind.Union)
         {
             return;
         }
@@ -81,6 +82,15 @@ internal static class Subclasses
             int number => new JsonDerivedType(one.DerivedType, number),
             _ => new JsonDerivedType(one.DerivedType),
         });
+
+    /// <summary>The subclasses that System.Text.Json finds by itself for a closed class.</summary>
+    private static IList<JsonDerivedType> InferredFor(Type type, JsonSerializerOptions options) =>
+        type is { IsClass: true, IsAbstract: true }
+        && (options.InferClosedTypePolymorphism
+            || type.GetCustomAttribute<JsonPolymorphicAttribute>() is { InferClosedTypePolymorphism: true })
+        && options.TryGetTypeInfo(type, out var info)
+            ? info.PolymorphismOptions?.DerivedTypes ?? []
+            : [];
 
     private static IEnumerable<Type> BasesOf(Type type)
     {

@@ -41,6 +41,8 @@ internal static class UnknownProperties
     /// <returns>What adds the unknown properties to the same place of the new value; null if there are none.</returns>
     private static Action<JsonNode?>? Find(JsonElement stored, JsonTypeInfo info) => stored.ValueKind switch
     {
+        JsonValueKind.Object or JsonValueKind.Array when info.Kind == JsonTypeInfoKind.Union =>
+            FindInUnion(stored, info),
         JsonValueKind.Object when info.Kind == JsonTypeInfoKind.Object => FindInObject(stored, info),
         JsonValueKind.Object when info.Kind == JsonTypeInfoKind.Dictionary => FindInDictionary(stored, info),
         JsonValueKind.Array when info.Kind == JsonTypeInfoKind.Enumerable => FindInArray(stored, info),
@@ -91,6 +93,26 @@ internal static class UnknownProperties
                 restore(successor);
             }
         };
+    }
+
+    /// <summary>A value of another case is a new value.</summary>
+    private static Action<JsonNode?>? FindInUnion(JsonElement stored, JsonTypeInfo union)
+    {
+        if (CaseOf(stored.Deserialize(union)) is not { } type
+            || Find(stored, InfoOf(type, union.Options)) is not { } restore)
+        {
+            return null;
+        }
+
+        return written =>
+        {
+            if (written is not null && CaseOf(written.Deserialize(union)) == type)
+            {
+                restore(written);
+            }
+        };
+
+        Type? CaseOf(object? value) => value is null ? null : union.UnionDeconstructor!(value).CaseType;
     }
 
     private static Action<JsonNode?>? FindInDictionary(JsonElement stored, JsonTypeInfo info)
