@@ -74,6 +74,9 @@ public sealed class CredentialTests : IDisposable
         Identities.Token = "second-token";
         Identities.SignOn();
 
+        // The SDK repeats a refusal for up to five seconds before it asks again.
+        Identities.Pass(TimeSpan.FromSeconds(6));
+
         Assert.Contains(SignOnAdvice, failure, StringComparison.Ordinal);
         Assert.Equal("SignOn-2", KeyInUse());
     }
