@@ -271,7 +271,7 @@ public sealed class ShellTests : IAsyncLifetime
     [InlineData("set a b", "skv: There is no verb 'set'. Did you mean put?\nSee 'skv --help'.\n")]
     [InlineData("del a", "skv: There is no verb 'del'. Did you mean delete?\nSee 'skv --help'.\n")]
     [InlineData("stauts", "skv: There is no verb 'stauts'. Did you mean status?\nSee 'skv --help'.\n")]
-    [InlineData("put", "skv: Required argument missing for command: 'put'.\nSee 'skv put --help'.\n")]
+    [InlineData("put", "skv: Required argument 'key' missing for command: 'put'.\nSee 'skv put --help'.\n")]
     [InlineData("up --nodes x", "skv: --nodes takes a whole number from 1 to 9, not 'x'.\nSee 'skv up --help'.\n")]
     [InlineData("query x", "skv: query takes a whole number from 0, not 'x'.\nSee 'skv query --help'.\n")]
     public async Task A_usage_error_is_the_line_that_matters_and_where_help_is(string line, string error) =>
