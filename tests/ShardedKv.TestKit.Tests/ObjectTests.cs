@@ -106,12 +106,24 @@ public sealed class ObjectTests : ObjectTestBase
     public async Task An_upload_that_ended_with_a_transaction_is_not_done_again_after_an_upgrade(string name)
     {
         var (bytes, with) = (Bytes(2 * Part), new ObjectPut { Upload = name, Id = Core.Meta.RequestId.FromText(name) });
-        Store.AnswerNext(new Rejected(RejectReason.IsObject, "a copy of a head"), request => request.Key == Name);
-        var first = Assert.IsType<Done>(await Store.PutObjectAsync(Name, new MemoryStream(bytes), with));
+        Assert.IsType<Done>(
+            await Store.PutObjectAsync(Name, new MemoryStream(bytes), with with { SendWrite = AsTransactionAsync }));
         await Store.AskAsync(new Delete(Name));
 
-        Assert.Equal(first, await Store.PutObjectAsync(Name, new MemoryStream(bytes), with));
+        var retry = await Store.PutObjectAsync(Name, new MemoryStream(bytes), with);
+
+        Assert.Equal(RejectReason.RequestIdReused, Assert.IsType<Rejected>(retry).Reason);
         Assert.IsType<NotFound>(await Store.AskAsync(new Get(Name)));
+
+        async Task<KvReply> AsTransactionAsync(KvWrite write)
+        {
+            var head = ObjectHead.OfUploadEnd(((Put)write).Value)!.Value.Head;
+            var transaction = new Transaction(
+                [new Compare(ObjectKeys.Record(head.Id), new IfValue(new ObjectRecord(Name, false).Encode()))],
+                [new Put(Name, head.Encode()), new Delete(ObjectKeys.Alive(head.Id))],
+                [new Get(Name)]);
+            return Assert.IsType<TransactionDone>(await Store.AskAsync(transaction with { Id = with.Id })).Replies[0];
+        }
     }
 
     [Fact]
