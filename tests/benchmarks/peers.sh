@@ -13,6 +13,9 @@ output=bin/Release/net11.0
 built=$root/tests/ShardedKv.EndToEnd.Benchmarks/$output
 earlier=$root/artifacts/before
 
+# A commit that was written for an earlier .NET runs on today's.
+export DOTNET_ROLL_FORWARD=Major
+
 build() { dotnet build -c Release -v q --nologo "$@" >&2; }
 
 # Builds a commit's libraries and skv into the folder $earlier/COMMIT, where later runs find them.
@@ -23,9 +26,9 @@ build_product() {
   git -C "$root" archive "$1" | tar -x -C "$source"
   for project in Hosting Cli; do
     build -p:RunAnalyzers=false "$source/src/ShardedKv.$project"
-    cp "$source/src/ShardedKv.$project/$output"/ShardedKv.*.dll "$product"
+    cp "$source/src/ShardedKv.$project"/bin/Release/net*/ShardedKv.*.dll "$product"
   done
-  cp "$source/src/ShardedKv.Cli/$output"/skv* "$product"
+  cp "$source/src/ShardedKv.Cli"/bin/Release/net*/skv* "$product"
   mv "$product" "$earlier/$1"
   rm -rf "$source"
 }
