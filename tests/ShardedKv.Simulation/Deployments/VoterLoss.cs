@@ -18,6 +18,10 @@ internal sealed class VoterLoss(World world, Hosts hosts)
     private const string Advice = "skv recover";
 
     private static readonly TimeSpan Moment = TimeSpan.FromSeconds(3);
+
+    /// <summary>An empty node listens for an existing cluster before it founds one.</summary>
+    private static readonly TimeSpan TimeToFound = TimeSpan.FromSeconds(15);
+
     private static readonly TimeSpan StepMax = TimeSpan.FromSeconds(120);
 
     private readonly SeededRandom _random = world.Source("voter loss");
@@ -80,7 +84,7 @@ internal sealed class VoterLoss(World world, Hosts hosts)
         foreach (var node in _random.Shuffled(survivors.Append(voter)))
         {
             node.Start();
-            Pass(_random.UpTo(Moment));
+            Pass(_random.Chance(50) ? _random.UpTo(Moment) : TimeToFound);
             cluster.Downtime += _random.Chance(30) ? TimeSpan.FromDays(2) : TimeSpan.Zero;
             if (_random.Chance(30))
             {
