@@ -23,6 +23,10 @@ public sealed class DeploymentSeedTests
         Assert.Null(SeedRun.Run(900896914259, null, WorldKind.Deployments).Violation);
 
     [Fact]
+    public void A_lost_founder_and_its_lost_successor_count_as_one_loss() =>
+        Assert.Null(SeedRun.Run(15000011, null, WorldKind.Deployments).Violation);
+
+    [Fact]
     public void The_level_rises_beside_a_replaced_node_of_the_old_release() =>
         Assert.Null(SeedRun.Run(900896914011, null, WorldKind.Deployments).Violation);
 

@@ -32,12 +32,18 @@ internal sealed class ReplicaDrops(MetaState state, PlannerSettings settings, Co
                 || (loads.IsDraining(replica.Node) && !IsUp(replica))));
 
         // After a recovery, a read-only node may be handing a group over. It must not keep its vote.
-        // The meta group also takes back a drained replica that is down, because only then can it shrink without it.
         var kept = group.Placement.Replicas.FirstOrDefault(replica =>
             replica.IsLeaving && !group.IsJoining(replica) && !state.IsReadOnly(replica.Node)
-            && (IsUp(replica) || (group.Placement.Group == MetaState.MetaGroup && loads.IsDraining(replica.Node))));
+            && (IsUp(replica) || TakesBackWhenDown(group.Placement, replica)));
         return coming is null || kept is null ? null : Drop(group.Placement, coming, kept);
     }
+
+    /// <summary>The meta group takes back a drained replica, because only then can it shrink without it. A large one
+    /// takes back a lost replica too, which would otherwise count with its successor as the loss of two voters.
+    /// </summary>
+    private bool TakesBackWhenDown(Placement placement, ReplicaPlacement replica) =>
+        placement.Group == MetaState.MetaGroup && (loads.IsDraining(replica.Node)
+            || (loads.IsLost(replica) && placement.Staying.Count() > GroupSizes.TolerantMin));
 
     /// <summary>Cancels the addition of a replica whose node is down and being drained. A standby that was to be
     /// promoted with it does not become a second voter.</summary>
