@@ -27,6 +27,10 @@ public sealed class DeploymentSeedTests
         Assert.Null(SeedRun.Run(15000011, null, WorldKind.Deployments).Violation);
 
     [Fact]
+    public void A_node_that_is_cut_off_is_no_survivor_of_a_lost_voter() =>
+        Assert.Null(SeedRun.Run(15002546, null, WorldKind.Deployments).Violation);
+
+    [Fact]
     public void The_level_rises_beside_a_replaced_node_of_the_old_release() =>
         Assert.Null(SeedRun.Run(900896914011, null, WorldKind.Deployments).Violation);
 

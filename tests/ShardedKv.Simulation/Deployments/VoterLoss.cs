@@ -37,6 +37,14 @@ internal sealed class VoterLoss(World world, Hosts hosts)
         }
 
         var ledger = WriteKeys();
+
+        // A read-only node may have been cut off meanwhile. It then learns nothing, and cannot name the recovery.
+        survivors.RemoveAll(node => node.IsAway);
+        if (survivors.Count == 0)
+        {
+            return;
+        }
+
         world.Checks.SwitchOff();
         world.Nodes.ToList().ForEach(node => node.Crash());
         voter.Wipe();
