@@ -112,7 +112,8 @@ internal sealed class BackupScheduler(
         var began = time.GetTimestamp();
         ClusterFacts? facts = null;
         PointLayout? layout = null;
-        request ??= _isPointWanted ? new BackupOptions() : null;
+        var isWanted = _isPointWanted;
+        request ??= isWanted ? new BackupOptions() : null;
         (_isPointWanted, _isPruningPutOff) = (false, false);
         try
         {
@@ -144,6 +145,14 @@ internal sealed class BackupScheduler(
             }
 
             throw new BackupException(BackupFailure.Unavailable, $"the backup has failed: {reason}", failure);
+        }
+        finally
+        {
+            // An attempt that ends with the leadership counts as no failure, so nothing else would repeat it.
+            if (isWanted && cancellation.IsCancellationRequested)
+            {
+                WantPoint();
+            }
         }
     }
 

@@ -13,6 +13,19 @@ public sealed class SharedTargetTests
 
     public static TheoryData<int> Seeds => [.. Enumerable.Range(0, 8)];
 
+    [Fact]
+    public async Task The_point_after_an_operators_choice_is_taken_although_an_election_interrupts_it()
+    {
+        var site = new Site(_target, Week);
+        await _target.RunAsync(1);
+        var points = _target.Points.Count;
+
+        await site.KeepDuringElectionAsync();
+        await site.PassSecondAsync();
+
+        Assert.Equal(points + 1, _target.Points.Count);
+    }
+
     [Theory, MemberData(nameof(Seeds))]
     public async Task Crashes_raise_no_alarm_and_no_copy_deletes_or_replaces_the_points_of_a_running_cluster(int seed)
     {

@@ -70,6 +70,15 @@ internal sealed class Site : IWritesPoints, IBackupObserver
 
     public void Elect() => Elect(_target.Random.Next(Nodes));
 
+    /// <summary>An operator chooses this history, and the leader loses an election while it takes the point.</summary>
+    public async Task KeepDuringElectionAsync()
+    {
+        _schedulers[_leader].WantPoint();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(
+            () => _schedulers[_leader].AttemptAsync(null, new CancellationToken(canceled: true)));
+        Elect(_leader);
+    }
+
     /// <summary>An empty node takes the leader's place, and another one leads.</summary>
     public void LoseLeader()
     {
