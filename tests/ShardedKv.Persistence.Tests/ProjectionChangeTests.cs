@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
 using Akka.Persistence.Query;
+using ShardedKv.Persistence.Formats;
+using ShardedKv.Persistence.Projections;
 
 namespace ShardedKv.Persistence.Tests;
 
@@ -60,6 +62,22 @@ public sealed class ProjectionChangeTests : ProjectionSpec
             envelope is { PersistenceId: "p3", SequenceNr: 2 }
                 ? throw new FormatException()
                 : AppendAsync(envelope, transaction);
+    }
+
+    [Fact]
+    public async Task A_wait_that_began_with_fewer_slices_does_not_overlook_the_new_ones()
+    {
+        await WriteAsync("p", 1, 1);
+        Projections.Start(Log());
+        await CaughtUpAsync();
+        await System.Terminate();
+        var rows = new ProjectionRows(new(Store, Patience, default), new ProjectionKeys("default", "log"));
+        var before = (await rows.ReadAsync())!;
+
+        Assert.True(await rows.ChangeAsync(
+            before, state => new(new(state.Row) { Slices = 2 }, [state.Slices[0], new SliceRow()])));
+
+        Assert.False(await rows.HasPassedAsync(1, before, new JournalKeys("default", 16)));
     }
 
     [Theory, InlineData(true, 0, "4 5"), InlineData(false, 2, "3 4 5")]

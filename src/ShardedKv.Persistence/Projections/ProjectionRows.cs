@@ -94,12 +94,14 @@ internal sealed record ProjectionRows(StoreCalls Store, ProjectionKeys Keys)
 
     /// <summary>Whether the projection has handled all of its events up to an offset at the end of an index update.
     /// </summary>
+    /// <returns>False too if its row has changed since it was read, because it may have other slices now.</returns>
     public async Task<bool> HasPassedAsync(long offset, StoredProjection stored, JournalKeys journal)
     {
         var slowest = (await SlicesAsync(stored).ConfigureAwait(false)).Min(slice => slice.Offset);
         return !stored.Row.IsClearing && (slowest >= offset
             || await FirstAfterAsync(slowest, stored, journal).ConfigureAwait(false) is not { } next
-            || next.LastOffset > offset);
+            || next.LastOffset > offset)
+            && (await ReadAsync().ConfigureAwait(false))?.Revision == stored.Revision;
     }
 
     /// <returns>Null if the projection has no event after the offset.</returns>
