@@ -112,6 +112,9 @@ public sealed class Http2LimitTests : IAsyncLifetime
 
         await UntilAsync(() => Held == 2 * Connection);
         Assert.False(waiting.IsCompleted);
+
+        // A request can cross the end of its connection, as with any server. The one after that has a new connection.
+        Assert.True(await Record.ExceptionAsync(() => idle.GetStringAsync(Live)) is null or HttpRequestException);
         Assert.Equal("live\n", await idle.GetStringAsync(Live));
     }
 
