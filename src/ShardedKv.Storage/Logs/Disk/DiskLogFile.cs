@@ -13,7 +13,13 @@ internal sealed class DiskLogFile(SafeFileHandle handle) : ILogFile
 
     private const int DontNeed = 4;
 
+    private const int PreparedBytes = 256 * 1024;
+
+    // The system caches a larger write in larger units, and each later sync would look through a whole one.
+    private static readonly byte[] Zeros = new byte[16 * 1024];
+
     private long largeWriteEnd;
+    private long preparedEnd;
 
     public long Length => RandomAccess.GetLength(handle);
 
@@ -43,8 +49,25 @@ internal sealed class DiskLogFile(SafeFileHandle handle) : ILogFile
         largeWriteEnd = bytes.Length >= LargeWriteBytesMin ? offset + bytes.Length : 0;
     }
 
+    /// <summary>Writes zeros ahead of the appends. The first write into a block that was only reserved makes the next
+    /// sync store the file system's records too, which doubles its time.</summary>
+    public void PrepareAppends(long offset)
+    {
+        if (offset < preparedEnd)
+        {
+            return;
+        }
+
+        var end = Math.Min(Length, offset + PreparedBytes);
+        for (preparedEnd = offset; preparedEnd + Zeros.Length <= end; preparedEnd += Zeros.Length)
+        {
+            RandomAccess.Write(handle, Zeros, preparedEnd);
+        }
+    }
+
     public void SetLength(long bytes)
     {
+        preparedEnd = 0;
         var length = Length;
         if (bytes <= length || !OperatingSystem.IsLinux() || !Environment.Is64BitProcess)
         {

@@ -15,6 +15,11 @@ internal interface ILogFile : IDisposable
     /// <summary>Writes the bytes at an offset. If it throws, any part of them may have been written.</summary>
     void Write(long offset, ReadOnlySpan<byte> bytes);
 
+    /// <summary>A hint that small writes will follow from this offset on, where the file has only zeros.</summary>
+    void PrepareAppends(long offset)
+    {
+    }
+
     /// <summary>Truncates the file, or extends it with zeros and reserves disk space for them.</summary>
     void SetLength(long bytes);
 

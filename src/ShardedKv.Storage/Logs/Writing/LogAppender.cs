@@ -20,6 +20,9 @@ namespace ShardedKv.Storage.Logs.Writing;
 /// </remarks>
 internal sealed class LogAppender : IDisposable
 {
+    /// <summary>For larger batches, writing every byte twice would cost more than it saves.</summary>
+    private const int SmallBatchBytesMax = 64 * 1024;
+
     private readonly ILogFiles files;
     private readonly StreamIndex index;
     private readonly SegmentedLogOptions options;
@@ -98,6 +101,10 @@ internal sealed class LogAppender : IDisposable
         try
         {
             file.Write(end, bytes.Span);
+            if (bytes.Length <= SmallBatchBytesMax && !SavesSpace)
+            {
+                file.PrepareAppends(end + bytes.Length);
+            }
         }
         catch (Exception cause) when (IsDiskError(cause))
         {
