@@ -29,6 +29,7 @@ internal sealed class Memtable
     private const int LargeValuesShare = 8;
 
     private readonly MemtableArena arena = new();
+    private readonly RecentInserts recent = new();
     private readonly MemtableEntry head;
     private readonly LogPosition begunAt;
 
@@ -254,10 +255,28 @@ internal sealed class Memtable
     /// </param>
     private void Insert(byte[] key, int hash, ReadOnlyMemory<byte>? value, long sequence, Span<uint> predecessors)
     {
-        Advance(predecessors, key);
         var height = HeightByChance();
         var added = MemtableEntry.Create(arena, key, height);
         added.Push(sequence, value);
+        if (height == 1 && recent.PredecessorOf(key, arena) is { } before)
+        {
+            // The levels' predecessors stay as they are. They only have to be below the next key.
+            added.InsertAfter(before, 0);
+        }
+        else
+        {
+            Link(added, height, predecessors);
+        }
+
+        recent.Add(added);
+        Index(((long)hash << 32) | added.Address);
+        Bytes += IndexBytesPerKey;
+        Count++;
+    }
+
+    private void Link(MemtableEntry added, int height, Span<uint> predecessors)
+    {
+        Advance(predecessors, added.Key);
 
         // From the bottom up, each level published after the entry's own link: a reader that meets the entry can go on from it.
         for (var level = 0; level < height; level++)
@@ -265,10 +284,6 @@ internal sealed class Memtable
             added.InsertAfter(new MemtableEntry(arena, predecessors[level]), level);
             predecessors[level] = added.Address;
         }
-
-        Index(((long)hash << 32) | added.Address);
-        Bytes += IndexBytesPerKey;
-        Count++;
     }
 
     // Heights decide the speed of a search, never its result, so this chance needs no seed.
