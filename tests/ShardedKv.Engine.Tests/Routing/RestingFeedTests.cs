@@ -47,6 +47,27 @@ public sealed class RestingFeedTests
         Assert.Equal(Writes, Assert.IsType<Watched>(_bench.Do(new Watch(Journal) { From = from })).Changes.Length);
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public void A_watcher_of_other_keys_gets_the_changes_that_the_journals_feed_has_left_out(bool isOrdinary)
+    {
+        var key = isOrdinary ? Key.FromText("k") : Key.Of((byte[])[.. Outbox.Span, 2]);
+        var other = KeyRange.Only(key);
+        _bench.Ask("journal", new Watch(Journal) { From = _bench.Begin(Journal) });
+        _bench.Write(new Put(Outbox, default));
+        var from = Assert.IsType<Watched>(_bench.AnswerTo("journal")).Next;
+        _bench.Write(new Put(key, default), new Put(Outbox, default));
+        var later = Assert.IsType<Watched>(_bench.Do(new Watch(Journal) { From = from })).Next;
+        _bench.Ask("journal", new Watch(Journal) { From = later });
+
+        var missed = Assert.IsType<Watched>(_bench.Do(new Watch(other) { From = from }));
+        _bench.Ask("other", new Watch(other) { From = missed.Next });
+        _bench.Write(new Put(key, default), new Put(Outbox, default));
+
+        Assert.Equal(2, Assert.Single(missed.Changes).Revision.Value);
+        Assert.Equal(4, Assert.Single(Assert.IsType<Watched>(_bench.AnswerTo("other")).Changes).Revision.Value);
+        Assert.Equal(5, Assert.Single(Assert.IsType<Watched>(_bench.AnswerTo("journal")).Changes).Revision.Value);
+    }
+
     private SessionToken WatchOneChange(KeyRange range, Key key)
     {
         _bench.Ask("watcher", new Watch(range) { From = _bench.Begin(range) });

@@ -11,6 +11,8 @@ namespace ShardedKv.Engine.Watches;
 /// </summary>
 internal static class ShardWatch
 {
+    private const int RecentRowsMax = 8;
+
     /// <param name="newest">The shard's revision in the snapshot.</param>
     /// <param name="isKept">Whether the shard keeps its changes.</param>
     public static KvReply Probe(OwnedShard shard, Revision newest, bool isKept) =>
@@ -31,10 +33,8 @@ internal static class ShardWatch
             return ReplyWith([], shard.Shard, told);
         }
 
-        foreach (var (_, row) in snapshot.Scan(
-            StoreKeys.Changes(shard.ChangesPrefix, told.Next()), StoreKeys.EndOf(shard.ChangesPrefix)))
+        foreach (var (first, kept) in RowsAfter(told, newest, shard, snapshot))
         {
-            var (first, kept) = ChangesCodec.DecodeRow(row);
             if (first > told.Next())
             {
                 break;
@@ -77,6 +77,28 @@ internal static class ShardWatch
         shard.Changes.Keep(shard.Revision, until, command.OmitsParts);
         state.ShardGenerations.Touch(shard);
         return new Watched([], SessionToken.Empty).At(shard.Shard, shard.Revision);
+    }
+
+    /// <summary>The rows of the history from the one that has the revision after <paramref name="told"/>.</summary>
+    /// <remarks>A row has the key of its last revision. So the few that a watcher usually lacks are found backwards
+    /// from the newest, in memory. A scan would seek in every file of the store.</remarks>
+    private static IEnumerable<(Revision First, List<ShardChange> Changes)> RowsAfter(
+        Revision told, Revision newest, OwnedShard shard, IStoreSnapshot snapshot)
+    {
+        Stack<(Revision First, List<ShardChange> Changes)> rows = [];
+        while (rows.Count < RecentRowsMax && newest.Value - told.Value <= Watch.ChangesMax
+            && snapshot.TryGet(StoreKeys.Changes(shard.ChangesPrefix, newest), out var row))
+        {
+            rows.Push(ChangesCodec.DecodeRow(row));
+            newest = new Revision(rows.Peek().First.Value - 1);
+            if (newest <= told)
+            {
+                return rows;
+            }
+        }
+
+        return snapshot.Scan(StoreKeys.Changes(shard.ChangesPrefix, told.Next()), StoreKeys.EndOf(shard.ChangesPrefix))
+            .Select(row => ChangesCodec.DecodeRow(row.Value));
     }
 
     private static Watched ReplyWith(IEnumerable<KeyChange> changes, ShardId shard, Revision upTo) =>

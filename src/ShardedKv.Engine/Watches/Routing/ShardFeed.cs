@@ -39,9 +39,12 @@ internal sealed class ShardFeed(ShardAssignment shard, Revision from, int shards
 
     public ShardId Shard => shard.Shard;
 
+    /// <summary>The keys whose changes it fetches.</summary>
+    public KeyRange Range { get; init; } = KeyRange.All;
+
     /// <summary>The poll for the changes after <see cref="Tip"/>.</summary>
     public PollChanges NextPoll =>
-        new(KeyRange.All, shard.Range, SessionToken.Empty.With(KvReply.MarkOf(Shard, Tip))) { WantsPersistence = true };
+        new(Range, shard.Range, SessionToken.Empty.With(KvReply.MarkOf(Shard, Tip))) { WantsPersistence = true };
 
     /// <summary>The request that asks the leader for the shard's revision.</summary>
     public ProbeShard Probe => new(KeyRange.All, shard.Range);

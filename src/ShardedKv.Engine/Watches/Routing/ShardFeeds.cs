@@ -20,7 +20,8 @@ namespace ShardedKv.Engine.Watches;
 /// <see cref="SilenceMax"/>. Replies to the polls and probes of a dropped or replaced feed are ignored.
 /// <para>A journal's index watches its shards permanently, but collects their changes only a few times a second.
 /// Fetching the changes of each log entry separately would add two reads to every write. So a feed that serves only
-/// Akka.Persistence pauses its polling while no client waits for it.</para>
+/// Akka.Persistence pauses its polling while no client waits for it. While it has only one range, it also fetches no
+/// other keys, such as the head that each write of an entity changes.</para>
 /// </remarks>
 /// <param name="isAwaited">Whether a client waits for a shard now.</param>
 /// <param name="changed">Called with a shard's new changes.</param>
@@ -88,11 +89,20 @@ internal sealed class ShardFeeds<TClient>(
     /// Returns the shard's feed, and resumes it if it is paused. If there is none, it starts one after the revision
     /// <paramref name="seen"/>.
     /// </summary>
-    public ShardFeed Subscribe(ShardAssignment shard, Revision seen, MonotonicTime now)
+    /// <param name="range">The keys that the feed must have. One that lacks some is replaced by a feed of all keys.
+    /// </param>
+    public ShardFeed Subscribe(ShardAssignment shard, Revision seen, KeyRange range, MonotonicTime now)
     {
+        if (_feeds.TryGetValue(shard.Shard, out var narrow) && narrow.Range != KeyRange.All && narrow.Range != range)
+        {
+            Drop(narrow);
+            Subscribe(shard, narrow.Tip, KeyRange.All, now).Reached = narrow.Reached;
+            ended(narrow, null, now);
+        }
+
         if (!_feeds.TryGetValue(shard.Shard, out var feed))
         {
-            feed = new ShardFeed(shard, seen, _shards);
+            feed = new ShardFeed(shard, seen, _shards) { Range = range };
             feed.RenewAt = _renewals.Remove(shard.Shard, out var due) ? due : feed.RenewAt;
             _feeds.Add(shard.Shard, feed);
             RenewWhenDue(feed, now);
@@ -117,11 +127,7 @@ internal sealed class ShardFeeds<TClient>(
         {
             // A feed fetches every change of its shard, which slows writes down. Its last watcher has had time to
             // poll again.
-            _feeds.Remove(feed.Shard);
-            if (feed is { IsRenewalRefused: false, RenewAt: { } due })
-            {
-                _renewals[feed.Shard] = due;
-            }
+            Drop(feed);
         }
         else
         {
@@ -168,6 +174,15 @@ internal sealed class ShardFeeds<TClient>(
     }
 
     public void Clear() => _feeds.Clear();
+
+    private void Drop(ShardFeed feed)
+    {
+        _feeds.Remove(feed.Shard);
+        if (feed is { IsRenewalRefused: false, RenewAt: { } due })
+        {
+            _renewals[feed.Shard] = due;
+        }
+    }
 
     private void Poll(ShardFeed feed, MonotonicTime now)
     {
@@ -275,7 +290,7 @@ internal sealed class ShardFeeds<TClient>(
             // The first client's token was ahead of the shard, or the shard's data was replaced by an older copy. The
             // feed would receive nothing until the shard reached that revision, so it is replaced.
             _feeds.Remove(feed.Shard);
-            var next = Subscribe(feed.Assignment, newest, now);
+            var next = Subscribe(feed.Assignment, newest, feed.Range, now);
             (next.Reached, next.LastProbe) = (newest, (sent.Number, true));
             ended(feed, null, now);
             return;

@@ -137,7 +137,9 @@ internal sealed class WatchTable<TClient>
 
     private void Accept(WaitingWatch<TClient> watch, MonotonicTime now)
     {
-        var feeds = watch.Shards.Select(shard => _feeds.Subscribe(shard, watch.From.Of(shard.Shard), now)).ToArray();
+        var range = watch.WantsPersistence ? watch.Range : KeyRange.All;
+        ShardFeed[] feeds =
+            [.. watch.Shards.Select(shard => _feeds.Subscribe(shard, watch.From.Of(shard.Shard), range, now))];
         foreach (var feed in watch.WantsPersistence ? [] : feeds)
         {
             feed.OrdinaryUntil = Math.Max(feed.OrdinaryUntil, watch.Request.Deadline);
