@@ -25,6 +25,8 @@ internal static class KvExchange
             // The label is in a header, because older nodes refuse a member of the body that they do not know.
             { Type.Subject: Subject.Lock } => NodeRequest.To(JsonRoutes.Lock, LockJson.Write(request))
                 .With(StoreHeaders.LockLabel, LabelOf(request)),
+            { Type.Subject: Subject.Entities } =>
+                NodeRequest.To(JsonRoutes.Entities, EntityJson.Write(request)) with { IsRead = !request.IsWrite },
             Scan scan => KeyRequests.Of(scan),
             Watch watch => KeyRequests.Of(watch),
             Batch batch => NodeRequest.To(JsonRoutes.Batch, ContractJson.Write(
@@ -41,7 +43,8 @@ internal static class KvExchange
             _ => throw new ArgumentException(
                 $"The HTTP client cannot send a {request.GetType().Name}.", nameof(request)),
         };
-        var isKeyed = request.Type.IsOperation || request is Batch || request.Type.Subject == Subject.Lock;
+        var isKeyed = request.Type.IsOperation || request is Batch
+            || request.Type.Subject is Subject.Lock or Subject.Entities;
         var isWeak = request is { ReadAt.AnyReplica: true, Holding: null } and not Watch;
         return http with
         {
@@ -79,6 +82,7 @@ internal static class KvExchange
             ? KeyOperations.ReplyOf(request.Type, revision, answer.Body, answer.ExpiresIn)
             : null,
         { Type.Subject: Subject.Lock } => LockJson.ReadReply(request, answer.Body),
+        { Type.Subject: Subject.Entities } => EntityJson.ReadReply(request, answer.Body),
         Scan => ListingReader.Read(MemoryMarshal.AsMemory(answer.Body)) is { } page
             ? page with { Seen = SeenOf(answer) }
             : null,

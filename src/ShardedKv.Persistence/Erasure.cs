@@ -1,4 +1,5 @@
 using Akka.Persistence;
+using ShardedKv.Core.Entities;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Persistence.Access;
@@ -7,6 +8,7 @@ using ShardedKv.Persistence.Formats;
 using ShardedKv.Persistence.Index;
 using ShardedKv.Persistence.Projections;
 using ShardedKv.Persistence.Snapshots;
+using ShardedKv.Persistence.Writes;
 
 namespace ShardedKv.Persistence;
 
@@ -15,6 +17,8 @@ namespace ShardedKv.Persistence;
 internal sealed class Erasure(JournalKeys keys, StoreCalls store, IndexInterest interest)
 {
     private const int IdsAtOnce = 16;
+
+    private readonly EntityWriter _writer = new(store, keys.Partitions.Length);
 
     /// <summary>Waits for the writes of an ID that this process has begun.</summary>
     public Func<string, Task> WhenWritten { get; init; } = _ => Task.CompletedTask;
@@ -53,13 +57,26 @@ internal sealed class Erasure(JournalKeys keys, StoreCalls store, IndexInterest 
             0, entities.Length, new ParallelOptions { MaxDegreeOfParallelism = IdsAtOnce }, (at, _) => new(step(at)));
     }
 
-    /// <summary>Snapshots go last, so that an interruption leaves no events without the state before them.</summary>
-    /// <returns>The head as it was before.</returns>
+    private static KvPersistenceException Disturbed(EntityKeys entity) => new(
+        $"The actor '{entity.Id}' has written while it was being erased, so the erasure is incomplete. Stop the actor, "
+        + "and repeat the call.");
+
+    /// <summary>The entity's life ends first, so that its actor can add nothing. Snapshots go last, so that an
+    /// interruption leaves no events without the state before them.</summary>
+    /// <returns>The head as it was before the deletions.</returns>
     private async Task<Found?> EmptyAsync(EntityKeys entity)
     {
         await WhenWritten(entity.Id).ConfigureAwait(false);
+        if (await store.HeadOfAsync(entity).ConfigureAwait(false) is { Life: var life }
+            && store.Level.NewLife() is not 0 and var next
+            && await _writer.WriteAsync(PreparedWrite.Of(EntityChange.Life, entity, null, new(next, Ends: life), 0))
+                .ConfigureAwait(false) is not null)
+        {
+            throw Disturbed(entity);
+        }
+
         var head = await store.GetAsync(entity.Head).ConfigureAwait(false);
-        await new EventDeletion(store, entity, JournalSettings.UsualInlineBytesMax).RunAsync(long.MaxValue)
+        await new EventDeletion(store, entity, fence: null, JournalSettings.UsualInlineBytesMax).RunAsync(long.MaxValue)
             .ConfigureAwait(false);
         await new SnapshotRows(store, entity).DeleteAsync(SnapshotSelectionCriteria.Latest).ConfigureAwait(false);
         return head;
@@ -76,9 +93,7 @@ internal sealed class Erasure(JournalKeys keys, StoreCalls store, IndexInterest 
         if ((!isDone && await store.GetAsync(entity.Head).ConfigureAwait(false) is not null)
             || await store.FirstAsync(new Scan(entity.Snapshots.All)).ConfigureAwait(false) is not null)
         {
-            throw new KvPersistenceException(
-                $"The actor '{entity.Id}' has written while it was being erased, so the erasure is incomplete. Stop "
-                + "the actor, and repeat the call.");
+            throw Disturbed(entity);
         }
     }
 

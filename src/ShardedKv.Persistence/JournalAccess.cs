@@ -8,12 +8,13 @@ using ShardedKv.Persistence.Access;
 using ShardedKv.Persistence.Deletions;
 using ShardedKv.Persistence.Formats;
 using ShardedKv.Persistence.Index;
+using ShardedKv.Persistence.Recoveries;
 using ShardedKv.Persistence.Writes;
 
 namespace ShardedKv.Persistence;
 
 /// <summary>A journal whose store has been found and checked.</summary>
-internal sealed record OpenJournal(StoreCalls Store, EventWriter Writer, IndexInterest Interest);
+internal sealed record OpenJournal(StoreCalls Store, EntityWriter Entities, EventWriter Events, IndexInterest Interest);
 
 /// <summary>What the plugins of one journal share in an actor system.</summary>
 internal sealed class JournalAccess
@@ -34,6 +35,7 @@ internal sealed class JournalAccess
     public JournalAccess(ActorSystem system, JournalSettings settings, string path)
     {
         (_system, Settings, Keys) = (system, settings, new JournalKeys(settings.Name, settings.Partitions));
+        Recoveries = new ActorRecoveries(settings, Writes);
         _separate = HostedJournals.SeparateIn(system).FirstOrDefault(journal => journal.SettingsPath == path);
         if (_separate?.Store is null && !system.Settings.Setup.Get<KvPersistenceSetup>().HasValue)
         {
@@ -64,6 +66,8 @@ internal sealed class JournalAccess
 
     /// <summary>The calls for snapshots, by persistence ID.</summary>
     public KeyedQueue<string> Snapshots { get; } = new();
+
+    public ActorRecoveries Recoveries { get; }
 
     /// <summary>After a failure, the next call tries again.</summary>
     public Task<OpenJournal> OpenAsync()
@@ -197,6 +201,7 @@ internal sealed class JournalAccess
         await ConfigureKeepingAsync(store).ConfigureAwait(false);
         var log = Logging.GetLogger(_system, typeof(Indexer));
         Background.Run(stop => Indexer.RunAsync(store with { Cancellation = stop }, Keys, Settings, log));
-        return new OpenJournal(store, new EventWriter(store, Keys, Settings), new IndexInterest(store, Keys.Index));
+        var entities = new EntityWriter(store, Settings.Partitions);
+        return new(store, entities, new EventWriter(store, entities, Keys, Settings), new(store, Keys.Index));
     }
 }

@@ -27,7 +27,13 @@ public sealed class LayeringTests
         ],
         ["ShardedKv.Cluster"] = ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Actors", "Akka", "Akka.Cluster", "Akka.Cluster.Sharding", "Akka.Coordination", "Akka.Remote", "Akka.Cluster.Tools", "Akka.DistributedData", "Akka.Hosting", "Akka.DependencyInjection", "Akka.Persistence"],
         ["ShardedKv.Hosting"] = ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Storage", "ShardedKv.Actors", "Akka", "Akka.Cluster", "Akka.Discovery", "Akka.Hosting", "Akka.DependencyInjection"],
-        ["ShardedKv.Persistence"] = ["ShardedKv.Core", "ShardedKv.Actors", "Akka", "Akka.Streams", "Akka.Persistence", "Akka.Persistence.Query", "Akka.Persistence.Hosting", "Akka.Hosting"],
+
+        // The engine is for the rules of entities, which a copy of a journal runs in its own process.
+        ["ShardedKv.Persistence"] =
+        [
+            "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Actors", "Akka", "Akka.Streams", "Akka.Persistence",
+            "Akka.Persistence.Query", "Akka.Persistence.Hosting", "Akka.Hosting",
+        ],
         ["ShardedKv.S3"] = ["ShardedKv.Core", "ShardedKv.Backups", "ShardedKv.Actors"],
         ["ShardedKv.TestKit"] =
         [

@@ -12,7 +12,7 @@ internal sealed record NamedType(string Folder, string Source, INamedTypeSymbol 
     public static readonly string[] Features =
     [
         "AkkaAdapter", "Backups", "Balancing", "Batches", "Certificates", "Collections", "Cuts", "Deployments",
-        "Expiry", "Failover", "Locks", "RangeDeletes", "Recoveries", "Scans", "Transactions", "Watches",
+        "Entities", "Expiry", "Failover", "Locks", "RangeDeletes", "Recoveries", "Scans", "Transactions", "Watches",
     ];
 
     public static IEnumerable<NamedType> Of(string project) =>

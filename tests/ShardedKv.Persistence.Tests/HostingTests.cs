@@ -3,6 +3,7 @@ using Akka.Hosting;
 using Akka.Persistence;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using ShardedKv.Core.Entities;
 using ShardedKv.Core.Requests;
 using ShardedKv.TestKit;
 
@@ -22,8 +23,8 @@ public sealed class HostingTests
                 services.AddAkka("shop", akka => akka.WithShardedKvPersistence(options => options.Store = store))).Build();
             await host.StartAsync();
             var system = host.Services.GetRequiredService<ActorSystem>();
-            var (counter, head) = (system.ActorOf(Props.Create<Counter>()), ShardedKvPersistence.Get(system).KeyOf("counter"));
-            store.LoseNextAnswer(request => request is Transaction && request.Key == head);
+            var counter = system.ActorOf(Props.Create<Counter>());
+            store.LoseNextAnswer(request => request is WriteEntities);
 
             Assert.Equal(5 * (run + 1), await counter.Ask<int>(5, Patience));
             Assert.Equal(0, store.PlannedAnswers);

@@ -3,6 +3,7 @@ using Akka.Persistence;
 using Akka.Persistence.Query;
 using Akka.Streams.Dsl;
 using ShardedKv.Actors.Threads;
+using ShardedKv.Core.Entities;
 using ShardedKv.Core.Requests;
 using ShardedKv.Persistence.Formats;
 using ShardedKv.Testing.Journals;
@@ -78,13 +79,13 @@ public sealed class OutageTests : DoubleSpec
     }
 
     [Fact]
-    public async Task A_replay_keeps_its_turn_until_its_actor_has_taken_the_events()
+    public async Task A_large_replay_keeps_its_turn_until_its_actor_has_taken_the_events()
     {
         Start("akka.persistence.max-concurrent-recoveries = 1");
         string[] ids = [.. IdsIn(0).Take(2)];
         foreach (var journal in ids.Select(id => new JournalDriver(System, id)))
         {
-            await journal.Write(journal.Event(1));
+            await journal.Write(journal.Event(1, new string('e', 300_000)));
         }
 
         var hasBegun = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -152,7 +153,8 @@ public sealed class OutageTests : DoubleSpec
         public bool IsOn { get; set; }
 
         public Task<KvReply> AskAsync(KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default) =>
-            IsOn && request is Get or Transaction && Text(request.Key).Contains($"{{{Tag}}}", StringComparison.Ordinal)
+            IsOn && request is Get or Transaction or WriteEntities or RecoverEntity
+            && Text(request.Key).Contains($"{{{Tag}}}", StringComparison.Ordinal)
                 ? Task.FromResult<KvReply>(new Unavailable("the shard has no leader"))
                 : store.AskAsync(request, deadline, cancellation);
 

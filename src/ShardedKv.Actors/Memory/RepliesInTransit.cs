@@ -1,3 +1,4 @@
+using ShardedKv.Core.Entities;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Admission;
 
@@ -28,7 +29,8 @@ internal sealed class RepliesInTransit(ClientMemory memory)
     public long PeerBytesMax => Math.Max(8L << 20, memory.BytesMax / 10);
 
     /// <summary>A reply of these kinds reports no change, so its request can be asked again.</summary>
-    public static bool MayDrop(KvReply reply) => reply is Found or Scanned or Watched or ManyAnswered;
+    public static bool MayDrop(KvReply reply) =>
+        reply is Found or Scanned or Watched or ManyAnswered or EntityRecovered;
 
     public static bool IsCounted(KvReply reply) => PayloadSize.Of(reply) > UncountedBytesMax;
 

@@ -24,6 +24,12 @@ internal sealed class GroupCounters
 
     public GroupCounter Restarts { get; } = new();
 
+    public GroupCounter EntriesApplied { get; } = new();
+
+    public GroupCounter RowsRead { get; } = new();
+
+    public GroupCounter RowsWritten { get; } = new();
+
     public GroupCounter StoresWithdrawn { get; } = new();
 
     public GroupCounter SnapshotsMade { get; } = new();

@@ -25,6 +25,15 @@ internal static class GroupInstruments
             "Number of leader changes seen by this node's replica", t => t.LeaderChanges);
         Count("shardedkv.replica.restarts", "{restart}", "Number of times the replica was restarted", t => t.Restarts);
         Count(
+            "shardedkv.entries.applied", "{entry}", "Number of log entries that the replica has applied",
+            t => t.EntriesApplied);
+        Count(
+            "shardedkv.store.rows.read", "{row}", "Number of rows that were looked up to apply log entries",
+            t => t.RowsRead);
+        Count(
+            "shardedkv.store.rows.written", "{row}", "Number of rows that log entries have written or deleted",
+            t => t.RowsWritten);
+        Count(
             "shardedkv.stores.withdrawn", "{store}",
             "Number of times the replica's store was found damaged or altered and was withdrawn to be fetched again",
             t => t.StoresWithdrawn);

@@ -35,7 +35,7 @@ internal sealed class KeySamples
         }
 
         var (stride, random) = (Volatile.Read(ref _stride), (uint)(((ulong)chance * Scatter) >> 32));
-        if ((random & (stride - 1)) == 0 && request is not Restore)
+        if ((random & (stride - 1)) == 0 && request is not (Restore or { Type.Subject: Subject.Entities }))
         {
             Add(request, stride);
         }

@@ -105,7 +105,8 @@ internal sealed class RegionPartitions
     /// <summary>Returns the index of the partition that should route a request. Any partition can route any request, so
     /// it does no harm if the result changes when a shard moves.</summary>
     public int PartitionOf(KvRequest request) =>
-        Count > 1 && request.Type.Subject is Subject.Key or Subject.Operations && Direct.Routes is { } routes
+        Count > 1 && request.Type.Subject is Subject.Key or Subject.Operations or Subject.Entities
+        && Direct.Routes is { } routes
             ? routes.ShardOf(request).Group.Value % Count
             : 0;
 

@@ -105,6 +105,10 @@ internal sealed class ApplierActor(ReplicaSpec spec, GroupStore store, IActorRef
         // The scope covers only this entry, so that no reply waits for the next one, which may block on the disk.
         using var stretch = RequestThreads.Begin();
         _notes.Applied(store.Machine);
+        var (read, written) = store.Shards?.LastRows ?? default;
+        spec.Counters.EntriesApplied.Add();
+        spec.Counters.RowsRead.Add(read);
+        spec.Counters.RowsWritten.Add(written);
         TellMeta();
         if (!work.Tags.IsEmpty)
         {

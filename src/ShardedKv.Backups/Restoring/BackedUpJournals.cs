@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using ShardedKv.Core.Collections;
+using ShardedKv.Core.Entities;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 
@@ -20,6 +21,9 @@ internal sealed class BackedUpJournals(BackedUpJobs jobs)
 
     /// <summary>Whether any row of a journal has been seen.</summary>
     public bool AreThere { get; private set; }
+
+    /// <summary>Whether an entity needs <see cref="FeatureLevels.Entities"/>.</summary>
+    public bool HasLives { get; private set; }
 
     public bool HasCollections { get; private set; }
 
@@ -54,6 +58,11 @@ internal sealed class BackedUpJournals(BackedUpJobs jobs)
             else if (VersionFence.IsKey(row.Key.Span) || row.HasLocalEntries)
             {
                 HasCollections = true;
+            }
+
+            if (EntityHead.HasLife(row.Key.Span, row.Value.Span))
+            {
+                HasLives = true;
             }
 
             if (!ApplicationKey.TryRead(row.Key, out var key))

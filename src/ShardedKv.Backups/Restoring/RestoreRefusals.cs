@@ -20,6 +20,14 @@ internal static class RestoreRefusals
                 "If that was interrupted, run it again with the same options, or give up with `skv restore --abandon`.");
         }
 
+        if (backup.Survey.Journals.HasLives && target.FeatureLevel < FeatureLevels.Entities)
+        {
+            throw Refused(
+                $"the backup's journals need feature level {FeatureLevels.Entities}, and the cluster is at level "
+                + $"{target.FeatureLevel}",
+                $"First {FeatureLevels.Remedy}.");
+        }
+
         if (backup.Survey.KeyBytes > target.Limits.KeyBytesMax
             || backup.Survey.ValueBytes > target.Limits.ValueBytesMax)
         {

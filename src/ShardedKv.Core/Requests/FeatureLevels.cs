@@ -196,6 +196,10 @@ internal static class FeatureLevels
     /// its standby.</summary>
     internal const int Switchovers = HeldRestores;
 
+    /// <summary>Shards store events and snapshots, and recover an entity, by requests of their own. An entity has a
+    /// life, and a shard records when a restore or a recovery last replaced its entities.</summary>
+    internal const int Entities = 57;
+
     /// <summary>The highest level of the last release, and the lowest at which a cluster serves. The levels up to it
     /// matter only for what a stored entry means.</summary>
     internal const int Oldest = BulkRestores;
@@ -205,5 +209,5 @@ internal static class FeatureLevels
         "upgrade all nodes; if `skv health` then shows a waiting feature level, `skv raise-level` ends the wait";
 
     /// <summary>The highest level that this program applies; new clusters begin at it.</summary>
-    public const int Known = HeldRestores;
+    public const int Known = Entities;
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ShardedKv.Core.Entities;
 
 namespace ShardedKv.Core.Requests;
 
@@ -24,6 +25,7 @@ internal static class PayloadSize
     public static long Of(KvReply reply) => ItemBytes + reply switch
     {
         Found found => found.Value.Length,
+        EntityAnswer answer => answer.Encoded.Length,
         Replaced replaced => replaced.Previous.Length,
         ConditionFailed { Current.Value: { } value } => value.Length,
         BatchDone done => Sum(done.Replies, Of),

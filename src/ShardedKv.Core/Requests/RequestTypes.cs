@@ -46,6 +46,9 @@ internal enum RequestKind
 
     /// <summary>A transaction that only compares and puts keys of one shard.</summary>
     ConditionalPuts = 32,
+
+    WriteEntities = 33,
+    RecoverEntity = 34,
 }
 
 /// <summary>The declaration of every request type.</summary>
@@ -121,6 +124,12 @@ internal static class RequestTypes
     public static readonly RequestType ConditionalPuts = Declare(
         new("transaction", RequestKind.ConditionalPuts, FeatureLevels.FewerSteps, Subject.Operations, Access.ReadWrite),
         Logged);
+
+    public static readonly RequestType WriteEntities = Declare(
+        new("persist", RequestKind.WriteEntities, FeatureLevels.Entities, Subject.Entities, Access.ReadWrite), Logged);
+
+    public static readonly RequestType RecoverEntity = Declare(
+        new("recover", RequestKind.RecoverEntity, FeatureLevels.Entities, Subject.Entities, Access.Read));
 
     public static readonly RequestType GetMany = Declare(
         new("get-many", RequestKind.GetMany, FeatureLevels.ManyReads, Subject.ManyKeys, Access.Read),

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
+using ShardedKv.Core.Entities;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Wire;
 
@@ -59,17 +60,21 @@ internal sealed record Restore(
     /// <summary>Whether it is too large for the log of a cluster below the level of bulk restores.</summary>
     internal bool IsBulk => Packed.Count > 1 && Core.Requests.RestoreCodec.SizeOf(this) > BytesMax;
 
-    internal override int NeededLevel => IsBulk ? Core.Requests.FeatureLevels.BulkRestores
-        : HasLocalEntries(Packed) ? Core.Requests.FeatureLevels.LocalIndexes
+    /// <summary>Whether it has the head of an entity of Akka.Persistence.</summary>
+    internal bool HasEntities => HasRow(Packed, static (key, _) => EntityHead.IsKey(key));
+
+    internal override int NeededLevel => HasRow(Packed, EntityHead.HasLife) ? Core.Requests.FeatureLevels.Entities
+        : IsBulk ? Core.Requests.FeatureLevels.BulkRestores
+        : HasRow(Packed, Collections.StoredValue.HasLocalEntries) ? Core.Requests.FeatureLevels.LocalIndexes
         : Packed.ExpiringCount > 0 ? Core.Requests.FeatureLevels.Expiry
         : 0;
 
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    private static bool HasLocalEntries(PackedRows rows)
+    private static bool HasRow(PackedRows rows, Func<ReadOnlySpan<byte>, ReadOnlySpan<byte>, bool> isWanted)
     {
         for (var place = 0; place < rows.Count; place++)
         {
-            if (Collections.StoredValue.HasLocalEntries(rows.KeyAt(place), rows.ValueAt(place)))
+            if (ReservedKeys.Contains(rows.KeyAt(place)) && isWanted(rows.KeyAt(place), rows.ValueAt(place)))
             {
                 return true;
             }

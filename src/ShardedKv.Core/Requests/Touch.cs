@@ -33,6 +33,9 @@ internal enum Subject
     /// <summary>The keys of operations that are applied together.</summary>
     Operations,
 
+    /// <summary>Entities in the journal's partition that <see cref="KvRequest.Key"/> names.</summary>
+    Entities,
+
     /// <summary>A whole shard, or its bookkeeping.</summary>
     Shard,
 }

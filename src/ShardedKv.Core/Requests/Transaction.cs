@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text;
+using ShardedKv.Core.Entities;
 using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Core.Requests;
@@ -84,6 +85,9 @@ public sealed record Transaction(ImmutableArray<Compare> If, ImmutableArray<KvRe
         Then = WithPrefix(Then, prefix),
         Else = WithPrefix(Else, prefix),
     };
+
+    internal override int NeededLevel =>
+        !If.IsDefault && If.Any(static compare => compare.Condition is IfFence) ? FeatureLevels.Entities : 0;
 
     internal override KvRequest ForResend() => GivesWay ? this with { GivesWay = false } : this;
 

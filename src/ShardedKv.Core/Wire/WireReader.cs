@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 
 namespace ShardedKv.Core.Wire;
@@ -37,6 +38,29 @@ internal ref struct WireReader(ReadOnlyMemory<byte> memory)
         return true;
     }
 
+    /// <summary>Decodes every occurrence of a repeated field of messages.</summary>
+    /// <param name="countMax">More occurrences make the message invalid.</param>
+    public static T[] ReadAll<T>(
+        ReadOnlyMemory<byte> message, int field, Func<ReadOnlyMemory<byte>, T> decode, int countMax)
+    {
+        var count = 0;
+        for (var counter = new WireReader(message); counter.TrySeek(field, out var type); count++)
+        {
+            counter.Skip(type);
+        }
+
+        var all = count <= countMax
+            ? new T[count]
+            : throw new CoreFormatException($"field {field} occurs {count} times, but at most {countMax} are allowed");
+        var reader = new WireReader(message);
+        for (var place = 0; reader.TrySeek(field, out var type); place++)
+        {
+            all[place] = decode(reader.ReadBytes(type));
+        }
+
+        return all;
+    }
+
     /// <summary>Skips to the next field with this number, whose value is read next.</summary>
     /// <returns>False if no such field is left.</returns>
     public bool TrySeek(int field, out WireType type)
@@ -71,6 +95,12 @@ internal ref struct WireReader(ReadOnlyMemory<byte> memory)
 
         var length = SkipBytes();
         return memory.Slice(at - length, length);
+    }
+
+    public long ReadFixed64(WireType type)
+    {
+        SkipFixed(type == WireType.Fixed64 ? sizeof(long) : throw OtherType("a fixed-size number", type));
+        return BinaryPrimitives.ReadInt64LittleEndian(span[(at - sizeof(long))..]);
     }
 
     /// <summary>Moves behind the value of a field whose wire type is <see cref="WireType.Bytes"/>.</summary>

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Numerics;
 using System.Runtime.CompilerServices;
 
@@ -7,6 +8,8 @@ namespace ShardedKv.Core.Wire;
 /// functions: no growing, one copy of each value. A default number and empty bytes are left out, as protobuf does.</summary>
 internal ref struct WireWriter(Span<byte> target)
 {
+    public const int SizeOfFixed64 = 1 + sizeof(long);
+
     private readonly Span<byte> target = target;
     private int at;
 
@@ -59,6 +62,20 @@ internal ref struct WireWriter(Span<byte> target)
     {
         bytes.CopyTo(target[at..]);
         at += bytes.Length;
+    }
+
+    /// <summary>Writes an sfixed64, even if it is zero.</summary>
+    public void Fixed64(int field, long value)
+    {
+        Tag(field, WireType.Fixed64);
+        BinaryPrimitives.WriteInt64LittleEndian(Take(sizeof(long)), value);
+    }
+
+    /// <summary>Passes over the next bytes, which the caller fills.</summary>
+    public Span<byte> Take(int length)
+    {
+        at += length;
+        return target.Slice(at - length, length);
     }
 
     public void Id(int field, Guid id)

@@ -1,4 +1,5 @@
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Entities;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Locks;
 using ShardedKv.Engine.Network;
@@ -320,7 +321,7 @@ internal sealed class RequestAdmission<TClient>(
     /// <summary>Releases what an answered request holds, which may let queued requests continue.</summary>
     public void Answered(in AdmissionHold<TClient> hold, KvReply reply, MonotonicTime now)
     {
-        var wasRead = hold.Ticket.Lane is { CountsReplies: true } && reply is Found or NotFound;
+        var wasRead = hold.Ticket.Lane is { CountsReplies: true } && reply is Found or NotFound or EntityRecovered;
         _queue.Leave(hold.Ticket, now, wasRead ? PayloadSize.Of(reply) : null);
         _urgent -= hold.UrgentBytes;
         if (hold.Order is { } ordered)

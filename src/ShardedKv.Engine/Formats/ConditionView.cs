@@ -1,3 +1,4 @@
+using ShardedKv.Core.Entities;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;
 
@@ -12,11 +13,12 @@ internal enum ConditionKind
     Value = 2,
     Absent = 3,
     Present = 4,
+    Fence = 5,
 }
 
 /// <summary>Holds the encoded fields of a request's condition, without allocating a <c>Condition</c>.</summary>
 /// <param name="Revision">The expected revision for <see cref="ConditionKind.Revision"/>, and otherwise 0.</param>
-/// <param name="Value">The expected value for <see cref="ConditionKind.Value"/>, and otherwise empty.</param>
+/// <param name="Value">The expected value or the encoded fence, and otherwise empty.</param>
 internal readonly record struct ConditionView(ConditionKind Kind, long Revision, ReadOnlyMemory<byte> Value)
 {
     public const int KindField = 4;
@@ -33,6 +35,7 @@ internal readonly record struct ConditionView(ConditionKind Kind, long Revision,
         IfValue value => new ConditionView(ConditionKind.Value, 0, value.Value),
         IfAbsent => new ConditionView(ConditionKind.Absent, 0, default),
         IfPresent => new ConditionView(ConditionKind.Present, 0, default),
+        IfFence fenced => new ConditionView(ConditionKind.Fence, 0, fenced.Fence.Encode()),
         _ => throw new ArgumentOutOfRangeException(nameof(condition), condition, "unknown condition type"),
     };
 
@@ -49,6 +52,7 @@ internal readonly record struct ConditionView(ConditionKind Kind, long Revision,
         ConditionKind.Value => new IfValue(Value),
         ConditionKind.Absent => new IfAbsent(),
         ConditionKind.Present => new IfPresent(),
+        ConditionKind.Fence => new IfFence(EntityFence.Decode(Value.Span)),
         _ => throw new CoreFormatException($"unknown condition kind {Kind}"),
     };
 }

@@ -1,3 +1,4 @@
+using ShardedKv.Core.Entities;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Batches;
 using ShardedKv.Engine.RangeDeletes;
@@ -34,6 +35,8 @@ internal static class LoggedFootprint
     /// key.</summary>
     public static IEnumerable<ReadOnlyMemory<byte>> KeysOf(in RequestView request) => request.Type.IsOperation
         ? [request.Key]
+        : request.Kind == RequestKind.WriteEntities
+        ? WriteEntities.KeysOf(request.Key, request.Value).Select(static key => (ReadOnlyMemory<byte>)key)
         : BatchOf(request)?.Select(operation => operation.Key)
             ?? request.Step?.PartKeys
             ?? PutsOf(request)?.Select(part => part.Key)

@@ -1,5 +1,6 @@
 using System.Text;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Entities;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;
@@ -52,6 +53,8 @@ internal enum ReplyKind
     KeysDeleted = 32,
     OutOfOrder = 33,
     CutAnswer = 34,
+    EntitiesWritten = 35,
+    EntityRecovered = 36,
 }
 
 /// <summary>Encodes and decodes the replies that nodes send to each other, as <c>ReplyMessage</c> of reply.proto. The
@@ -165,6 +168,8 @@ internal static class ReplyCodec
             ReplyKind.TokenUnknown => new TokenUnknown(),
             ReplyKind.OutOfOrder => new OutOfOrder(),
             ReplyKind.CutAnswer => CutCodec.DecodeAnswer(value),
+            ReplyKind.EntitiesWritten => new EntitiesWritten(value),
+            ReplyKind.EntityRecovered => new EntityRecovered(value),
             ReplyKind.RangeDeleted => new RangeDeleted(number) { Seen = SeenOf(seen) },
             ReplyKind.RangePartlyDeleted when Decode(value) is Rejected why =>
                 new RangePartlyDeleted(number, why) { Seen = SeenOf(seen) },
@@ -198,6 +203,7 @@ internal static class ReplyCodec
         Scanned scanned => ScanCodec.Encode(scanned.Rows),
         Watched watched => ChangesCodec.Encode(watched.Changes),
         StepDone step => step.Value,
+        EntityAnswer answer => answer.Encoded,
         CutAnswer cut => CutCodec.ValueOf(cut),
         TransactionDone done => BatchCodec.Encode(done.Replies),
         TransactionRefused refused => Encode(refused.Why),
@@ -240,6 +246,8 @@ internal static class ReplyCodec
         TokenUnknown => (ReplyKind.TokenUnknown, 0, null),
         OutOfOrder => (ReplyKind.OutOfOrder, 0, null),
         CutAnswer => (ReplyKind.CutAnswer, 0, null),
+        EntitiesWritten => (ReplyKind.EntitiesWritten, 0, null),
+        EntityRecovered => (ReplyKind.EntityRecovered, 0, null),
         RangeDeleted deleted => (ReplyKind.RangeDeleted, deleted.Count, null),
         RangePartlyDeleted partly => (ReplyKind.RangePartlyDeleted, partly.Count, null),
         KeysDeleted deleted => (ReplyKind.KeysDeleted, deleted.Count, null),

@@ -1,4 +1,5 @@
 using System.Text;
+using ShardedKv.Core.Entities;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;
@@ -46,6 +47,7 @@ internal static class RequestCodec
             RequestKind.PutMany => ManyCodec.DecodePuts(bytes),
             RequestKind.GetLock => LockCodec.Decode(bytes),
             RequestKind.DeleteRange => RangeDeleteCodec.Decode(bytes),
+            RequestKind.RecoverEntity => DecodeRecovery(bytes),
             RequestKind.CutStep => CutCodec.DecodeStep(bytes),
             _ => DecodeLogged(bytes),
         };
@@ -67,6 +69,14 @@ internal static class RequestCodec
         return reader.TryReadTag(out var field, out var type) && field == 1
             ? RequestTypes.Of(reader.ReadNumber(type))?.Kind ?? RequestKind.None
             : RequestKind.None;
+    }
+
+    private static RecoverEntity DecodeRecovery(ReadOnlyMemory<byte> bytes)
+    {
+        var fields = new WireFields(bytes);
+        return Key.TryOf(fields.Bytes(2), out var tip)
+            ? new RecoverEntity(tip, fields.Bytes(3))
+            : throw new CoreFormatException("a recovery names no partition");
     }
 
     private static KvRequest DecodeLogged(ReadOnlyMemory<byte> bytes)
@@ -157,6 +167,7 @@ internal static class RequestCodec
         RequestKind.Transaction => TransactionCodec.Decode(key, view.Value),
         RequestKind.ConditionalPuts when ConditionalPuts.Read(view.Value) is not null =>
             new ConditionalPuts(key, view.Value),
+        RequestKind.WriteEntities => new WriteEntities(key, view.Value),
         RequestKind.DeleteKeys when RangeDeleteCodec.ReadStep(view.Key, view.Value) is { } step => step,
         _ => throw new CoreFormatException($"a malformed request of kind {view.Kind}"),
     };

@@ -1,3 +1,4 @@
+using ShardedKv.Core.Entities;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Expiry;
@@ -59,7 +60,8 @@ internal readonly struct RequestView(
         }
 
         if (type.Has(OperandKinds.Condition)
-            && condition is <= (long)ConditionKind.None or > (long)ConditionKind.Present)
+            && condition is <= (long)ConditionKind.None or > (long)ConditionKind.Present
+            && (condition, expected.Length) is not ((long)ConditionKind.Fence, EntityFence.Bytes))
         {
             throw new CoreFormatException($"unknown condition kind {condition}");
         }

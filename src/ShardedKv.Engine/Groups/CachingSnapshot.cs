@@ -16,6 +16,9 @@ internal sealed class CachingSnapshot(IStoreSnapshot store) : IStoreSnapshot, IR
 
     public LogPosition Applied => store.Applied;
 
+    /// <summary>How many keys it has looked up in the store.</summary>
+    public int Lookups { get; private set; }
+
     /// <summary>Reads a row and caches the result. Use it for a key that will be read again.</summary>
     public bool TryRead(byte[] key, out ReadOnlyMemory<byte> value)
     {
@@ -25,6 +28,7 @@ internal sealed class CachingSnapshot(IStoreSnapshot store) : IStoreSnapshot, IR
             return known is not null;
         }
 
+        Lookups++;
         var isThere = store.TryGet(key, out value);
         if (!isThere || value.Length <= RowBytesMax)
         {
@@ -46,6 +50,7 @@ internal sealed class CachingSnapshot(IStoreSnapshot store) : IStoreSnapshot, IR
     {
         if (!TryGetCached(key, out var known))
         {
+            Lookups++;
             return store.TryGet(key, out value);
         }
 
@@ -60,6 +65,7 @@ internal sealed class CachingSnapshot(IStoreSnapshot store) : IStoreSnapshot, IR
             ServeCached(keys, found);
         }
 
+        Lookups += keys.Count;
         IReadsManyKeys.Read(store, keys, found);
     }
 

@@ -60,9 +60,9 @@ internal readonly struct GroupCommand
 
     /// <summary>Encodes a request that is a command of its own, and needs no session.</summary>
     /// <returns>Null for all other requests.</returns>
-    public static byte[]? EncodeWithoutSession(KvRequest request) => request switch
+    public static byte[]? EncodeWithoutSession(KvRequest request, int clusterLevel) => request switch
     {
-        Restore restore => GroupCommandCodec.Encode(restore),
+        Restore restore => GroupCommandCodec.Encode(restore, clusterLevel),
         KeepChanges keep => keep.Encode(),
         _ => null,
     };

@@ -14,10 +14,11 @@ internal static class GroupCommandCodec
     internal const int ApplyConfigurationField = 3;
     internal const int RestoreField = 4;
 
-    public static byte[] Encode(Restore restore)
+    /// <param name="clusterLevel">It decides whether the restore fences actors.</param>
+    public static byte[] Encode(Restore restore, int clusterLevel = FeatureLevels.First)
     {
         var size = RestoreCodec.SizeOf(restore);
-        var level = CommandLevel.Of(restore);
+        var level = Math.Max(CommandLevel.Of(restore), clusterLevel);
         var bytes = GC.AllocateUninitializedArray<byte>(
             WireWriter.SizeOfNumber(CommandCodec.Format) + WireWriter.SizeOfMessage(size) + CommandLevel.SizeOf(level));
         var writer = new WireWriter(bytes);

@@ -1,3 +1,4 @@
+using ShardedKv.Core.Entities;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Collections;
@@ -86,7 +87,7 @@ internal static class KeyRules
             return StoredReply.NotFound();
         }
 
-        if (condition.Kind != ConditionKind.None && !Holds(condition, present: true, row, scope.Level))
+        if (condition.Kind != ConditionKind.None && !Holds(condition, present: true, row, shard, scope.Level))
         {
             return StoredReply.FoundOther(ValueRow.RevisionOf(row), ValueRow.ValueOf(row));
         }
@@ -118,7 +119,7 @@ internal static class KeyRules
         }
 
         var present = scope.TryGet(stored, out var row);
-        if (Holds(request.Condition, present, row, scope.Level))
+        if (Holds(request.Condition, present, row, shard, scope.Level))
         {
             return Write(stored, default, request.Value.Span, expiry, shard, limits, scope);
         }
@@ -130,12 +131,15 @@ internal static class KeyRules
 
     /// <param name="row">The key's row. It is used only if <paramref name="present"/> is true.</param>
     public static bool Holds(
-        in ConditionView condition, bool present, ReadOnlyMemory<byte> row, int level) => condition.Kind switch
+        in ConditionView condition, bool present, ReadOnlyMemory<byte> row, ShardGeneration shard, int level) =>
+        condition.Kind switch
         {
             ConditionKind.Absent => !present,
             ConditionKind.Present => present,
             ConditionKind.Revision => present && ValueRow.RevisionOf(row).Value == condition.Revision,
             ConditionKind.Value => present && HasValue(ValueRow.ValueOf(row), condition.Value.Span, level),
+            ConditionKind.Fence => present && EntityHead.Decode(ValueRow.ValueIn(row.Span)) is { } head
+                && EntityFence.Decode(condition.Value.Span).Admits(head, shard.RewoundAt),
             _ => throw new ArgumentOutOfRangeException(nameof(condition), condition.Kind, "not a condition"),
         };
 

@@ -54,6 +54,10 @@ internal static class RestoreRules
             mark = mark with { Rows = mark.Rows + restore.Packed.Count, Parts = mark.Parts + 1 };
             shard.RecordRestore(mark);
             shard.AllocateRevision();
+            if (restore.HasEntities)
+            {
+                shard.RecordRewind(scope);
+            }
         }
 
         return new Restored(mark.Rows);

@@ -84,6 +84,9 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
     /// <summary>The progress of the newest restore into the shard, or null if there was none.</summary>
     public RestoreMark? Restored { get; private set; } = record.Restored;
 
+    /// <inheritdoc cref="ShardRecord.RewoundAt"/>
+    public Revision RewoundAt { get; private set; } = record.RewoundAt;
+
     /// <summary>Whether the current entry has changed this generation, so that it must be flushed.</summary>
     public bool IsTouched { get; set; }
 
@@ -211,6 +214,11 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
         Revision = Revision < mark.Base ? mark.Base : Revision;
     }
 
+    /// <summary>Fences every actor that has recovered from the shard so far. Call it after raising the revision.
+    /// </summary>
+    public void RecordRewind(ApplyScope scope) =>
+        RewoundAt = scope.Level >= FeatureLevels.Entities ? Revision : RewoundAt;
+
     /// <summary>Records that the current entry has added or dropped copied rows.</summary>
     /// <param name="copy">The progress of the copy, or null if it must start again.</param>
     public void RecordStaging(CopyCursor? copy)
@@ -239,6 +247,7 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
         TimeOffset = manifest.IsShardTime ? manifest.Time.UnixMilliseconds - logTime.UnixMilliseconds : 0;
         Revision = manifest.Revision;
         Restored = manifest.Restored;
+        RewoundAt = manifest.RewoundAt;
         if (manifest.ChangesUntil is { } until)
         {
             Changes.Keep(manifest.Revision, until, manifest.ChangesOmitParts);
@@ -313,6 +322,7 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
         TimeOffset = TimeOffset,
         Changes = Changes.Kept,
         Restarts = IndexOwner.Restarts,
+        RewoundAt = RewoundAt,
 
         // The locks of a staging copy are loaded only at its installation, or when a replica restarts. Ignoring them
         // until the installation keeps this record equal on all replicas.

@@ -76,6 +76,9 @@ internal sealed class ShardGroupMachine : IGroupMachine
     /// have none. It may be read from any thread.</summary>
     internal LogTime? FirstUnfinished => state.FirstUnfinished;
 
+    /// <summary>What the newest applied entry has cost the store. Only the applying thread may read it.</summary>
+    internal (int Read, int Written) LastRows { get; private set; }
+
     public ImmutableArray<ApplyResult> Apply(Entry entry) =>
     [
         .. ApplyEntry(entry).Select(result =>
@@ -99,6 +102,7 @@ internal sealed class ShardGroupMachine : IGroupMachine
         using var scope = new ApplyScope(store, batch) { Coverages = coverages };
         var results = entry.Kind == EntryKind.Normal ? ApplyCommands(entry, scope) : [];
         state.Hashes.Fold(batch, scope.Before);
+        LastRows = (scope.Before.Lookups, batch.Count);
         store.Write(batch);
         state.Publish();
         if (scope.GrantedLocks.Count > 0)

@@ -1,8 +1,10 @@
 using ShardedKv.Core.Collections;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Entities;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Collections;
+using ShardedKv.Engine.Entities;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Engine.Locks;
 using ShardedKv.Engine.Scans;
@@ -82,6 +84,37 @@ internal readonly struct ShardReads(Ownership view, IStoreSnapshot snapshot, Log
             || (state.HasLocks && LockedKeys.Contains(shard, request.Key, snapshot))
                 ? null
                 : ValueOf(request, shard, state.Revision, lockedSince: null);
+    }
+
+    public KvReply Recover(RecoverEntity request)
+    {
+        var place = view.Find(request.PlaceBy(view.Limits.Hashing));
+        if (place < 0)
+        {
+            return new WrongShard(view.Number);
+        }
+
+        if (PartitionLayout.OfTip(request.Key.Memory) is not { } partition
+            || EntityQuery.TryDecode(request.Encoded) is not { } query)
+        {
+            return Rejections.Of(RejectReason.Malformed);
+        }
+
+        if (view.Limits.Hashing != KeyHashing.Tag)
+        {
+            return Rejections.Of(RejectReason.SeveralShards);
+        }
+
+        // A transaction across shards that changes an entity always locks its head.
+        var owned = view.Shards[place];
+        var (revision, hasLocks) = StateOf(owned);
+        if (hasLocks && snapshot.TryGet((partition with { Prefix = owned.LockPrefix }).Head(query.Id.Span), out _))
+        {
+            return LockedKeys.Refusal(owned, snapshot);
+        }
+
+        var read = new EntityRead(query, partition with { Prefix = owned.ValuePrefix }, snapshot);
+        return new EntityRecovered(read.Read(revision).Encode()) { Mark = KvReply.MarkOf(owned.Shard, revision) };
     }
 
     /// <summary>Refuses the whole request if it cannot answer for one of its shards.</summary>

@@ -24,6 +24,7 @@ internal sealed record ShardRecord(
     private const int ChangesField = 14;
     private const int LocksField = 15;
     private const int RestartsField = 16;
+    private const int RewoundField = 17;
 
     /// <summary>The configuration that moved the shard away from this group, or null if none has.</summary>
     public ConfigNumber? LostAt { get; init; }
@@ -54,6 +55,10 @@ internal sealed record ShardRecord(
     /// <summary>How often the copy has restarted while the group had index rows. It distinguishes the index rows of the
     /// current attempt from those that wait to be swept.</summary>
     public int Restarts { get; init; }
+
+    /// <summary>The shard's revision when a restore or a recovery last replaced its entities, or 0. It fences the
+    /// actors that recovered before.</summary>
+    public Revision RewoundAt { get; init; }
 
     public byte[] Encode()
     {
@@ -92,13 +97,8 @@ internal sealed record ShardRecord(
         }
 
         writer.Number(LocksField, HasLocks ? 1 : 0);
-        if (Restarts > 0)
-        {
-            // This tag takes two bytes.
-            writer.Varint(RestartsField << 3);
-            writer.Varint((ulong)Restarts);
-        }
-
+        WriteWithLongTag(ref writer, RestartsField, Restarts);
+        WriteWithLongTag(ref writer, RewoundField, RewoundAt.Value);
         return bytes;
     }
 
@@ -137,11 +137,24 @@ internal sealed record ShardRecord(
             Changes = changes,
             HasLocks = fields.Flag(LocksField),
             Restarts = (int)fields.Number(RestartsField),
+            RewoundAt = new Revision(fields.Number(RewoundField)),
         };
     }
 
     // Zero can stand for no group, because g0 is the meta group and holds no shards.
     private static GroupId? GroupOf(long number) => number == 0 ? null : new GroupId((int)number);
+
+    /// <summary>The tags of the fields from 16 on take two bytes.</summary>
+    private static int SizeWithLongTag(long value) => value > 0 ? 1 + WireWriter.SizeOfNumber(value) : 0;
+
+    private static void WriteWithLongTag(ref WireWriter writer, int field, long value)
+    {
+        if (value > 0)
+        {
+            writer.Varint((ulong)field << 3);
+            writer.Varint((ulong)value);
+        }
+    }
 
     private int SizeOfNumbers() =>
         WireWriter.SizeOfNumber(Format) + WireWriter.SizeOfNumber((long)State)
@@ -150,5 +163,5 @@ internal sealed record ShardRecord(
         + WireWriter.SizeOfNumber(LostAt?.Value ?? 0) + WireWriter.SizeOfNumber(To?.Value ?? 0)
         + WireWriter.SizeOfNumber(From?.Value ?? 0)
         + WireWriter.SizeOfNumber(FrozenAt.Value) + WireWriter.SizeOfNumber(TimeOffset)
-        + WireWriter.SizeOfNumber(HasLocks ? 1 : 0) + (Restarts > 0 ? 1 + WireWriter.SizeOfNumber(Restarts) : 0);
+        + WireWriter.SizeOfNumber(HasLocks ? 1 : 0) + SizeWithLongTag(Restarts) + SizeWithLongTag(RewoundAt.Value);
 }

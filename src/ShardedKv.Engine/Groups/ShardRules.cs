@@ -1,6 +1,8 @@
+using ShardedKv.Core.Entities;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Batches;
+using ShardedKv.Engine.Entities;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Locks;
@@ -23,6 +25,7 @@ internal static class ShardRules
         RetriedRead retried => Read(retried.Read, reads),
         GetShardKeys keys => ManyReads.Read(keys, reads),
         GetMany many => ManyReads.Read(new GetShardKeys(many.Keys, many.Tier, 0), reads),
+        RecoverEntity entity => reads.Recover(entity),
         ScanShard scan => reads.Scan(scan),
         PollChanges poll => reads.Poll(poll),
         ProbeShard probe => reads.Probe(probe),
@@ -51,6 +54,11 @@ internal static class ShardRules
         if (request.Type.Subject == Subject.Lock)
         {
             return LockRules.Apply(request, shard, time, scope);
+        }
+
+        if (request.Type.Subject == Subject.Entities)
+        {
+            return ShardEntities.Apply(request, shard, time, limits, scope);
         }
 
         if (deletesRange)

@@ -30,6 +30,9 @@ internal sealed record HandOffManifest(
     /// <summary>See <see cref="Engine.Watches.KeptChanges.OmitsParts"/>.</summary>
     internal bool ChangesOmitParts { get; init; }
 
+    /// <summary>See <c>ShardRecord.RewoundAt</c>.</summary>
+    public Revision RewoundAt { get; init; }
+
     internal HandOffManifestMessage ToMessage() => new()
     {
         Hash = Hash,
@@ -41,6 +44,7 @@ internal sealed record HandOffManifest(
         IsShardTime = IsShardTime,
         ChangesUntilMs = ChangesUntil?.UnixMilliseconds ?? 0,
         ChangesOmitParts = ChangesOmitParts,
+        RewoundAt = RewoundAt.Value,
     };
 
     /// <returns>Null if the message is absent.</returns>
@@ -65,6 +69,7 @@ internal sealed record HandOffManifest(
             IsShardTime = message.IsShardTime,
             ChangesUntil = message.ChangesUntilMs > 0 ? new LogTime(message.ChangesUntilMs) : null,
             ChangesOmitParts = message.ChangesOmitParts,
+            RewoundAt = new Revision(message.RewoundAt),
         };
     }
 }

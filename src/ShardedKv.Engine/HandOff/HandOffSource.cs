@@ -155,7 +155,11 @@ internal static class HandOffSource
         GroupRecord.LoadLogTime(snapshot).After(record.TimeOffset),
         record.Restored,
         record.Range)
-    { ChangesUntil = record.Changes?.Until, ChangesOmitParts = record.Changes is { OmitsParts: true } };
+    {
+        ChangesUntil = record.Changes?.Until,
+        ChangesOmitParts = record.Changes is { OmitsParts: true },
+        RewoundAt = record.RewoundAt,
+    };
 
     /// <summary>Returns the range of the watchers' change history that the copy lacks.</summary>
     /// <param name="after">The key after which the requested piece begins.</param>

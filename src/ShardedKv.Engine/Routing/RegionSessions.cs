@@ -33,7 +33,7 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
             return true;
         }
 
-        if (GroupCommand.EncodeWithoutSession(request.Request) is { } command)
+        if (GroupCommand.EncodeWithoutSession(request.Request, Math.Min(level, FeatureLevels.Known)) is { } command)
         {
             request.Bytes = command;
             return true;

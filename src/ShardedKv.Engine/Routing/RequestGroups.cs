@@ -11,7 +11,7 @@ internal static class RequestGroups
     /// <returns>The groups, with repeats. There are none if the request's parts are invalid.</returns>
     public static IEnumerable<GroupId> Of(KvRequest request, RoutingView routes)
     {
-        if (request.Type.Subject == Subject.Shard)
+        if (request.Type.Subject is Subject.Shard or Subject.Entities)
         {
             return [routes.ShardOf(request).Group];
         }

@@ -1,3 +1,4 @@
+using ShardedKv.Core.Entities;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Locks;
@@ -56,6 +57,16 @@ internal static class RequestRules
         if (Bounds(request.Key, limits) is { } refusal)
         {
             return refusal;
+        }
+
+        // The shard checks each entity's keys and values, so that one cannot fail the others.
+        if (request.Type.Subject == Subject.Entities)
+        {
+            return request.Operands.Value.Length is > WriteEntities.BytesMax and var bytes
+                ? new(
+                    RejectReason.BatchBounds,
+                    $"the request has {bytes} bytes, at most {WriteEntities.BytesMax} are allowed; nothing was done")
+                : null;
         }
 
         var value = Math.Max(request.Operands.Value.Length, request.Operands.ComparedBytes);

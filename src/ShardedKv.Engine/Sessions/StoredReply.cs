@@ -1,3 +1,4 @@
+using ShardedKv.Core.Entities;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Batches;
@@ -76,6 +77,7 @@ internal readonly record struct StoredReply(
         ReplyKind.LockLost => new LockLost(),
         ReplyKind.LockReleased => new LockReleased(),
         ReplyKind.StepDone => new StepDone(Number, Value),
+        ReplyKind.EntitiesWritten => new EntitiesWritten(Value),
         ReplyKind.KeysDeleted => new KeysDeleted(Number, ScanCodec.KeyOf(Value)),
         ReplyKind.BatchDone => new BatchDone(BatchReplies.Decode(Value)),
         ReplyKind.Counted => ReplyCodec.ReadCounted(Number, Value),

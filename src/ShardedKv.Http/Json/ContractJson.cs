@@ -73,6 +73,8 @@ internal static class ContractJson
 [JsonSerializable(typeof(TransactionAnswerDocument))]
 [JsonSerializable(typeof(KeyRangeDocument))]
 [JsonSerializable(typeof(RangeDeletedDocument))]
+[JsonSerializable(typeof(EntityCallDocument))]
+[JsonSerializable(typeof(EntityAnswerDocument))]
 [JsonSerializable(typeof(LockRequestDocument))]
 [JsonSerializable(typeof(LockAnswerDocument))]
 [JsonSerializable(typeof(BreakLockDocument))]

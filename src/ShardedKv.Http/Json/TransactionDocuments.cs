@@ -38,6 +38,9 @@ internal sealed class ComparisonDocument : IConditionFields
 
     [Field("True: the key exists. False: it is absent.")]
     public bool? IfPresent { get; set; }
+
+    [Field("The key is the head of an entity that admits this fence. Only the Akka.Persistence plugin sends it.")]
+    public Base64Bytes? IfFence64 { get; set; }
 }
 
 [Document("TransactionAnswer", "The result of a transaction.")]

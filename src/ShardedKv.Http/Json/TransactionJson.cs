@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json;
+using ShardedKv.Core.Entities;
 using ShardedKv.Core.Requests;
 using static ShardedKv.Core.Requests.QuotedText;
 
@@ -43,10 +44,12 @@ internal static class TransactionJson
         };
         return ContractJson.Write(document, ContractJson.Types.TransactionDocument);
 
-        ComparisonDocument DocumentOf(Compare compare) => ConditionJson.With(
-            new ComparisonDocument { Key64 = new Base64Bytes(compare.Key.Memory) },
-            compare.Condition ?? throw new ArgumentException(
-                $"the comparison of {compare.Key} has no condition", nameof(transaction)));
+        ComparisonDocument DocumentOf(Compare compare) => compare.Condition is IfFence { Fence: var fence }
+            ? new() { Key64 = new Base64Bytes(compare.Key.Memory), IfFence64 = new Base64Bytes(fence.Encode()) }
+            : ConditionJson.With(
+                new ComparisonDocument { Key64 = new Base64Bytes(compare.Key.Memory) },
+                compare.Condition ?? throw new ArgumentException(
+                    $"the comparison of {compare.Key} has no condition", nameof(transaction)));
     }
 
     public static ReadOnlyMemory<byte> Write(TransactionDone done)
@@ -112,7 +115,13 @@ internal static class TransactionJson
         var comparison = Comparisons.Read(fields);
         return new Compare(
             fields.Key(comparison.Key, comparison.Key64),
-            ConditionJson.Read(comparison, fields)
-                ?? throw fields.Wrong("has no condition; use ifRevision, ifValue, ifAbsent or ifPresent"));
+            (ConditionJson.Read(comparison, fields), comparison.IfFence64) switch
+            {
+                ({ } condition, null) => condition,
+                (null, { Bytes: { Length: EntityFence.Bytes } fence }) => new IfFence(EntityFence.Decode(fence.Span)),
+                (null, null) => throw fields.Wrong("has no condition; use ifRevision, ifValue, ifAbsent or ifPresent"),
+                (null, _) => throw fields.Wrong($"has an ifFence64 that is not {EntityFence.Bytes} bytes long"),
+                _ => throw fields.Wrong("has more than one condition"),
+            });
     }
 }

@@ -211,6 +211,30 @@ internal static class JsonRoutes
         ],
     };
 
+    public static readonly HttpRoute Entities = new("POST", "/v1/entities/call", Resource.Entities, "callEntities")
+    {
+        Tag = RouteTags.Persistence,
+        Rule = RouteRule.Keys,
+        Summary = "Write or recover entities for the Akka.Persistence plugin",
+        Description = "The plugin sends this when it reaches the store by HTTP. Other programs have no use for it.",
+        Parameters = [Parameters.Timeout, Parameters.IdempotencyKey, Parameters.WriteNumber, Parameters.SessionToken],
+        Body = new(typeof(EntityCallDocument))
+        {
+            Example = """{"op":"recover","key64":"AHNrdp4bXcQH82KoP9F0LGpha2the3AwfXQ","content64":"CgZjYXJ0LTE"}""",
+        },
+        Responses = () =>
+        [
+            new(200, "The reply.")
+            {
+                Headers = [ResponseHeaders.SessionToken],
+                Contents = [new(typeof(EntityAnswerDocument)) { Example = """{"content64":"IAEwAQ"}""" }],
+            },
+            Responses.Malformed, Responses.BodyStalled, Responses.WriteRefused, Responses.AnswerForgotten,
+            Responses.TooLarge, Responses.BodyNotTaken, Responses.IdempotencyKeyReused, Responses.NotKnownYet,
+            Responses.NothingDone, Responses.OutcomeUnknown, Responses.ReadOnly,
+        ],
+    };
+
     public static readonly ImmutableArray<HttpRoute> All =
-        [GetMany, PutMany, Batch, Transaction, DeleteRange, Lock, BreakLock];
+        [GetMany, PutMany, Batch, Transaction, DeleteRange, Lock, BreakLock, Entities];
 }

@@ -12,6 +12,7 @@ internal enum Resource
     PutMany,
     Transaction,
     DeleteRange,
+    Entities,
     Lock,
     BreakLock,
     Inspection,

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using ShardedKv.Core.Entities;
 using ShardedKv.Core.Requests;
 using ShardedKv.Http.Json;
 using ShardedKv.Http.Routes;
@@ -24,6 +25,7 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
 
     private readonly StoreCalls _store = call.Store;
     private readonly EntityKeys _entity = keys.Of(header.PersistenceId);
+    private readonly EntityWriter _writer = new(call.Store, keys.Partitions.Length);
     private readonly List<NumberedEvent> _batch = [];
     private long _batchBytes;
     private long _snapshots;
@@ -32,6 +34,9 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
     /// <summary>The highest sequence number in the journal; null while it does not know the entity.</summary>
     private long? _head;
     private long? _firstGap;
+
+    /// <summary>Its first write ends the entity's life, and so fences the actor.</summary>
+    private Author _author;
 
     private string Named => $"{Quoted(_entity.Id)} in the journal '{keys.Name}'";
 
@@ -100,7 +105,8 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
 
     private async Task<RepairDocument> RunAsync(IAsyncEnumerator<ExportLine> lines, string source, bool isNewJournal)
     {
-        _head = await _store.GetNumberAsync(_entity.Head).ConfigureAwait(false);
+        var head = await _store.HeadOfAsync(_entity).ConfigureAwait(false);
+        _head = head?.Highest;
         var (replaces, wasKnown) = (call[QueryNames.Mode] == RepairRoutes.Replace && !isNewJournal, _head is not null);
         var erased = replaces && _head is { } highest
             ? await StoredAsync(_store, _entity, highest).ConfigureAwait(false)
@@ -114,9 +120,11 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
                 .ConfigureAwait(false);
         }
 
-        // An actor's write succeeds while the highest number is the one that the actor knows. So a replacement must not
-        // end at a number that the old history had, or a running actor would go on from its old state.
-        var last = replaces && _head >= header.HighestSequenceNr ? _head.Value + 1 : header.HighestSequenceNr;
+        // Without lives, an actor's write succeeds while the highest number is the one that the actor knows. A
+        // replacement must then not end at a number that the old history had.
+        _author = new Author(_store.Level.NewLife(), Ends: replaces ? 0 : head?.Life ?? 0);
+        var mustEndLater = replaces && _author.Life == 0 && _head >= header.HighestSequenceNr;
+        var last = mustEndLater ? _head!.Value + 1 : header.HighestSequenceNr;
         _head = replaces ? null : _head;
         call.BeginStep(call.IsConfirmed ? "importing" : "checking", header.HighestSequenceNr, countsWrites: false);
         await ReadAsync(lines).ConfigureAwait(false);
@@ -247,8 +255,8 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
         {
             var snapshot = new StoredSnapshot(
                 record.SequenceNr, record.Timestamp.UtcTicks, type, record.Bytes.ToArray());
-            await new SnapshotRows(_store, _entity)
-                .SaveAsync(snapshot, JournalSettings.UsualInlineBytesMax, isImported: true)
+            await StoreAsync(await new SnapshotRows(_store, _entity)
+                .PrepareAsync(snapshot, JournalSettings.UsualInlineBytesMax, _author).ConfigureAwait(false))
                 .ConfigureAwait(false);
             _head ??= 0;
             return;
@@ -280,36 +288,31 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
             return;
         }
 
-        // This fails, as an actor's write would, if another writer has stored an event meanwhile.
-        var write = await PreparedWrite.OfAsync(_store, _entity, plan).ConfigureAwait(false);
-        await new PartitionWriter(_store, _entity.Partition).CommitAsync(write, _head ?? 0).ConfigureAwait(false);
+        var write = await PreparedWrite.OfEventsAsync(_store, _entity, plan, _author, _head ?? 0).ConfigureAwait(false);
+        await StoreAsync(write).ConfigureAwait(false);
         _head = write.Last;
     }
 
-    /// <summary>The actor must go on after its deleted events, so the highest number is stored even without them.
-    /// </summary>
+    /// <summary>The actor must go on after its deleted events, so the highest number is stored even without them. A
+    /// last new life fences an actor that has recovered a part of the import.</summary>
     /// <param name="last">The highest sequence number that the entity is to have.</param>
     private async Task FinishAsync(long last)
     {
         await (_batch.Count > 0 ? WriteAsync(_batch) : Task.CompletedTask).ConfigureAwait(false);
-        if (_head is null)
-        {
-            var creation = new JournalTransaction(_entity.Partition);
-            creation.AddNewId(_entity);
-            await _store.ExpectAsync<TransactionDone>(creation.Build()).ConfigureAwait(false);
-        }
+        var ended = _events + _snapshots > 0 && _author.Life != 0 ? _author.Life : _author.Ends;
+        var author = new Author(_store.Level.NewLife(), Ends: ended);
+        await StoreAsync(PreparedWrite.Of(EntityChange.Highest, _entity, new(last, default), author, _head ?? 0))
+            .ConfigureAwait(false);
+    }
 
-        if (last > (_head ??= 0))
+    private async Task StoreAsync(PreparedWrite write)
+    {
+        if (await _writer.WriteAsync(write).ConfigureAwait(false) is { } refusal)
         {
-            await _store.CommitAsync(
-                [new(_entity.Head, new IfValue(JournalKeys.BytesOf(_head.Value)))],
-                [new Put(_entity.Head, JournalKeys.BytesOf(last))]).ConfigureAwait(false);
-        }
-
-        if (await _store.GetNumberAsync(_entity.Head).ConfigureAwait(false) != last)
-        {
-            throw Refused(
-                $"An actor has written to {Named} during the import. Stop it, and import with the mode 'replace'.");
+            throw refusal.Cause is RefusalCause.Fenced or RefusalCause.Behind
+                ? Refused(
+                    $"An actor has written to {Named} during the import. Stop it, and import with the mode 'replace'.")
+                : Refusals.Of(write, refusal);
         }
     }
 }

@@ -51,7 +51,7 @@ internal static class Exports
 
     /// <summary>An entity's snapshots, and then its events, each in the order of their numbers.</summary>
     public static IAsyncEnumerable<ExportLine> RecordsAsync(StoreCalls store, EntityKeys entity, long highest) =>
-        new SnapshotRows(store, entity).AllAsync(newestFirst: false).Select(LineOf)
+        new SnapshotRows(store, entity).AllAsync().Select(LineOf)
             .Concat(EventRows.ReadAsync(store, entity, 1, highest).SelectMany(events => events.Select(LineOf)));
 
     public static async IAsyncEnumerable<ExportLine> OfCollectionAsync(DataCall call)

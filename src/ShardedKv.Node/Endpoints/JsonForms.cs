@@ -1,3 +1,4 @@
+using ShardedKv.Core.Entities;
 using ShardedKv.Core.Requests;
 using ShardedKv.Http.Json;
 using ShardedKv.Http.Problems;
@@ -48,6 +49,13 @@ internal static class JsonForms
             (reply, _) => LockJson.WriteBreakReply(reply))
         {
             Complete = Audit,
+        },
+        [JsonRoutes.Entities] = new(
+            "request", ProblemTypes.Malformed, EntityJson.TextBytesMax,
+            (text, _) => EntityJson.Read(text),
+            (reply, _) => reply is EntityAnswer answer ? EntityJson.Write(answer) : Failure)
+        {
+            RefusesConditions = true,
         },
     };
 

@@ -6,8 +6,8 @@ using ShardedKv.Persistence.Formats;
 
 namespace ShardedKv.Persistence.Access;
 
-/// <summary>Stores events and snapshots that are too large for a transaction as large values of the store.</summary>
-/// <remarks>A blob is uploaded with a time to live, which the transaction that refers to it removes. So a writer that
+/// <summary>Stores events and snapshots that are too large for a row as large values of the store.</summary>
+/// <remarks>A blob is uploaded with a time to live, which the write that refers to it removes. So a writer that
 /// crashes in between leaves nothing behind.</remarks>
 internal static class Blobs
 {
@@ -23,9 +23,6 @@ internal static class Blobs
             .ConfigureAwait(false);
         return reply is Done ? id : throw KvPersistenceException.Of($"Cannot upload {content.Length} bytes", reply);
     }
-
-    /// <summary>What a transaction needs to keep an uploaded blob.</summary>
-    public static (Compare IsThere, KvRequest Keep) Commit(Key blob) => (new(blob, new IfPresent()), new Expire(blob, null));
 
     /// <returns>Null if the blob has been deleted.</returns>
     public static async Task<byte[]?> DownloadAsync(StoreCalls store, PartitionKeys partition, Key blob)

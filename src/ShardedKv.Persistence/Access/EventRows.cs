@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
+using ShardedKv.Core.Entities;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Persistence.Formats;
@@ -15,12 +17,14 @@ internal static class EventRows
 
     /// <summary>Yields the events from <paramref name="from"/> to <paramref name="to"/> inclusive, a page of rows or a
     /// blob at a time. No list is empty.</summary>
+    /// <param name="recovered">What a recovery has read. Its events take the place of the first page.</param>
     public static async IAsyncEnumerable<List<NumberedEvent>> ReadAsync(
         StoreCalls store,
         EntityKeys entity,
         long from,
         long to,
         long max = long.MaxValue,
+        EntityState? recovered = null,
         [EnumeratorCancellation] CancellationToken cancellation = default)
     {
         from = Math.Max(from, 1);
@@ -32,7 +36,8 @@ internal static class EventRows
         // A row's key has its last number, so the row with the last wanted event may lie beyond that number.
         var limit = (int)Math.Min(PageRowsMax, Math.Min(max, to - from + 1));
         var scan = new Scan(entity.Events.Between(from)) { Limit = limit };
-        for (var asked = PageAsync(store, entity, scan); asked is not null;)
+        var first = FirstPageOf(recovered, entity, from);
+        for (var asked = first is null ? PageAsync(store, entity, scan) : Task.FromResult(first); asked is not null;)
         {
             cancellation.ThrowIfCancellationRequested();
             var page = await asked.ConfigureAwait(false);
@@ -94,6 +99,25 @@ internal static class EventRows
         }
 
         return Numbered(row.Inline, key);
+    }
+
+    /// <returns>Null if the recovery's rows do not begin at or before this event.</returns>
+    private static Scanned? FirstPageOf(EntityState? recovered, EntityKeys entity, long from)
+    {
+        if (recovered is not { From: > 0 } || recovered.From > from)
+        {
+            return null;
+        }
+
+        var keys = entity.Events;
+        ImmutableArray<ScannedRow> rows =
+        [
+            .. recovered.Events.Where(row => row.Number >= from)
+                .Select(row => new ScannedRow(keys[row.Number], default, row.Value)),
+        ];
+        return recovered.IsComplete ? new(rows, rows.Length, null)
+            : rows.IsEmpty ? null
+            : new(rows, rows.Length, rows[^1].Key);
     }
 
     private static Scan Following(Scan scan, Scanned page, Key next) => scan with

@@ -1,51 +1,60 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
 namespace ShardedKv.Persistence.Access;
 
-/// <summary>Runs the work for one key in the order of the calls, and the work for different keys at the same time.
-/// </summary>
-/// <param name="startsInline">Whether work may begin on the caller's thread. Otherwise it never does, so that a slow
-/// serializer does not hold up the plugin's actor.</param>
-internal sealed class KeyedQueue<TKey>(bool startsInline = false)
+/// <summary>Gives the callers with one key their turns in the order of their calls. Different keys have theirs at the
+/// same time. The class is thread-safe.</summary>
+internal sealed class KeyedQueue<TKey>
     where TKey : notnull
 {
-    private readonly Dictionary<TKey, Task> _last = [];
+    private readonly Lock _lock = new();
+    private readonly Dictionary<TKey, Turn> _last = [];
 
-    /// <summary>Completes when the work that is now queued for the key has ended, whether or not it failed.</summary>
+    /// <summary>Completes when the turns that are now queued for the key have ended.</summary>
     public Task WhenDone(TKey key)
     {
-        lock (_last)
+        lock (_lock)
         {
-            return _last.GetValueOrDefault(key) ?? Task.CompletedTask;
+            return _last.GetValueOrDefault(key)?.Ended ?? Task.CompletedTask;
         }
     }
 
-    public async Task RunAsync(TKey key, Func<Task> work)
+    /// <returns>A turn that the caller awaits, and disposes of after that.</returns>
+    public Turn Enter(TKey key)
     {
-        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Task before;
-        lock (_last)
+        lock (_lock)
         {
             ref var last = ref CollectionsMarshal.GetValueRefOrAddDefault(_last, key, out _);
-            (before, last) = (last ?? Task.CompletedTask, done.Task);
+            return last = new Turn(this, key, last?.Ended ?? Task.CompletedTask);
         }
+    }
 
-        try
+    internal sealed class Turn(KeyedQueue<TKey> queue, TKey key, Task before) : IDisposable
+    {
+        private TaskCompletionSource? _ended;
+
+        /// <summary>Goes on at once if the turn has come.</summary>
+        public ConfiguredTaskAwaitable Begun => before.ConfigureAwait(false);
+
+        /// <summary>Never goes on on the caller's thread, so that a slow serializer does not hold up a plugin's actor.
+        /// </summary>
+        public ConfiguredTaskAwaitable BegunElsewhere => before.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+
+        /// <summary>Only the queue reads it, under its lock. Most turns have nobody behind them.</summary>
+        public Task Ended => (_ended ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+
+        public void Dispose()
         {
-            await before.ConfigureAwait(startsInline ? default : ConfigureAwaitOptions.ForceYielding);
-            await work().ConfigureAwait(false);
-        }
-        finally
-        {
-            lock (_last)
+            lock (queue._lock)
             {
-                if (_last[key] == done.Task)
+                if (queue._last.Remove(key, out var last) && last != this)
                 {
-                    _last.Remove(key);
+                    queue._last.Add(key, last);
                 }
             }
 
-            done.SetResult();
+            _ended?.SetResult();
         }
     }
 }

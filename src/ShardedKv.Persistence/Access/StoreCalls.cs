@@ -1,7 +1,9 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
+using ShardedKv.Core.Entities;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Entities;
 using ShardedKv.Persistence.Formats;
 
 namespace ShardedKv.Persistence.Access;
@@ -27,6 +29,9 @@ internal sealed record StoreCalls(IKvStore Store, TimeSpan Timeout, Cancellation
     /// <summary>It is false for operators, who want an answer.</summary>
     public bool WaitsForRestore { get; init; }
 
+    /// <summary>The copies that <c>with</c> makes share it.</summary>
+    public EntityLevel Level { get; } = new();
+
     public StoreCalls WithoutTimeout => this with { Timeout = TimeSpan.MaxValue };
 
     /// <summary>A write whose time has run out in a queue still gets one attempt of a millisecond.</summary>
@@ -49,11 +54,32 @@ internal sealed record StoreCalls(IKvStore Store, TimeSpan Timeout, Cancellation
     }
 
     public async Task<TReply> ExpectAsync<TReply>(KvRequest request)
-        where TReply : KvReply
+        where TReply : KvReply => Expected<TReply>(request, await AskAsync(request).ConfigureAwait(false));
+
+    /// <inheritdoc cref="EntityLevel.AskAsync"/>
+    public Task<KvReply> AskForEntitiesAsync(KvRequest request) => Level.AskAsync(this, request);
+
+    /// <returns>The state, whose snapshot is within the query's bounds, and the size of the reply.</returns>
+    public async Task<(EntityState State, int Bytes)> RecoverAsync(EntityKeys entity, EntityQuery query)
     {
-        var reply = await AskAsync(request).ConfigureAwait(false);
-        return reply as TReply ?? throw FailureOf(request, reply);
+        while (true)
+        {
+            var request = new RecoverEntity(entity.Partition.Tip, query.Encode());
+            var reply = Expected<EntityRecovered>(request, await AskForEntitiesAsync(request).ConfigureAwait(false));
+            var state = EntityState.Decode(reply.Encoded);
+            if (state.Snapshot is not { } newest || query.Snapshots is not { } bounds
+                || StoredRows.TimeOf(newest.Value) is not { } time || bounds.HasTime(time))
+            {
+                return (state, reply.Encoded.Length);
+            }
+
+            query = query with { Snapshots = bounds with { LastNumber = newest.Number - 1 } };
+        }
     }
+
+    /// <returns>Null if the entity does not exist.</returns>
+    public async Task<EntityHead?> HeadOfAsync(EntityKeys entity) =>
+        (await RecoverAsync(entity, new(entity.IdBytes, From: 1, To: 0, null)).ConfigureAwait(false)).State.Head;
 
     /// <returns>Null if the key is absent.</returns>
     public async Task<Found?> GetAsync(Key key)
@@ -107,6 +133,9 @@ internal sealed record StoreCalls(IKvStore Store, TimeSpan Timeout, Cancellation
     /// <summary>The comparison that holds while a key stays as it was read.</summary>
     public static Compare Unchanged(Key key, Revision? read) =>
         new(key, read is { } revision ? new IfRevision(revision) : new IfAbsent());
+
+    public static TReply Expected<TReply>(KvRequest request, KvReply reply)
+        where TReply : KvReply => reply as TReply ?? throw FailureOf(request, reply);
 
     public static Found? FoundIn(KvRequest request, KvReply reply) =>
         reply is NotFound ? null : reply as Found ?? throw FailureOf(request, reply);

@@ -1,6 +1,6 @@
 using Akka.Actor;
+using ShardedKv.Core.Entities;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Requests;
 using ShardedKv.Persistence.Access;
 using ShardedKv.Persistence.Formats;
 using ShardedKv.Persistence.Index;
@@ -33,7 +33,10 @@ internal static class CopyTargets
         var open = await journal.OpenAsync().ConfigureAwait(false);
         var payloads = new Payloads((ExtendedActorSystem)system, config.GetString("serializer"));
         await payloads.LearnLevelAsync(open.Store.Store, open.Store.Cancellation).ConfigureAwait(false);
-        return new OwnJournal(open.Store, journal, payloads);
+
+        // Any entity's head shows whether the cluster gives lives.
+        await open.Store.HeadOfAsync(journal.Keys.Of("-")).ConfigureAwait(false);
+        return new OwnJournal(open.Store, journal, payloads, open.Store.Level.NewLife());
     }
 
     /// <summary>Divides events into runs of one persistence ID.</summary>
@@ -65,17 +68,28 @@ internal static class CopyTargets
 
     /// <summary>Writes many runs in one transaction across shards, and announces them all in the first partition's
     /// outbox, which keeps their order.</summary>
-    private sealed class OwnJournal(StoreCalls store, JournalAccess journal, Payloads payloads) : ICopyTarget
+    /// <param name="life">What it gives every entity that it writes, which fences the actors that have recovered.
+    /// </param>
+    private sealed class OwnJournal(StoreCalls store, JournalAccess journal, Payloads payloads, long life) : ICopyTarget
     {
         public async Task WriteAsync(List<CopiedEvent> events)
         {
-            var (writes, size) = (new List<PreparedWrite>(), default(TransactionSize));
+            var entities = events.Select(copied => copied.Id).Distinct().ToDictionary(id => id, journal.Keys.Of);
+            var found = await store.GetManyAsync([.. entities.Values.Select(one => one.Head)]).ConfigureAwait(false);
+            var heads = entities.Keys.Zip(found).ToDictionary(
+                pair => pair.First,
+                pair => EntityHead.Decode(pair.Second is null ? [] : pair.Second.Value.Span) ?? default);
+            var (writes, size) = (new List<PreparedWrite>(), default(WriteSize));
             foreach (var run in RunsOf(events))
             {
-                var entity = journal.Keys.Of(run[0].Id);
+                var entity = entities[run[0].Id];
                 foreach (var plan in PlansOf(entity, run.ConvertAll(copied => payloads.ToStored(copied.WithTags()))))
                 {
-                    var write = await PreparedWrite.OfAsync(store, entity, plan, isCopied: true).ConfigureAwait(false);
+                    var (ended, known) = heads[entity.Id];
+                    var write = await PreparedWrite
+                        .OfEventsAsync(store, entity, plan, new Author(life, Ends: ended), known, isCopied: true)
+                        .ConfigureAwait(false);
+                    heads[entity.Id] = known < write.First ? new(life == 0 ? ended : life, write.Last) : throw InUse();
                     if (!(size + write.Size).Fits)
                     {
                         await CommitAsync(writes).ConfigureAwait(false);
@@ -98,21 +112,20 @@ internal static class CopyTargets
             : throw new KvPersistenceException(
                 $"Event {events[0].SequenceNr} of '{entity.Id}' is larger than {RowPlan.WriteBytesMax >> 20} MiB.");
 
+        private static KvPersistenceException InUse() =>
+            new("An actor or another copy is writing to the target. Stop it, and run this copy again.");
+
         private async Task CommitAsync(List<PreparedWrite> writes)
         {
-            var firsts = writes.DistinctBy(write => write.Entity.Id).ToList();
-            var found = await store.GetManyAsync([.. firsts.Select(write => write.Entity.Head)]).ConfigureAwait(false);
-            var heads = firsts.Zip(found).ToDictionary(
-                pair => pair.First.Entity.Id,
-                pair => pair.Second is null ? default(long?) : JournalKeys.NumberOf(pair.Second.Value.Span));
-            var transaction = new JournalTransaction(journal.Keys.Partitions[0]);
-            writes.ForEach(write => transaction.Add(write, heads[write.Entity.Id]));
-            var request = transaction.Build() with { Id = new RequestId(Guid.NewGuid()) };
-            if (firsts.Exists(write => heads[write.Entity.Id] >= write.First)
-                || (writes.Count > 0 && await store.ExpectAsync<TransactionDone>(request).ConfigureAwait(false) is { Conflict: not null }))
+            var batch = new EntityBatch(Stamps.Next(), Random.Shared.NextInt64(), [.. writes.Select(one => one.Write)]);
+            var reply = await EntityTransaction.RunAsync(
+                store, batch, journal.Keys.Partitions[0].Layout, writes.ConvertAll(one => one.Entity.Partition.Layout))
+                .ConfigureAwait(false);
+            if (reply is not EntitiesWritten { Encoded.IsEmpty: true })
             {
-                throw new KvPersistenceException(
-                    "An actor or another copy is writing to the target. Stop it, and run this copy again.");
+                throw reply is EntitiesWritten
+                    ? InUse()
+                    : KvPersistenceException.Of("Cannot write to the store", reply);
             }
         }
     }

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using ShardedKv.Core.Entities;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
 using ShardedKv.Persistence.Access;
@@ -11,8 +12,10 @@ namespace ShardedKv.Persistence.Deletions;
 /// no hole.</summary>
 /// <remarks>A deletion that keeps events leaves <see cref="EntityKeys.DeletedTo"/> alone. So their pointers stay in
 /// the index until <see cref="KeptEvents"/> has dropped them.</remarks>
+/// <param name="fence">Null for a sender that has not recovered the entity.</param>
 /// <param name="keeps">Whether the rows move to <see cref="PartitionKeys.KeptRows"/>, in the same transaction.</param>
-internal sealed class EventDeletion(StoreCalls store, EntityKeys entity, int inlineBytesMax, bool keeps = false)
+internal sealed class EventDeletion(
+    StoreCalls store, EntityKeys entity, EntityFence? fence, int inlineBytesMax, bool keeps = false)
 {
     /// <summary>Each row takes two of a transaction's operations.</summary>
     private const int StepRowsMax = 400;
@@ -23,13 +26,14 @@ internal sealed class EventDeletion(StoreCalls store, EntityKeys entity, int inl
     /// <summary>Deletes events, and keeps them if the journal wants that and has room.</summary>
     /// <param name="hasProjection">This process has started a projection, which may not be stored yet.</param>
     public static async Task RunAsync(
-        KeptEvents kept, EntityKeys entity, long to, int inlineBytesMax, bool hasProjection)
+        KeptEvents kept, EntityKeys entity, EntityFence? fence, long to, int inlineBytesMax, bool hasProjection)
     {
         if (await kept.RoomAsync(hasProjection).ConfigureAwait(false) is { } room)
         {
             try
             {
-                await new EventDeletion(kept.Store with { WaitsForSpace = false }, entity, inlineBytesMax, keeps: true)
+                var impatient = kept.Store with { WaitsForSpace = false };
+                await new EventDeletion(impatient, entity, fence, inlineBytesMax, keeps: true)
                     .RunAsync(to, () => kept.LimitAsync(room)).ConfigureAwait(false);
                 return;
             }
@@ -39,17 +43,14 @@ internal sealed class EventDeletion(StoreCalls store, EntityKeys entity, int inl
             }
         }
 
-        await new EventDeletion(kept.Store, entity, inlineBytesMax).RunAsync(to).ConfigureAwait(false);
+        await new EventDeletion(kept.Store, entity, fence, inlineBytesMax).RunAsync(to).ConfigureAwait(false);
     }
 
     /// <param name="afterStep">Is called after each transaction.</param>
     public async Task RunAsync(long to, Func<Task>? afterStep = null)
     {
         afterStep ??= () => Task.CompletedTask;
-        var head = await store.GetNumberAsync(entity.Head).ConfigureAwait(false) ?? 0;
-        to = await ErasureCheck.RefusalAsync(store, entity, head, to).ConfigureAwait(false) is { } erased
-            ? throw erased
-            : Math.Min(to, head);
+        to = Math.Min(to, await HighestAsync(to).ConfigureAwait(false));
         var deleted = await store.GetNumberAsync(entity.DeletedTo).ConfigureAwait(false) ?? 0;
         if (to <= deleted)
         {
@@ -74,11 +75,23 @@ internal sealed class EventDeletion(StoreCalls store, EntityKeys entity, int inl
         await afterStep().ConfigureAwait(false);
     }
 
+    /// <exception cref="KvPersistenceException">The sender has outlived the entity.</exception>
+    private async Task<long> HighestAsync(long to)
+    {
+        var found = await store.GetAsync(entity.Head).ConfigureAwait(false);
+        var head = found is null ? null : EntityHead.Decode(found.Value.Span);
+        var isFenced = fence is { } named
+            ? !named.Admits(head, rewoundAt: default)
+            : (head?.Highest ?? 0) < to && await store.GetAsync(entity.ErasedAt(to)).ConfigureAwait(false) is not null;
+        return isFenced ? throw Refusals.Fenced(entity.Id) : head?.Highest ?? 0;
+    }
+
     /// <returns>The listing of the rows that are left, or null if there are none.</returns>
     private async Task<Scan?> DeleteSomeAsync(Scan scan)
     {
         var page = await store.ExpectAsync<Scanned>(scan).ConfigureAwait(false);
-        var (writes, next, stepBytes, keptBytes) = (new List<KvRequest>(), page.Next, 0, 0L);
+        var transaction = new FencedTransaction(store, entity, fence);
+        var (writes, next, stepBytes, keptBytes) = (transaction.Then, page.Next, 0, 0L);
         foreach (var stored in page.Rows)
         {
             writes.Add(new Delete(stored.Key));
@@ -93,9 +106,9 @@ internal sealed class EventDeletion(StoreCalls store, EntityKeys entity, int inl
         }
 
         // Another deletion may have shortened the first row, and given it another blob.
-        var comparisons = page.Rows.Take(1).Select(first => StoreCalls.Unchanged(first.Key, first.Revision));
+        transaction.If.AddRange(page.Rows.Take(1).Select(first => StoreCalls.Unchanged(first.Key, first.Revision)));
         writes.AddRange(keptBytes > 0 ? [new Increment(entity.Partition.KeptBytes, keptBytes)] : []);
-        return writes.Count > 0 && !await store.CommitAsync(comparisons, writes).ConfigureAwait(false) ? scan
+        return writes.Count > 0 && !await transaction.CommitAsync().ConfigureAwait(false) ? scan
             : next is null ? null
             : scan with { After = next };
     }
@@ -128,7 +141,7 @@ internal sealed class EventDeletion(StoreCalls store, EntityKeys entity, int inl
     /// <returns>False if another deletion has changed that row meanwhile, or the ID was erased.</returns>
     private async Task<bool> TryFinishAsync(long to)
     {
-        var transaction = new JournalTransaction(entity.Partition);
+        var transaction = new FencedTransaction(store, entity, fence);
         var next = new Scan(entity.Events.Between(to)) { After = entity.Events[to], Limit = 1 };
         var isNeeded = !keeps;
         foreach (var stored in (await store.ExpectAsync<Scanned>(next).ConfigureAwait(false)).Rows)
@@ -136,19 +149,18 @@ internal sealed class EventDeletion(StoreCalls store, EntityKeys entity, int inl
             isNeeded |= await ShortenAsync(transaction, stored, to).ConfigureAwait(false);
         }
 
-        transaction.Expect(new Compare(entity.Head, new IfPresent()));
+        transaction.If.Add(new Compare(entity.Head, new IfPresent()));
         if (!keeps)
         {
-            transaction.Put(entity.DeletedTo, JournalKeys.BytesOf(to), null);
-            transaction.Put(entity.Partition.LastDeletion, [], null);
+            transaction.Put(entity.DeletedTo, JournalKeys.BytesOf(to));
+            transaction.Put(entity.Partition.LastDeletion, []);
         }
 
-        return !isNeeded
-            || await store.ExpectAsync<TransactionDone>(transaction.Build()).ConfigureAwait(false) is { Conflict: null };
+        return !isNeeded || await transaction.CommitAsync().ConfigureAwait(false);
     }
 
     /// <returns>False if the row has no event up to that number.</returns>
-    private async Task<bool> ShortenAsync(JournalTransaction transaction, ScannedRow stored, long to)
+    private async Task<bool> ShortenAsync(FencedTransaction transaction, ScannedRow stored, long to)
     {
         var row = EventRow.Parser.ParseFrom(stored.Value.Span);
         var events = await EventRows.EventsOfAsync(store, entity.Partition, stored.Key, row).ConfigureAwait(false);
@@ -165,12 +177,12 @@ internal sealed class EventDeletion(StoreCalls store, EntityKeys entity, int inl
             FirstRevision = row.FirstRevision > 0 ? row.FirstRevision : stored.Revision.Value,
         };
         var isBlob = row.HasBlob && left.CalculateSize() > inlineBytesMax;
-        var blob = await PreparedWrite.FillAsync(store, entity, shorter, left, isBlob).ConfigureAwait(false);
-        transaction.Expect(StoreCalls.Unchanged(stored.Key, stored.Revision));
-        transaction.Put(stored.Key, shorter.ToByteArray(), blob);
+        await PreparedWrite.FillAsync(store, entity, shorter, left, isBlob).ConfigureAwait(false);
+        transaction.If.Add(StoreCalls.Unchanged(stored.Key, stored.Revision));
+        transaction.Put(stored.Key, shorter.ToByteArray(), isBlob ? entity.Partition.Blob(shorter.Blob.Span) : null);
         var (kept, bytes) = await GiveUpAsync(stored).ConfigureAwait(false);
-        transaction.Also(kept);
-        transaction.Also(bytes > 0 ? new Increment(entity.Partition.KeptBytes, bytes) : null);
+        transaction.Then.AddRange(kept is null ? [] : [kept]);
+        transaction.Then.AddRange(bytes > 0 ? [new Increment(entity.Partition.KeptBytes, bytes)] : []);
         return true;
     }
 }

@@ -1,3 +1,4 @@
+using ShardedKv.Core.Entities;
 using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Persistence.Formats;
@@ -7,17 +8,18 @@ internal sealed class EntityKeys(string id, byte[] idBytes, PartitionKeys partit
 {
     public string Id => id;
 
+    public ReadOnlyMemory<byte> IdBytes => idBytes;
+
     public PartitionKeys Partition => partition;
 
-    /// <summary>Holds the highest sequence number, which is 0 if there are only snapshots. Only an erasure deletes it.
-    /// </summary>
+    /// <summary>Holds the <see cref="EntityHead"/>. Only an erasure deletes it.</summary>
     public Key Head { get; } = partition.Head(idBytes);
 
     /// <summary>Holds a sequence number up to which all events have been deleted, and none is kept.</summary>
     public Key DeletedTo => partition.DeletedTo(idBytes);
 
     /// <summary>Each holds an <see cref="EventRow"/>.</summary>
-    public NumberedKeys Events { get; } = partition.Events(idBytes);
+    public NumberedKeys Events => partition.Events(idBytes);
 
     /// <summary>Where the <see cref="EventRow"/> with this stamp and last number is kept after its deletion.</summary>
     public Key Kept(long stamp, long lastSequenceNr) => partition.Kept(idBytes, stamp)[lastSequenceNr];
@@ -25,7 +27,7 @@ internal sealed class EntityKeys(string id, byte[] idBytes, PartitionKeys partit
     /// <summary>Each holds a <see cref="SnapshotRow"/>.</summary>
     public NumberedKeys Snapshots => partition.Snapshots(idBytes);
 
-    /// <summary>An empty value that refuses an actor which has outlived its erasure. It has only 16 bits of a hash of
-    /// the ID, which identify nobody, and the highest sequence number.</summary>
-    public Key ErasedAt(long highest) => partition.Erased((ushort)(RoutingKey.Of(idBytes).Value >> 16))[highest];
+    /// <summary>An empty value that refuses a writer which has no fence, and has outlived an erasure at this highest
+    /// sequence number.</summary>
+    public Key ErasedAt(long highest) => Key.Of(partition.Layout.Ended(idBytes, highest));
 }

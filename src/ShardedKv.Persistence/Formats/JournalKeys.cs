@@ -1,17 +1,17 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Text;
+using ShardedKv.Core.Entities;
 using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Persistence.Formats;
 
 /// <summary>The keys of one journal. They are part of the stored format.</summary>
-/// <remarks>Each key consists of the reserved prefix, a letter of <see cref="PersistenceKeys"/>, the journal's name, a
-/// hash tag that selects the shard, a letter for the kind of row, and what identifies the row.</remarks>
+/// <remarks><see cref="PartitionLayout"/> says what each key consists of.</remarks>
 internal sealed class JournalKeys
 {
     public const int PartitionsMax = 256;
-    public const int IdBytesMax = 1024;
+    public const int IdBytesMax = EntityWrite.IdBytesMax;
 
     /// <summary>Throws for half a surrogate pair, which would otherwise give two texts the same key.</summary>
     private static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);

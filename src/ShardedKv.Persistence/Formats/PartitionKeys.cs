@@ -1,4 +1,5 @@
 using System.Text;
+using ShardedKv.Core.Entities;
 using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Persistence.Formats;
@@ -10,9 +11,12 @@ internal sealed class PartitionKeys(int number, KeySpace space)
 
     public int Number => number;
 
+    /// <summary>Makes the keys that the shards write themselves.</summary>
+    public PartitionLayout Layout => space.Layout;
+
     /// <summary>An empty value that is written just before the newest outbox row. The outbox has been read to its end
     /// once a later revision than this key's has been read.</summary>
-    public Key Tip { get; } = space.Stored('t');
+    public Key Tip { get; } = Key.Of(space.Layout.Tip);
 
     /// <summary>Holds the revision up to which outbox rows may have been deleted.</summary>
     public Key Trimmed { get; } = space.Stored('r');
@@ -39,27 +43,21 @@ internal sealed class PartitionKeys(int number, KeySpace space)
     /// <summary>Counts the bytes of <see cref="KeptRows"/>.</summary>
     public Key KeptBytes { get; } = space.Stored('z');
 
-    /// <param name="unique">Separates the rows of different processes, and the rows of one transaction.</param>
-    public Key OutboxRow(long stamp, long unique) =>
-        space.Watchable('o', [.. JournalKeys.BytesOf(stamp), .. JournalKeys.BytesOf(unique)]);
-
-    public Key Blob(ReadOnlySpan<byte> id) => space.Uploaded('b', id);
+    public Key Blob(ReadOnlySpan<byte> id) => Key.Of(Layout.Blob(id));
 
     /// <summary>The heads of the persistence IDs that begin with a text.</summary>
     public KeyRange Heads(string prefix) => KeyRange.Prefix(Head(Encoding.UTF8.GetBytes(prefix)));
 
-    public Key Head(byte[] id) => space.Watchable('h', id);
+    public Key Head(byte[] id) => Key.Of(Layout.Head(id));
 
     public Key DeletedTo(byte[] id) => space.Stored('d', id);
 
-    public NumberedKeys Events(byte[] id) => new(space.Stored('e', JournalKeys.WithLength(id)));
+    public NumberedKeys Events(byte[] id) => new(Key.Of(Layout.Events(id)));
 
     public NumberedKeys Kept(byte[] id, long stamp) =>
         new(space.Stored(KeptKind, [.. JournalKeys.BytesOf(stamp), .. JournalKeys.WithLength(id)]));
 
-    public NumberedKeys Snapshots(byte[] id) => new(space.Stored('s', JournalKeys.WithLength(id)));
-
-    public NumberedKeys Erased(ushort hash) => new(space.Stored('g', [(byte)(hash >> 8), (byte)hash]));
+    public NumberedKeys Snapshots(byte[] id) => new(Key.Of(Layout.Snapshot(id)));
 
     public string IdOfHead(Key head) => Encoding.UTF8.GetString(head.Span[Tip.Span.Length..]);
 

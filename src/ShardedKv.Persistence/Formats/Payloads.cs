@@ -126,7 +126,7 @@ internal sealed class Payloads(ExtendedActorSystem system, string? defaultSerial
     }
 
     /// <summary>A parsed field has an array of its own, which needs no copy.</summary>
-    private static byte[] ArrayOf(ByteString bytes) =>
+    public static byte[] ArrayOf(ByteString bytes) =>
         MemoryMarshal.TryGetArray(bytes.Memory, out var part) && part.Array?.Length == bytes.Length
             ? part.Array
             : bytes.ToByteArray();

@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Entities;
 using ShardedKv.Persistence.Formats;
-using ShardedKv.Persistence.Writes;
 
 namespace ShardedKv.Persistence.Index;
 

@@ -4,9 +4,11 @@ using Akka.Configuration;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
 using ShardedKv.Actors.AkkaAdapter;
+using ShardedKv.Core.Entities;
 using ShardedKv.Persistence.Access;
 using ShardedKv.Persistence.Deletions;
 using ShardedKv.Persistence.Formats;
+using ShardedKv.Persistence.Recoveries;
 using ShardedKv.Persistence.Writes;
 
 namespace ShardedKv.Persistence.Journal;
@@ -20,35 +22,40 @@ internal sealed class KvJournal : AsyncWriteJournal
     /// <summary>How long a replay keeps its turn for an actor that is slow to handle its events.</summary>
     private static readonly TimeSpan HandlingMax = TimeSpan.FromSeconds(5);
 
-    /// <summary>The actor that has asked for the running replay. The base class does not pass it on.</summary>
-    private static readonly AsyncLocal<IActorRef?> Recovering = new();
+    /// <summary>An actor's handling is awaited once the replays have handed out so many bytes since the last time.
+    /// </summary>
+    private const int UnawaitedBytesMax = 256 << 10;
+
+    /// <summary>What a replayed event takes besides its payload.</summary>
+    private const int EventBytes = 256;
+
+    /// <summary>The request that the base class is carrying out. It does not pass on who has sent it.</summary>
+    private static readonly AsyncLocal<Call?> Current = new();
 
     private readonly JournalAccess _journal;
     private readonly Payloads _payloads;
-    private readonly PartitionTurns _heads;
     private readonly PartitionTurns _replays;
-    private readonly KeyedQueue<IActorRef> _answers = new(startsInline: true);
+    private readonly KeyedQueue<IActorRef> _answers = new();
+    private readonly Func<IPersistentRepresentation, NumberedEvent> _adaptAndEncode;
+    private long _unawaitedBytes;
 
     public KvJournal(Config config)
     {
         _journal = ShardedKvPersistence.Get(Context.System).JournalOf(config);
         _payloads = new Payloads((ExtendedActorSystem)Context.System, config.GetString("serializer"));
-        (_heads, _replays) = (new PartitionTurns(_journal.Settings), new PartitionTurns(_journal.Settings));
+        _replays = new PartitionTurns(_journal.Settings);
+        _adaptAndEncode = persistent => _payloads.ToStored(AdaptToJournal(persistent));
     }
 
     public override async Task<long> ReadHighestSequenceNrAsync(
         string persistenceId, long fromSequenceNr, CancellationToken cancellationToken)
     {
-        await _journal.Writes.WhenDone(persistenceId).ConfigureAwait(false);
+        var call = Current.Value ?? new Call(null);
         var open = await _journal.OpenToRecoverAsync(persistenceId).ConfigureAwait(false);
-        var entity = _journal.Keys.Of(persistenceId);
-        long? highest = null;
-        await _heads.RunAsync(
-            open.Store,
-            entity.Partition,
-            async () => highest = await open.Store.GetNumberAsync(entity.Head).ConfigureAwait(false))
+        call.Recovered = await _journal.Recoveries
+            .ReplayAsync(open.Store, call.Actor, _journal.Keys.Of(persistenceId), fromSequenceNr + 1, call.LastWanted)
             .ConfigureAwait(false);
-        return highest ?? 0;
+        return call.Recovered.Head?.Highest ?? 0;
     }
 
     public override async Task ReplayMessagesAsync(
@@ -59,23 +66,32 @@ internal sealed class KvJournal : AsyncWriteJournal
         long max,
         Action<IPersistentRepresentation> recoveryCallback)
     {
+        var call = Current.Value ?? new Call(null);
         var open = await _journal.OpenAsync().ConfigureAwait(false);
         var entity = _journal.Keys.Of(persistenceId);
         await _replays.RunAsync(open.Store, entity.Partition, async () =>
         {
-            var pages = EventRows.ReadAsync(open.Store, entity, fromSequenceNr, toSequenceNr, max);
+            var bytes = 0L;
+            var pages = EventRows.ReadAsync(open.Store, entity, fromSequenceNr, toSequenceNr, max, call.Recovered);
+            call.Recovered = null;
             await foreach (var events in pages.ConfigureAwait(false))
             {
-                events.ForEach(numbered => recoveryCallback(_payloads.FromStored(persistenceId, numbered)));
+                foreach (var numbered in events)
+                {
+                    recoveryCallback(_payloads.FromStored(persistenceId, numbered));
+                    bytes += EventBytes + numbered.Event.Payload.Length;
+                }
 
                 // The enumerator would keep them while this recovery waits for its next turn to read.
                 events.Clear();
             }
 
             // The turn lasts until the actor has taken its events, so that they cannot pile up in many mailboxes.
-            // Akka answers this message itself, when it comes to it.
-            if (Recovering.Value is { } actor && !LocalActors.IsAsk(actor))
+            // Akka answers this message itself, when it comes to it. Short replays share one such wait.
+            if (call.Actor is { } actor && !LocalActors.IsAsk(actor)
+                && Interlocked.Add(ref _unawaitedBytes, bytes) >= UnawaitedBytesMax)
             {
+                Volatile.Write(ref _unawaitedBytes, 0);
                 Task handled = actor.Ask<ActorIdentity>(new Identify(null), HandlingMax);
                 await handled.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
@@ -87,73 +103,123 @@ internal sealed class KvJournal : AsyncWriteJournal
 
     protected override bool AroundReceive(Receive receive, object message)
     {
-        if (message is ReplayMessages replay)
+        if (message is WriteMessages request)
         {
-            Recovering.Value = replay.PersistentActor;
-            try
-            {
-                return base.AroundReceive(receive, message);
-            }
-            finally
-            {
-                Recovering.Value = null;
-            }
+            _ = AnswerAsync(request, Self);
+            return true;
         }
 
-        if (message is not WriteMessages request)
+        Current.Value = message switch
+        {
+            ReplayMessages replay =>
+                new(replay.PersistentActor) { LastWanted = replay.Max > 0 ? replay.ToSequenceNr : 0 },
+            DeleteMessagesTo delete => new(delete.PersistentActor)
+            {
+                Fence = _journal.Recoveries.FenceOf(delete.PersistentActor, delete.PersistenceId),
+            },
+            _ => null,
+        };
+        try
         {
             return base.AroundReceive(receive, message);
         }
-
-        var self = Self;
-        var written = WriteAsync([.. request.Messages.OfType<AtomicWrite>()], persistent => AdaptToJournal(persistent));
-        _ = _answers.RunAsync(request.PersistentActor, () => WriteAnswers.SendAsync(request, written, self));
-        return true;
+        finally
+        {
+            Current.Value = null;
+        }
     }
 
     protected override async Task<IImmutableList<Exception?>?> WriteMessagesAsync(
-        IEnumerable<AtomicWrite> messages, CancellationToken cancellationToken) =>
-        [.. await WriteAsync([.. messages], adapted => adapted).ConfigureAwait(false)];
+        IEnumerable<AtomicWrite> messages, CancellationToken cancellationToken)
+    {
+        AtomicWrite[] writes = [.. messages];
+        var rejections = new Exception?[writes.Length];
+        await WriteAsync(writes, sender: null, _payloads.ToStored, rejections).ConfigureAwait(false);
+        return [.. rejections];
+    }
 
     protected override async Task DeleteMessagesToAsync(string persistenceId, long toSequenceNr, CancellationToken cancellationToken)
     {
+        var fence = Current.Value?.Fence;
         await _journal.Writes.WhenDone(persistenceId).ConfigureAwait(false);
         var open = await _journal.OpenAsync().ConfigureAwait(false);
         await EventDeletion.RunAsync(
             new KeptEvents(open.Store, _journal.Keys),
             _journal.Keys.Of(persistenceId),
+            fence?.Value,
             toSequenceNr,
             _journal.Settings.InlineBytesMax,
             _journal.HasProjection()).ConfigureAwait(false);
     }
 
-    /// <returns>For each write, null or the reason for its rejection.</returns>
-    private async Task<Exception?[]> WriteAsync(
-        AtomicWrite[] writes, Func<IPersistentRepresentation, IPersistentRepresentation> adapt)
+    private async Task AnswerAsync(WriteMessages request, IActorRef self)
     {
+        using var turn = _answers.Enter(request.PersistentActor);
+        AtomicWrite[] writes = request.Messages as IReadOnlyList<IPersistentEnvelope> is [AtomicWrite only]
+            ? [only]
+            : [.. request.Messages.OfType<AtomicWrite>()];
         var rejections = new Exception?[writes.Length];
+        Exception? failure = null;
+        try
+        {
+            await WriteAsync(writes, request.PersistentActor, _adaptAndEncode, rejections).ConfigureAwait(false);
+        }
+        catch (Exception cause)
+        {
+            failure = cause;
+        }
 
+        await turn.Begun;
+        WriteAnswers.Send(request, failure, rejections, self);
+    }
+
+    /// <param name="rejections">Gets the reason for each write that is rejected.</param>
+    private Task WriteAsync(
+        AtomicWrite[] writes,
+        IActorRef? sender,
+        Func<IPersistentRepresentation, NumberedEvent> encode,
+        Exception?[] rejections)
+    {
         // An actor writes only under its own ID, but other senders may mix them.
-        var runs = new List<Task>(1);
+        Task? all = null;
         for (var (first, end) = (0, 1); first < writes.Length; end++)
         {
             if (end == writes.Length || writes[end].PersistenceId != writes[first].PersistenceId)
             {
-                var run = first..end;
-                runs.Add(_journal.Writes.RunAsync(writes[first].PersistenceId, async () =>
-                {
-                    var open = await _journal.OpenAsync().ConfigureAwait(false);
-                    await _payloads.LearnLevelAsync(open.Store.Store, open.Store.Cancellation).ConfigureAwait(false);
-                    await open.Writer.WriteAsync(
-                        new ArraySegment<AtomicWrite>(writes)[run],
-                        persistent => _payloads.ToStored(adapt(persistent)),
-                        new ArraySegment<Exception?>(rejections)[run]).ConfigureAwait(false);
-                }));
-                first = end;
+                var run =
+                    WriteRunAsync(new(writes, first, end - first), sender, encode, new(rejections, first, end - first));
+                (all, first) = (all is null ? run : Task.WhenAll(all, run), end);
             }
         }
 
-        await Task.WhenAll(runs).ConfigureAwait(false);
-        return rejections;
+        return all ?? Task.CompletedTask;
+    }
+
+    /// <param name="writes">Of one persistence ID.</param>
+    private async Task WriteRunAsync(
+        ArraySegment<AtomicWrite> writes,
+        IActorRef? sender,
+        Func<IPersistentRepresentation, NumberedEvent> encode,
+        ArraySegment<Exception?> rejections)
+    {
+        var id = writes[0].PersistenceId;
+        var fence = _journal.Recoveries.FenceOf(sender, id);
+        using var turn = _journal.Writes.Enter(id);
+        _journal.Recoveries.Writing(id);
+        await turn.BegunElsewhere;
+        var open = await _journal.OpenAsync().ConfigureAwait(false);
+        await _payloads.LearnLevelAsync(open.Store.Store, open.Store.Cancellation).ConfigureAwait(false);
+        await open.Events.WriteAsync(writes, fence, encode, rejections).ConfigureAwait(false);
+    }
+
+    /// <summary>A replay or a deletion, and the actor that has asked for it.</summary>
+    private sealed record Call(IActorRef? Actor)
+    {
+        public long LastWanted { get; init; }
+
+        public ActorFence? Fence { get; init; }
+
+        /// <summary>What the replay has read together with the highest sequence number.</summary>
+        public EntityState? Recovered { get; set; }
     }
 }

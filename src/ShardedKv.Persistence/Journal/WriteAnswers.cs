@@ -8,25 +8,15 @@ namespace ShardedKv.Persistence.Journal;
 /// then for each event and each deferred message in their order.</summary>
 internal static class WriteAnswers
 {
-    /// <param name="written">Gives null or a rejection for each atomic write.</param>
-    public static async Task SendAsync(WriteMessages request, Task<Exception?[]> written, IActorRef journal)
+    /// <param name="failure">Null if the request has not failed as a whole.</param>
+    /// <param name="rejections">Null or a rejection for each atomic write.</param>
+    public static void Send(WriteMessages request, Exception? failure, Exception?[] rejections, IActorRef journal)
     {
         var (actor, instance) = (request.PersistentActor, request.ActorInstanceId);
-        Exception?[] rejections = [];
-        Exception? failure = null;
-        try
-        {
-            rejections = await written.ConfigureAwait(false);
-        }
-        catch (Exception cause)
-        {
-            failure = cause;
-        }
-
         actor.Tell(
             failure is null
                 ? WriteMessagesSuccessful.Instance
-                : new WriteMessagesFailed(failure, request.Messages.Count(envelope => envelope is AtomicWrite)),
+                : new WriteMessagesFailed(failure, rejections.Length),
             journal);
         var place = 0;
         foreach (var envelope in request.Messages)

@@ -2,66 +2,92 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Persistence;
 using Akka.Persistence.Snapshot;
-using ShardedKv.Persistence.Access;
 using ShardedKv.Persistence.Formats;
+using ShardedKv.Persistence.Recoveries;
+using ShardedKv.Persistence.Writes;
 
 namespace ShardedKv.Persistence.Snapshots;
 
 /// <summary>The snapshot store plugin. The calls for one persistence ID take effect in their order.</summary>
 internal sealed class KvSnapshotStore : SnapshotStore
 {
+    /// <summary>Who has sent the message that the base class is carrying out, which it does not pass on.</summary>
+    private static readonly AsyncLocal<(IActorRef? Actor, ActorFence? Fence)> Current = new();
+
     private readonly JournalAccess _journal;
     private readonly Payloads _payloads;
-    private readonly PartitionTurns _loads;
 
     public KvSnapshotStore(Config config)
     {
         _journal = ShardedKvPersistence.Get(Context.System).JournalOf(config);
         _payloads = new Payloads((ExtendedActorSystem)Context.System, config.GetString("serializer"));
-        _loads = new PartitionTurns(_journal.Settings);
     }
 
     public override Task<PersistenceHealthCheckResult> CheckHealthAsync(CancellationToken cancellationToken = default) =>
         _journal.CheckHealthAsync(cancellationToken);
 
-    /// <summary>Keeps a failed save from the base class, which would delete the snapshot with that sequence number.
-    /// That can be an earlier, good one, and a save here is atomic, so it leaves nothing to clean up.</summary>
     protected override bool AroundReceive(Receive receive, object message)
     {
-        if (message is not SaveSnapshotFailure)
+        // The base class would delete the snapshot with the failed one's sequence number. That can be an earlier, good
+        // one, and a save here is atomic, so it leaves nothing to clean up.
+        if (message is SaveSnapshotFailure)
+        {
+            Sender.Tell(message);
+            return true;
+        }
+
+        var changed = message switch
+        {
+            SaveSnapshot save => save.Metadata.PersistenceId,
+            DeleteSnapshot delete => delete.Metadata.PersistenceId,
+            DeleteSnapshots delete => delete.PersistenceId,
+            _ => null,
+        };
+        Current.Value = (Sender, changed is null ? null : _journal.Recoveries.FenceOf(Sender, changed));
+        try
         {
             return base.AroundReceive(receive, message);
         }
-
-        Sender.Tell(message);
-        return true;
+        finally
+        {
+            Current.Value = default;
+        }
     }
 
     protected override async Task<SelectedSnapshot?> LoadAsync(
         string persistenceId, SnapshotSelectionCriteria criteria, CancellationToken cancellationToken)
     {
         StoredSnapshot? found = null;
-        await InTurnAsync(persistenceId, async rows =>
+        using (var turn = _journal.Snapshots.Enter(persistenceId))
         {
+            await turn.BegunElsewhere;
             var store = (await _journal.OpenToRecoverAsync(persistenceId).ConfigureAwait(false)).Store;
-            await _loads.RunAsync(
+            var entity = _journal.Keys.Of(persistenceId);
+            var rows = new SnapshotRows(store, entity);
+            await _journal.Recoveries.LoadAsync(
                 store,
-                _journal.Keys.Of(persistenceId).Partition,
-                async () => found = await rows.NewestAsync(criteria).ConfigureAwait(false)).ConfigureAwait(false);
-        }).ConfigureAwait(false);
+                Current.Value.Actor,
+                entity,
+                SnapshotRows.BoundsOf(criteria),
+                async row => (found = await rows.ReadAsync(row).ConfigureAwait(false)) is not null)
+                .ConfigureAwait(false);
+        }
+
         return found is null ? null : new SelectedSnapshot(
             new SnapshotMetadata(persistenceId, found.SequenceNr, new DateTime(found.Timestamp, DateTimeKind.Utc)),
             _payloads.Deserialize(found.Type, found.Bytes));
     }
 
     protected override Task SaveAsync(SnapshotMetadata metadata, object snapshot, CancellationToken cancellationToken) =>
-        InTurnAsync(metadata.PersistenceId, async rows =>
+        InTurnAsync(metadata.PersistenceId, async (open, rows, fence) =>
         {
-            var store = (await _journal.OpenAsync().ConfigureAwait(false)).Store;
-            await _payloads.LearnLevelAsync(store.Store, store.Cancellation).ConfigureAwait(false);
+            await _payloads.LearnLevelAsync(open.Store.Store, open.Store.Cancellation).ConfigureAwait(false);
             var (type, bytes) = Serialize(snapshot);
             var stored = new StoredSnapshot(metadata.SequenceNr, metadata.Timestamp.Ticks, type, bytes);
-            await rows.SaveAsync(stored, _journal.Settings.InlineBytesMax).ConfigureAwait(false);
+            var write = await rows.PrepareAsync(stored, _journal.Settings.InlineBytesMax, Author.Of(fence?.Value))
+                .ConfigureAwait(false);
+            await open.Entities.StoreAsync(write).ConfigureAwait(false);
+            fence?.Stored(0);
         });
 
     protected override Task DeleteAsync(SnapshotMetadata metadata, CancellationToken cancellationToken)
@@ -72,7 +98,7 @@ internal sealed class KvSnapshotStore : SnapshotStore
     }
 
     protected override Task DeleteAsync(string persistenceId, SnapshotSelectionCriteria criteria, CancellationToken cancellationToken) =>
-        InTurnAsync(persistenceId, rows => rows.DeleteAsync(criteria));
+        InTurnAsync(persistenceId, (_, rows, fence) => rows.DeleteAsync(criteria, fence?.Value));
 
     private (PayloadType Type, byte[] Bytes) Serialize(object snapshot)
     {
@@ -88,10 +114,12 @@ internal sealed class KvSnapshotStore : SnapshotStore
         }
     }
 
-    private Task InTurnAsync(string persistenceId, Func<SnapshotRows, Task> work) =>
-        _journal.Snapshots.RunAsync(persistenceId, async () =>
-        {
-            var open = await _journal.OpenAsync().ConfigureAwait(false);
-            await work(new SnapshotRows(open.Store, _journal.Keys.Of(persistenceId))).ConfigureAwait(false);
-        });
+    private async Task InTurnAsync(string persistenceId, Func<OpenJournal, SnapshotRows, ActorFence?, Task> work)
+    {
+        using var turn = _journal.Snapshots.Enter(persistenceId);
+        await turn.BegunElsewhere;
+        var (open, fence) = (await _journal.OpenAsync().ConfigureAwait(false), Current.Value.Fence);
+        var rows = new SnapshotRows(open.Store, fence?.Entity ?? _journal.Keys.Of(persistenceId));
+        await work(open, rows, fence).ConfigureAwait(false);
+    }
 }

@@ -2,29 +2,29 @@ using System.Collections.Immutable;
 using Akka.Persistence;
 using ShardedKv.Persistence.Access;
 using ShardedKv.Persistence.Formats;
+using ShardedKv.Persistence.Recoveries;
 
 namespace ShardedKv.Persistence.Writes;
 
 /// <summary>Stores an actor's batch of atomic writes.</summary>
-internal sealed class EventWriter(StoreCalls store, JournalKeys keys, JournalSettings settings)
+internal sealed class EventWriter(StoreCalls store, EntityWriter entities, JournalKeys keys, JournalSettings settings)
 {
-    private readonly PartitionWriter[] _partitions =
-        [.. keys.Partitions.Select(partition => new PartitionWriter(store, partition))];
-
     private readonly WriterHistory _history = new();
     private readonly long[] _pendingBytesOf = new long[keys.Partitions.Length];
     private long _pendingBytes;
 
     /// <summary>At most one call for a persistence ID may be in progress.</summary>
     /// <param name="writes">Of one persistence ID and one writer.</param>
+    /// <param name="fence">Null for a sender that has not recovered the entity.</param>
     /// <param name="encode">Throws for an event that cannot be stored.</param>
     /// <param name="rejections">Gets the reason for each write that is rejected. The others are stored.</param>
     public async Task WriteAsync(
         ArraySegment<AtomicWrite> writes,
+        ActorFence? fence,
         Func<IPersistentRepresentation, NumberedEvent> encode,
         ArraySegment<Exception?> rejections)
     {
-        var entity = keys.Of(writes[0].PersistenceId);
+        var entity = fence?.Entity ?? keys.Of(writes[0].PersistenceId);
         var writer = (entity.Id, EventsOf(writes[0])[0].WriterGuid);
         var known = _history.KnownTo(writer, writes[0].LowestSequenceNr);
         var accepted = Encode(writes, encode, rejections);
@@ -35,7 +35,7 @@ internal sealed class EventWriter(StoreCalls store, JournalKeys keys, JournalSet
             var pending = Interlocked.Add(ref _pendingBytes, bytes);
             var own = Interlocked.Add(ref _pendingBytesOf[entity.Partition.Number], bytes);
             if (pending > Math.Max(bytes, settings.PendingBytesMax)
-                && own > settings.PendingBytesMax / _partitions.Length)
+                && own > settings.PendingBytesMax / _pendingBytesOf.Length)
             {
                 throw new KvPersistenceException(
                     $"Event {writes[0].LowestSequenceNr} of '{entity.Id}' was not stored, because {pending - bytes} bytes "
@@ -44,9 +44,12 @@ internal sealed class EventWriter(StoreCalls store, JournalKeys keys, JournalSet
 
             foreach (var plan in Plan(entity, accepted, rejections))
             {
-                var write = await PreparedWrite.OfAsync(store, entity, plan).ConfigureAwait(false);
-                await _partitions[entity.Partition.Number].CommitAsync(write, known).ConfigureAwait(false);
-                known = write.Last;
+                var write = await PreparedWrite.OfEventsAsync(store, entity, plan, Author.Of(fence?.Value), known)
+                    .ConfigureAwait(false);
+                known = await entities.WriteAsync(write).ConfigureAwait(false) is { } refusal
+                    ? throw Refusals.Of(write, refusal)
+                    : write.Last;
+                fence?.Stored(known);
             }
 
             _history.Wrote(writer, known, writes[^1].HighestSequenceNr);
@@ -100,7 +103,7 @@ internal sealed class EventWriter(StoreCalls store, JournalKeys keys, JournalSet
         return accepted;
     }
 
-    /// <summary>Puts all writes into one transaction if they fit, and otherwise halves them.</summary>
+    /// <summary>Puts all writes into one request if they fit, and otherwise halves them.</summary>
     private List<List<PlannedRow>> Plan(EntityKeys entity, List<Accepted> writes, ArraySegment<Exception?> rejections)
     {
         if (writes.Count == 0)

@@ -3,10 +3,11 @@ using ShardedKv.Persistence.Formats;
 namespace ShardedKv.Persistence.Writes;
 
 /// <summary>A row that is to be written.</summary>
-/// <param name="IsBlob">Whether the events are uploaded before the transaction, instead of being part of it.</param>
+/// <param name="Pointer">It lacks the persistence ID, which the shard adds.</param>
+/// <param name="IsBlob">Whether the events are uploaded before the write, instead of being part of it.</param>
 internal sealed record PlannedRow(EventList Events, RowPointer Pointer, bool IsBlob);
 
-/// <summary>Divides the events of one atomic write into rows that one transaction can commit.</summary>
+/// <summary>Divides the events of one atomic write into rows that one request can commit.</summary>
 internal static class RowPlan
 {
     /// <summary>The most that one atomic write may hold.</summary>
@@ -20,7 +21,7 @@ internal static class RowPlan
     private const int BlobsWanted = 200;
 
     /// <param name="events">With rising numbers.</param>
-    /// <returns>Null if one transaction cannot commit them.</returns>
+    /// <returns>Null if one request cannot commit them.</returns>
     public static List<PlannedRow>? Of(EntityKeys entity, IReadOnlyList<NumberedEvent> events, int inlineBytesMax)
     {
         var (sizes, total) = (new int[events.Count], 0L);
@@ -35,19 +36,19 @@ internal static class RowPlan
         }
 
         var rows = total <= InlineTotalMax
-            ? Cut(entity, events, sizes, RowBytes, inlineBytesMax)
-            : Cut(entity, events, sizes, Math.Max(BlobBytesMin, total / BlobsWanted), RowBytes / 8);
-        return TransactionSize.Of(entity, rows).Fits ? rows : null;
+            ? Cut(events, sizes, RowBytes, inlineBytesMax)
+            : Cut(events, sizes, Math.Max(BlobBytesMin, total / BlobsWanted), RowBytes / 8);
+        return WriteSize.Of(entity, rows).Fits ? rows : null;
     }
 
     private static List<PlannedRow> Cut(
-        EntityKeys entity, IReadOnlyList<NumberedEvent> events, int[] sizes, long rowBytes, int inlineBytesMax)
+        IReadOnlyList<NumberedEvent> events, int[] sizes, long rowBytes, int inlineBytesMax)
     {
         var rows = new List<PlannedRow>(1);
         for (var at = 0; at < events.Count;)
         {
             var list = new EventList();
-            var pointer = new RowPointer { PersistenceId = entity.Id, Stamp = Stamps.Next() };
+            var pointer = new RowPointer { Stamp = Stamps.Next() };
             do
             {
                 var (number, stored) = events[at];

@@ -12,11 +12,19 @@ internal sealed class WriterHistory
     private Dictionary<(string Id, string? Writer), Gap> _recent = [];
     private Dictionary<(string Id, string? Writer), Gap> _older = [];
 
+    /// <summary>Most processes never have such a writer, and need not look for one.</summary>
+    private volatile bool _hasAny;
+
     /// <returns>The highest stored number that the writer can know of when its next event is <paramref name="next"/>.
     /// </returns>
     /// <exception cref="KvPersistenceException">An earlier event has failed, and would be missing.</exception>
     public long KnownTo((string Id, string? Writer) writer, long next)
     {
+        if (!_hasAny)
+        {
+            return next - 1;
+        }
+
         lock (_lock)
         {
             if (!_recent.TryGetValue(writer, out var gap) && !_older.TryGetValue(writer, out gap))
@@ -41,8 +49,14 @@ internal sealed class WriterHistory
 
     private void Set((string Id, string? Writer) writer, Gap? gap)
     {
+        if (gap is null && !_hasAny)
+        {
+            return;
+        }
+
         lock (_lock)
         {
+            _hasAny = true;
             _older.Remove(writer);
             if (gap is not { } remembered)
             {

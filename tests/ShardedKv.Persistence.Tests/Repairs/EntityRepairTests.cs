@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
+using ShardedKv.Persistence.Tests.Entities;
 using ShardedKv.Testing.Journals;
 
 namespace ShardedKv.Persistence.Tests.Repairs;
@@ -70,9 +71,7 @@ public sealed class EntityRepairTests(RepairedNode node)
         Assert.Equal(Export(3, "1 2 3"), await node.TextAsync("entities/export?journal=mix&id=a"));
         Assert.Contains("erased first", await ImportAsync(409, "mode=replace", 3, "s3"), StringComparison.Ordinal);
         await ImportAsync(200, "mode=replace&confirm=true", 3, "s3");
-
-        // The number has moved on, so that an actor which still runs cannot write.
-        Assert.Equal(Export(4, "s3"), await node.TextAsync("entities/export?journal=mix&id=a"));
+        Assert.Equal(Export(3, "s3"), await node.TextAsync("entities/export?journal=mix&id=a"));
         Assert.Contains(
             "Event 2 is missing", await ImportAsync(409, "mode=replace", 3, "1 3"), StringComparison.Ordinal);
         await node.SkvAsync(1, "entity", "erase", "mistyped", "--journal", "mix", "--yes");
@@ -89,6 +88,20 @@ public sealed class EntityRepairTests(RepairedNode node)
                         ? "\"payload"
                         : "\"writer\":\"w\",\"payload", StringComparison.Ordinal)))
             + "\n{\"end\":true}\n";
+    }
+
+    [Theory, MemberData(nameof(Diary.Changes), MemberType = typeof(Diary))]
+    public async Task An_import_fences_the_actor_although_it_ends_at_the_same_number(Change change)
+    {
+        await using var application = node.Application($"fenced-{(int)change}");
+        var old = await new Diary(application.System, "a").WriteAsync("a*b");
+        var export = await node.TextAsync($"entities/export?journal=fenced-{(int)change}&id=a");
+
+        await node.PostAsync(200, "entities/import?mode=replace&confirm=true", export);
+
+        Assert.Contains("was erased, imported or restored", await old.TryAsync(change), StringComparison.Ordinal);
+        Assert.Equal(export, await node.TextAsync($"entities/export?journal=fenced-{(int)change}&id=a"));
+        Assert.Equal("a*bc", await (await new Diary(application.System, "a").WriteAsync("c")).ReadAsync());
     }
 
     [Fact]

@@ -43,10 +43,11 @@ internal sealed record ResumeGroup(
     /// <summary>The shards that keep the rows of an unfinished copy, instead of starting empty.</summary>
     public ImmutableArray<ShardId> IncompleteShards { get; init; } = [];
 
-    public byte[] Encode() => new GroupCommandMessage
+    /// <param name="level">The cluster's, which decides whether the command fences actors.</param>
+    public byte[] Encode(int level = FeatureLevels.Recoveries) => new GroupCommandMessage
     {
         Format = 1,
-        FeatureLevel = Messages.WriteLevel(FeatureLevels.Recoveries),
+        FeatureLevel = Messages.WriteLevel(level),
         Resume = new ResumeGroupMessage
         {
             Recovery = Recovery,

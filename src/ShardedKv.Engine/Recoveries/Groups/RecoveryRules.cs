@@ -51,7 +51,13 @@ internal static class RecoveryRules
         foreach (var generation in kept)
         {
             // Watchers see the gap in the revisions, and learn from it that they have missed changes.
-            generation.Reopen(resume.ShardsAtRisk.Contains(generation.Shard) ? resume.RevisionFloor : default);
+            var isAtRisk = resume.ShardsAtRisk.Contains(generation.Shard);
+            generation.Reopen(isAtRisk ? resume.RevisionFloor : default);
+            if (isAtRisk)
+            {
+                generation.RecordRewind(scope);
+            }
+
             state.ShardGenerations.Touch(generation);
         }
 

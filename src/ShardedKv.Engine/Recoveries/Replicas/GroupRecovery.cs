@@ -1,5 +1,6 @@
-using ShardedKv.Engine.Groups;
+using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Drivers;
+using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 using ShardedKv.Raft.Messages;
@@ -82,6 +83,6 @@ internal sealed class GroupRecovery(GroupId group, RaftDriver driver, Action<Rea
         {
             IncompleteShards = recovery.IncompleteShards,
         };
-        propose(resume.Encode());
+        propose(resume.Encode(Math.Min(cluster.FeatureLevel, FeatureLevels.Known)));
     }
 }

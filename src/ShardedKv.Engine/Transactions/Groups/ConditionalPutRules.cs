@@ -30,7 +30,7 @@ internal static class ConditionalPutRules
 
             puts--;
             var isThere = scope.TryGet(LiveRowOf(part, shard, time, scope), out var row);
-            if (!KeyRules.Holds(part.Condition, isThere, row, scope.Level))
+            if (!KeyRules.Holds(part.Condition, isThere, row, shard, scope.Level))
             {
                 return new StepResult(Decision.Else) { Conflict = Key.Of(part.Key) }.ToStored();
             }

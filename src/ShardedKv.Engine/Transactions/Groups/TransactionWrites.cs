@@ -288,7 +288,7 @@ internal static class TransactionWrites
             var stored = StoreKeys.Value(shard.ValuePrefix, compare.Key.Span);
             ExpiryRules.Remove(stored, shard, time, scope);
             var isThere = scope.TryGet(stored, out var row);
-            if (!KeyRules.Holds(compare.Condition, isThere, row, scope.Level))
+            if (!KeyRules.Holds(compare.Condition, isThere, row, shard, scope.Level))
             {
                 var key = Key.Of(compare.Key.ToArray());
                 return new StepResult(Decision.None) { Conflict = key, ConflictIndex = step.IsAttempt ? place : null };
