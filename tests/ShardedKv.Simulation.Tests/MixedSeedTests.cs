@@ -12,6 +12,7 @@ public sealed class MixedSeedTests(ITestOutputHelper output)
     private const long AnsweredPerSeedMin = 50;
 
     private const long LookupsPerSeedMin = 8;
+    private const int EntityRowsPerSeedMin = 10;
 
     [Fact]
     public void The_first_seeds_are_clean() => Run(1, seeds: 20);
@@ -39,6 +40,13 @@ public sealed class MixedSeedTests(ITestOutputHelper output)
     [Trait("Category", "Long")]
     [Fact]
     public void Fresh_seeds_with_a_collection_are_clean() => RunCollections(FreshSeeds.First, seeds: 300);
+
+    [Fact]
+    public void The_first_seeds_with_entities_are_clean() => RunEntities(1, seeds: 8);
+
+    [Trait("Category", "Long")]
+    [Fact]
+    public void Fresh_seeds_with_entities_are_clean() => RunEntities(FreshSeeds.First, seeds: 300);
 
     /// <summary>As with <see cref="FoundSeeds"/>, a test of the engine tells each story itself.</summary>
     [Theory]
@@ -80,6 +88,10 @@ public sealed class MixedSeedTests(ITestOutputHelper output)
     private void Run(ulong first, long seeds, int readOnlyPercent = 0) =>
         Assert.InRange(
             Run(WorldKind.Mixed, first, seeds, readOnlyPercent).Answered, seeds * AnsweredPerSeedMin, long.MaxValue);
+
+    private void RunEntities(ulong first, long seeds) =>
+        Assert.InRange(
+            Run(WorldKind.Entities, first, seeds, 0).EntityRows, seeds * EntityRowsPerSeedMin, long.MaxValue);
 
     private void RunCollections(ulong first, long seeds) =>
         Assert.InRange(Run(WorldKind.Collections, first, seeds, 0).Lookups, seeds * LookupsPerSeedMin, long.MaxValue);

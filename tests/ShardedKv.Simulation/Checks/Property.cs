@@ -39,6 +39,7 @@ internal static class Property
     public const string Watch = "watch";
     public const string Transaction = "transaction";
     public const string Collection = "collection";
+    public const string Entity = "entity";
     public const string Restore = "restore";
     public const string Cut = "cut";
     public const string Lock = "lock";

@@ -59,6 +59,7 @@ internal sealed class BackupClient(World world, int number)
             if (exports.All(one => one.Export is not null))
             {
                 world.Checks.Cuts.Taken(began, [.. exports.Select(one => (one.Group, one.Export!))]);
+                world.Mixed?.Entities?.CheckCut(exports.Select(one => one.Export!));
             }
         }
 

@@ -6,6 +6,7 @@ using ShardedKv.MixedWorkload.Clients;
 using ShardedKv.MixedWorkload.Judging;
 using ShardedKv.Simulation.Checks;
 using ShardedKv.Simulation.Collections;
+using ShardedKv.Simulation.Entities;
 using ShardedKv.Simulation.Scenarios;
 using ShardedKv.Simulation.Time;
 
@@ -30,6 +31,10 @@ internal sealed class MixedLoad(World world, MixedProfile profile)
         ? new(world, profile.Pace + TimeSpan.FromMilliseconds(profile.IsForCollections ? 60 : 300))
         : null;
 
+    public EntityLoad? Entities => world.Scenario.HasEntities
+        ? field ??= new(world, _tasks, profile.Pace + TimeSpan.FromMilliseconds(profile.IsForEntities ? 30 : 200))
+        : null;
+
     /// <summary>Requests that got a definite answer.</summary>
     public long Answered { get; private set; }
 
@@ -39,6 +44,18 @@ internal sealed class MixedLoad(World world, MixedProfile profile)
     {
         _teller?.Begin();
         Collection?.Begin();
+        Entities?.Begin();
+        if (profile.IsForEntities)
+        {
+            Entities!.Restores = profile.RaiseAt is null;
+            if (profile.RaiseAt is { } at)
+            {
+                world.Upgrade(at, () => Entities.Restores = true);
+            }
+
+            return;
+        }
+
         if (world.Scenario.HasRestore)
         {
             // A restore ends the watches of its shards, so the workload begins after it, as an application does.
@@ -59,12 +76,14 @@ internal sealed class MixedLoad(World world, MixedProfile profile)
     {
         var end = world.Time.Now + RoundMax;
         if (!world.Time.RunUntil(
-            end, () => _rounds.TrueForAll(round => round.Verdict.IsCompleted) && AreOthersDone))
+            end, () => _rounds.TrueForAll(round => round.Verdict.IsCompleted) && AreOthersDone
+                && Entities?.IsDone != false))
         {
             throw new PropertyViolation(Property.Liveness, "a request of the mixed workload is never answered");
         }
 
         _restore?.End();
+        Entities?.End();
         foreach (var judgement in _rounds.Select(round => round.Verdict.GetAwaiter().GetResult()))
         {
             Answered += judgement.History.Count(exchange => exchange.IsDefinite);
@@ -111,7 +130,8 @@ internal sealed class MixedLoad(World world, MixedProfile profile)
         StalenessSlack = world.Scenario.Tick * 2,
     };
 
-    private ShardId ShardOf(Key key) => world.Meta.LastConfiguration().Find(key.RoutingKey)!.Shard;
+    private ShardId ShardOf(Key key) =>
+        world.Meta.LastConfiguration().Find(RoutingKey.Of(key.Span, world.Scenario.Limits.Hashing))!.Shard;
 
     private void Start(WorkloadOptions options)
     {

@@ -23,6 +23,8 @@ internal sealed record CampaignTotals
 
     public long Lookups { get; init; }
 
+    public long EntityRows { get; init; }
+
     public long Installs { get; init; }
 
     public long DirectReads { get; init; }
@@ -64,6 +66,7 @@ internal sealed record CampaignTotals
         ReadOnlyReads = ReadOnlyReads + result.ReadOnlyReads,
         Cuts = Cuts + result.Cuts,
         Lookups = Lookups + result.Lookups,
+        EntityRows = EntityRows + result.EntityRows,
         Installs = Installs + result.Installs,
     };
 
@@ -71,6 +74,7 @@ internal sealed record CampaignTotals
         $"{Seeds} seeds, {Failed} failed, in {wall.TotalSeconds:F1}s: {Seeds / wall.TotalMinutes:F0} seeds a minute, "
         + $"{Simulated.TotalHours / wall.TotalHours:F0} simulated hours an hour; "
         + $"{Steps} steps, {Packets} packets, {Elections} elections, {Committed} entries, {Answered} requests answered, {DirectReads} direct reads, {Installs} snapshots, {Changes} changes of members, {Wipes} lost disks, {HandOffs} shards handed over, {Replaced} replicas replaced, {Drained} nodes drained"
-        + $", {Operations} cluster operations, {Cuts} cuts, {Lookups} lookups, {Recovered} recovered"
+        + $", {Operations} cluster operations, {Cuts} cuts, {Lookups} lookups, {EntityRows} rows of entities"
+        + $", {Recovered} recovered"
         + $", {ReadOnlyReads} reads at read-only nodes";
 }

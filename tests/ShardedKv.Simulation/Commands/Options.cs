@@ -30,6 +30,7 @@ internal sealed record Options(ulong Seed, long Seeds, double? Minutes, int Jobs
           --members     the same, whose nodes are lost, drained and come back empty meanwhile
           --mixed       worlds whose clients send requests of every kind to the same few keys
           --collections such worlds with more shards and moves, in which a collection gets most requests
+          --entities    such worlds whose only clients are persistent actors and their operator
           --cluster     the same clients, on nodes that run the real meta group and controller
           --recovery    such clusters, which lose a majority for good and are recovered
           --failover    such clusters, which decide which members of Akka.Cluster are dead
@@ -57,7 +58,7 @@ internal sealed record Options(ulong Seed, long Seeds, double? Minutes, int Jobs
             {
                 case "--trace" or "--keep-going" or "--moves" or "--members" or "--mixed" or "--cluster"
                     or "--recovery" or "--failover" or "--deployments" or "--overload" or "--links"
-                    or "--collections" or "--help":
+                    or "--collections" or "--entities" or "--help":
                     given[name] = "";
                     break;
                 case "--seed" or "--seeds" or "--minutes" or "--jobs" or "--output" or "--read-only"

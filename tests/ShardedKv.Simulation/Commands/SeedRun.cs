@@ -30,6 +30,7 @@ internal static class SeedRun
             WorldKind.Cluster => ReadOnlyWorlds.Add(ClusterWorlds.Of(seed), readOnlyPercent),
             WorldKind.Mixed => ReadOnlyWorlds.Add(MixedWorlds.Of(seed), readOnlyPercent),
             WorldKind.Collections => MixedWorlds.ForCollections(seed),
+            WorldKind.Entities => MixedWorlds.ForEntities(seed),
             WorldKind.Members => MemberWorlds.Of(seed),
             WorldKind.Moves => MoveWorlds.Of(seed),
             _ => ScenarioDraw.Of(seed),
@@ -72,6 +73,7 @@ internal static class SeedRun
             DirectReads = world?.Checks.DirectReads ?? 0,
             ReadOnlyReads = world?.Checks.ReadOnly.Reads ?? 0,
             Lookups = world?.Mixed?.Collection?.Lookups ?? 0,
+            EntityRows = world?.Mixed?.Entities?.Rows ?? 0,
             Cuts = world?.Checks.Cuts.Count ?? 0,
             Installs = world?.Checks.Installs ?? 0,
             Changes = world?.Checks.Changes ?? 0,
@@ -99,6 +101,9 @@ internal sealed record SeedResult(
 
     /// <summary>Lookups in a collection that were answered with a page or a count.</summary>
     public long Lookups { get; init; }
+
+    /// <summary>Rows of events, and snapshots, that were acknowledged or read.</summary>
+    public long EntityRows { get; init; }
 
     public long Cuts { get; init; }
 

@@ -1,10 +1,12 @@
 using System.Text;
+using ShardedKv.Core.Entities;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Batches;
 using ShardedKv.Engine.Cuts;
 using ShardedKv.Engine.Scans;
 using ShardedKv.Engine.Transactions;
 using ShardedKv.Raft.Messages;
+using ShardedKv.Simulation.Entities;
 
 namespace ShardedKv.Simulation.Reports;
 
@@ -47,6 +49,9 @@ internal static class MessageText
         TransactionStep step => $"{step.Kind} {step.Decision} at {step.Key} of {step.Transaction}",
         Restore part =>
             $"restore {part.Shard} after {part.After} ({string.Join(", ", part.Rows.Select(row => row.Key))})",
+        WriteEntities write =>
+            $"write entities ({string.Join("; ", EntityBatch.TryDecode(write.Encoded)!.Writes.Select(Of))})",
+        RecoverEntity recovery => $"recover {Text(EntityQuery.TryDecode(recovery.Encoded)!.Id)}",
         CutStep step => $"{step.Phase} of cut {step.Cut} at {step.Route}, {step.At}, {step.Decisions.Length} decisions",
         _ => request.ToString(),
     };
@@ -59,11 +64,21 @@ internal static class MessageText
         Replaced replaced => $"replaced {Text(replaced.Previous)} {replaced.Revision}",
         BatchDone done => $"done ({string.Join(", ", done.Replies.Select(one => Of(one)))})",
         ManyAnswered many => $"answered ({string.Join(", ", many.Replies.Select(one => Of(one)))}), seen {many.Seen}",
+        EntitiesWritten written =>
+            $"written, except ({string.Join(", ", written.ReadRefusals().Select(one => $"{one.Place} {one.Cause}"))})",
+        EntityRecovered recovered when EntityState.Decode(recovered.Encoded) is var state =>
+            $"recovered {state.Head} at {state.SeenAt}, snapshot {state.Snapshot?.Number}, events {Of(state.Events)}",
         Counted counted => $"counted {counted.Value} {counted.Revision}",
         ConditionFailed { Current: null } => "condition failed, absent",
         ConditionFailed { Current: { } current } => $"condition failed, {Text(current.Value.GetValueOrDefault())} {current.Revision}",
         _ => reply.ToString(),
     };
+
+    private static string Of(EntityWrite write) =>
+        $"{write.Change} of {Text(write.Id)} {Of(write.Rows)} after {write.Known}, life {write.Life}, {write.Fence}";
+
+    private static string Of(EntityRow[] rows) =>
+        string.Join(", ", rows.Select(row => $"row {Entity.NameIn(row.Value)} at {row.Number}"));
 
     private static string Of(Condition condition) => condition switch
     {

@@ -17,6 +17,9 @@ internal sealed record MixedProfile(int Clients, int Requests, TimeSpan ThinkMax
     /// <summary>The world is made for its collection, so it runs for its whole duration.</summary>
     public bool IsForCollections { get; init; }
 
+    /// <summary>The world runs persistent actors for its whole duration, and no rounds.</summary>
+    public bool IsForEntities { get; init; }
+
     /// <summary>Whether the idle cluster is watched at the end, which takes longer than the workload.</summary>
     public bool ChecksRest { get; init; }
 }

@@ -102,6 +102,15 @@ internal static class MixedWorlds
         };
     }
 
+    /// <summary>Such a world, in which restores can fence the actors, because no round watches a shard.</summary>
+    public static Scenario ForEntities(ulong seed) => ForCollections(seed) is var world && world.Mixed is { } mixed
+        ? world with
+        {
+            Kind = world.Kind.Replace("collections", "entities", StringComparison.Ordinal),
+            Mixed = mixed with { IsForCollections = false, IsForEntities = true },
+        }
+        : world;
+
     /// <summary>Shards are copied in the background in many pieces, so that clients change the rows meanwhile.
     /// </summary>
     private static Scenario SmallPieces(Scenario world) => world with

@@ -72,9 +72,15 @@ internal sealed record Scenario
     public bool HasCollection =>
         Mixed is { IsForCollections: true } || (Mixed is not null && VariesCommits && Seed % 4 == 1);
 
+    /// <summary>Whether persistent actors run beside the mixed workload, or the singleton of a failover world.
+    /// </summary>
+    public bool HasEntities => Mixed is { IsForEntities: true }
+        || (Mixed is { IsForCollections: false } && VariesCommits && Seed % 8 is 2 or 5);
+
     /// <summary>Whether rows are restored before the mixed workload. Seeds that were chosen for their course have no
     /// restore either.</summary>
-    public bool HasRestore => Mixed is { RaiseAt: null } && Cluster is null && VariesCommits && Seed % 8 == 3;
+    public bool HasRestore =>
+        Mixed is { RaiseAt: null, IsForEntities: false } && Cluster is null && VariesCommits && Seed % 8 == 3;
 
     /// <summary>Whether an operator's restores hold the cluster now and then.</summary>
     public bool HasRestoreHolds => Worlds == WorldKind.Cluster && VariesCommits && Seed % 8 == 3;
@@ -126,7 +132,12 @@ internal sealed record Scenario
 
     public required DriverOptions Driver { get; init; }
 
-    public required StoreLimits Limits { get; init; }
+    /// <summary>Only hash tags keep the keys of a journal's partition in one shard.</summary>
+    public required StoreLimits Limits
+    {
+        get => HasEntities ? field with { Hashing = KeyHashing.Tag } : field;
+        init;
+    }
 
     public WorldKind Worlds => this switch
     {
@@ -137,6 +148,7 @@ internal sealed record Scenario
         { LosesMajority: true } => WorldKind.Recovery,
         { Cluster: not null } => WorldKind.Cluster,
         { Mixed.IsForCollections: true } => WorldKind.Collections,
+        { Mixed.IsForEntities: true } => WorldKind.Entities,
         { Mixed: not null } => WorldKind.Mixed,
         { Members: not null } => WorldKind.Members,
         { Moves: not null } => WorldKind.Moves,

@@ -17,6 +17,9 @@ internal enum WorldKind
     /// <summary>Mixed worlds with more shards and moves, in which a collection gets most of the requests.</summary>
     Collections,
 
+    /// <summary>Such worlds, whose only clients are persistent actors and their operator.</summary>
+    Entities,
+
     /// <summary>The same clients, on nodes that found a cluster and run its meta group and controller.</summary>
     Cluster,
 
