@@ -42,6 +42,7 @@ internal sealed record StoreView(Func<KvPlacement> Placement, Func<GroupId, KvLe
         }
 
         var node = ShardedKvExtension.Get(system);
+        node.Requests.EntitiesFollowLeaders = true;
         return new StoreView(() => node.Placement, node.NewestLeader, node.MoveLeader)
         {
             IsStopping = node.IsStopping,

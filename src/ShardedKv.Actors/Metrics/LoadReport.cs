@@ -20,6 +20,9 @@ internal sealed record LoadReport(long Requests, long Writes, double Millisecond
     /// <summary>Of <see cref="Requests"/>; 0 in reports of programs that do not count them.</summary>
     public long Failures { get; init; }
 
+    /// <summary>Of <see cref="Writes"/>, those that count for <see cref="Engine.Controller.SoleWriter"/>.</summary>
+    public long EntityWrites { get; init; }
+
     public static int PlaceOf(double milliseconds) =>
         milliseconds <= FirstBound ? 0 : Math.Min(TimesMax - 1, (int)Math.Ceiling(Math.Log2(milliseconds / FirstBound) * PlacesADoubling));
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using ShardedKv.Actors.Regions;
+using ShardedKv.Core.Entities;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Status;
@@ -37,6 +38,9 @@ internal sealed class RequestInstruments
         set => Volatile.Write(ref _waiting, value);
     }
 
+    /// <summary>The application moves its entities to the leaders, so the leaders must not follow them too.</summary>
+    public bool EntitiesFollowLeaders { get; set; }
+
     private static long Second => Environment.TickCount64 / 1000;
 
     /// <summary>What the status shows of them.</summary>
@@ -62,7 +66,9 @@ internal sealed class RequestInstruments
         var time = Stopwatch.GetElapsedTime(arrivedAt);
         var outcome = RequestWords.OutcomeOf(reply);
         var second = Second;
-        _load.Answered(second, shard, request.IsWrite, time.TotalMilliseconds, RequestWords.IsFailure(outcome));
+        _load.Answered(
+            second, shard, request.IsWrite, time.TotalMilliseconds, RequestWords.IsFailure(outcome),
+            isEntityWrite: request is WriteEntities && door == RequestDoor.Actor && !EntitiesFollowLeaders);
         _keys.Answered(second, arrivedAt + time.Ticks, request);
         if (_duration.Enabled)
         {

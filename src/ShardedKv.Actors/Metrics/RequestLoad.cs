@@ -18,7 +18,10 @@ internal sealed class RequestLoad
     /// <param name="second">Now, by any clock that only goes forward.</param>
     /// <param name="shard">Null: the request was none of one shard.</param>
     /// <param name="hasFailed">As in <see cref="RequestWords.IsFailure"/>.</param>
-    public void Answered(long second, ShardId? shard, bool isWrite, double milliseconds, bool hasFailed = false)
+    /// <param name="isEntityWrite">As in <see cref="LoadReport.EntityWrites"/>.</param>
+    public void Answered(
+        long second, ShardId? shard, bool isWrite, double milliseconds, bool hasFailed = false,
+        bool isEntityWrite = false)
     {
         var stripe = _stripes[(uint)Thread.GetCurrentProcessorId() % _stripes.Length];
         lock (stripe.Gate)
@@ -31,6 +34,7 @@ internal sealed class RequestLoad
 
             now.All.Add(isWrite, milliseconds);
             now.Failures += hasFailed ? 1 : 0;
+            now.EntityWrites += isEntityWrite ? 1 : 0;
             now.Times[LoadReport.PlaceOf(milliseconds)]++;
             if (shard is { } one)
             {
@@ -43,7 +47,7 @@ internal sealed class RequestLoad
     public LoadReport Report(long second)
     {
         var times = new int[LoadReport.TimesMax];
-        var (all, failures) = (default(Tally), 0L);
+        var (all, failures, entityWrites) = (default(Tally), 0L, 0L);
         var shards = new Dictionary<int, Tally>();
         foreach (var stripe in _stripes)
         {
@@ -53,6 +57,7 @@ internal sealed class RequestLoad
                 {
                     all.Add(one.All);
                     failures += one.Failures;
+                    entityWrites += one.EntityWrites;
                     for (var place = 0; place < times.Length; place++)
                     {
                         times[place] += one.Times[place];
@@ -74,6 +79,7 @@ internal sealed class RequestLoad
                     shard.Key, shard.Value.Requests, shard.Value.Writes, Math.Round(shard.Value.Milliseconds, 3)))])
         {
             Failures = failures,
+            EntityWrites = entityWrites,
         };
     }
 
@@ -94,6 +100,8 @@ internal sealed class RequestLoad
 
         public long Failures { get; set; }
 
+        public long EntityWrites { get; set; }
+
         public int[] Times { get; } = new int[LoadReport.TimesMax];
 
         public Dictionary<int, Tally> Shards { get; } = [];
@@ -102,7 +110,7 @@ internal sealed class RequestLoad
         {
             At = second;
             All = default;
-            Failures = 0;
+            Failures = EntityWrites = 0;
             Array.Clear(Times);
             Shards.Clear();
         }

@@ -27,6 +27,8 @@ internal static class ReportedFacts
         ShardRates = [.. report.Loads().SelectMany(load => load.Shards)
             .Select(row => KeyValuePair.Create(new ShardId(row.Shard), RateOf(row.Requests)))],
         OtherRequestRate = RateOf(report.Loads().Sum(load => load.Requests - load.Shards.Sum(row => row.Requests))),
+        WriteRate = RateOf(report.Loads().Sum(load => load.Writes)),
+        EntityWriteRate = RateOf(report.Load?.EntityWrites ?? 0),
     };
 
     private static double RateOf(long requests) => (double)requests / LoadReport.Seconds;

@@ -40,6 +40,7 @@ internal sealed class ClusterController(NodeName self, PlannerSettings settings,
     private readonly Dictionary<NodeName, MonotonicTime> reportedAt = [];
     private readonly GroupReports reports = new();
     private readonly IdleThrottle throttle = new();
+    private readonly SoleWriter writer = new();
     private NodeAbsences absences = new();
     private DrainAdmission drains = new(null);
     private HashSet<NodeName> reachable = [];
@@ -63,7 +64,9 @@ internal sealed class ClusterController(NodeName self, PlannerSettings settings,
     private string Holder => $"{self}/{term}";
 
     /// <summary>What the balancer is doing, in a sentence.</summary>
-    public string BalanceState => balance?.State ?? "Balancing is turned off (sharded-kv.balance.enabled).";
+    public string BalanceState =>
+        (writer.Node is { } node ? $"The persistent actors on {node} make nearly all writes, so it leads. " : "")
+        + (balance?.State ?? "Balancing is turned off (sharded-kv.balance.enabled).");
 
     /// <summary>The distances between nodes. The node updates them even while another node leads the meta
     /// group.</summary>
@@ -182,6 +185,7 @@ internal sealed class ClusterController(NodeName self, PlannerSettings settings,
         if (hasNewReports && meta is not null)
         {
             balance?.RecordReports(now, meta, reports.Of(reachable));
+            writer.Observe(now, balance is not null && spreadsLeaders ? [.. reports.Of(reachable)] : []);
         }
 
         hasNewReports = false;
@@ -219,6 +223,9 @@ internal sealed class ClusterController(NodeName self, PlannerSettings settings,
         AgreedLevels = reports.AgreedLevels(),
         Preference = spreadsLeaders
             ? new LeaderPreference(PreferredZone.Of(reports.Of(Voting(meta, reachable))), Distances)
+            {
+                Writer = writer.Node,
+            }
             : null,
     };
 

@@ -4,9 +4,9 @@ using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Engine.Controller;
 
-/// <summary>Decides where a group is best led: in the preferred zone if a replica there can lead, and as near to the
-/// group's majority as possible. Everything that moves leaders asks this class, so that no move undoes another.
-/// </summary>
+/// <summary>Decides where a group is best led: in the preferred zone if a replica there can lead, as near to the
+/// group's majority as possible, and among such nodes on the <see cref="SoleWriter"/>. Everything that moves leaders
+/// asks this class, so that no move undoes another.</summary>
 /// <param name="zone">The preferred zone; empty if there is none.</param>
 internal sealed class LeaderPreference(string zone, NodeDistances distances)
 {
@@ -15,31 +15,21 @@ internal sealed class LeaderPreference(string zone, NodeDistances distances)
     private static readonly TimeSpan NearMargin = TimeSpan.FromMilliseconds(12);
     private static readonly TimeSpan FarMargin = TimeSpan.FromMilliseconds(20);
 
+    /// <inheritdoc cref="SoleWriter.Node"/>
+    public NodeName? Writer { get; init; }
+
     /// <summary>Whether all replicas are equally good, as on one network without a preferred zone.</summary>
     private bool IsIndifferent => zone.Length == 0 && distances.Longest <= NearMargin;
 
     /// <summary>Rates a node as the group's leader by comparing it with the group's other replicas.</summary>
     /// <param name="canLead">Whether a replica's node is running and fit to lead. Only those replicas are
     /// compared.</param>
-    public LeaderFit FitOf(MetaState state, Placement placement, NodeName node, Func<ReplicaPlacement, bool> canLead)
-    {
-        if (IsIndifferent)
-        {
-            return LeaderFit.Good;
-        }
-
-        var rivals = placement.Staying.Where(canLead).Select(replica => replica.Node).ToList();
-        var isInZone = IsInZone(state, node);
-        if (!isInZone && rivals.Exists(rival => IsInZone(state, rival)))
-        {
-            return LeaderFit.Poor;
-        }
-
-        // An unknown distance counts in favour of the node and against its rivals, so it never causes a move.
-        var best = rivals.Where(rival => IsInZone(state, rival) == isInZone)
-            .Min(rival => ToMajority(placement, rival, unknown: null));
-        return Compare(ToMajority(placement, node, unknown: TimeSpan.Zero), best);
-    }
+    public LeaderFit FitOf(MetaState state, Placement placement, NodeName node, Func<ReplicaPlacement, bool> canLead) =>
+        Writer is { } writer && writer != node && placement.Group != MetaState.MetaGroup
+        && placement.Staying.Any(replica => replica.Node == writer && canLead(replica))
+        && FitOfPlace(state, placement, writer, canLead) == LeaderFit.Good
+            ? LeaderFit.Poor
+            : FitOfPlace(state, placement, node, canLead);
 
     /// <summary>Ranks the nodes for a leader that has to hand over by itself, because its node stops or its disk is
     /// full. The zone counts first, and then the distance from that leader.</summary>
@@ -63,6 +53,27 @@ internal sealed class LeaderPreference(string zone, NodeDistances distances)
         own > (1.5 * best) + FarMargin ? LeaderFit.Poor
         : own > (1.25 * best) + NearMargin ? LeaderFit.Tolerable
         : LeaderFit.Good;
+
+    private LeaderFit FitOfPlace(
+        MetaState state, Placement placement, NodeName node, Func<ReplicaPlacement, bool> canLead)
+    {
+        if (IsIndifferent)
+        {
+            return LeaderFit.Good;
+        }
+
+        var rivals = placement.Staying.Where(canLead).Select(replica => replica.Node).ToList();
+        var isInZone = IsInZone(state, node);
+        if (!isInZone && rivals.Exists(rival => IsInZone(state, rival)))
+        {
+            return LeaderFit.Poor;
+        }
+
+        // An unknown distance counts in favour of the node and against its rivals, so it never causes a move.
+        var best = rivals.Where(rival => IsInZone(state, rival) == isInZone)
+            .Min(rival => ToMajority(placement, rival, unknown: null));
+        return Compare(ToMajority(placement, node, unknown: TimeSpan.Zero), best);
+    }
 
     private bool IsInZone(MetaState state, NodeName node) =>
         zone.Length > 0 && state.Nodes.GetValueOrDefault(node)?.Zone == zone;

@@ -35,4 +35,11 @@ internal sealed record NodeFacts(NodeName Node)
     /// <summary>The node's other requests per second, which are for several shards or for shards that are not in
     /// <see cref="ShardRates"/>.</summary>
     public double OtherRequestRate { get; init; }
+
+    /// <summary>The writes per second among all those requests.</summary>
+    public double WriteRate { get; init; }
+
+    /// <summary>The writes per second of the node's own persistent actors. It is 0 if they move to the leaders
+    /// themselves.</summary>
+    public double EntityWriteRate { get; init; }
 }

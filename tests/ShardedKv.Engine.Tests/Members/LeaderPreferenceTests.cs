@@ -177,6 +177,33 @@ public sealed class LeaderPreferenceTests
     }
 
     /// <summary>Gives the leaders time to move, and checks that they then stay.</summary>
+    [Theory]
+    [InlineData(900, 100, 1, "4 0 0"), InlineData(700, 300, 1, "1 1 2"), InlineData(50, 0, 1, "1 1 2")]
+    [InlineData(0, 1_000, 1, "0 0 4"), InlineData(0, 1_000, 100, "2 2 0")]
+    public void A_node_that_makes_nearly_all_writes_leads_unless_it_is_far(int first, int third, int far, string led)
+    {
+        var cluster = Settled(new() { Persisted = [first, 0, third], Far = far, Rate = 1_000 });
+
+        Assert.Equal(led, cluster.Led);
+    }
+
+    [Fact]
+    public void Leaders_stay_with_their_writer_through_a_pause_and_are_spread_when_others_write_too()
+    {
+        var cluster = Settled(new() { Persisted = [1_000, 0, 0] });
+        var moves = cluster.Moves;
+        foreach (var persisted in new double[][] { [0, 0, 0], [600, 400, 0], [0, 1_000, 0], [1_000, 0, 0] })
+        {
+            cluster.Persisted = persisted;
+            cluster.Pass(20);
+        }
+
+        Assert.Equal((moves, 3), (cluster.Moves, cluster.MetaLeader));
+        cluster.Persisted = [400, 300, 300];
+        cluster.Pass(20);
+        Assert.Equal("2 1 1", Settled(cluster).Led);
+    }
+
     private static SitedCluster Settled(SitedCluster cluster)
     {
         cluster.Pass(40);

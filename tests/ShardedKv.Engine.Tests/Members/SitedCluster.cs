@@ -49,6 +49,9 @@ internal sealed class SitedCluster
     /// <summary>The requests per second for each group.</summary>
     public double Rate { get; set; }
 
+    /// <summary>The writes per second of each node's persistent actors.</summary>
+    public double[] Persisted { get; set; } = [0, 0, 0];
+
     public HashSet<int> Down { get; } = [];
 
     public HashSet<int> Full { get; } = [];
@@ -140,6 +143,8 @@ internal sealed class SitedCluster
     private NodeFacts ReportOf(int node) => new(Name(node))
     {
         PreferredLeaderZone = _preferred[node - 1],
+        WriteRate = Persisted[node - 1],
+        EntityWriteRate = Persisted[node - 1],
         Disk = DiskReport.Fine with { HasSpace = !Full.Contains(node) },
         ShardRates = [.. Enumerable.Range(0, 4).Select(shard => KeyValuePair.Create(new ShardId(shard), Rate / 3))],
         Replicas =
